@@ -10,6 +10,7 @@ import type { State } from "../core/state/state.js";
 import { ruleDriftProblems } from "../core/status/rule_drift.js";
 import { leaseOf } from "../core/term/lease_deadlines.js";
 import { activeAdminRequests } from "../core/view/active_requests.js";
+import { pathProblems } from "../core/view/client_path.js";
 import { formatLsn } from "../core/wal/lsn.js";
 
 /** The ruleset change in progress, or null if there is none. */
@@ -88,7 +89,11 @@ export function settingsJson(status: NodeStatus | null) {
 /** The field is null for an unreachable node. */
 export function problemsJson(status: NodeStatus | null, reachable: readonly NodeStatus[], leader: NodeStatus | null) {
   if (status === null) return { troubles: null };
-  const problems = [...(status.troubles ?? []), ...ruleDriftProblems(status, reachable, leader?.node ?? null)];
+  const problems = [
+    ...(status.troubles ?? []),
+    ...pathProblems(status.node, reachable),
+    ...ruleDriftProblems(status, reachable, leader?.node ?? null),
+  ];
   return { troubles: problems.map((problem) => ({ ...problem })) };
 }
 

@@ -29,6 +29,7 @@ import {
 import { checkInvariants } from "./invariants/invariants.js";
 import { onCancelRequest } from "./leader/change/cancel.js";
 import { onChangeRuleset } from "./leader/change/membership.js";
+import { replaceUnusablePrimary } from "./leader/client_path.js";
 import { onFollowResult, repeatFollowCalls, sendFollow } from "./leader/follow_calls.js";
 import {
   advanceLeader,
@@ -73,6 +74,7 @@ import { onCopySwapped, swapPromotedCopy } from "./standby/promoted_copy.js";
 import { observeRelay, serveRelayed, trackRelay } from "./standby/relay.js";
 import { onReport, resetUnservedTimeout, trackStreaming } from "./standby/reports.js";
 import { manageStandby } from "./standby/standby_manager.js";
+import { trackRejection } from "./standby/tcp_listener.js";
 import type { Durable } from "./state/durable.js";
 import type { State } from "./state/state.js";
 import { StepContext } from "./state/step_context.js";
@@ -107,6 +109,8 @@ function runPhases(ctx: StepContext): void {
   watchProgress(ctx);
   establish(ctx);
   stepDownIfRemoved(ctx);
+  replaceUnusablePrimary(ctx);
+  trackRejection(ctx);
   trackLeader(ctx);
   trackRestart(ctx);
   detectFailure(ctx);

@@ -64,6 +64,8 @@ export interface Timings extends LeaseTimings {
    * is tolerated with any `detect`.
    */
   readonly stallMs: number;
+  /** A server that has rejected clients for this long stops listening. 0 without progress monitoring. */
+  readonly rejectMs: number;
   /** After stepping down because the quorum LSN stalled, a leader does not do so again within this time. */
   readonly stallCooldownMs: number;
   /** Initial delay before retrying a failed PostgreSQL operation. It doubles up to 4 × `detect`. */
@@ -121,6 +123,7 @@ export function timingsFrom(
     // A record is about 100 bytes, so at this rate a 16 MB archive segment lasts for days.
     walHeartbeatIntervalMs: progress ? Math.max(60_000, detectMs * 20) : 0,
     stallMs: Math.max(1000, detectMs) + 2000,
+    rejectMs: progress ? Math.max(1000, detectMs) * 2 : 0,
     stallCooldownMs: Math.max(60_000, detectMs * 20),
     retryMs: 200,
     restartDelayMs: 800,

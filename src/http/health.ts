@@ -58,6 +58,17 @@ export function isHealthy(path: string, query: URLSearchParams, view: View): boo
   return false;
 }
 
+const COMMON_CHECKS = ["/", "/primary", "/master", "/leader", "/read-write", "/replica", "/read-only", "/health"];
+
+/** Which of the common checks and of `urls` pass, except those that are about the sidecar itself or its vote. */
+export function passingChecks(urls: Iterable<string>, view: View): readonly string[] {
+  return [...new Set([...COMMON_CHECKS, ...urls])].filter((url) => {
+    const [path = "", search = ""] = url.split("?", 2);
+    const query = new URLSearchParams(search);
+    return !path.includes("liveness") && !isFlagSet(query, "member") && isHealthy(path, query, view);
+  });
+}
+
 function isReady(query: URLSearchParams, view: View): boolean {
   if (servesWrites(view.local)) return true;
   const mode = query.get("mode") === "write" || isDelayed(view.local) ? "write" : "apply";

@@ -1,14 +1,26 @@
 /**
  * Keeps the HTTP port open while a reload replaces the sidecar inside its process. A supervisor that probes `/liveness`,
- * such as the kubelet, would otherwise count the reload as a failure.
+ * such as the kubelet, would otherwise count the reload as a failure, and a load balancer would close its sessions.
  */
 
+import type { Server } from "node:net";
 import type { HttpResponse, Request } from "./connection.js";
+import { METHODS } from "./routes.js";
 import { RequestScheduler } from "./scheduling.js";
 import { HttpServer, type HttpServerOptions } from "./server.js";
 
 /** A reload that takes longer has hung, which `/liveness` must report. */
 const RELOAD_MAX_MS = 60_000;
+
+const RECENT_URLS_MAX = 64;
+
+/** The health checks that passed when the sidecar began a planned restart or a reload. */
+export interface HeldChecks {
+  readonly passing: readonly string[];
+  readonly body: string;
+  /** False once PostgreSQL has stopped, or must have. */
+  readonly isValid: () => boolean;
+}
 
 export type ListenerOptions = Omit<HttpServerOptions, "scheduler">;
 
@@ -17,12 +29,17 @@ export class HttpListener {
   private current: { readonly server: HttpServer; readonly address: string } | null = null;
   private handleRequest: ListenerOptions["handleRequest"] | null = null;
   private reloadingSinceMs: number | null = null;
+  /** The URLs of the latest successful requests, oldest first. */
+  readonly recentUrls = new Set<string>();
+  /** Takes precedence over the routes until the next sidecar serves. */
+  held: HeldChecks | null = null;
 
   constructor(private readonly nowMs = () => performance.now()) {}
 
   /** Serves the routes of a sidecar that has started, and ends a reload. @param options null if it has no HTTP port. */
   async serve(options: ListenerOptions | null): Promise<void> {
     this.reloadingSinceMs = null;
+    this.held = null;
     const address = `${options?.host} ${options?.port}`;
     if (this.current?.address !== address) await this.close();
     this.handleRequest = options?.handleRequest ?? null;
@@ -30,6 +47,10 @@ export class HttpListener {
     const server = new HttpServer({ ...options, scheduler: this.scheduler, handleRequest: (r) => this.respond(r) });
     this.current = { server, address };
     await server.start();
+  }
+
+  get socket(): Server | null {
+    return this.current?.server.socket ?? null;
   }
 
   beginReload(): void {
@@ -48,8 +69,21 @@ export class HttpListener {
     await current?.server.close();
   }
 
+  private heldResponse({ method, url }: Request): HttpResponse | undefined {
+    const { held } = this;
+    if (held === null || !METHODS.includes(method) || !held.passing.includes(url) || !held.isValid()) return undefined;
+    return { status: 200, type: "application/json", body: held.body };
+  }
+
+  private remember(url: string): void {
+    this.recentUrls.delete(url);
+    const [oldest] = this.recentUrls.add(url);
+    if (oldest !== undefined && this.recentUrls.size > RECENT_URLS_MAX) this.recentUrls.delete(oldest);
+  }
+
   private async respond(request: Request): Promise<HttpResponse> {
-    const response = await this.handleRequest?.(request);
+    const response = this.heldResponse(request) ?? (await this.handleRequest?.(request));
+    if (response?.status === 200) this.remember(request.url);
     // A request that arrived just before the reload may have waited for the main loop, which has ended since.
     const isReloading = this.reloadingSinceMs !== null && this.nowMs() - this.reloadingSinceMs < RELOAD_MAX_MS;
     const isAlive = isReloading && request.url.split("?", 1)[0]?.includes("liveness") === true;

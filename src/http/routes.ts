@@ -29,7 +29,7 @@ export interface RouteOptions extends PatroniOptions, PageOptions {
 
 const OK = 200;
 const UNAVAILABLE = 503;
-const METHODS = ["GET", "HEAD", "OPTIONS"];
+export const METHODS = ["GET", "HEAD", "OPTIONS"];
 
 /**
  * HEAD and OPTIONS are handled like GET; connection.ts omits the body. Health checks and `/patroni` always reflect the

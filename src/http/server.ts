@@ -56,6 +56,11 @@ export class HttpServer {
     });
   }
 
+  /** The listening socket, or null. */
+  get socket(): Server | null {
+    return this.server.listening ? this.server : null;
+  }
+
   /** Null while not listening. */
   get port(): number | null {
     const address = this.server.address();

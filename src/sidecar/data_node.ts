@@ -11,6 +11,7 @@ import { dataNodeWal } from "../postgres/lost/local_wal.js";
 import type { Loop } from "../runtime/loop.js";
 import type { Log } from "../telemetry/log.js";
 import { createAdoptedPostgres, inspectUnmanaged } from "./adoption.js";
+import { callbacksAfterFencing } from "./callbacks/events.js";
 import { containsUnknownData } from "./data_dir_checks.js";
 import type { DataNodeEnvironment } from "./environment.js";
 import type { LocalNode } from "./local_node.js";
@@ -47,10 +48,12 @@ export async function createDataNode(parts: Parts, cached: SettingsVersion | nul
   link.lost = createLostService(parts, postgres);
   let watchdog: FencingWatchdog | null = null;
   const armWatchdog = async (): Promise<void> => {
-    if (link.loop !== null) watchdog ??= await startFencingWatchdog(environment, link, link.loop, log);
+    if (link.loop !== null) watchdog ??= await startFencingWatchdog(parts, link.loop);
   };
   const adopted = await createAdoptedPostgres({ ...parts, adapter: postgres, onTakenOver: armWatchdog }, isUnknownData);
   const onDisk = adopted.isUnmanaged ? await inspectUnmanaged(adopted, isUnknownData) : await postgres.inspect();
+  // Health checks must not fail until the first poll of a server that has just responded.
+  if (onDisk.running !== null) link.observedMs = link.clock.nowMs();
   return {
     port: adopted,
     onDisk,
@@ -107,16 +110,14 @@ function hasAdopted({ state: { volatile } }: Loop): boolean {
 
 /** The watchdog is renewed by loop steps, not by a timer, so that a leader with a hung loop is fenced. */
 async function startFencingWatchdog(
-  environment: DataNodeEnvironment,
-  link: Link,
+  { config, node, environment, link, log }: Parts,
   loop: Loop,
-  log: Log,
 ): Promise<FencingWatchdog> {
   const { dataDir, stateDir, user } = environment;
   const nowMs = () => link.clock.nowMs();
   const warn = (text: string, cause: unknown) => log.logger.warn({ err: cause }, text);
   const watchdog = await FencingWatchdog.start(
-    { dataDir, stateDir, user, nowMs, warn },
+    { dataDir, stateDir, user, nowMs, warn, afterFencing: callbacksAfterFencing(config, node) },
     buildWatchdogUpdate(loop.state, nowMs()),
   );
   link.fencingWatchdog = watchdog;
@@ -129,5 +130,6 @@ export function renewFencingWatchdog(
   state: State,
 ): void {
   const nowMs = clock.nowMs();
+  watchdog?.setRole(state.volatile.leading?.stage === "established" ? "primary" : "replica");
   watchdog?.renew(buildWatchdogUpdate(state, nowMs), nowMs);
 }

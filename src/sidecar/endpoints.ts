@@ -6,13 +6,17 @@ import type { ClusterConfig, NodeConfig } from "../config/cluster_config.js";
 import { isLoopback } from "../config/hosts.js";
 import { redactSettings } from "../config/redaction.js";
 import { type LeadershipLog, leaderships } from "../core/status/leaderships.js";
+import { mustFenceWithinMs } from "../core/term/lease_deadlines.js";
 import { renderGauges } from "../http/gauges.js";
+import { passingChecks } from "../http/health.js";
 import type { HttpListener } from "../http/listener.js";
+import { memberBody } from "../http/patroni.js";
 import { type PostgresTimes, renderPatroniMetrics } from "../http/patroni_metrics.js";
 import { type RouteOptions, routeRequest } from "../http/routes.js";
 import { ResponseCache } from "../http/scheduling.js";
 import type { View, ViewResult } from "../http/view.js";
 import { withTimeout } from "../platform/polling.js";
+import { isRunning, type ProcessId } from "../platform/proc_table.js";
 import { ServiceManager, SystemdWatchdog } from "../platform/systemd/notify.js";
 import type { Loop } from "../runtime/loop.js";
 import type { ClockPort, StorePort } from "../runtime/ports.js";
@@ -22,13 +26,14 @@ import type { Callback } from "./callbacks/callback.js";
 import { createCallbacks } from "./callbacks/events.js";
 import type { LocalSettings } from "./cluster_settings/local_settings.js";
 import type { KubernetesNode } from "./kubernetes.js";
-import type { Backups } from "./local_node.js";
+import type { Backups, LocalNode } from "./local_node.js";
 import type { OpenPorts } from "./privileges/privileged_ports.js";
 import type { RecentHistory } from "./recent_history.js";
+import { startResponder, stopResponder } from "./restart_responder.js";
 import { LoopSource, snapshotOptions } from "./status_source.js";
 
 /** Queries reject if PostgreSQL is unavailable, and block for as long as it hangs. */
-interface PostgresQueries {
+interface PostgresQueries extends Pick<LocalNode, "instance" | "onDisk"> {
   readonly settings: Pick<LocalSettings, "effective"> | null;
   /** Reads the leadership history stored on this node. */
   leadershipLog(): Promise<LeadershipLog>;
@@ -68,6 +73,9 @@ export class Endpoints {
   private readonly manager: ServiceManager;
   private readonly watchdog: SystemdWatchdog;
   private readonly callbacks: readonly Callback[];
+  private postgresState: "managed" | "stopping" | "stopped" = "managed";
+  /** Set during a planned restart: the server that keeps running, and for how much longer it may. */
+  private leftRunning: { readonly postmaster: ProcessId; readonly remainingMs: () => number } | null = null;
 
   constructor(options: EndpointsOptions) {
     this.options = options;
@@ -82,7 +90,12 @@ export class Endpoints {
     this.responseCache = new ResponseCache({ scheduler, nowMs: () => options.clock.nowMs() });
     this.manager = new ServiceManager({ env: process.env, pid: process.pid, warn });
     this.watchdog = new SystemdWatchdog(this.manager, () => this.statusLine(), warn);
-    this.callbacks = createCallbacks(options);
+    this.callbacks = createCallbacks({
+      ...options,
+      fencedPrimary:
+        options.postgres.onDisk.running?.as.kind === "primary" && options.loop.state.volatile.leading === null,
+      hasStopped: () => this.postgresState === "stopped",
+    });
   }
 
   /** Called once the sidecar accepts connections from its peers. */
@@ -90,6 +103,7 @@ export class Endpoints {
     const { node, http, openPorts, logger } = this.options;
     // Null if several nodes share this host and the default port, and no port is configured for this one.
     const { port } = node.http;
+    await stopResponder(node, httpHost(node));
     await http.serve(
       port === null
         ? null
@@ -110,11 +124,32 @@ export class Endpoints {
 
   /**
    * Call before deciding whether PostgreSQL keeps running: a leader that prepares for a sidecar restart reports that it
-   * is not leading, which must not trigger callbacks.
+   * is not leading, which must neither trigger callbacks nor fail health checks.
    */
-  pauseCallbacks(): void {
+  prepareRestart(): void {
+    const { kubernetes, http, loop, clock, postgres } = this.options;
     for (const callback of this.callbacks) callback.pause();
-    this.options.kubernetes?.pause();
+    kubernetes?.pause();
+    const postmaster = postgres.instance()?.running.process;
+    if (postmaster?.startTicks == null) return;
+    const untilMs = clock.nowMs() + loop.state.config.timings.backWithinMs;
+    const remainingMs = () => Math.min(untilMs - clock.nowMs(), mustFenceWithinMs(loop.state, clock.nowMs()));
+    const view = this.source.lastView();
+    this.leftRunning = { postmaster, remainingMs };
+    http.held = {
+      passing: passingChecks(http.recentUrls, view),
+      body: JSON.stringify(memberBody(view, this.routes())),
+      isValid: () => loop.state.volatile.backWithinMs > 0 && remainingMs() > 0 && isRunning(postmaster),
+    };
+  }
+
+  private async startResponder(): Promise<void> {
+    const { node, http, logger } = this.options;
+    if (http.held === null || http.socket === null || this.leftRunning === null) return;
+    const { postmaster, remainingMs } = this.leftRunning;
+    await startResponder(node, http.socket, { ...http.held, postmaster, forMs: remainingMs() }).catch((err: unknown) =>
+      logger.warn({ err }, "could not keep answering health checks; they fail until the sidecar has restarted"),
+    );
   }
 
   /**
@@ -124,6 +159,8 @@ export class Endpoints {
    */
   async stopping(how: "fence" | "leave", isReload = false): Promise<void> {
     this.watchdog.stop();
+    if (how === "fence") [this.postgresState, this.options.http.held] = ["stopping", null];
+    const responding = isReload ? null : this.startResponder();
     for (const callback of this.callbacks) {
       if (how === "leave") callback.detach();
       else callback.start();
@@ -132,11 +169,12 @@ export class Endpoints {
     const statusText =
       how === "fence" ? "stopping PostgreSQL and shutting down" : "shutting down; PostgreSQL keeps running";
     await this.manager.send(isReload ? { STATUS: "reloading configuration" } : { STOPPING: "1", STATUS: statusText });
-    await withdrawn;
+    await Promise.all([withdrawn, responding]);
   }
 
   async close(): Promise<void> {
     this.options.recentHistory.close();
+    if (this.postgresState === "stopping") this.postgresState = "stopped";
     for (const callback of this.callbacks) callback.close();
     await this.options.http.release();
   }

@@ -15,6 +15,7 @@ import type { State } from "../core/state/state.js";
 import { keptSlots, relayedSlots } from "../core/status/kept_slots.js";
 import { termEvidence } from "../core/status/term_evidence.js";
 import { applyDelayMsOf } from "../core/view/apply_delay.js";
+import { shouldAcceptConnections } from "../core/view/client_path.js";
 import { probedAs } from "../core/view/health.js";
 import { runningMembers } from "../core/view/membership.js";
 import { leaderBehindRelay } from "../core/view/relays.js";
@@ -214,9 +215,13 @@ function applyDelaySource(node: NodeConfig, link: Link): (() => number) | undefi
   return () => (link.loop === null ? configuredMs : applyDelayMsOf(link.loop.state));
 }
 
-/** A node that cannot connect to its own server reports that itself: the network is not the cause. */
+/** Omits servers whose fault is already reported at their own node. */
 function acceptingConnections(state: State): readonly string[] {
-  return runningMembers(state).filter((id) => lookUp(state.volatile.peers, id)?.status?.cannotConnect !== true);
+  const failing = state.volatile.postgres.clientPaths.failed.map(({ node }) => node);
+  return runningMembers(state).filter((id) => {
+    const status = lookUp(state.volatile.peers, id)?.status;
+    return status != null && shouldAcceptConnections(status) && !failing.includes(id);
+  });
 }
 
 function peerAt({ host, port }: ServerAddress, { nodes }: ClusterConfig, self: NodeConfig, { loop }: Link) {

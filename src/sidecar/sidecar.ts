@@ -29,6 +29,7 @@ import type { CertificateReloader } from "../tls/certificate_reloader.js";
 import { DISK_TLS_FILES } from "../tls/files.js";
 import type { Transport } from "../transport/transport.js";
 import { BackupService } from "./backup/service.js";
+import { startClientPathProbes } from "./client_paths.js";
 import { ClientRouting } from "./client_routing.js";
 import { ReplicatedSettings } from "./cluster_settings/replicated_settings.js";
 import { checkDataDirLocation } from "./data_dir_checks.js";
@@ -150,32 +151,29 @@ async function startSidecar(
   problems.connect((report) => loop.deliver({ kind: "postgres", report }));
   await local.begin(loop);
   settings.start(loop, local, (event) => logCoreEvent(event, metrics, log));
+  const running = { ...parts, loop, clock, kubernetes };
   const endpoints = new Endpoints({
-    ...parts,
+    ...running,
     version: options.version,
-    loop,
-    clock,
     metrics,
     logger: log.logger,
     observedMs: () => link.observedMs,
     postgres: local,
     openPorts,
     recentHistory,
-    kubernetes,
     http,
   });
   await endpoints.start();
   membership.start(loop, transport);
+  const stopProbes = startClientPathProbes(parts, loop, local);
   link.backups?.start();
   const reloader = startAutomaticReload({ ...parts, loadStatus, apply, privileged, certificates, loop, problems });
   return {
     failed,
     stop: once(async (how) => {
+      stopProbes();
       await Promise.all([reloader?.close(how), membership.stop(how), link.backups?.stop(how)]);
-      await stopAll(
-        { loop, local, transport, certificates, endpoints, clock, environment, log, record, kubernetes, settings },
-        how,
-      );
+      await stopAll({ ...running, local, transport, certificates, endpoints, record, settings }, how);
     }),
   };
 }
@@ -310,7 +308,7 @@ type Parts = {
 async function stopAll(parts: Parts, mode: ShutdownMode): Promise<void> {
   const { loop, local, transport, certificates, endpoints, clock, environment, log, record, kubernetes } = parts;
   if (mode === "hand_over") await switchOverBeforeShutdown({ loop, clock, kubernetes });
-  else if (keepsPostgresRunning(mode)) endpoints.pauseCallbacks();
+  else if (keepsPostgresRunning(mode)) endpoints.prepareRestart();
   const cached = parts.settings.stop();
   const how = (await local.mayKeepRunning(mode)) ? "leave" : "fence";
   // Notify the peers that this node is no longer leader, so that they hold an election while PostgreSQL is being

@@ -2,7 +2,7 @@ import type { Snapshot, SnapshotOptions } from "../api/status_snapshot.js";
 import type { ClusterConfig } from "../config/cluster_config.js";
 import type { State } from "../core/state/state.js";
 import type { RequestScheduler } from "../http/scheduling.js";
-import { buildView, type StatusSource, type ViewResult } from "../http/view.js";
+import { buildView, type StatusSource, type View, type ViewResult } from "../http/view.js";
 import type { Loop } from "../runtime/loop.js";
 import type { ClockPort } from "../runtime/ports.js";
 
@@ -35,7 +35,7 @@ export class LoopSource implements StatusSource {
   }
 
   async readView(): Promise<ViewResult> {
-    const { loop, clock, turns, observedMs } = this.options;
+    const { clock, turns } = this.options;
     const requestedMs = clock.nowMs();
     while (!this.refreshState()) {
       const waitedMs = clock.nowMs() - requestedMs;
@@ -45,10 +45,15 @@ export class LoopSource implements StatusSource {
       // Waiting probes all wake up at once, so yield between them.
       await turns.next();
     }
+    return { kind: "current", view: this.lastView() };
+  }
+
+  /** The view of the last step, without proof that the loop still runs. */
+  lastView(): View {
+    const { loop, clock, observedMs } = this.options;
     const { state } = loop;
     const nowMs = clock.nowMs();
-    const view = buildView(state, { nowMs, observedAgoMs: nowMs - observedMs() }, () => this.snapshotFor(state));
-    return { kind: "current", view };
+    return buildView(state, { nowMs, observedAgoMs: nowMs - observedMs() }, () => this.snapshotFor(state));
   }
 
   /** Builds at most one snapshot per state. */

@@ -58,6 +58,7 @@ export function actionText(action: PostgresAction): string {
       return `${action.kind.replace("_", " ")}${action.keepPrevious ? `, keeping previous.${action.keepPrevious.term}` : ""}`;
     case "revoke":
       if (action.discardOutside !== undefined) return "discard diverged WAL";
+      if (action.withoutListener) return "revoke without a TCP listener";
       return action.restartFirst ? "revoke with restart" : "revoke";
     case "set_client_access":
       return action.open ? "open client access" : "close client access";

@@ -354,9 +354,11 @@ export class PostgresModel {
     return this.append(term, { record });
   }
 
+  private withoutListener: true | undefined;
+
   private revoke(
     op: number,
-    { restartFirst, acceptsUnreplayed, noRelaySlots }: Extract<PostgresAction, { kind: "revoke" }>,
+    { restartFirst, acceptsUnreplayed, noRelaySlots, withoutListener }: Extract<PostgresAction, { kind: "revoke" }>,
   ): PostgresReport {
     if (this.data === "absent") return { kind: "failed", op, reason: "there is no data directory", data: "absent" };
     if (this.rewindInterrupted)
@@ -377,12 +379,14 @@ export class PostgresModel {
     if (
       this.primary !== null ||
       !this.running ||
+      this.withoutListener !== withoutListener ||
       (restartFirst && (this.partialEntry ?? this.emptyTimeline) !== null)
     ) {
       this.stop();
       this.emptyTimeline = null;
       if (restartFirst && !this.keepsPartialEntry) this.partialEntry = null;
     } else this.receiver = null;
+    this.withoutListener = withoutListener;
     this.running = true;
     if (acceptsUnreplayed !== true) this.replayed = null;
     const { position, rulesets, clientAccess, partialEntry, emptyTimeline, replayLsn } = this;

@@ -1,3 +1,4 @@
+import type { PostgresReport } from "../../src/core/messages/postgres.js";
 import { PROBE_PENDING_MS, type ProbeReport } from "../../src/core/messages/probes.js";
 
 /** Parses `connect|flush ok|hangs|fails ERROR`. */
@@ -7,4 +8,13 @@ export function parseProbe([probe, outcome, ...error]: readonly string[]): Probe
   if (outcome === "hangs") return { kind: "probed", probe, result: { kind: "pending", ms: PROBE_PENDING_MS } };
   if (outcome === "fails") return { kind: "probed", probe, result: { kind: "failed", error: error.join(" ") } };
   throw new Error(`unknown probe outcome ${outcome}`);
+}
+
+/** Parses `-n1 +n2`: the probe of n1 has failed, and that of n2 has passed. `!n1` is a login error. */
+export function parsePaths(words: readonly string[]): PostgresReport {
+  const nodes = (sign: string) => words.filter((word) => word.startsWith(sign)).map((word) => word.slice(1));
+  const failed = ["-", "!"].flatMap((sign) =>
+    nodes(sign).map((node) => ({ node, error: "", failsLogin: sign === "!" })),
+  );
+  return { kind: "client_paths_observed", paths: { failed, passed: nodes("+") } };
 }

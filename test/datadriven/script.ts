@@ -12,7 +12,7 @@ import { leaseLine } from "./lease_line.js";
 import { nodeLine, readsLine, rejoinLine, voteLine } from "./node_line.js";
 import { deliverPoolerResponses, routeLine } from "./poolers.js";
 import { RULESETS_DROPPED } from "./postgres_model.js";
-import { parseProbe } from "./probe_text.js";
+import { parsePaths, parseProbe } from "./probe_text.js";
 import { declareOnlyInstance, relocate, switchToOtherCopy } from "./relocation.js";
 import { directoriesLine, requestRestore } from "./restore.js";
 import { simulate } from "./simulate.js";
@@ -51,6 +51,7 @@ import { World } from "./world.js";
  *   unanswered N MS                            PostgreSQL has not responded to a poll for MS
  *   probe N connect|flush ok|hangs|fails ERROR
  *                                              report the result of a health probe
+ *   paths N [-FAILED|!LOGIN_FAILED|+PASSED]... report the probes along a client's path
  *   gone N                                     the last process of a killed PostgreSQL server has exited
  *   cut A-B · cut A->B · heal                  partition in both directions or in one; remove all partitions
  *   hold KIND A->B · release [KIND A->B]       KIND: recruit promote catch_up follow answer any status ack, wal (no
@@ -438,6 +439,9 @@ export class Script {
         return world.settle();
       case "probe":
         first().loop?.deliver({ kind: "postgres", report: parseProbe(args.slice(1)) });
+        return world.settle();
+      case "paths":
+        first().loop?.deliver({ kind: "postgres", report: parsePaths(args.slice(1)) });
         return world.settle();
       case "had-promised": {
         const disk = world.durableOf(first());

@@ -62,6 +62,10 @@ export const LOG_EVENT_MEANINGS: Meanings = {
       "A line of the PostgreSQL log, if `QUORATE_FORWARD_POSTGRES_LOG` is `on`, regardless of `log.level`. A line over 8 kB is cut off and has `truncated`.",
     probe_failed: "A health probe of the local PostgreSQL server failed or timed out.",
     probe_recovered: "A health probe that had failed succeeds again.",
+    client_path_failed:
+      "New clients cannot use the server of `peer`: a login, a tablespace or a session library fails.",
+    listener_stopped: "PostgreSQL is restarted without a TCP listener, because this node cannot serve clients.",
+    listener_started: "PostgreSQL is restarted with its TCP listener.",
     started_afresh: "PostgreSQL is restarted from the last complete WAL record.",
     wal_damaged: "The local WAL is corrupt, so the node does not vote.",
     delayed_data_kept: "A delayed observer cannot stream. It is not cloned or rewound until an operator decides.",

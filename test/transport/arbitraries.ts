@@ -546,7 +546,11 @@ export const nodeStatus: fc.Arbitrary<NodeStatus> = fc.oneof(
   })),
   withoutSettings.map((status) => ({ ...status, knowsRegions: true, restarted: true, removes: ["n1"] })),
   withoutSettings.map((status) => ({ ...status, cannotConnect: true, cannotFlush: true })),
-  withoutSettings.map((status) => ({ ...status, durableReads: true })),
+  withoutSettings.map((status) => ({
+    ...status,
+    durableReads: true,
+    clientPaths: { failed: [{ node: "n1", error: "refused", failsLogin: true }], passed: ["n2"] },
+  })),
   fc
     .tuple(withoutSettings, orNull(lsn))
     .map(([status, from]) => ({ ...status, knowsWitnesses: true, witness: { from } })),

@@ -134,14 +134,16 @@ interface StepDownOptions {
   readonly tryRemedy?: (ctx: StepContext, leading: Leading) => boolean;
   /** The fault is known to be in this node's own server. */
   readonly isUnhealthy?: boolean;
+  /** The acceptable successors. Default: all nodes. */
+  readonly among?: readonly NodeId[];
 }
 
-function stepDownIfReplaceable(
+export function stepDownIfReplaceable(
   ctx: StepContext,
   leading: Leading,
   code: string,
   reason: string,
-  { tryRemedy = () => false, isUnhealthy = false }: StepDownOptions = {},
+  { tryRemedy = () => false, isUnhealthy = false, among }: StepDownOptions = {},
 ): void {
   const { progress, nowMs, election } = ctx.volatile;
   const { detectMs, stallCooldownMs } = ctx.config.timings;
@@ -153,6 +155,7 @@ function stepDownIfReplaceable(
   const disksCatchUp = progress.disksBusyMs !== null && !hasPassed(ctx, progress.disksBusyMs, detectMs);
   if (disksCatchUp && !refusesConnections(ctx)) return;
   if (successor === null || tryRemedy(ctx, leading)) return;
+  if (among?.includes(successor) === false) return;
   const notBeforeMs = nowMs + detectMs;
   ctx.set({
     progress: {

@@ -11,6 +11,7 @@ import type { SettingsStatus } from "./cluster_settings.js";
 import type { Removal } from "./forks.js";
 import type { ChangeSummary, EnforcedSetting, Findings, NodeFacts } from "./informational.js";
 import type { DiskSpace, ObservedSettings, Problem } from "./postgres_facts.js";
+import type { ClientPaths } from "./probes.js";
 import type { RegionEvidence } from "./region_evidence.js";
 import type { RelayStatus } from "./relays.js";
 import type { TlsOffer } from "./replication_tls.js";
@@ -339,6 +340,8 @@ export interface NodeStatus extends Findings, RelayStatus, RegionEvidence {
   readonly room?: DiskSpace;
   /** Nodes that this node could not follow, because it cannot log in to their servers. Absent if there are none. */
   readonly unreached?: readonly NodeId[];
+  /** Absent if there is nothing to report, and before 0.3.0. */
+  readonly clientPaths?: ClientPaths;
   /** Follower only: it is not receiving WAL because it is busy with earlier WAL, usually waiting for its disk. */
   readonly receiverBusy?: boolean;
   /** Standby only, for health checks and display: no election can lose what it shows to clients. */

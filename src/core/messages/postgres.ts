@@ -14,6 +14,7 @@ import type {
   RestartRecord,
   WalDamage,
 } from "./postgres_facts.js";
+import type { ClientPaths } from "./probes.js";
 import type { SetRelayed } from "./relays.js";
 import type { TlsOffer } from "./replication_tls.js";
 import type { KeepPrevious, PromoteCopyReport, RestoreAction } from "./restore.js";
@@ -46,6 +47,8 @@ export type PostgresAction =
       readonly restartFirst?: true;
       /** With large replay lag, report the position immediately, with a `replayLsn`. `replay_ended` follows later. */
       readonly acceptsUnreplayed?: true;
+      /** Run without a TCP listener. A server that was started otherwise is restarted. */
+      readonly withoutListener?: true;
       /** Delayed observer only: first discard the WAL outside this history, unless some of it has been replayed. */
       readonly discardOutside?: History;
       /** If hot standby is blocked: append this leader's WAL before the start, without acknowledging it. */
@@ -81,6 +84,7 @@ export type PostgresAction =
   | { readonly kind: "cancel_catch_up" }
   /**
    * Apply `syncStandbyNames`, then promote to primary of `term`. A bootstrap with an empty position runs initdb first.
+   * A server without a TCP listener is restarted with one.
    */
   | {
       readonly kind: "promote";
@@ -282,6 +286,7 @@ export type ServerReport =
   | { readonly kind: "disk_space_observed"; readonly diskSpace: DiskSpace }
   /** Unsolicited, on every change: the nodes to whose servers this node cannot log in. */
   | { readonly kind: "reachability_observed"; readonly unreached: readonly NodeId[] }
+  | { readonly kind: "client_paths_observed"; readonly paths: ClientPaths }
   | { readonly kind: "tls_observed"; readonly offer: TlsOffer }
   /** Unsolicited, on every change until the node has data: what the backup repository holds. */
   | { readonly kind: "repository_observed"; readonly repository: RepositoryState }

@@ -1,5 +1,7 @@
 /** Health probes of the local PostgreSQL server: docs/development/protocol.md#health-probes */
 
+import type { NodeId } from "../ruleset/ruleset.js";
+
 /** `connect`: open a new connection. `flush`: flush WAL on a primary, sync a small file on a standby. */
 export type ProbeKind = "connect" | "flush";
 
@@ -22,3 +24,22 @@ export const PROBE_EVERY_MS = 1_000;
 export const PROBE_PENDING_MS = 500;
 /** A primary probes its disk when pending WAL has not been flushed after this long, in ms. */
 export const FLUSH_GRACE_MS = 250;
+
+/**
+ * A node's probes along a client's path: docs/development/protocol.md#client-path-probes. An entry for another node
+ * is about a login over TCP, and one for the node itself about its tablespaces and session libraries.
+ */
+export interface ClientPaths {
+  readonly failed: readonly PathFault[];
+  /** Empty unless a server fails. Lists the nodes that have passed since then. */
+  readonly passed: readonly NodeId[];
+}
+
+export interface PathFault {
+  readonly node: NodeId;
+  readonly error: string;
+  /** The server answers a login with an error, after which a multi-host driver tries no other host. */
+  readonly failsLogin: boolean;
+}
+
+export const NO_CLIENT_PATHS: ClientPaths = Object.freeze({ failed: [], passed: [] });

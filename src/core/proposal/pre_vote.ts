@@ -14,6 +14,7 @@ import type { NodeReply } from "../state/election.js";
 import { memoizeByState } from "../state/memoize.js";
 import type { State, Suspicion } from "../state/state.js";
 import { isAdopting } from "../view/adoption.js";
+import { pathFailures } from "../view/client_path.js";
 import { isProbeFailing, reportsFailingProbe } from "../view/health.js";
 import { corroborates } from "../view/leaders.js";
 import { isMember, mayCoordinate, membersWithStatus, newestTrustedRulesets } from "../view/membership.js";
@@ -89,7 +90,7 @@ function hasLaterLeader({ role, term, suspects }: NodeStatus, reason: Suspicion)
 export const byRank = memoizeByState((state: State): ((a: NodeId, b: NodeId) => number) => {
   const { config, durable, volatile } = state;
   const local = { systemIdentifier: durable.systemIdentifier, postgres: postgresState(state) };
-  const unreached = unreachedByMembers(state);
+  const unreached = [...unreachedByMembers(state), ...pathFailures(state).map(({ node }) => node)];
   const unreachablePenalty = (id: NodeId) => FAULT_WEIGHT * unreached.filter((other) => other === id).length;
   const ownHealth = healthScore(isProbeFailing(state));
   // Computed now rather than in the comparator, which may be called after the state has changed.

@@ -9,6 +9,7 @@ import { applyDelayMsOf, describeStoppedDelay } from "../view/apply_delay.js";
 import { lacksLeadersSettings } from "../view/cluster_settings.js";
 import type { History } from "../wal/history.js";
 import { TERM_NONE } from "../wal/position.js";
+import { listenerOption } from "./tcp_listener.js";
 
 /** Whether the running server has a delay that it must not have, or the reverse. Stopping replication restarts it. */
 export function hasWrongDelay(ctx: StepContext): boolean {
@@ -25,7 +26,10 @@ export function discardDivergedWal(ctx: StepContext, following: Following, histo
     if (keepDelayedData(ctx, following, "diverged")) return;
     ctx.setPostgres({ retryAtMs: ctx.nowMs + ctx.config.timings.unservedMs });
   } else ctx.setPostgres({ delay: "discarding" });
-  ctx.operate({ kind: "revoke", syncStandbyNames: null, followers: [], discardOutside: history }, following.term);
+  ctx.operate(
+    { kind: "revoke", ...listenerOption(ctx), syncStandbyNames: null, followers: [], discardOutside: history },
+    following.term,
+  );
   ctx.setPostgres({ finalPosition: null });
 }
 

@@ -2,6 +2,7 @@
 
 import { LEADER_FAILURES_MAX } from "../limits.js";
 import type { ServerReport } from "../messages/postgres.js";
+import type { ClientPaths } from "../messages/probes.js";
 import { compact, effectiveRulesetsOf } from "../ruleset/effective_rulesets.js";
 import { NOT_STREAMING, STOPPED } from "../state/postgres.js";
 import type { StepContext } from "../state/step_context.js";
@@ -67,11 +68,11 @@ export function onReport(ctx: StepContext, report: ServerReport): void {
       ctx.setPostgres({ room: report.diskSpace });
       return;
     case "reachability_observed":
-      ctx.setPostgres({ unreached: report.unreached });
-      return;
+      return ctx.setPostgres({ unreached: report.unreached });
+    case "client_paths_observed":
+      return onClientPaths(ctx, report.paths);
     case "tls_observed":
-      ctx.setPostgres({ tlsOffer: report.offer });
-      return;
+      return ctx.setPostgres({ tlsOffer: report.offer });
     case "unmanaged_observed":
       // The last inspection may be reported after the recruitment that took over the server.
       if (ctx.postgres.data === "unmanaged") ctx.setPostgres({ unadopted: report.unmanaged });
@@ -122,6 +123,13 @@ export function trackStreaming(ctx: StepContext, streaming: boolean): void {
 export function resetUnservedTimeout(ctx: StepContext): void {
   const { receiver } = ctx.postgres;
   if (receiver !== null) ctx.setPostgres({ receiver: { ...receiver, connectStartedMs: ctx.nowMs } });
+}
+
+function onClientPaths(ctx: StepContext, clientPaths: ClientPaths): void {
+  for (const { node: peer, error } of clientPaths.failed)
+    if (ctx.postgres.clientPaths.failed.every(({ node }) => node !== peer))
+      ctx.logEvent("error", "client_path_failed", `new clients cannot use PostgreSQL on ${peer}: ${error}`, { peer });
+  ctx.setPostgres({ clientPaths });
 }
 
 /** Progress is only shown by `quorate status`; no decision depends on it. */

@@ -35,6 +35,7 @@ import { mayAppend, mayReclone, swapDamaged } from "./damaged_wal.js";
 import { discardDivergedWal, hasWrongDelay, keepDelayedData } from "./delayed.js";
 import { changesUpstream, connectToRelay, updateRelayState } from "./relay.js";
 import { tryRewind } from "./rewind.js";
+import { changeListener, listenerOption } from "./tcp_listener.js";
 
 /** Starts the next operation on the local PostgreSQL, unless this node is the leader. */
 export function manageStandby(ctx: StepContext): void {
@@ -53,6 +54,9 @@ export function manageStandby(ctx: StepContext): void {
   if (!hasPassed(ctx, postgres.retryAtMs)) return;
   if (delaysRestart(ctx)) return;
   const { following } = volatile;
+  // This server would reject clients for as long as it ran.
+  if (postgres.data === "wrong_system_id" && postgres.rejectsSinceMs !== null)
+    ctx.operate({ kind: "stop" }, ctx.durable.promise.term);
   if (postgres.data === "wrong_system_id" || postgres.data === "unmanaged") return;
   if (postgres.data === "rewind_incomplete") {
     if (following?.ready != null) cloneOrSwap(ctx, following);
@@ -64,7 +68,7 @@ export function manageStandby(ctx: StepContext): void {
     if (following?.ready != null && !hasLostData(ctx.state())) cloneOrSwap(ctx, following);
     return;
   }
-  if (hasWrongDelay(ctx)) {
+  if (changeListener(ctx) || hasWrongDelay(ctx)) {
     ctx.setPostgres({ finalPosition: null });
     return stopReplication(ctx);
   }
@@ -111,7 +115,8 @@ function stopReplication(ctx: StepContext): void {
   // Before the first ruleset, only a complete replay shows whether the data counts at all.
   const early = hadData && adopting == null && !ctx.postgres.restartFirst ? ({ acceptsUnreplayed: true } as const) : {};
   const noRelaySlots = !ctx.postgres.relay.mayHaveSlots;
-  const action = { kind: "revoke", noRelaySlots, ...promotionSettings(ctx), ...restartOption, ...early } as const;
+  const options = { ...promotionSettings(ctx), ...listenerOption(ctx), ...restartOption, ...early };
+  const action = { kind: "revoke", noRelaySlots, ...options } as const;
   const { following, pending } = ctx.volatile;
   if (following !== null && pending === null && mayAppend(ctx, following) && isServed(ctx, following))
     ctx.operate({ ...action, appendFrom: { leader: following.leader, term: following.term } }, promise.term);
@@ -365,6 +370,7 @@ function finishRejoin(ctx: StepContext, following: Following): void {
   const isSteady = hasPassed(ctx, postgres.receiver.streamsSinceMs ?? ctx.nowMs, ctx.config.timings.detectMs);
   if (postgres.archiveTerm !== TERM_NONE && isSteady) ctx.setPostgres({ archiveTerm: TERM_NONE });
   if (postgres.delay === "unserved" && isSteady) ctx.setPostgres({ delay: "active", slotLostInTerm: TERM_NONE });
+  if (postgres.listener !== "on") return;
   if (postgres.clientAccess === "closed" && ctx.config.witness !== true && !lacksLeadersSettings(ctx)) {
     if (mayShowOwnWal(ctx, following)) ctx.operate({ kind: "set_client_access", open: true }, postgres.receiver.term);
     return;

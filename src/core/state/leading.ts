@@ -86,6 +86,8 @@ export interface Progress {
   readonly unresponsiveSinceMs: number | null;
   /** The health probes of the local server, also on a follower; null for one that succeeds. */
   readonly probes: Readonly<Record<ProbeKind, ProbeFailure | null>>;
+  /** Since when new clients could use another node, but not this primary. */
+  readonly unusableSinceMs: number | null;
   /** The last time that the followers were blocked on their disks and could not receive WAL, or null. */
   readonly disksBusyMs: number | null;
   /** After stepping down for lack of progress, this node leaves elections to the others until this time. */
@@ -104,6 +106,7 @@ export const NO_PROGRESS: Progress = Object.freeze({
   walWaitingSinceMs: null,
   unresponsiveSinceMs: null,
   probes: Object.freeze({ connect: null, flush: null }),
+  unusableSinceMs: null,
   disksBusyMs: null,
   abstainUntilMs: 0,
   mustLeadUntilMs: 0,

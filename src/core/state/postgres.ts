@@ -9,6 +9,7 @@ import type {
   StartupData,
   WalDamage,
 } from "../messages/postgres_facts.js";
+import { type ClientPaths, NO_CLIENT_PATHS } from "../messages/probes.js";
 import type { TlsOffer } from "../messages/replication_tls.js";
 import type { UnmanagedPostgres } from "../messages/unmanaged.js";
 import type { NodeId, RepositoryState, RulesetRecord } from "../ruleset/ruleset.js";
@@ -79,6 +80,11 @@ export interface LocalPostgres {
   /** No election can lose what this standby shows to clients (`term/durable_reads.ts`). */
   readonly durableReads: boolean;
   readonly clientAccess: "closed" | "open";
+  /** `on`, or why PostgreSQL is to run without a TCP listener (`standby/tcp_listener.ts`). */
+  readonly listener: "on" | "cut_off" | "not_streaming" | "files_unusable" | "login_fails";
+  readonly listenerChangedMs: number;
+  /** Since when the server has rejected clients that another node might serve. */
+  readonly rejectsSinceMs: number | null;
   readonly op: { readonly id: OpId; readonly what: string; readonly term: Term } | null;
   readonly retryAtMs: number;
   /** The latest time at which a failed primary is restarted. See `delaysRestart` in `standby/standby_manager.ts`. */
@@ -116,6 +122,7 @@ export interface LocalPostgres {
   readonly room: DiskSpace | null;
   /** Nodes that this node could not follow. */
   readonly unreached: readonly NodeId[];
+  readonly clientPaths: ClientPaths;
   /** From the running server or an earlier one. */
   readonly tlsOffer: TlsOffer;
   /** Checked only until the node has data. */
@@ -192,6 +199,9 @@ export function initialPostgresState(data: StartupData): LocalPostgres {
     receiverBusy: false,
     durableReads: false,
     clientAccess: "closed",
+    listener: "on",
+    listenerChangedMs: 0,
+    rejectsSinceMs: null,
     op: null,
     retryAtMs: 0,
     restartAtMs: 0,
@@ -213,6 +223,7 @@ export function initialPostgresState(data: StartupData): LocalPostgres {
     troubles: [],
     room: null,
     unreached: [],
+    clientPaths: NO_CLIENT_PATHS,
     tlsOffer: "unknown",
     repository: "unchecked",
     findings: NO_FINDINGS,

@@ -21,6 +21,7 @@ import { grantOf } from "../term/lease_granted.js";
 import { leaseRequestOf, leaseWaitMs } from "../term/lease_held.js";
 import { applyDelayMsOf, applyDelayProblems } from "../view/apply_delay.js";
 import { blockedStandbyProblems } from "../view/blocked_standby.js";
+import { listenerProblems } from "../view/client_path.js";
 import { forkProblems, ownRemoval } from "../view/forks.js";
 import { healthProblems } from "../view/health.js";
 import { suspectedTerm } from "../view/leaders.js";
@@ -139,6 +140,8 @@ export function buildStatus(state: State, before?: NodeStatus): NodeStatus {
   if (config.tls === true) status.replicationTls = postgres.tlsOffer;
   if (postgres.durableReads) status.durableReads = true;
   if (postgres.room !== null) status.room = postgres.room;
+  const { clientPaths } = postgres;
+  if (clientPaths.failed.length + clientPaths.passed.length > 0) status.clientPaths = clientPaths;
   if (postgres.unreached.length > 0) status.unreached = postgres.unreached;
   if (volatile.progress.probes.connect !== null) status.cannotConnect = true;
   if (volatile.progress.probes.flush !== null) status.cannotFlush = true;
@@ -204,6 +207,7 @@ function collectProblems(state: State): readonly Problem[] {
     ...applyDelayProblems(state),
     ...restoredDataProblems(state),
     ...blockedStandbyProblems(state),
+    ...listenerProblems(state),
   ];
   const { troubles: problems } = state.volatile.postgres;
   return own.length === 0 ? problems : [...own, ...problems];

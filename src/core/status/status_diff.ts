@@ -98,6 +98,7 @@ const FIELDS: { readonly [K in Exclude<keyof NodeStatus, keyof Findings>]-?: Fie
   troubles: { shown: textOf(({ text }) => text) },
   room: { acted: (room) => room?.lacking, shown: (room) => room?.freeBytes },
   unreached: { acted: (unreached) => unreached?.join("+") },
+  clientPaths: { acted: (paths) => paths && JSON.stringify(paths) },
   // Under load this changes with every poll, and the next heartbeat is soon enough.
   receiverBusy: NOT_COMPARED,
   durableReads: WITH_HEARTBEAT,

@@ -23,6 +23,8 @@ export interface FencingWatchdogOptions {
   readonly user: OsUser;
   /** Milliseconds since boot. */
   readonly nowMs: () => number;
+  /** A shell script that runs once PostgreSQL is fenced, with the node's last role in `$role`. */
+  readonly afterFencing?: string;
   readonly warn: (text: string, cause: unknown) => void;
 }
 
@@ -58,6 +60,7 @@ export class FencingWatchdog {
   private stopped = false;
   /** The postmaster that was last sent to the watchdog, as `PID:START_TICKS`. */
   private postmaster = "-";
+  private role = "replica";
 
   private constructor(options: FencingWatchdogOptions, boot: string, renewal: WatchdogUpdate) {
     this.options = options;
@@ -105,6 +108,12 @@ export class FencingWatchdog {
     this.send(this.fields().join(" "));
   }
 
+  setRole(role: "primary" | "replica"): void {
+    if (this.stopped || role === this.role) return;
+    this.role = role;
+    this.send(`role ${role}`);
+  }
+
   /** Returns whether a different postmaster has been started or adopted. */
   private updatePostmaster(): boolean {
     const before = this.postmaster;
@@ -149,16 +158,17 @@ export class FencingWatchdog {
   }
 
   private async spawnProcess(before: readonly ProcessId[] = []): Promise<void> {
-    const { dataDir, stateDir, user, warn } = this.options;
+    const { dataDir, stateDir, user, warn, afterFencing } = this.options;
     this.updatePostmaster();
     const args = [...WATCHDOG_ARGUMENTS, dataDir, restartRecordPath(stateDir), ...this.fields(), this.postmaster];
-    const child = spawn("bash", args, {
+    const child = spawn("bash", [...args, this.role], {
       detached: true,
       // As the PostgreSQL user, the watchdog needs no capability to inspect and kill the server or to write the restart
       // record.
       ...(user.drop ? { uid: user.uid, gid: user.gid } : {}),
       cwd: "/",
-      env: childEnvironment(process.env),
+      // Other users can read a command line, and the script may contain a secret.
+      env: { ...childEnvironment(process.env), QUORATE_AFTER_FENCING: afterFencing ?? "" },
       stdio: ["pipe", "ignore", "inherit"],
     });
     this.child = child;

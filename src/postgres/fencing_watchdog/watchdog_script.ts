@@ -16,7 +16,7 @@
  * their working directory. The log line is written in the background for the same reason.
  *
  * At the deadline, the watchdog stops PostgreSQL as `fence` does: SIGQUIT, then SIGKILL, to the children first, while
- * the postmaster is frozen.
+ * the postmaster is frozen. It then starts the script in QUORATE_AFTER_FENCING, with the ROLE of the last `role ROLE`.
  *
  * Time comes from /proc/uptime, which includes suspension and ignores wall clock changes. `read -t` uses the wall clock
  * and may time out early, in which case the partial line is kept. The watchdog drains its pipe before firing, so if it
@@ -25,7 +25,7 @@
  */
 const WATCHDOG_SCRIPT = `
 trap '' USR1
-data=$1 record_file=$2 until=$3 grace=$4 record=$5 postmaster=$6
+data=$1 record_file=$2 until=$3 grace=$4 record=$5 postmaster=$6 role=$7
 gone= part= now=0 slice=0
 exec 3<> <(:)
 nap() { read -r -t "$1" -u 3 _; }
@@ -63,23 +63,27 @@ report() {
   printf '{"level":"warn","time":"%s.%.3sZ","mark":"fuse_burnt","msg":"%s: the fencing watchdog is stopping PostgreSQL in %s"}\\n' \\
     "$at" "\${EPOCHREALTIME#*[.,]}" "$1" "$data" >&2
 }
+finish() {
+  [[ -z $QUORATE_AFTER_FENCING ]] || (eval "$QUORATE_AFTER_FENCING") </dev/null &>/dev/null &
+  exit "$1"
+}
 # Returns without fencing if the sidecar sends another line.
 fire() {
   list
-  (( \${#all[@]} )) || exit 0
   has_input && return
+  (( \${#all[@]} )) || finish 0
   send QUIT "\${roots[@]}"
   report "$1" &
   for _ in {1..5}; do has_input && return; nap 0.02; done
   for _ in {1..500}; do
     list
-    (( \${#all[@]} )) || exit 0
     has_input && return
+    (( \${#all[@]} )) || finish 0
     send STOP "\${roots[@]}"
     send KILL "\${others[@]}" "\${roots[@]}"
     nap 0.02
   done
-  exit 1
+  finish 1
 }
 # /proc/uptime has a resolution of 10 ms. If it becomes unreadable, add the time spent waiting instead.
 read_uptime() {
@@ -118,6 +122,7 @@ while :; do
   fi
   [[ $line == off ]] && exit 0
   [[ $line == "postmaster "* ]] && { postmaster=\${line#postmaster }; continue; }
+  [[ $line == "role "* ]] && { role=\${line#role }; continue; }
   [[ $line == "until "* ]] && fire_at "\${line#until }" "the sidecar did not restart in time"
   until=\${line%% *} line=\${line#* }
   grace=\${line%% *} record=\${line#* }
@@ -125,7 +130,7 @@ done
 `;
 
 /**
- * The bash arguments that precede the data directory, the record path, the first line and the postmaster. `-p` disables
- * BASH_ENV. `--norc` disables ~/.bashrc, which bash would read because it mistakes the Node.js pipe for a remote login.
+ * The bash arguments that precede the data directory, the record path, the first line, the postmaster and the role.
+ * `-p` disables BASH_ENV. `--norc` disables ~/.bashrc, which bash would read because it mistakes the Node.js pipe for a remote login.
  */
 export const WATCHDOG_ARGUMENTS: readonly string[] = ["--norc", "-p", "-c", WATCHDOG_SCRIPT, "quorate-fuse"];

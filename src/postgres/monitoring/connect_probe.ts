@@ -56,7 +56,7 @@ export function isRejection(error: unknown): boolean {
 }
 
 /** The driver's connect timeout, which has no code, or a full listen queue. */
-function isTimeout(error: unknown): boolean {
+export function isTimeout(error: unknown): boolean {
   return hasCode(error, "EAGAIN") || (error instanceof Error && error.message === "timeout expired");
 }
 

@@ -97,7 +97,7 @@ export class SettingsMonitor {
       if (this.running.instance() === instance) this.failed(errorMessage(error), error);
     } finally {
       if (this.running.instance() === instance)
-        await this.options.tls?.check(`${instance.running.pid} ${this.last?.loadedAt}`);
+        if (instance.hasListener) await this.options.tls?.check(`${instance.running.pid} ${this.last?.loadedAt}`);
       this.checking = false;
     }
   }

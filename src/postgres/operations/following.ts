@@ -208,8 +208,9 @@ export class Following {
     if (!(isUnread || (restartFirst && hasMoreWal)) || !(await lifecycle.couldStart())) return facts;
     await lifecycle.fence();
     if (restartFirst) await truncatePartialRecord({ dataDir, position: stopped.position });
-    const { syncStandbyNames, followers } = revocation;
-    return (await this.factsOf(await this.stopReplicationOnInstance({ syncStandbyNames, followers }))).facts;
+    const { syncStandbyNames, followers, withoutListener } = revocation;
+    const again = { syncStandbyNames, followers, ...(withoutListener && { withoutListener }) };
+    return (await this.factsOf(await this.stopReplicationOnInstance(again))).facts;
   }
 
   private async factsOf({ instance, ...end }: StoppedReplica) {
@@ -245,13 +246,17 @@ export class Following {
     // which stopping replication failed would fail again, for example because its socket was removed.
     if (lifecycle.maybePrimary || lifecycle.instance === null || lifecycle.instance === this.failedInstance)
       await lifecycle.fence();
+    const withoutListener = revocation.withoutListener === true;
+    // Without its binaries a server cannot start again, and its vote matters more than the listener.
+    if (lifecycle.instance?.hasListener === withoutListener && (!withoutListener || (await lifecycle.couldStart())))
+      await lifecycle.stop();
     await this.delayed.stopIfNeeded(revocation);
     const { appendFrom } = revocation;
     if (appendFrom !== undefined && lifecycle.instance === null) {
       const source = this.sources.of(appendFrom, "clone");
       await supplyLeaderWal(this.options.start, { source, term: appendFrom.term, signal: lifecycle.closing.signal });
     }
-    const instance = lifecycle.instance ?? (await lifecycle.start());
+    const instance = lifecycle.instance ?? (await lifecycle.start({ withoutListener }));
     syncNames.setVerified(null);
     this.followed = null;
     const extraSettings = requestedNames === null ? {} : { synchronous_standby_names: requestedNames };

@@ -85,6 +85,8 @@ export class Leading {
     const { lifecycle, following } = this;
     let position = action.position;
     if (action.bootstrapping && isEmptyPosition(position)) position = await this.initCluster();
+    // The promotion verifies that the restart has not changed the position.
+    else if (!lifecycle.requireInstance().hasListener) await following.revoke();
     let outcome = await this.tryPromote(action, position, permitted);
     if (outcome.kind === "refused" && outcome.code === "history_above") {
       // A safe start removes the history files of timelines that this node never reached:

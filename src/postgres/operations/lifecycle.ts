@@ -11,7 +11,7 @@ import { allowSidecarRole } from "../server/client_access_options.js";
 import { fence } from "../server/fence.js";
 import type { Instance } from "../server/instance.js";
 import { LogRotator } from "../server/log_files.js";
-import { serverPaths } from "../server/start_options.js";
+import { type SafeStartOptions, serverPaths } from "../server/start_options.js";
 import { startAccepted } from "../validation/accepted_settings.js";
 import { shutDownPrimary } from "./primary_restart.js";
 
@@ -91,19 +91,23 @@ export class ServerLifecycle extends EventEmitter<{ gone: [string]; over: []; re
     void this.settings.check();
   }
 
-  async start(start = this.options.start): Promise<Instance> {
+  async start(overrides: Partial<SafeStartOptions> = {}): Promise<Instance> {
+    const { dataDir, user } = this.options.start;
     if (this.closing.signal.aborted) throw new Error("the sidecar is shutting down");
     // A swap that failed midway has left a mixture of two data directories.
-    await finishSwap(start.dataDir, start.user);
-    await this.options.selectBinaries?.(readDataMajorVersion(start.dataDir));
-    await checkNotRestored(start.dataDir);
+    await finishSwap(dataDir, user);
+    await this.options.selectBinaries?.(readDataMajorVersion(dataDir));
+    await checkNotRestored(dataDir);
+    // A spread would evaluate the getters of settings that can change during the start.
+    const base = Object.defineProperties({}, Object.getOwnPropertyDescriptors(this.options.start)) as SafeStartOptions;
+    const start = Object.assign(base, overrides);
     const instance = await startAccepted(this.settings.accepted, start, this.options.warn, this.closing.signal);
     this.over();
     this.promoted = start.asPrimary === true;
     this.watch(instance);
     void this.settings.check();
     // Other nodes may connect as soon as this start is reported.
-    await this.options.tls?.check(String(instance.running.pid));
+    if (instance.hasListener) await this.options.tls?.check(String(instance.running.pid));
     return instance;
   }
 
@@ -173,7 +177,7 @@ export class ServerLifecycle extends EventEmitter<{ gone: [string]; over: []; re
     } finally {
       await instance.fence();
     }
-    return this.start({ ...this.options.start, asPrimary: true, synchronousStandbyNames, fenced });
+    return this.start({ asPrimary: true, synchronousStandbyNames, fenced });
   }
 
   /** Called for emergency fencing. Another node may be elected, and any further WAL would diverge from its timeline. */

@@ -172,7 +172,8 @@ export class Rejoining {
       term: action.term,
       source,
       start,
-      startReceiving: (receive) => this.lifecycle.start({ ...start, receive, deadlineMs: REVOKE_DEADLINE_MS }),
+      startReceiving: (receive) =>
+        this.lifecycle.start({ receive, withoutListener: true, deadlineMs: REVOKE_DEADLINE_MS }),
       signal: this.lifecycle.closing.signal,
       onProgress: (update) => report({ kind: "rewind_progress", op, ...update }),
       logLine,

@@ -120,6 +120,10 @@ export class Instance extends EventEmitter<{ gone: [string]; reachable: [boolean
     return this.options.start;
   }
 
+  get hasListener(): boolean {
+    return this.options.start.withoutListener !== true;
+  }
+
   get user(): OsUser {
     return this.options.start.user;
   }

@@ -31,6 +31,8 @@ export function changedParameterNames({ running, wanted, filed }: Settings): str
   const names = new Set([...running.keys(), ...wanted.keys(), ...Object.keys(filed)]);
   // The path of the generated file is not a user parameter.
   names.delete("config_file");
+  // The sidecar restarts a server without a TCP listener itself.
+  if (running.get("listen_addresses") === "") names.delete("listen_addresses");
   // Older sidecars put these on the command line. They now depend on the server's role.
   for (const name of Object.keys(LEADER_TIMEOUTS)) if (lookUp(filed, name) === undefined) names.delete(name);
   // PostgreSQL itself reports changes in the generated file, unless the parameter was on the command line at the last

@@ -159,7 +159,8 @@ export async function safeStart(options: SafeStartOptions): Promise<Started> {
   if (portConflict !== null) throw new Error(portConflict);
   const noCheckpoint = await checkpointDamage(dataDir).catch(undiagnosed);
   const logFrom = await logSize(paths.logFile);
-  const args = await startArguments({ ...options, socketDirs: access.publicSockets.dirs }, undefined, true);
+  const asStarted = options.withoutListener === true ? { ...options, listenAddresses: [] } : options;
+  const args = await startArguments({ ...asStarted, socketDirs: access.publicSockets.dirs }, undefined, true);
   let hasRun = false;
   const ended = new AbortController();
   try {
@@ -169,7 +170,7 @@ export async function safeStart(options: SafeStartOptions): Promise<Started> {
     const child = await spawnPostgres({ binaries, user, dataDir, args, logFile: paths.logFile });
     const identity = identify(child.pid);
     if (identity !== null)
-      await recordPostmaster(options, identity, { ...access, hasIdentFile: access.identFile !== null });
+      await recordPostmaster(asStarted, identity, { ...access, hasIdentFile: access.identFile !== null });
     // Fencing may have missed the process until it was recorded.
     options.fenced?.throwIfAborted();
     hasRun = true;

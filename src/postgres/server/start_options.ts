@@ -14,6 +14,8 @@ export interface SafeStartOptions {
   readonly stateDir: string;
   readonly port: number;
   readonly listenAddresses: readonly string[];
+  /** Ignores `listenAddresses` for this start: docs/development/protocol.md#tcp-listener */
+  readonly withoutListener?: boolean;
   readonly hba: Omit<HbaOptions, "clientAccess">;
   /** `postgres.ident`. */
   readonly ident?: readonly string[];

@@ -109,20 +109,29 @@ export class Callback {
       );
   }
 
+  /** A primary whose disk has failed must still release its virtual IP. */
+  private openOutput(): number {
+    try {
+      return openSync(this.options.outputFile, "w", 0o600);
+    } catch (err) {
+      this.options.log.warn({ err }, "could not open the output file of a callback; its output is discarded");
+      return openSync("/dev/null", "w");
+    }
+  }
+
   /**
    * Resolves to the reason for a failure, or null. timeout(1) enforces the deadline even after the sidecar has exited.
    */
   private async run(command: string, { event, role }: CallbackNotification): Promise<string | null> {
     const { cluster, node, outputFile, environment, deadlineS = DEADLINE_S } = this.options;
-    const limits = [`--kill-after=${KILL_AFTER_S}`, String(deadlineS)];
     const args = [event, role, cluster];
-    const output = openSync(outputFile, "w", 0o600);
+    const output = this.openOutput();
     try {
-      const child = spawn("timeout", [...limits, "sh", "-c", `${command} "$@"`, "sh", ...args], {
+      const child = spawn("timeout", [...timeoutArguments(command, deadlineS), ...args], {
         cwd: "/",
         detached: true,
         stdio: ["ignore", output, output],
-        env: { ...filterEnvironment(environment), QUORATE_NODE: node },
+        env: callbackEnvironment(environment, node),
       });
       child.unref();
       const code = await new Promise<number | null>((resolve, reject) => {
@@ -139,6 +148,12 @@ export class Callback {
   }
 }
 
-function filterEnvironment(environment: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
-  return Object.fromEntries(Object.entries(environment).filter(([name]) => !WITHHELD_VARIABLES.test(name)));
+/** The arguments of timeout(1) that precede the event, the role and the cluster. */
+export function timeoutArguments(command: string, deadlineS = DEADLINE_S): readonly string[] {
+  return [`--kill-after=${KILL_AFTER_S}`, String(deadlineS), "sh", "-c", `${command} "$@"`, "sh"];
+}
+
+export function callbackEnvironment(environment: NodeJS.ProcessEnv, node: string): NodeJS.ProcessEnv {
+  const passed = Object.entries(environment).filter(([name]) => !WITHHELD_VARIABLES.test(name));
+  return { ...Object.fromEntries(passed), QUORATE_NODE: node };
 }

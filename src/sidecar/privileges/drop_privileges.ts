@@ -3,6 +3,7 @@
  * accesses the node's directories only as that user, who could create symbolic links there:
  * docs/security/threat-model.md#running-as-root
  */
+
 import { constants, existsSync } from "node:fs";
 import { type FileHandle, open } from "node:fs/promises";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
@@ -15,6 +16,7 @@ import type { TlsFiles } from "../../tls/files.js";
 import type { TlsPaths } from "../../tls/material.js";
 import { PrivilegedTlsFiles } from "../../tls/privileged_files.js";
 import { httpHost } from "../endpoints.js";
+import { stopResponder } from "../restart_responder.js";
 import { StartRefused } from "../state.js";
 import { prepareNodeDirectories } from "./directories.js";
 import { canOpenAs, findNodeBinaries, findUnreadableFiles, resolveNodeUser } from "./node_user.js";
@@ -63,6 +65,8 @@ export async function dropPrivileges(
   const programs = node.witness ? null : await findNodeBinaries(node, user);
   const record = recordPath === null ? null : await openRecord(recordPath, user);
   const tlsFiles = node.tls === null ? null : await createPrivilegedTlsReader(node.tls, user);
+  if ((node.http.port ?? FIRST_UNPRIVILEGED_PORT) < FIRST_UNPRIVILEGED_PORT)
+    await stopResponder(node, httpHost(node), (run) => asUser(user, run));
   const ports = await openPorts(node, httpHost(node));
   switchUserPermanently(user);
   return { programs, tlsFiles, record, openPorts: ports };

@@ -3,6 +3,7 @@
 import type { SettingsStamp, SettingsStatus } from "../../core/messages/cluster_settings.js";
 import { type Blocked, NEVER_PAUSED, type NodeStatus, type Pause, type WitnessWal } from "../../core/messages/nodes.js";
 import type { DiskSpace } from "../../core/messages/postgres_facts.js";
+import type { ClientPaths, PathFault } from "../../core/messages/probes.js";
 import type { RelayAssignment } from "../../core/messages/relays.js";
 import { isPortableName } from "../../core/ruleset/node_names.js";
 import * as pb from "../gen/quorate/v1/cluster.js";
@@ -41,6 +42,13 @@ const clusterSettings = message<SettingsStatus, pb.SettingsStatus>({
 });
 
 const relayAssignment = message<RelayAssignment, pb.RelayAssignment>({ node: nodeId, relay: nodeId });
+
+const pathFailure = message<PathFault, pb.ClientPathFailure>({ node: nodeId, error: text, failsLogin: flag });
+
+const clientPaths = message<ClientPaths, pb.ClientPaths>({
+  failed: listOf(pathFailure, WIRE_LIMITS.members),
+  passed: listOf(nodeId, WIRE_LIMITS.members),
+});
 
 const tlsOffer = enumOf(pb.TlsOffer);
 
@@ -102,6 +110,7 @@ export const status = message<NodeStatus, pb.NodeStatus>({
   troubles: problems,
   unloggedTables: count,
   room: orAbsent(diskSpace),
+  clientPaths: orAbsent(clientPaths),
   unreached: orEmpty(listOf(nodeId, WIRE_LIMITS.members)),
   moved: orAbsent(move),
   leftWhy: orAbsent(text),

@@ -6,7 +6,8 @@ test("a witness runs no role callbacks", () => {
   const commands = { on_role_change: "true", on_start: "true", on_stop: null };
   const of = (witness: boolean) => {
     const node = { id: "n3", data_dir: "/data", witness, callbacks: commands } as unknown as NodeConfig;
-    return createCallbacks({ node, config: { cluster: "shop" } } as Parameters<typeof createCallbacks>[0]);
+    const loop = { state: { durable: { promotionStarted: 0n }, volatile: { leading: null } } };
+    return createCallbacks({ node, loop, config: { cluster: "shop" } } as Parameters<typeof createCallbacks>[0]);
   };
   expect([of(false).length, of(true).length]).toEqual([2, 0]);
 });

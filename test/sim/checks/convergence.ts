@@ -26,7 +26,8 @@ export function waitForConvergence(world: World, core: readonly Machine[], bound
     const leader = leaderOf(core);
     const term = highestTerm(core);
     if (write >= 0 && world.clients.ledger[write] === "acknowledged" && leader !== undefined) {
-      if (!isSettled(core) || term !== acknowledgedTerm || quietUntil === 0) quietUntil = world.nowUs + quietUs;
+      if (!isSettled(core) || core.some(stopsClients) || term !== acknowledgedTerm || quietUntil === 0)
+        quietUntil = world.nowUs + quietUs;
       acknowledgedTerm = term;
     } else {
       quietUntil = 0;
@@ -50,6 +51,13 @@ export function waitForConvergence(world: World, core: readonly Machine[], bound
     `${core.map((m) => m.id).join(", ")} are sufficient, but did not converge within ${(until / 1e6).toFixed(0)} ` +
       `s: ${states}`,
   );
+}
+
+/** A server listens exactly if it accepts clients: docs/development/protocol.md#tcp-listener */
+function stopsClients({ loop, postgres }: Machine): boolean {
+  const config = loop?.state.config;
+  if (config === undefined || config.timings.rejectMs === 0 || config.witness === true) return false;
+  return postgres.running && postgres.unmanagedRole === null && postgres.listens !== (postgres.clientAccess === "open");
 }
 
 /** Whether exactly one leader accepts clients, no ruleset change is in progress, and all members stream from it. */

@@ -3,6 +3,7 @@ import { ADMIN_REQUEST_MUTANTS } from "./list_admin_requests.js";
 import { ADOPT_MUTANTS } from "./list_adopt.js";
 import { CATCH_UP_MUTANTS } from "./list_catch_up.js";
 import { CHANGE_MUTANTS } from "./list_change.js";
+import { CLIENT_PATH_MUTANTS } from "./list_client_path.js";
 import { CLUSTER_SETTINGS_MUTANTS } from "./list_cluster_settings.js";
 import { COORDINATOR_MUTANTS } from "./list_coordinator.js";
 import { DURABLE_READS_MUTANTS } from "./list_durable_reads.js";
@@ -44,6 +45,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...LEASE_MUTANTS,
   ...STANDBY_MUTANTS,
   ...RELAY_MUTANTS,
+  ...CLIENT_PATH_MUTANTS,
   ...DURABLE_READS_MUTANTS,
   ...RESTART_MUTANTS,
   ...ADMIN_REQUEST_MUTANTS,

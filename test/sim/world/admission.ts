@@ -10,7 +10,7 @@ export const CATCH_UP_SUFFIX = "c";
 export function acceptsConnection(self: Postgres, slots: Slots, down: Postgres, name: string): boolean {
   const { machine } = self;
   const { world } = machine;
-  if (!self.running || self.flushed === null) return false;
+  if (!self.running || !self.listens || self.flushed === null) return false;
   if (!world.network.bothWays(machine.index, down.machine.index, "wal")) return false;
   const mayCascade = name.endsWith(CATCH_UP_SUFFIX) || isRelayed(name) || machine.rng.chance(world.config.cascades);
   if (self.primary === null && !mayCascade) return false;

@@ -255,6 +255,7 @@ export class Operations extends RevocationOperations {
       });
       return;
     }
+    if (postgres.running && !postgres.listens) return this.restartWithListener(() => this.promote(action));
     this.running(SYNC_STANDBY_NAMES, () => {
       if (postgres.primary !== null) return this.fail("PostgreSQL is not in recovery");
       if (postgres.replication.streams) return this.fail("a walreceiver is running");

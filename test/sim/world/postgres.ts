@@ -50,6 +50,8 @@ export class Postgres {
   hasData = false;
   previousDataKept = false;
   running = false;
+  /** Whether the running server has a TCP listener. */
+  listens = true;
   /** Identifies the current server process. */
   epoch = 0;
   /** End of the flushed WAL, which survives a crash. */
@@ -209,6 +211,7 @@ export class Postgres {
 
   /** Starts as a standby that has no upstream and rejects clients. */
   start(): void {
+    this.listens = true;
     if (this.rewind.isIncomplete)
       this.machine.world.violate(
         "core",

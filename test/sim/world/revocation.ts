@@ -98,7 +98,8 @@ export abstract class RevocationOperations extends OperationQueue {
     const fencingUs = this.fencedAtUs - this.world.nowUs;
     if (fencingUs > 0) return this.step(fencingUs, () => this.revoke(action));
     const restartFirst = action.restartFirst === true && postgres.walTail.isPresent;
-    if (restartFirst || this.maybePrimary || !this.watched || !postgres.running) {
+    const listens = action.withoutListener !== true;
+    if (restartFirst || listens !== postgres.listens || this.maybePrimary || !this.watched || !postgres.running) {
       this.takeStep(postgres.running ? FENCE : [0, 1_000], () => {
         this.killed("fenced to be started as a standby");
         if (restartFirst) {
@@ -108,6 +109,8 @@ export abstract class RevocationOperations extends OperationQueue {
         this.takeStep(START, () => {
           if (!postgres.hasData) return this.fail("there is no data directory");
           postgres.start();
+          postgres.listens = listens;
+          if (!listens) this.world.mark("listener_stopped");
           this.watched = true;
           this.stopReplication(action);
         });
@@ -115,6 +118,16 @@ export abstract class RevocationOperations extends OperationQueue {
       return;
     }
     this.running(REVOKE, () => this.stopReplication(action));
+  }
+
+  protected restartWithListener(then: () => void): void {
+    this.killed("restarted with a TCP listener");
+    this.takeStep(START, () => {
+      if (!this.postgres.hasData) return this.fail("there is no data directory");
+      this.postgres.start();
+      this.watched = true;
+      this.whenReplayed(then);
+    });
   }
 
   private stopReplication({ syncStandbyNames: names, acceptsUnreplayed, noRelaySlots }: Revocation): void {

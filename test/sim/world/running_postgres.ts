@@ -24,7 +24,7 @@ export function inspectRunningPostgres(machine: Machine): RunningPostgres | null
     return { ...common, history: historyOf(flushed), flushLsn: BigInt(lsnOf(tip)), rulesets: rulesetsOf(tip), as };
   }
   const streams = postgres.replication.followed();
-  if (streams === null) return null;
+  if (streams === null || !postgres.listens) return null;
   const rulesets = rulesetsOf(postgres.replayed);
   const as = { kind: "standby", ...streams } as const;
   return { ...common, history: historyOf(flushed), flushLsn: BigInt(lsnOf(flushed)), rulesets, as };

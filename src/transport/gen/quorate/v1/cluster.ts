@@ -436,6 +436,7 @@ export interface NodeStatus {
   cannotConnect: boolean;
   cannotFlush: boolean;
   durableReads: boolean;
+  clientPaths: ClientPaths | undefined;
   unadopted: Unadopted | undefined;
   moved: Move | undefined;
   leftWhy?: string | undefined;
@@ -469,6 +470,17 @@ export interface Removal {
 export interface RelayAssignment {
   node: string;
   relay: string;
+}
+
+export interface ClientPaths {
+  failed: ClientPathFailure[];
+  passed: string[];
+}
+
+export interface ClientPathFailure {
+  node: string;
+  error: string;
+  failsLogin: boolean;
 }
 
 function createBaseProtocolRange(): ProtocolRange {
@@ -3624,6 +3636,7 @@ function createBaseNodeStatus(): NodeStatus {
     cannotConnect: false,
     cannotFlush: false,
     durableReads: false,
+    clientPaths: undefined,
     unadopted: undefined,
     moved: undefined,
     leftWhy: undefined,
@@ -3847,6 +3860,9 @@ export const NodeStatus: MessageFns<NodeStatus> = {
     }
     if (message.durableReads !== false) {
       writer.uint32(1280).bool(message.durableReads);
+    }
+    if (message.clientPaths !== undefined) {
+      ClientPaths.encode(message.clientPaths, writer.uint32(1362).fork()).join();
     }
     if (message.unadopted !== undefined) {
       Unadopted.encode(message.unadopted, writer.uint32(562).fork()).join();
@@ -4370,6 +4386,14 @@ export const NodeStatus: MessageFns<NodeStatus> = {
             message.durableReads = reader.bool();
             continue;
           }
+          case 170: {
+            if (tag !== 1362) {
+              break;
+            }
+
+            message.clientPaths = ClientPaths.decode(reader, reader.uint32());
+            continue;
+          }
           case 70: {
             if (tag !== 562) {
               break;
@@ -4729,6 +4753,131 @@ export const RelayAssignment: MessageFns<RelayAssignment> = {
             }
 
             message.relay = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseClientPaths(): ClientPaths {
+  return { failed: [], passed: [] };
+}
+
+export const ClientPaths: MessageFns<ClientPaths> = {
+  encode(message: ClientPaths, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.failed) {
+      ClientPathFailure.encode(v!, writer.uint32(10).fork()).join();
+    }
+    for (const v of message.passed) {
+      writer.uint32(18).string(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ClientPaths {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseClientPaths();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.failed.push(ClientPathFailure.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.passed.push(reader.string());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseClientPathFailure(): ClientPathFailure {
+  return { node: "", error: "", failsLogin: false };
+}
+
+export const ClientPathFailure: MessageFns<ClientPathFailure> = {
+  encode(message: ClientPathFailure, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.node !== "") {
+      writer.uint32(10).string(message.node);
+    }
+    if (message.error !== "") {
+      writer.uint32(18).string(message.error);
+    }
+    if (message.failsLogin !== false) {
+      writer.uint32(24).bool(message.failsLogin);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ClientPathFailure {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseClientPathFailure();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.node = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.error = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.failsLogin = reader.bool();
             continue;
           }
         }

@@ -1,0 +1,48 @@
+/**
+ * A leader that new clients cannot use switches over to a node that they can use:
+ * docs/development/protocol.md#client-path-probes
+ *
+ * Example: n2 and n3 cannot log in to leader n1. n1 can log in to n2, and n2 finds its own files intact, so n2 takes
+ * over. If only n3 had failed, the fault might be n3's, and n1 would stay.
+ */
+
+import { lookUp } from "../lookup.js";
+import { startAutomaticSwitchover } from "../operations/switchover.js";
+import { satisfiedAll } from "../quorum/policy.js";
+import { followersOf } from "../ruleset/members.js";
+import type { NodeId } from "../ruleset/ruleset.js";
+import { hasPassed } from "../state/clock.js";
+import type { StepContext } from "../state/step_context.js";
+import { pathFailures } from "../view/client_path.js";
+import { stepDownIfReplaceable } from "./progress.js";
+
+export function replaceUnusablePrimary(ctx: StepContext): void {
+  const { leading, progress } = ctx.volatile;
+  const better = betterNodes(ctx);
+  const unusableSinceMs = better.length === 0 ? null : (progress.unusableSinceMs ?? ctx.nowMs);
+  if (unusableSinceMs !== progress.unusableSinceMs) ctx.set({ progress: { ...progress, unusableSinceMs } });
+  if (leading === null || unusableSinceMs === null) return;
+  const cause = `new clients cannot use the primary on ${ctx.self}`;
+  if (startAutomaticSwitchover(ctx, cause, (id) => better.includes(id))) return;
+  // A switchover needs a target that streams without lag, which the same fault may prevent.
+  if (hasPassed(ctx, unusableSinceMs, ctx.config.timings.detectMs))
+    stepDownIfReplaceable(ctx, leading, "client_path_failed", cause, { isUnhealthy: true, among: better });
+}
+
+/** The nodes that are known to work while this primary is known not to. */
+function betterNodes(ctx: StepContext): readonly NodeId[] {
+  const { leading, leaderTransfer, stopping, peers } = ctx.volatile;
+  const { passed } = ctx.postgres.clientPaths;
+  if (passed.length === 0 || leading?.stage !== "established" || leaderTransfer !== null || stopping) return [];
+  const failures = pathFailures(ctx.state());
+  const reporters = new Set(failures.filter(({ node }) => node === ctx.self).map(({ reporter }) => reporter));
+  const rules = leading.effectiveRulesets;
+  // With two members, every quorum includes this node, which cannot test the network path to itself.
+  const isCertain = reporters.has(ctx.self) || followersOf(rules, ctx.self).every((id) => reporters.has(id));
+  return passed.filter(
+    (id) =>
+      lookUp(peers, id)?.status?.clientPaths?.passed.includes(id) === true &&
+      failures.every(({ node }) => node !== id) &&
+      (isCertain || satisfiedAll(rules, id, reporters)),
+  );
+}

@@ -1,0 +1,152 @@
+/**
+ * Decides when a server that rejects clients runs without a TCP listener (docs/development/protocol.md#tcp-listener).
+ * A multi-host driver tries its next host after a refused connection, but stops at a rejection by pg_hba.conf.
+ *
+ * Example: n1 is cut off from n2 and n3, which elect n2. If n1 kept listening, libpq with `host=n1,n2,n3` would not
+ * reach n2 until the partition ended.
+ */
+
+import { lookUp } from "../lookup.js";
+import { revokes } from "../quorum/sufficiency.js";
+import { hasPassed } from "../state/clock.js";
+import type { LocalPostgres } from "../state/postgres.js";
+import type { State } from "../state/state.js";
+import type { StepContext } from "../state/step_context.js";
+import { mayShowOwnWal } from "../term/durable_reads.js";
+import { stepDown } from "../term/leadership.js";
+import { pathFailures } from "../view/client_path.js";
+import { lacksLeadersSettings } from "../view/cluster_settings.js";
+import { membersWithStatus, newestTrustedRulesets } from "../view/membership.js";
+import { isFresh } from "../view/peers.js";
+import { postgresState } from "../view/postgres.js";
+import { mayStream } from "../view/restore.js";
+import { timeoutFactor } from "../view/timeout_scaling.js";
+import { TERM_NONE } from "../wal/position.js";
+
+/** After these operations, PostgreSQL starts on data with which it can stream. */
+const REPLACES_DATA: readonly (string | undefined)[] = ["swap", "swap_copy", "rewind"];
+
+const LOGIN_RETRY_MS = 600_000;
+
+/** Tracks for how long this server has rejected clients that another node might serve. */
+export function trackRejection(ctx: StepContext): void {
+  const { postgres, config } = ctx;
+  const { leading } = ctx.volatile;
+  if (config.timings.rejectMs === 0 || config.witness === true) return;
+  // A promotion starts the listener itself.
+  if (postgres.listener !== "on" && (leading !== null || REPLACES_DATA.includes(postgres.op?.what)))
+    ctx.setPostgres({ listener: "on" });
+  const rejects = rejectsClients(ctx) && mayBeServedElsewhere(ctx.state());
+  const rejectsSinceMs = rejects ? (postgres.rejectsSinceMs ?? ctx.nowMs) : null;
+  if (rejectsSinceMs !== postgres.rejectsSinceMs) ctx.setPostgres({ rejectsSinceMs });
+  if (leading === null || rejectsSinceMs === null || leading.request.founding) return;
+  if (hasPassed(ctx, rejectsSinceMs, config.timings.rejectMs * timeoutFactor(ctx.state())))
+    stepDown(ctx, "cut_off", "this leader is not established, and the other nodes may have elected another");
+}
+
+function rejectsClients(ctx: StepContext): boolean {
+  const { clientAccess, listener, process, data, op } = ctx.postgres;
+  if (clientAccess === "open" || listener !== "on" || ctx.volatile.leading?.stage === "established") return false;
+  if (REPLACES_DATA.includes(op?.what)) return false;
+  // A start can also fail after PostgreSQL has begun to listen.
+  return process === "running" || (data === "present" && postgresState(ctx.state()) === "failed");
+}
+
+/** @returns whether the listener was turned on or off, which takes a restart of PostgreSQL. */
+export function changeListener(ctx: StepContext): boolean {
+  const before = ctx.postgres.listener;
+  const listener =
+    loginFault(ctx) ?? (before === "on" ? reasonToStopListening(ctx) : needsListener(ctx) ? "on" : before);
+  if (listener === before) return false;
+  ctx.setPostgres({ listener, listenerChangedMs: ctx.nowMs, rejectsSinceMs: null });
+  if (before !== "on" && listener !== "on") return false;
+  if (listener === "on") ctx.logEvent("info", "listener_started", "restarting PostgreSQL with its TCP listener", {});
+  else
+    ctx.logEvent(
+      "warn",
+      "listener_stopped",
+      "restarting PostgreSQL without a TCP listener, so that clients try another host while this node cannot serve them",
+      { code: listener },
+    );
+  return true;
+}
+
+export function listenerOption({ postgres }: StepContext): { readonly withoutListener?: true } {
+  return postgres.listener === "on" ? {} : { withoutListener: true };
+}
+
+/** A fault that fails logins on this standby only. If the primary has it too, no other host would help. */
+function loginFault(ctx: StepContext): "files_unusable" | "login_fails" | null {
+  const { following } = ctx.volatile;
+  if (ctx.config.timings.rejectMs === 0 || following === null) return null;
+  const failures = pathFailures(ctx.state());
+  const own = failures.filter(({ node, failsLogin }) => node === ctx.self && failsLogin);
+  if (own.length === 0 || !reachesLeader(ctx.state())) return null;
+  const { leader } = following;
+  const reports = [ctx.postgres.clientPaths, lookUp(ctx.volatile.peers, leader)?.status?.clientPaths];
+  if (ctx.postgres.listener === "on" && !reports.every((paths) => paths?.passed.includes(leader))) return null;
+  return own.some(({ reporter }) => reporter === ctx.self) ? "files_unusable" : "login_fails";
+}
+
+function reasonToStopListening(ctx: StepContext): LocalPostgres["listener"] {
+  const { rejectsSinceMs } = ctx.postgres;
+  if (rejectsSinceMs === null || isReadyToOpen(ctx, 0)) return "on";
+  const state = ctx.state();
+  if (!reachesLeader(state) && isCutOff(state)) return "cut_off";
+  return hasPassed(ctx, rejectsSinceMs, ctx.config.timings.rejectMs) ? "not_streaming" : "on";
+}
+
+function needsListener(ctx: StepContext): boolean {
+  const state = ctx.state();
+  const { listener, position } = ctx.postgres;
+  // In an election, the candidate and the source of a catch-up must listen. Other nodes vote sooner without a restart.
+  if (!mayBeServedElsewhere(state)) return !reachesLaterTimeline(state);
+  // Only a login over TCP can show that the fault has ended.
+  if (listener === "login_fails") return hasPassed(ctx, ctx.postgres.listenerChangedMs, LOGIN_RETRY_MS);
+  const history = ctx.volatile.following?.ready?.history;
+  if (listener === "cut_off" && history !== undefined && reachesLeader(state) && mayStream(ctx, position, history))
+    return true;
+  // A stream also starts if the required WAL is gone, and then ends immediately.
+  return isReadyToOpen(ctx, ctx.config.timings.detectMs);
+}
+
+function isReadyToOpen(ctx: StepContext, streamingForMs: number): boolean {
+  const { following } = ctx.volatile;
+  const sinceMs = ctx.postgres.streaming ? ctx.postgres.receiver?.streamsSinceMs : null;
+  if (following?.ready == null || sinceMs == null || !hasPassed(ctx, sinceMs, streamingForMs)) return false;
+  return !lacksLeadersSettings(ctx) && mayShowOwnWal(ctx, following);
+}
+
+function mayBeServedElsewhere(state: State): boolean {
+  return state.durable.givenUp === true || reachesLeader(state) || isCutOff(state);
+}
+
+function reachableMembers(state: State) {
+  return membersWithStatus(state).flatMap(([, peer]) => (isFresh(state, peer) ? [peer.status] : []));
+}
+
+/** Whether an established leader is reachable, or a member streams from a leader that is not. */
+function reachesLeader(state: State): boolean {
+  const members = reachableMembers(state);
+  const isUnreachable = (id: string | null) => id !== state.config.self && members.every(({ node }) => node !== id);
+  return members.some(
+    ({ established, streaming, suspects, leader }) =>
+      established || (streaming && suspects === TERM_NONE && isUnreachable(leader)),
+  );
+}
+
+/** Whether the unreachable members could have a leader among them. */
+function isCutOff(state: State): boolean {
+  const { config, volatile } = state;
+  if (volatile.nowMs < volatile.startedMs + config.timings.peerDiscoveryMs) return false;
+  const reachable = new Set([config.self, ...reachableMembers(state).map(({ node }) => node)]);
+  return newestTrustedRulesets(state)?.effectiveRulesets.some((ruleset) => !revokes(ruleset, reachable)) === true;
+}
+
+function reachesLaterTimeline(state: State): boolean {
+  const { timeline } = state.volatile.postgres.position;
+  return reachableMembers(state).some(
+    ({ voter, witness, postgres, position }) =>
+      voter && witness === undefined && postgres === "running" && position.timeline > timeline,
+  );
+}

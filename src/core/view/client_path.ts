@@ -1,0 +1,98 @@
+/** Evaluates the probes that take a client's path: docs/development/protocol.md#client-path-probes */
+
+import type { NodeStatus } from "../messages/nodes.js";
+import type { Problem } from "../messages/postgres_facts.js";
+import type { ClientPaths, PathFault } from "../messages/probes.js";
+import type { NodeId } from "../ruleset/ruleset.js";
+import type { State } from "../state/state.js";
+import { membersWithStatus } from "./membership.js";
+import { isFresh } from "./peers.js";
+
+type Reporter = { readonly node: NodeId; readonly clientPaths?: ClientPaths };
+
+export interface PathFailure extends PathFault {
+  readonly reporter: NodeId;
+}
+
+const NO_TCP_LISTENER = "no_tcp_listener";
+
+const LISTENER_HINTS = {
+  cut_off: "restore the connection to the other nodes",
+  not_streaming: "wait until this node streams from the leader, or fix what prevents that",
+  files_unusable: "restore the library or tablespace",
+  login_fails: "fix the login error in the PostgreSQL log; the sidecar retries periodically, and when it is restarted",
+};
+
+export function listenerProblems({ volatile: { postgres } }: State): readonly Problem[] {
+  if (postgres.listener === "on" || postgres.process !== "running") return [];
+  const text = "PostgreSQL has no TCP listener, so that clients try another host while this node cannot serve them";
+  return [{ code: NO_TCP_LISTENER, text, next: LISTENER_HINTS[postgres.listener] }];
+}
+
+/** False if the node itself reports why a connection would fail. */
+export function shouldAcceptConnections({ postgres, cannotConnect, troubles }: NodeStatus): boolean {
+  return postgres === "running" && cannotConnect !== true && !troubles?.some(({ code }) => code === NO_TCP_LISTENER);
+}
+
+function failuresIn(reporters: readonly Reporter[]): readonly PathFailure[] {
+  return reporters.flatMap(
+    ({ node: reporter, clientPaths }) => clientPaths?.failed.map((failure) => ({ ...failure, reporter })) ?? [],
+  );
+}
+
+/** The failures that this node and the reachable members report. */
+export function pathFailures(state: State): readonly PathFailure[] {
+  const reporters: Reporter[] = [{ node: state.config.self, clientPaths: state.volatile.postgres.clientPaths }];
+  for (const [, peer] of membersWithStatus(state))
+    if (peer.status.clientPaths !== undefined && isFresh(state, peer)) reporters.push(peer.status);
+  return failuresIn(reporters);
+}
+
+export interface PathTargets {
+  readonly nodes: readonly NodeId[];
+  /** Names the servers that fail; null if none does. Only probes since it last changed show that a node does better. */
+  readonly failing: string | null;
+}
+
+/**
+ * A node probes its own server, the primary, and each server that has failed. The leader also probes the standbys, as
+ * all nodes do while the primary fails.
+ */
+export function pathTargets(state: State): PathTargets {
+  const { config, volatile } = state;
+  const { leading, following } = volatile;
+  const leader = leading === null ? following?.leader : config.self;
+  const failing = new Set(pathFailures(state).map(({ node }) => node));
+  const compares = leader !== undefined && failing.has(leader);
+  const others = membersWithStatus(state).flatMap(([id, peer]) => {
+    if (volatile.notMember || !isFresh(state, peer)) return [];
+    const { established, streaming, witness } = peer.status;
+    const serves = witness === undefined && shouldAcceptConnections(peer.status);
+    return serves && (established || failing.has(id) || (streaming && (compares || leading !== null))) ? [id] : [];
+  });
+  const own = config.witness === true ? [] : [config.self];
+  return { nodes: [...own, ...others], failing: failing.size === 0 ? null : [...failing].sort().join() };
+}
+
+/** A failure is shown at the server that clients cannot use, whichever node detected it. */
+export function pathProblems(id: NodeId, reporters: readonly Reporter[]): readonly Problem[] {
+  const failures = failuresIn(reporters).filter(({ node }) => node === id);
+  const problems: Problem[] = [];
+  const own = failures.find(({ reporter }) => reporter === id);
+  if (own !== undefined)
+    problems.push({
+      code: "client_files_unusable",
+      text: own.error,
+      next: `check the mounts, permissions and installed packages on ${id}`,
+    });
+  const remote = failures.filter((failure) => failure !== own);
+  if (remote[0] !== undefined)
+    problems.push({
+      code: "clients_cannot_connect",
+      text:
+        `could not open a new client connection to ${id} from ` +
+        `${remote.map(({ reporter }) => reporter).join(" and ")}: ${remote[0].error}`,
+      next: `check the firewall, the TLS certificate and the PostgreSQL log of ${id}`,
+    });
+  return problems;
+}

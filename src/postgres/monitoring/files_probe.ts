@@ -1,0 +1,106 @@
+/** Checks the files that clients need but the sidecar's sessions do not: tablespaces and session libraries. */
+import { access, constants, readdir } from "node:fs/promises";
+import { join, resolve } from "node:path";
+import { CodedError, errorMessage, hasCode } from "../../platform/errors.js";
+import { withTimeout } from "../../platform/polling.js";
+import type { Instance } from "../server/instance.js";
+import { oneRow } from "../session/runner.js";
+import type { PathResult } from "./client_path_monitor.js";
+import { syncProbeFile } from "./flush_probe.js";
+
+/** A sync can take seconds during a checkpoint, on any node that has the clients. */
+const HANG_MS = 10_000;
+const SUFFIXES = ["", ".so", ".dylib"];
+
+type Row = {
+  tablespaces: { oid: string; name: string; has_database: boolean }[];
+  /** Values of `session_preload_libraries`. Unlike `local_preload_libraries`, an ordinary role cannot set it. */
+  libraries: string[];
+  library_path: string;
+  libdir: string;
+};
+
+/** The sidecar's sessions override the parameter, so its global value is read from the files. */
+const CLIENT_FILES = `
+  select array(select json_build_object('oid', oid, 'name', spcname,
+                                        'has_database', oid in (select dattablespace from pg_database))
+                 from pg_tablespace
+                where spcname not in ('pg_default', 'pg_global')) as tablespaces,
+         array(select substr(item, strpos(item, '=') + 1) from pg_db_role_setting, unnest(setconfig) item
+                where starts_with(item, 'session_preload_libraries=')
+                  and not exists (select from unnest(setconfig) other where starts_with(other, 'dynamic_library_path='))
+               union
+               (select setting from pg_file_settings where lower(name) = 'session_preload_libraries'
+                 order by seqno desc limit 1)) as libraries,
+         current_setting('dynamic_library_path') as library_path,
+         (select setting from pg_config() where name = 'PKGLIBDIR') as libdir`;
+
+export class FilesProbe {
+  /** At most one check runs, because a hung one occupies a thread that the state file also needs. */
+  private checking: Promise<PathResult> | null = null;
+  private subject = "";
+
+  /** Never rejects. */
+  async run(instance: Instance): Promise<PathResult> {
+    if (this.checking !== null) return this.failure("the storage does not respond");
+    // The other probes report a server that cannot be queried.
+    const row = await oneRow<Row>(instance.observer, CLIENT_FILES).catch(() => null);
+    if (row === null) return { kind: "unknown" };
+    this.checking = this.check(instance, row).finally(() => {
+      this.checking = null;
+    });
+    return withTimeout(this.checking, HANG_MS, () => this.failure("the storage does not respond"), { ref: false });
+  }
+
+  private async check({ start: { dataDir, binaries } }: Instance, row: Row): Promise<PathResult> {
+    let failsLogin = false;
+    try {
+      for (const { oid, name, has_database } of row.tablespaces) {
+        failsLogin = has_database;
+        this.subject = `tablespace "${name}"`;
+        await checkTablespace(join(dataDir, "pg_tblspc", oid), binaries.major);
+      }
+      failsLogin = true;
+      for (const name of row.libraries.flatMap(libraryNames)) {
+        this.subject = `library "${name}" of session_preload_libraries`;
+        await checkLibrary(name, row, dataDir);
+      }
+      return { kind: "passed" };
+    } catch (error) {
+      return this.failure(errorMessage(error), failsLogin && hasCode(error, "ENOENT", "EACCES", "EIO"));
+    }
+  }
+
+  private failure(reason: string, failsLogin = false): PathResult {
+    return { kind: "failed", error: `could not use ${this.subject}: ${reason}`, failsLogin };
+  }
+}
+
+async function checkTablespace(location: string, major: number): Promise<void> {
+  const versions = (await readdir(location)).filter((name) => name.startsWith(`PG_${major}_`));
+  if (versions.length === 0) throw new CodedError("ENOENT", `${location} has no directory of PostgreSQL ${major}`);
+  for (const version of versions) await readdir(join(location, version));
+  // A file in the version's directory could make DROP TABLESPACE fail. PostgreSQL itself no longer writes here.
+  await syncProbeFile(location).catch((error: unknown) => {
+    if (!hasCode(error, "EACCES")) throw error;
+  });
+}
+
+function libraryNames(list: string): readonly string[] {
+  const items = [...list.matchAll(/\s*(?:"((?:[^"]|"")*)"|([^,]+))/g)];
+  return items.map(([, quoted, plain = ""]) => quoted?.replaceAll('""', '"') ?? plain.trim()).filter(Boolean);
+}
+
+/** Searches as PostgreSQL does. Loading the library would run its code in a superuser's session. */
+async function checkLibrary(name: string, { library_path, libdir }: Row, dataDir: string): Promise<void> {
+  const paths = name.includes("/") ? [name] : [...library_path.split(":").map((dir) => join(dir, name)), name];
+  const files = paths.map((path) => resolve(dataDir, path.replace(/^\$libdir/, libdir)));
+  for (const file of SUFFIXES.flatMap((suffix) => files.map((path) => path + suffix))) {
+    try {
+      return await access(file, constants.R_OK);
+    } catch (error) {
+      if (!hasCode(error, "ENOENT", "ENOTDIR")) throw error;
+    }
+  }
+  throw new CodedError("ENOENT", "the file does not exist");
+}

@@ -1,0 +1,58 @@
+/** Logs in to another node's server as an application would: over TCP and TLS, with the session's own libraries. */
+import { connect } from "node:net";
+import { DatabaseError } from "pg";
+import { errorMessage, hasCode } from "../../platform/errors.js";
+import { connectRemote, lookupWith } from "../session/connect_remote.js";
+import { DATABASE_REFUSED, MAIN_DATABASE } from "../session/local_connector.js";
+import { ScramClient } from "../session/scram_client.js";
+import type { ServerAddress } from "../session/server_address.js";
+import { roleOptions } from "../session/startup_options.js";
+import { PROBE_ROLE } from "../session/startup_probe.js";
+import type { PathResult } from "./client_path_monitor.js";
+import { isRejection, isTimeout } from "./connect_probe.js";
+
+const LOGIN_TIMEOUT_MS = 2_000;
+const TCP_TIMEOUT_MS = 1_000;
+/** System errors, internal errors such as a library that cannot be loaded, and file permissions. */
+const HOST_FAULT = /^(58|XX|42501)/;
+
+/** Never rejects. The role must not be a superuser, because a session library or login trigger can run user code. */
+export async function loginProbe(address: ServerAddress, user: string, password: string): Promise<PathResult> {
+  const login = {
+    user,
+    password,
+    database: MAIN_DATABASE,
+    application_name: PROBE_ROLE,
+    // The owner of the database could set this parameter.
+    options: roleOptions({ local_preload_libraries: "" }),
+    connectionTimeoutMillis: LOGIN_TIMEOUT_MS,
+  };
+  try {
+    const { client } = await connectRemote(address, (target) => new ScramClient({ ...target, ...login }));
+    // `end` waits for the server to close the connection, which a dead host never does.
+    void client.end();
+    client.connection.stream.destroy();
+    return { kind: "passed" };
+  } catch (error) {
+    // Overload follows the clients to any node. The server's own probes detect a hang.
+    if (isTimeout(error) && (await acceptsTcp(address))) return { kind: "unknown" };
+    return classifyLoginError(error);
+  }
+}
+
+export function classifyLoginError(error: unknown): PathResult {
+  if (!(error instanceof DatabaseError)) return { kind: "failed", error: errorMessage(error), failsLogin: false };
+  // Only this database or this role is affected, equally on all nodes. The path to the server works.
+  if (isRejection(error)) return { kind: hasCode(error, "42501", ...DATABASE_REFUSED) ? "passed" : "unknown" };
+  // An error with a context comes from a login trigger.
+  if (!HOST_FAULT.test(error.code ?? "") || error.where !== undefined) return { kind: "unknown" };
+  return { kind: "failed", error: `${error.message} (SQLSTATE ${error.code})`, failsLogin: true };
+}
+
+function acceptsTcp({ host, port, known }: ServerAddress): Promise<boolean> {
+  const socket = connect({ host, port, timeout: TCP_TIMEOUT_MS, ...(known && { lookup: lookupWith(known) }) });
+  return new Promise<boolean>((resolve) => {
+    socket.once("connect", () => resolve(true));
+    socket.once("timeout", () => resolve(false)).on("error", () => resolve(false));
+  }).finally(() => socket.destroy());
+}

@@ -1,0 +1,56 @@
+import type { Mutant } from "./mutant.js";
+
+const LISTENER = "src/core/standby/tcp_listener.ts";
+const CLIENT_PATH = "src/core/leader/client_path.ts";
+
+/** docs/development/protocol.md#tcp-listener and docs/development/protocol.md#client-path-probes */
+export const CLIENT_PATH_MUTANTS: readonly Mutant[] = [
+  {
+    name: "listener-stays-while-cut-off",
+    file: LISTENER,
+    find: " || isCutOff(state);",
+    replace: ";",
+    why: "A node that is cut off stops listening (docs/development/protocol.md#tcp-listener)",
+    script: "listener_cut_off.txt",
+  },
+  {
+    name: "listener-stays-off-in-election",
+    file: LISTENER,
+    find: "return !reachesLaterTimeline(state);",
+    replace: "return reachesLaterTimeline(state);",
+    why: "A possible candidate or source listens (docs/development/protocol.md#tcp-listener)",
+    script: "listener_not_streaming.txt",
+  },
+  {
+    name: "listener-stops-for-common-fault",
+    file: LISTENER,
+    find: "!reports.every(",
+    replace: "!reports.some(",
+    why: "A standby keeps its sessions unless the primary does better (docs/development/protocol.md#tcp-listener)",
+    script: "listener_login_fault.txt",
+  },
+  {
+    name: "client-path-without-quorum",
+    file: CLIENT_PATH,
+    find: "satisfiedAll(rules, id, reporters)",
+    replace: "satisfiedAll(rules, id, reporters.add(id))",
+    why: "One follower's report moves no leadership (docs/development/protocol.md#client-path-probes)",
+    script: "client_path_switchover.txt",
+  },
+  {
+    name: "client-path-to-failing-node",
+    file: CLIENT_PATH,
+    find: "failures.every(({ node }) => node !== id)",
+    replace: "true",
+    why: "The successor fails no probe (docs/development/protocol.md#client-path-probes)",
+    script: "client_path_switchover.txt",
+  },
+  {
+    name: "client-path-to-unchecked-node",
+    file: CLIENT_PATH,
+    find: "passed.includes(id) === true",
+    replace: "passed !== undefined",
+    why: "The successor has checked its own files (docs/development/protocol.md#client-path-probes)",
+    script: "client_path_switchover.txt",
+  },
+];
