@@ -22,7 +22,7 @@ test("health checks pass during a restart and a reload, until the watchdog fence
   await appendFile(cluster.home.config, `callbacks: { on_role_change: ${command}, on_stop: ${command} }\n`);
   const callsOf = async (id: string) =>
     (await readFile(calls, "utf8")).split("\n").filter((line) => line.startsWith(id));
-  const afterFencing = (id: string) => [`${id} on_role_change replica test`, `${id} on_stop primary test`];
+  const afterFencing = (id: string) => [`${id} on_role_change replica tested`, `${id} on_stop primary tested`];
   const lastCallsOf = async (id: string) => (await callsOf(id)).slice(-2).sort();
   cluster.startAll();
   const { leader, term } = await cluster.untilHealthy();
@@ -55,13 +55,13 @@ test("health checks pass during a restart and a reload, until the watchdog fence
     expect(statuses).not.toContain(503);
   }
   expect(await cluster.untilHealthy()).toMatchObject({ leader, term });
-  expect(await callsOf(leader)).not.toContain(`${leader} on_stop primary test`);
+  expect(await callsOf(leader)).not.toContain(`${leader} on_stop primary tested`);
 
   await cluster.stopSidecar(leader);
   const next = await cluster.untilLeader([leader]);
   expect(await check(cluster, leader, "/primary")).not.toBe(200);
   await expect.poll(() => lastCallsOf(leader), POLL).toEqual(afterFencing(leader));
-  await expect.poll(() => callsOf(next), POLL).toContain(`${next} on_role_change primary test`);
+  await expect.poll(() => callsOf(next), POLL).toContain(`${next} on_role_change primary tested`);
   await cluster.killSidecar(next);
   await expect.poll(() => lastCallsOf(next), POLL).toEqual(afterFencing(next));
 });
