@@ -14,6 +14,7 @@ all:
     #     tool: pgbackrest
     #     repository: { s3: { bucket: backups, region: eu-central-1 } }
     # quorate_backup_secrets: { s3_key: "{{ vault_s3_key }}", s3_secret: "{{ vault_s3_secret }}" }
+    # quorate_virtual_ip: 10.0.0.100/24
 
 quorate_nodes:
   hosts:
@@ -24,4 +25,8 @@ quorate_nodes:
 
 # Hosts that get PgBouncer and `quorate pooler`. They may also be nodes.
 quorate_poolers:
+  hosts: {}
+
+# Hosts that get HAProxy, and share quorate_virtual_ip. They may also be nodes.
+quorate_haproxy:
   hosts: {}

@@ -175,7 +175,7 @@ export class HostCluster {
   /** The last lines of every sidecar's journal, for a failure report. */
   async journals(): Promise<string> {
     const read = async (host: Host) =>
-      `--- ${host.id}\n${await host.run("journalctl -u quorate -u quorate-pooler -o cat --no-pager -n 40").catch(String)}`;
+      `--- ${host.id}\n${await host.run("journalctl -u quorate -u quorate-pooler -u keepalived -u haproxy -o cat --no-pager -n 40").catch(String)}`;
     return (await Promise.all(this.hosts.map(read))).join("\n");
   }
 }

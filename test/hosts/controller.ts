@@ -24,6 +24,7 @@ export class Controller {
   readonly vars: Variables = { ansible_user: "deploy", quorate_cluster: "shop" };
   readonly nodes: Record<string, Variables> = {};
   readonly poolers: Record<string, Variables> = {};
+  readonly haproxy: Record<string, Variables> = {};
 
   private constructor(
     readonly host: Host,
@@ -55,7 +56,11 @@ export class Controller {
   }
 
   async tryPlaybook(options = ""): Promise<PlaybookRun> {
-    const groups = { quorate_nodes: { hosts: this.nodes }, quorate_poolers: { hosts: this.poolers } };
+    const groups = {
+      quorate_nodes: { hosts: this.nodes },
+      quorate_poolers: { hosts: this.poolers },
+      quorate_haproxy: { hosts: this.haproxy },
+    };
     await this.host.write(`${ANSIBLE_DIR}/inventory.yml`, JSON.stringify({ all: { vars: this.vars }, ...groups }));
     const command = `ansible-playbook -i inventory.yml playbook.yml --diff -v ${options}`;
     const { code, out } = await this.host.tryRun(`cd ${ANSIBLE_DIR} && ${command}`);

@@ -4,6 +4,7 @@ import type { HostCluster } from "./cluster.js";
 import { installWithNpm, installWithRole, installWithWitness } from "./installations.js";
 import * as playbook from "./playbook_scenarios.js";
 import { FAULTS, leaderLosesPower, type Scenario } from "./scenarios.js";
+import { installWithVirtualIp, VIRTUAL_IP } from "./virtual_ip_scenarios.js";
 
 export interface Plan {
   readonly name: string;
@@ -38,5 +39,10 @@ export const PLANS: readonly Plan[] = [
     name: "two data nodes and a witness, with a shared directory",
     install: installForBackup,
     parts: { backup: [backupEnabled, allHostsLost] },
+  },
+  {
+    name: "three hosts with proxies and a virtual IP address",
+    install: installWithVirtualIp,
+    parts: { "virtual-ip": [playbook.secondRun, ...VIRTUAL_IP] },
   },
 ];

@@ -37,7 +37,7 @@ export function proxyFiles(): Record<string, string> {
   );
   const roleKeepalived = keepalivedConfig({
     address: "{{ quorate_virtual_ip }}",
-    device: "{{ quorate_virtual_ip_route.dev }}",
+    device: "{{ quorate_virtual_ip_interface }}",
     peers: ["{{ item }}"],
     proxyPort: "{{ quorate_virtual_ip_port }}",
     sidecars: ["{{ quorate_virtual_ip_sidecars | join(' ') }}"],

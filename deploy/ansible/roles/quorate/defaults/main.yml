@@ -18,5 +18,11 @@ quorate_tls_renew_days: 45
 quorate_pgbouncer_settings: {}
 quorate_pgbouncer_users: {}
 quorate_pooler_options: []
+quorate_haproxy_group: quorate_haproxy
+quorate_haproxy_write_port: 5000
+quorate_haproxy_read_port: 5001
+quorate_virtual_ip: ""
+quorate_virtual_ip_proxy: haproxy
+quorate_virtual_ip_router_id: 51
 quorate_health_timeout: 120
 quorate_clone_timeout: 14400

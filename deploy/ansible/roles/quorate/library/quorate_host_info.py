@@ -43,6 +43,7 @@ CURRENT_VERSION = "/usr/lib/quorate/current"
 UNTRUSTED_SIZE_MAX = 1 << 20
 FIRST_NUMBER = r"\A\d{1,10}\b"
 CERTIFICATE = r"-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----"
+PROXY_CONFIGS = ("/etc/haproxy/haproxy.cfg", "/etc/keepalived/keepalived.conf")
 NPM_PREFIXES = ("/usr", "/usr/local")
 SIDECAR, AGENT, PGBOUNCER = "quorate.service", "quorate-pooler.service", "pgbouncer.service"
 
@@ -79,6 +80,13 @@ def started_before(pid, paths):
 def is_listening(port):
     sockets = [line.split() for name in ("tcp", "tcp6") for line in read("/proc/net/" + name).splitlines()[1:]]
     return any(fields[3] == "0A" and int(fields[1].rpartition(":")[2], 16) == port for fields in sockets)
+
+
+def is_foreign_proxy_config(path):
+    """Whether the file configures a service, unlike Debian's default, and this role did not write it."""
+    text = read(path)
+    is_used = re.search(r"(?m)^\s*(listen|frontend|vrrp_instance|virtual_server|include)\s", text)
+    return is_used and not re.match(r"# Managed by Ansible.* role quorate ", text)
 
 
 class Host:
@@ -296,6 +304,8 @@ class Host:
             "sidecar": self.service(SIDECAR, [CONFIG]),
             "postgresql": self.postgresql(),
             "pooler": self.pooler(),
+            "proxy_packages": [name for name in ("haproxy", "keepalived", "curl") if self.installed_version(name)],
+            "foreign_proxy_configs": [path for path in PROXY_CONFIGS if is_foreign_proxy_config(path)],
             "disabled_units": [name for name, unit in self.units.items() if unit["UnitFileState"] == "disabled"],
             "npm": self.npm(),
         }

@@ -2,7 +2,7 @@
 argument_specs:
   main:
     short_description: Install, extend, reconfigure or upgrade a Quorate cluster
-    description: Run the role as root on all nodes and pooler hosts of one cluster, in one play without C(serial).
+    description: Run the role as root on all nodes, pooler hosts and HAProxy hosts of one cluster, in one play without C(serial).
     options:
       quorate_cluster:
         description: Name of the cluster.
@@ -114,6 +114,36 @@ argument_specs:
         type: list
         elements: str
         default: []
+      quorate_haproxy_group:
+        description: Inventory group of the hosts that get HAProxy. The role writes all of haproxy.cfg.
+        type: str
+        default: quorate_haproxy
+      quorate_haproxy_write_port:
+        description: HAProxy's port for the primary.
+        type: int
+        default: 5000
+      quorate_haproxy_read_port:
+        description: HAProxy's port for the standbys.
+        type: int
+        default: 5001
+      quorate_virtual_ip:
+        description:
+          - An unused IPv4 address with its subnet's prefix length, such as C(10.0.0.100/24), for keepalived to assign.
+          - The role writes all of keepalived.conf. See docs/connecting/virtual-ip.md.
+        type: str
+        default: ""
+      quorate_virtual_ip_proxy:
+        description: Which hosts share the address. At least two are needed. PgBouncer's C(listen_addr) must be C(*).
+        type: str
+        choices: [haproxy, pooler]
+        default: haproxy
+      quorate_virtual_ip_router_id:
+        description: VRRP router ID, from 1 to 255. It must be unique in the subnet.
+        type: int
+        default: 51
+      quorate_virtual_ip_host_address:
+        description: This host's own IP address in that subnet. Set it in the inventory. Defaults to the node's C(host), or C(ansible_host).
+        type: str
       quorate_health_timeout:
         description: Time to wait for a healthy cluster after each step, in seconds.
         type: int

@@ -4,7 +4,13 @@
   ansible.builtin.assert:
     quiet: true
     that:
-      - quorate_is_node or quorate_is_pooler
+      - quorate_is_node or quorate_is_pooler or quorate_is_haproxy
+      - quorate_haproxy_write_port | int != quorate_haproxy_read_port | int
+      - quorate_virtual_ip is match('(([0-9]{1,3}[.]){3}[0-9]{1,3}/[0-9]{1,2})?$')
+      - quorate_virtual_ip == '' or quorate_virtual_ip_hosts | length >= 2
+      - quorate_virtual_ip_bare not in quorate_virtual_ip_addresses.values()
+      - quorate_virtual_ip_bare not in groups.all | map('extract', hostvars) | map(attribute='ansible_host', default='none')
+      - quorate_virtual_ip_router_id | int in range(1, 256)
       - quorate_node_hosts | length >= 2
       - quorate_format in quorate_platforms
       - quorate_package_checksum != '' or not quorate_package_is_url

@@ -5,6 +5,10 @@
     - name: Inspect the hosts and check the inventory
       ansible.builtin.import_tasks: inspect.yml
 
+    - name: Check the hosts of HAProxy and keepalived
+      ansible.builtin.include_tasks: proxy_checks.yml
+      when: quorate_is_haproxy or quorate_has_virtual_ip
+
     - name: Prepare the certificates and the package
       ansible.builtin.import_tasks: prepare.yml
 
@@ -30,6 +34,15 @@
     - name: Set up the poolers
       ansible.builtin.include_tasks: pooler.yml
       when: quorate_is_pooler
+
+    # Also before the nodes, because a new member may become the leader.
+    - name: Set up HAProxy
+      ansible.builtin.include_tasks: haproxy.yml
+      when: quorate_is_haproxy
+
+    - name: Set up the virtual IP address
+      ansible.builtin.include_tasks: virtual_ip.yml
+      when: quorate_has_virtual_ip
 
     - name: Update the running nodes
       ansible.builtin.import_tasks: rolling.yml

@@ -18,7 +18,7 @@
     src: "{{ quorate_package }}"
     dest: "{{ quorate_staged_package }}"
     mode: "0644"
-  when: not quorate_package_is_url
+  when: (quorate_is_node or quorate_is_pooler) and not quorate_package_is_url
   register: quorate_copied
 
 - name: Download the package
@@ -27,7 +27,7 @@
     checksum: "{{ quorate_package_checksum }}"
     dest: "{{ quorate_staged_package }}"
     mode: "0644"
-  when: quorate_package_is_url
+  when: (quorate_is_node or quorate_is_pooler) and quorate_package_is_url
   register: quorate_downloaded
 
 # Sidecars load certificates without a restart. This comes first, because commands fail with an expired one.

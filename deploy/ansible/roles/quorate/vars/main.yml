@@ -56,6 +56,42 @@ quorate_pooler_arguments: >-
       '--console', quorate_pgbouncer_all_settings.unix_socket_dir,
       '--port', quorate_pgbouncer_all_settings.listen_port | default(6432) | string] + quorate_pooler_options }}
 
+quorate_managed_header: "# Managed by Ansible. The next run of the role quorate overwrites changes."
+quorate_proxy_services:
+  haproxy: { config: /etc/haproxy/haproxy.cfg, deb: [haproxy], validate: /usr/sbin/haproxy -c -f %s }
+  # keepalived 2.2.7 ends its --config-test with SIGTERM for this valid file.
+  keepalived: { config: /etc/keepalived/keepalived.conf, deb: [keepalived, curl] }
+quorate_endpoints: >-
+  {%- set endpoints = [] -%}
+  {%- for id, keys in quorate_members.items() -%}
+  {%- set node = quorate_config | combine(keys, recursive=true) -%}
+  {%- set _ = endpoints.append({
+        'id': id, 'host': '[' ~ node.host ~ ']' if ':' in node.host else node.host,
+        'port': node.postgres.port | default(5432), 'http_port': node.http.port | default(8008),
+        'witness': node.witness | default(false) | bool, 'observer': node.observer | default(false) | bool}) -%}
+  {%- endfor -%}
+  {{ endpoints }}
+quorate_haproxy_hosts: "{{ groups[quorate_haproxy_group] | default([]) }}"
+quorate_is_haproxy: "{{ inventory_hostname in quorate_haproxy_hosts }}"
+quorate_haproxy_servers: "{{ quorate_endpoints | rejectattr('witness') | list }}"
+quorate_virtual_ip_hosts: "{{ quorate_haproxy_hosts if quorate_virtual_ip_proxy == 'haproxy' else quorate_pooler_hosts }}"
+quorate_has_virtual_ip: "{{ quorate_virtual_ip != '' and inventory_hostname in quorate_virtual_ip_hosts }}"
+quorate_virtual_ip_bare: "{{ quorate_virtual_ip.partition('/')[0] }}"
+quorate_virtual_ip_port: >-
+  {{ quorate_haproxy_write_port if quorate_virtual_ip_proxy == 'haproxy' else quorate_pgbouncer_settings.listen_port | default(6432) }}
+quorate_virtual_ip_addresses: >-
+  {%- set addresses = {} -%}
+  {%- for host in quorate_virtual_ip_hosts -%}
+  {%- set _ = addresses.update({host: hostvars[host].quorate_virtual_ip_host_address
+        | default(hostvars[host].quorate_node_config.host) | default(hostvars[host].ansible_host) | default(host)}) -%}
+  {%- endfor -%}
+  {{ addresses }}
+quorate_virtual_ip_peers: >-
+  {{ quorate_virtual_ip_hosts | reject('eq', inventory_hostname) | map('extract', quorate_virtual_ip_addresses) | list }}
+quorate_virtual_ip_sidecars: >-
+  {%- set members = quorate_endpoints | rejectattr('observer') | list -%}
+  {{ members | map(attribute='host') | zip(members | map(attribute='http_port')) | map('join', ':') | list }}
+
 quorate_repositories: "{{ ['backup', 'restore_from'] | select('in', quorate_config) | map('extract', quorate_config) | list }}"
 quorate_extra_packages: >-
   {{ quorate_postgresql_extra_packages
@@ -105,7 +141,7 @@ quorate_host_query:
 # The text of quorate.yaml in the directory quorate_dir. Converting to JSON first decrypts values from Ansible Vault.
 quorate_dir: /etc/quorate
 quorate_config_text: |
-  # Managed by Ansible. The next run of the role quorate overwrites changes.
+  {{ quorate_managed_header }}
   {{ {'policy': 'majority', 'postgres': {'bin_dir': quorate_platform.bin_dir}}
      | combine(quorate_config, quorate_secret_paths, quorate_config_keys,
                {'founded': true} if quorate_founded or quorate_restoring else {}, recursive=true)
@@ -119,6 +155,9 @@ quorate_config_keys:
     key: "{{ quorate_dir }}/tls/tls.key"
 
 # Values that depend on what the tasks have found.
+quorate_virtual_ip_interface: >-
+  {{ quorate_subnet.stdout | regex_findall('([^ ]+) +inet ' ~ quorate_virtual_ip_addresses[inventory_hostname] | regex_escape ~ '/')
+     | first | default('') }}
 quorate_host_of: "{{ dict(quorate_members | list | zip(quorate_node_hosts)) }}"
 quorate_witnesses: >-
   {{ quorate_members | dict2items | selectattr('value.witness', 'defined') | selectattr('value.witness') | map(attribute='key') | list }}
