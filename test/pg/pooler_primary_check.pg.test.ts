@@ -15,20 +15,26 @@ import { StandaloneServer } from "./cluster/standalone_server.js";
 test("the probe verifies what PgBouncer's sslmode verifies, and adds nothing to the server log", async () => {
   const root = await tempDir();
   await chmod(root, 0o755);
-  await project(root, await newCertificate(["primary.invalid"]));
+  await project(root, await newCertificate());
   await writeFile(join(root, "other.crt"), (await newCertificate())["ca.crt"]);
-  const conf = ["ssl = on", `ssl_cert_file = '${root}/tls.crt'`, `ssl_key_file = '${root}/tls.key'`];
+  const conf = [
+    `listen_addresses = '${HOST},127.0.0.2'`,
+    "ssl = on",
+    `ssl_cert_file = '${root}/tls.crt'`,
+    `ssl_key_file = '${root}/tls.key'`,
+  ];
   const server = await StandaloneServer.start(root, { conf });
   const read = (mode: string, ca: string) =>
     readServerTls(new Map(Object.entries({ server_tls_sslmode: mode, server_tls_ca_file: join(root, ca) })), null);
-  const probe = async (mode: string, ca: string, port = server.port) =>
-    probeServer({ host: HOST, port }, (await read(mode, ca)).tls, HEAL_MS);
+  const probe = async (mode: string, ca: string, address = {}) =>
+    probeServer({ host: HOST, port: server.port, ...address }, (await read(mode, ca)).tls, HEAL_MS);
   const log = await server.log();
   for (const mode of ["disable", "prefer", "require"]) expect(await probe(mode, "other.crt")).toBeNull();
-  expect(await probe("verify-ca", "ca.crt")).toBeNull();
+  expect(await probe("verify-ca", "ca.crt", { host: "127.0.0.2" })).toBeNull();
   expect(await probe("verify-ca", "other.crt")).toMatch(/SIGNATURE|ISSUER/);
-  expect(await probe("verify-full", "ca.crt")).toContain("ERR_TLS_CERT_ALTNAME_INVALID");
-  expect(await probe("disable", "ca.crt", (await freePorts(1))[0])).toContain("ECONNREFUSED");
+  expect(await probe("verify-full", "ca.crt")).toBeNull();
+  expect(await probe("verify-full", "ca.crt", { host: "127.0.0.2" })).toContain("ERR_TLS_CERT_ALTNAME_INVALID");
+  expect(await probe("disable", "ca.crt", { port: (await freePorts(1))[0] })).toContain("ECONNREFUSED");
   expect(await server.log()).toBe(log);
   expect((await read("verify-ca", "missing.crt")).findings).toMatchObject([{ code: "tls_files_unreadable" }]);
 });

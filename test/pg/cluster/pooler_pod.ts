@@ -39,13 +39,13 @@ export async function project(directory: string, files: Readonly<Record<string, 
 }
 
 /** The files of a Secret, from a new CA. */
-export async function newCertificate(hosts = [HOST]) {
+export async function newCertificate() {
   const [cluster, nowMs] = ["shop", Date.now()];
   const authority = await newAuthority(cluster, nowMs);
   const { cert, key } = await issue(authority, {
     cluster,
     identity: { kind: "pooler" },
-    hosts,
+    hosts: [HOST],
     days: 1,
     nowMs,
   });
