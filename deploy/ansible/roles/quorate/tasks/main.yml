@@ -37,7 +37,9 @@
 
     # Also before the nodes, because a new member may become the leader.
     - name: Set up HAProxy
-      ansible.builtin.include_tasks: haproxy.yml
+      ansible.builtin.include_tasks: proxy_service.yml
+      vars:
+        quorate_service: haproxy
       when: quorate_is_haproxy
 
     - name: Set up the virtual IP address
@@ -46,3 +48,8 @@
 
     - name: Update the running nodes
       ansible.builtin.import_tasks: rolling.yml
+
+    # After the nodes, whose ports may have changed.
+    - name: Verify HAProxy and the virtual IP address
+      ansible.builtin.include_tasks: proxy_verify.yml
+      when: (quorate_is_haproxy or quorate_has_virtual_ip) and not ansible_check_mode

@@ -44,7 +44,7 @@
           throttle: 1
           vars:
             quorate_is_loaded: >-
-              {{ quorate_proxy_config is not changed and quorate_proxy_loaded.stat.checksum | default('') == quorate_proxy_config.checksum }}
+              {{ not quorate_proxy_config.changed and quorate_proxy_loaded.stat.checksum | default('') == quorate_proxy_config.checksum }}
 
         - name: Record the loaded configuration
           ansible.builtin.copy:
