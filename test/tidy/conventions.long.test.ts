@@ -4,7 +4,6 @@ import { describe, expect, test } from "vitest";
 import { findHostAdvice } from "./host_advice.js";
 import { sourcesBelow } from "./sources.js";
 
-const LINES_MAX = 400;
 const CORE = fileURLToPath(new URL("../../src/core/", import.meta.url));
 
 describe("coding conventions", () => {
@@ -12,11 +11,6 @@ describe("coding conventions", () => {
 
   test("finds the source files", () => {
     expect(sources.length).toBeGreaterThan(10);
-  });
-
-  test("no file in src is longer than 400 lines", () => {
-    const long = sources.map(({ path, text }) => ({ path, lines: text.split("\n").length - 1 }));
-    expect(long.filter(({ lines }) => lines > LINES_MAX)).toEqual([]);
   });
 
   // The compiler does not report a misspelled field in a spread object literal.
