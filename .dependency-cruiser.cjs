@@ -81,7 +81,7 @@ const MAY_IMPORT = {
     "postgres/data_directory",
     "platform",
     "postgres/replication/(connection|slots)",
-    "postgres/rulesets/wal_message",
+    "postgres/rulesets/(ruleset_tracker|wal_message)",
     "postgres/server/timeouts",
     "postgres/session",
     "postgres/wal_stream",

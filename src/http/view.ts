@@ -81,7 +81,11 @@ export function buildView(state: State, { nowMs, observedAgoMs }: ViewTime, clus
         !stopping &&
         known?.leader === self &&
         (leaseLeftMs === null || leaseLeftMs > 0),
-      alive: postgres.process === "running" && observedAgoMs <= observedMaxMs(state) && !refusesConnections(state),
+      alive:
+        postgres.process === "running" &&
+        postgres.sql === "accepted" &&
+        observedAgoMs <= observedMaxMs(state) &&
+        !refusesConnections(state),
       // During a switchover, report client access as closed before PostgreSQL confirms it.
       clientAccessOpen: postgres.clientAccess === "open" && !isSwitchingOver(state),
       standby:

@@ -98,6 +98,11 @@ export function isRunning(id: ProcessId): boolean {
   return identify(id.pid)?.startTicks === id.startTicks;
 }
 
+/** Whether the process waits for an event, rather than for a CPU or a disk. */
+export function isSleeping(pid: number): boolean {
+  return readStat(pid)?.state === "S";
+}
+
 const PF_EXITING = 0x4;
 
 /**

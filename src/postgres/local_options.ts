@@ -18,6 +18,7 @@ import type { SafeStartOptions } from "./server/start_options.js";
 import type { TlsRequirement } from "./session/replication_tls.js";
 import type { SqlRunner } from "./session/runner.js";
 import type { ServerAddress } from "./session/server_address.js";
+import type { ServedWal } from "./wal_stream/stream.js";
 
 export interface LocalPostgresOptions {
   readonly self: NodeId;
@@ -94,6 +95,8 @@ export interface LocalPostgresOptions {
    * when one reconnects.
    */
   readonly onReachable?: (isReachable: boolean) => void;
+  /** Serves this WAL to a candidate on the port of PostgreSQL, which is stopped. */
+  readonly serveWal?: (wal: ServedWal) => Promise<{ close(): Promise<void> }>;
   /** Called after PostgreSQL was reloaded because its TLS files have changed. */
   readonly onTlsReloaded?: () => void;
   /** Undefined if the cluster has no `tls`. */

@@ -23,6 +23,7 @@ import { DiskSpaceMonitor } from "./monitoring/disk_space_monitor.js";
 import { createMaintenanceTask } from "./monitoring/maintenance.js";
 import { Observer } from "./monitoring/observer.js";
 import { createReachabilityMonitor, type ReachabilityMonitor } from "./monitoring/reachability_monitor.js";
+import { RulesetRepeater } from "./monitoring/ruleset_repeater.js";
 import { ServerTimesReader } from "./monitoring/server_times.js";
 import { WitnessRulesetSender } from "./monitoring/witness_ruleset_sender.js";
 import { ClientAccessManager } from "./operations/client_access.js";
@@ -130,6 +131,7 @@ export class LocalPostgres implements PostgresPort {
       redirect: (leader, address) => this.queue.push(() => this.following.redirect(leader, address)),
     });
     const newLogs = new WitnessRulesetSender(this.serialized, warn);
+    const repeater = new RulesetRepeater(() => this.clientAccess.isServing, warn);
     this.observer = new Observer(
       instance,
       (observed) => {
@@ -139,7 +141,8 @@ export class LocalPostgres implements PostgresPort {
       },
       (ms) => report({ kind: "unanswered", ms }),
       createMaintenanceTask({ ...options, lifetime: lifecycle, leading, leaderships, measureDataSize: measureData }),
-      ({ observer }, view) => void newLogs.check(observer, view),
+      (primary, view) =>
+        void Promise.all([newLogs.check(primary.observer, view), repeater.check(primary, view.flushLsn)]),
     );
   }
 

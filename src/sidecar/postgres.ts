@@ -5,6 +5,7 @@
 
 import { applyDelayOf } from "../config/apply_delay.js";
 import type { ClusterConfig, NodeConfig, PostgresConfig } from "../config/cluster_config.js";
+import { isLoopback } from "../config/hosts.js";
 import { ruleDigestsOf } from "../config/rule_digests.js";
 import { REWIND_FROM_BYTES } from "../core/limits.js";
 import { lookUp } from "../core/lookup.js";
@@ -29,6 +30,7 @@ import type { RestoredCopy } from "../postgres/restore/restored_copy.js";
 import { DEFAULT_LOCALE, type LocaleRequirements } from "../postgres/server/locale.js";
 import type { LogForwarder } from "../postgres/server/log_forwarder.js";
 import type { ServerAddress } from "../postgres/session/server_address.js";
+import type { ServedWal } from "../postgres/wal_stream/stream.js";
 import type { SystemClock } from "../runtime/clock.js";
 import type { Loop } from "../runtime/loop.js";
 import type { ProblemRegistry } from "../runtime/problem_registry.js";
@@ -36,6 +38,7 @@ import type { CredentialFile } from "../store/credential_file.js";
 import type { Reserve } from "../store/reserve.js";
 import type { Log } from "../telemetry/log.js";
 import type { Transport } from "../transport/transport.js";
+import { Walsender } from "../witness/walsender.js";
 import type { ClientRouting } from "./client_routing.js";
 import {
   type LocalSettings,
@@ -198,8 +201,23 @@ export function createLocalPostgres(wiring: Wiring): LocalPostgres {
     },
     idAt: (address) => peerAt(address, config, node, link),
     tls: link.tls,
+    serveWal: (wal) => serveWal(wiring, wal),
     addressOf: peerAddressResolver(config, link),
   });
+}
+
+async function serveWal({ node, environment, link, log }: NodeParts, wal: ServedWal): Promise<Walsender> {
+  const walsender = new Walsender({
+    host: isLoopback(node.host) ? node.host : "::",
+    port: node.postgres.port,
+    user: node.postgres.replication.user,
+    password: () => environment.credentials.current()?.replicationPassword ?? null,
+    wal: () => wal,
+    tls: link.tls,
+    warn: (text, err) => log.logger.warn({ err }, text),
+  });
+  await walsender.start();
+  return walsender;
 }
 
 function isAwaited(state: State): "yes" | "no" | "perhaps" {

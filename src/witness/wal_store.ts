@@ -11,7 +11,7 @@ import type { OsUser } from "../platform/os_user.js";
 import { historyAt } from "../postgres/data_directory/history_file.js";
 import type { Segment } from "../postgres/data_directory/segment_name.js";
 import { continuedBytes, PAGE_HEADER_LONG_BYTES, WalWalk } from "../postgres/data_directory/wal_walk.js";
-import { applyWalRecord, NO_RULESETS, type StoredRulesets } from "./ruleset_tracker.js";
+import { applyWalRecord, NO_RULESETS, type StoredRulesets } from "../postgres/rulesets/ruleset_tracker.js";
 import { SegmentFiles } from "./segment_files.js";
 
 const METADATA_FILE = "log.json";

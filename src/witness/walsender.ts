@@ -10,7 +10,7 @@ import { createSecureContext, type SecureContext, TLSSocket } from "node:tls";
 import { formatLsn, type Lsn, parseLsn } from "../core/wal/lsn.js";
 import type { Term } from "../core/wal/position.js";
 import { formatHistoryFile, historyFileName } from "../postgres/data_directory/history_file.js";
-import { trackBufferGarbage } from "../postgres/wal_stream/stream.js";
+import { type ServedWal, trackBufferGarbage } from "../postgres/wal_stream/stream.js";
 import { channelBindingData } from "../tls/channel_binding.js";
 import {
   commandComplete,
@@ -23,7 +23,6 @@ import {
 } from "./frames.js";
 import type { WitnessTls } from "./options.js";
 import { ScramServer } from "./scram_server.js";
-import type { WalStore } from "./wal_store.js";
 
 const SSL_REQUEST = 80877103;
 const GSS_REQUEST = 80877104;
@@ -41,7 +40,7 @@ export interface WalsenderOptions {
   /** Returns null while the password is unknown. */
   readonly password: () => string | null;
   /** Returns the WAL store while replication is stopped, otherwise null. */
-  readonly wal: () => WalStore | null;
+  readonly wal: () => ServedWal | null;
   readonly tls?: WitnessTls | undefined;
   readonly warn: (text: string, cause: unknown) => void;
 }
@@ -241,7 +240,7 @@ class Connection {
     });
   }
 
-  private async send(wal: WalStore, timeline: Term, from: Lsn): Promise<void> {
+  private async send(wal: ServedWal, timeline: Term, from: Lsn): Promise<void> {
     const { history, position } = wal;
     const ancestor = history.ancestors.findIndex((before) => before.timeline === timeline);
     const end = history.ancestors[ancestor]?.end ?? position?.lsn ?? 0n;
@@ -261,7 +260,7 @@ class Connection {
     this.socket.write(frame("c"));
   }
 
-  private async sendUpTo(wal: WalStore, from: Lsn, end: Lsn): Promise<void> {
+  private async sendUpTo(wal: ServedWal, from: Lsn, end: Lsn): Promise<void> {
     for (let at = from; at < end && !this.socket.destroyed; ) {
       const length = end - at < CHUNK_BYTES ? Number(end - at) : CHUNK_BYTES;
       const bytes = await wal.read(at, length);
@@ -283,7 +282,7 @@ class Connection {
  * A standby requests the history of every timeline up to the latest, including unused ones, and retries forever if one
  * is missing. A file with only a comment satisfies it (docs/development/postgres.md#trap-10).
  */
-function historyText({ history }: WalStore, requestedTimeline: Term): string {
+function historyText({ history }: ServedWal, requestedTimeline: Term): string {
   const isUsed =
     requestedTimeline === history.timeline || history.ancestors.some(({ timeline }) => timeline === requestedTimeline);
   if (!isUsed) return "# no leader used this timeline\n";

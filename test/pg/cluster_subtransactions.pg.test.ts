@@ -1,15 +1,14 @@
 /** Hot standby cannot begin during a transaction with many subtransactions: docs/development/postgres.md#trap-27 */
-import { execFile } from "node:child_process";
+
 import { existsSync } from "node:fs";
-import { copyFile, readdir, readFile, rm } from "node:fs/promises";
+import { rm } from "node:fs/promises";
 import { join } from "node:path";
-import { promisify } from "node:util";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../../src/local_cluster/client.js";
 import { HOST } from "../../src/local_cluster/plan.js";
-import { chooseOsUser, chownToUser, spawnIdentity } from "../../src/platform/os_user.js";
-import { HEAL_MS, type TestCluster } from "./cluster/cluster.js";
-import { sharedCluster } from "./cluster/scenarios.js";
+import { HEAL_MS, TestCluster } from "./cluster/cluster.js";
+import { quorate } from "./cluster/command.js";
+import { dedicatedCluster, sharedCluster } from "./cluster/scenarios.js";
 import { waitFor } from "./cluster/waiting.js";
 
 const CODE = "hot_standby_blocked";
@@ -18,7 +17,7 @@ const SUBTRANSACTION = "begin insert into orders values (0); exception when othe
 const pgdataOf = (cluster: TestCluster, id: string) => join(cluster.node(id).dataDir, "pgdata");
 
 /** Leaves 70 subtransactions open across the last checkpoint, and then commits one row. */
-async function openTransaction(cluster: TestCluster, { hasRestartpoints = true } = {}) {
+async function openTransaction(cluster: TestCluster) {
   const { leader, term } = await cluster.untilHealthy();
   await cluster.queryValue(leader, "drop table if exists orders; create table orders (n int)");
   const client = await connect({ host: HOST, port: cluster.node(leader).pgPort }, LONG_CONNECT_TIMEOUT_MS);
@@ -28,7 +27,7 @@ async function openTransaction(cluster: TestCluster, { hasRestartpoints = true }
   await cluster.queryValue(leader, "checkpoint");
   await cluster.queryValue(leader, "insert into orders values (1)");
   await expectRows(cluster, 1);
-  if (hasRestartpoints) for (const id of cluster.others(leader)) await cluster.queryValue(id, "checkpoint");
+  for (const id of cluster.others(leader)) await cluster.queryValue(id, "checkpoint");
   return { leader, term, client };
 }
 
@@ -45,21 +44,63 @@ function untilBlocked(cluster: TestCluster, ids: readonly string[]) {
   );
 }
 
+async function blockFollowers(cluster: TestCluster, leader: string): Promise<void> {
+  for (const id of cluster.others(leader)) {
+    await cluster.killNode(id);
+    cluster.start(id);
+    await untilBlocked(cluster, [id]);
+    await cluster.untilStatus(`${id} to stream`, ({ nodes }) => nodes.some((n) => n.id === id && n.streaming));
+  }
+}
+
+async function expectRecoveryFromPowerCut(cluster: TestCluster): Promise<void> {
+  await openTransaction(cluster);
+  const before = new Map(cluster.ids.map((id) => [id, cluster.logEvents(id, CODE).length]));
+  await cluster.killNodes(cluster.ids);
+  cluster.startAll();
+  const { leader } = await cluster.untilHealthy();
+  expect(cluster.logEvents(leader, CODE).length).toBeGreaterThan(before.get(leader) ?? 0);
+  await expectRows(cluster, 1);
+}
+
+test("a blocked node is promoted without process titles", async (context) => {
+  const settings = { update_process_title: "off" };
+  await expectRecoveryFromPowerCut(await dedicatedCluster(context, await TestCluster.bootstrap({ settings })));
+});
+
 describe("a transaction with more than 64 subtransactions is open", () => {
   const shared = sharedCluster({ walSegment: "1MB" });
 
-  test("a restarted follower does not vote, and rejoins with its own data once the transaction ends", async () => {
+  test("restarted followers keep the leader's lease and acknowledge its commits", async () => {
     const cluster = shared();
     const { leader, term, client } = await openTransaction(cluster);
-    const [victim = ""] = cluster.others(leader);
-    const clones = cluster.logEvents(victim, "cloning").length;
-    await cluster.killPostmaster(victim);
-    const { nodes } = await untilBlocked(cluster, [victim]);
-    expect(nodes.find(({ id }) => id === victim)).toMatchObject({ voter: false });
+    const clones = () => cluster.logs().filter(({ mark }) => mark === "cloning").length;
+    const before = clones();
+    await blockFollowers(cluster, leader);
     await client.query("insert into orders select generate_series(1, 50000); commit");
+    await cluster.queryValue(leader, "checkpoint");
     expect(await cluster.untilHealthy()).toMatchObject({ leader, term });
     await expectRows(cluster, 50_071);
-    expect(cluster.logEvents(victim, "cloning")).toHaveLength(clones);
+    expect(clones()).toBe(before);
+  });
+
+  test("blocked followers elect a leader with every commit, under a ruleset that neither has read by SQL", async () => {
+    const cluster = shared();
+    const { leader } = await openTransaction(cluster);
+    const [ineligible = "", candidate = ""] = cluster.others(leader);
+    await blockFollowers(cluster, leader);
+    expect(await quorate(["maintenance", ineligible, "-c", cluster.home.config])).toMatchObject({ code: 0 });
+    // The candidate must catch up from a node without SQL.
+    await cluster.killNode(candidate);
+    await cluster.queryValue(leader, "insert into orders select generate_series(1, 50000)");
+    await cluster.killNode(leader);
+    cluster.start(candidate);
+    expect(await cluster.untilLeader([leader])).toBe(candidate);
+    expect(cluster.logEvents(candidate, "caught_up")).toMatchObject([{ data: { source: ineligible } }]);
+    cluster.start(leader);
+    await cluster.untilHealthy();
+    await expectRows(cluster, 50_001);
+    expect(await quorate(["maintenance", ineligible, "--end", "-c", cluster.home.config])).toMatchObject({ code: 0 });
   });
 
   test("a node that is cloned meanwhile joins once the transaction ends", async () => {
@@ -75,32 +116,7 @@ describe("a transaction with more than 64 subtransactions is open", () => {
     await expectRows(cluster, 1);
   });
 
-  test("if all nodes are killed, the documented steps recover the cluster", async () => {
-    const cluster = shared();
-    const { leader, term } = await openTransaction(cluster);
-    await cluster.killNodes(cluster.ids);
-    cluster.startAll();
-    expect(await untilBlocked(cluster, cluster.ids)).toMatchObject({ leader: null });
-    await Promise.all(cluster.ids.map((id) => cluster.stopSidecar(id)));
-
-    const page = await readFile(new URL("../../docs/operations/troubleshooting.md", import.meta.url), "utf8");
-    const script = /## Blocked hot standby.*?```sh\n(.*?)```/s.exec(page)?.[1] ?? "false";
-    const user = await chooseOsUser({});
-    const cwd = pgdataOf(cluster, leader);
-    await promisify(execFile)("sh", ["-ec", script], { cwd, ...spawnIdentity(user) });
-    const segment = new RegExp(`^${Number(term).toString(16).toUpperCase().padStart(8, "0")}[0-9A-F]{16}$`);
-    const [other = ""] = cluster.others(leader);
-    // One more voter is enough. The third node gets its WAL from the new leader.
-    for (const name of (await readdir(join(cwd, "pg_wal"))).filter((each) => segment.test(each))) {
-      const target = join(pgdataOf(cluster, other), "pg_wal", name);
-      await copyFile(join(cwd, "pg_wal", name), target);
-      await chownToUser(user, target);
-    }
-    cluster.startAll();
-    await cluster.untilHealthy();
-    await expectRows(cluster, 1);
-    for (const id of cluster.ids) expect(existsSync(`${pgdataOf(cluster, id)}.damaged`)).toBe(false);
-  });
+  test("all nodes are killed, and elect a leader", () => expectRecoveryFromPowerCut(shared()));
 
   test("a crashed leader rejoins", async () => {
     const cluster = shared();
@@ -112,20 +128,20 @@ describe("a transaction with more than 64 subtransactions is open", () => {
     expect(cluster.logEvents(leader, CODE).length).toBeGreaterThan(before);
   });
 
-  test("a crashed leader that has diverged is cloned, and keeps its old data", async () => {
+  test("a crashed leader that has diverged is cloned", async () => {
     const cluster = shared();
-    for (const id of cluster.ids) await rm(`${pgdataOf(cluster, id)}.damaged`, { recursive: true, force: true });
-    // The followers are restarted too, so they must not have a restartpoint within the transaction.
-    const { leader } = await openTransaction(cluster, { hasRestartpoints: false });
+    const { leader } = await openTransaction(cluster);
     const followers = cluster.others(leader);
     // Connect in advance, because the lease expires soon after the followers are frozen.
     const local = await connect({ host: HOST, port: cluster.node(leader).pgPort }, LONG_CONNECT_TIMEOUT_MS);
     for (const id of followers) cluster.freezeNode(id);
     await local.query("set synchronous_commit = local; insert into orders values (2)").finally(() => disconnect(local));
     await cluster.killNodes(cluster.ids);
-    cluster.startAll();
-    expect((await cluster.untilHealthy()).leader).not.toBe(leader);
+    for (const id of followers) cluster.start(id);
+    await cluster.untilLeader([leader]);
+    cluster.start(leader);
+    await cluster.untilHealthy();
     await expectRows(cluster, 1);
-    expect(existsSync(`${pgdataOf(cluster, leader)}.damaged`)).toBe(true);
+    expect(existsSync(`${pgdataOf(cluster, leader)}.damaged`)).toBe(false);
   });
 });

@@ -11,9 +11,13 @@ import { type WalEvent, WalWalk } from "../../src/postgres/data_directory/wal_wa
 import { WitnessRulesetSender } from "../../src/postgres/monitoring/witness_ruleset_sender.js";
 import type { LeaderView } from "../../src/postgres/replication/observe.js";
 import { bootstrapCluster, type RulesetRow, writeRuleset } from "../../src/postgres/rulesets/ruleset_table.js";
+import {
+  applyWalRecord,
+  parseStoredRulesets,
+  type StoredRulesets,
+} from "../../src/postgres/rulesets/ruleset_tracker.js";
 import { emitRulesetMessage } from "../../src/postgres/rulesets/wal_message.js";
 import type { SqlRunner } from "../../src/postgres/session/runner.js";
-import { applyWalRecord, parseStoredRulesets, type StoredRulesets } from "../../src/witness/ruleset_tracker.js";
 import { WalStore } from "../../src/witness/wal_store.js";
 import { Rng } from "../sim/world/prng.js";
 import { Cluster } from "./replication_cluster.js";

@@ -153,8 +153,8 @@ export const LOG_EVENT_MEANINGS: Meanings = {
     clone_source_failed:
       "A clone could not be built from `source`. The node tries the next source, at last the leader.",
     swapped: "The clone is complete and has replaced the old data directory.",
-    hot_standby_blocked:
-      "PostgreSQL needs later WAL to start, because of many subtransactions. The node does not vote.",
+    hot_standby_blocked: "PostgreSQL accepts no SQL, because of many subtransactions. The node uses its WAL files.",
+    crash_recovery: "PostgreSQL accepts no SQL until it has replayed its WAL. The node uses its WAL files meanwhile.",
     restored_in_place: "A backup was restored into the data directory. The node does not vote until it has caught up.",
     clone_failed: "A clone failed.",
     clone_unfit: "A completed clone was discarded because it does not cover the node's previous WAL position.",

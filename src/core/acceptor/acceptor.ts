@@ -36,6 +36,7 @@ import { finalPositionOf, flushedPositionOf } from "../view/postgres.js";
 import { regionEvidence } from "../view/region_evidence.js";
 import { isRelocating } from "../view/relocation.js";
 import { bootstrapText, hasLostData, hasVote, isBootstrapDisabled, systemIdMismatch } from "../view/self.js";
+import { isRecoveringAhead } from "../view/without_sql.js";
 import { contains } from "../wal/history.js";
 import { formatLsn } from "../wal/lsn.js";
 import { comparePositions, formatPosition, isEmptyPosition, TERM_NONE, type Term } from "../wal/position.js";
@@ -157,7 +158,7 @@ export function replyToPendingRecruits(ctx: StepContext): void {
   const pending = ctx.volatile.pending;
   if (pending === null || pending.calls.length === 0) return;
   const local = pending.acceptsUnreplayed === true ? flushedPositionOf(ctx) : finalPositionOf(ctx);
-  if (local === null) return;
+  if (local === null || isRecoveringAhead(ctx.state())) return;
   for (const call of pending.calls) {
     ctx.emit({
       kind: "answer_recruit",

@@ -51,8 +51,6 @@ export type PostgresAction =
       readonly withoutListener?: true;
       /** Delayed observer only: first discard the WAL outside this history, unless some of it has been replayed. */
       readonly discardOutside?: History;
-      /** If hot standby is blocked: append this leader's WAL before the start, without acknowledging it. */
-      readonly appendFrom?: { readonly leader: NodeId; readonly term: Term };
     }
   /**
    * Stream from this leader in this term. Allowed only after `revoke`, and only if the position is contained in the
@@ -245,8 +243,10 @@ export type ServerReport =
       readonly emptyTimelines?: readonly Term[];
       /** How this node could rejoin if it has diverged; absent if not checked. */
       readonly rejoinOptions?: RejoinOptions;
-      /** Witness only: the start of its WAL. */
+      /** The start of the WAL that this node can send to a candidate, if that is not all of it. */
       readonly walFrom?: Lsn;
+      /** PostgreSQL accepts no SQL. `rulesets` are from the WAL, and empty if it does not prove them. */
+      readonly withoutSql?: true;
     }
   | { readonly kind: "following"; readonly op: OpId }
   | { readonly kind: "relayed_set"; readonly op: OpId; readonly nodes: readonly NodeId[] }
@@ -276,6 +276,8 @@ export type ServerReport =
     }
   /** Unsolicited: replay has finished after an unreplayed `revoked`. */
   | { readonly kind: "replay_ended" }
+  /** Unsolicited, until replication is next stopped: a server that was reported `withoutSql` accepts SQL. */
+  | { readonly kind: "sql_accepted" }
   /** Unsolicited, on every change: the settings that are pending a restart. */
   | { readonly kind: "settings_observed"; readonly settings: ObservedSettings }
   /** Unsolicited, on every change: this node's version of the cluster-wide settings. */

@@ -4,7 +4,7 @@
 
 import type { NodeId, RulesetNumber } from "../ruleset/ruleset.js";
 import type { History } from "../wal/history.js";
-import type { Position, Term } from "../wal/position.js";
+import type { Term } from "../wal/position.js";
 import type { SettingsStatus } from "./cluster_settings.js";
 import type { UnmanagedPostgres } from "./unmanaged.js";
 
@@ -134,8 +134,6 @@ export interface WalDamage {
   readonly blocker: string | null;
   /** Someone has restored a backup into the data directory, and PostgreSQL was not started on it. */
   readonly restored?: boolean;
-  /** The WAL is intact and ends here, but hot standby needs later records. */
-  readonly blockedAt?: Position;
 }
 
 /** The ways in which a diverged node could rejoin, as determined by the adapter. */

@@ -23,6 +23,7 @@ import { postgresState } from "../view/postgres.js";
 import { regionEvidence } from "../view/region_evidence.js";
 import { bootstrapText, hasVote } from "../view/self.js";
 import { electionDelayFactor } from "../view/timeout_scaling.js";
+import { reportsNoSql } from "../view/without_sql.js";
 import { TERM_NONE } from "../wal/position.js";
 
 /**
@@ -92,7 +93,7 @@ export const byRank = memoizeByState((state: State): ((a: NodeId, b: NodeId) => 
   const local = { systemIdentifier: durable.systemIdentifier, postgres: postgresState(state) };
   const unreached = [...unreachedByMembers(state), ...pathFailures(state).map(({ node }) => node)];
   const unreachablePenalty = (id: NodeId) => FAULT_WEIGHT * unreached.filter((other) => other === id).length;
-  const ownHealth = healthScore(isProbeFailing(state));
+  const ownHealth = healthScore(isProbeFailing(state) || volatile.postgres.sql !== "accepted");
   // Computed now rather than in the comparator, which may be called after the state has changed.
   const readiness = new Map([
     [config.self, readinessOf(local) + diskSpaceScore(volatile.postgres) + ownHealth - unreachablePenalty(config.self)],
@@ -103,7 +104,7 @@ export const byRank = memoizeByState((state: State): ((a: NodeId, b: NodeId) => 
         id,
         readinessOf(peer.status) +
           diskSpaceScore(peer.status) +
-          healthScore(reportsFailingProbe(peer.status)) -
+          healthScore(reportsFailingProbe(peer.status) || reportsNoSql(peer.status)) -
           unreachablePenalty(id),
       );
   const ready = (id: NodeId) => readiness.get(id) ?? 0;

@@ -51,7 +51,7 @@ function findDetachBlocker(ctx: StepContext): ReattachBlocker | null {
   const { leading, following, postgres } = ctx.volatile;
   if (isSwitchingOver(ctx)) return reattachBlocker("handover", "a switchover is in progress");
   if (leading === null)
-    return following !== null && postgres.streaming
+    return following !== null && postgres.streaming && postgres.sql === "accepted"
       ? null
       : reattachBlocker("not_streaming", "this node is neither the leader nor streaming");
   if (leading.stage !== "established" || leading.decidedMarker !== "durable")

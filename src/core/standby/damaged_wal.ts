@@ -17,7 +17,6 @@ import { STOPPED } from "../state/postgres.js";
 import type { Following, State } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
 import { isFresh } from "../view/peers.js";
-import { mayStream } from "../view/restore.js";
 import { POSITION_EMPTY } from "../wal/position.js";
 
 /** Called after an operation failed. Each start is diagnosed again, and a failed swap may have replaced the data. */
@@ -27,9 +26,7 @@ export function recordWalDamage(ctx: StepContext, failed: string | null, damage:
   const isRestored = damage.restored === true;
   // Unlike repaired WAL, a backup whose recovery is completed by hand still lacks acknowledged WAL.
   if (isRestored && !ctx.durable.nonVoter) ctx.promise({ nonVoter: true });
-  if (ctx.postgres.walDamage === null && damage.blockedAt !== undefined)
-    ctx.logEvent("error", "hot_standby_blocked", `this node cannot vote in leader elections: ${damage.detail}`, {});
-  else if (ctx.postgres.walDamage === null)
+  if (ctx.postgres.walDamage === null)
     ctx.logEvent(
       "error",
       isRestored ? "restored_in_place" : "wal_damaged",
@@ -58,16 +55,10 @@ function isReplaceable({ durable, postgres }: StepContext, { systemIdentifier }:
   return isOwn && (postgres.data === "present" || postgres.data === "wal_damaged");
 }
 
-/** Whether only this leader's WAL is needed to start (docs/development/protocol.md#blocked-hot-standby). */
-export function mayAppend(ctx: StepContext, { ready }: Following): boolean {
-  const blockedAt = ctx.postgres.walDamage?.blockedAt;
-  return blockedAt !== undefined && ready !== null && mayStream(ctx, blockedAt, ready.history);
-}
-
 /** Whether a clone may start or continue. If not, the standby manager tries to start PostgreSQL again. */
 export function mayReclone(ctx: StepContext, following: Following): boolean {
   const { clone, walDamage } = ctx.postgres;
-  if (following.ready === null || walDamage?.blocker !== null || mayAppend(ctx, following)) return false;
+  if (following.ready === null || walDamage?.blocker !== null) return false;
   return clone?.term === following.term || hasQuorumWithoutSelf(ctx.state(), following);
 }
 

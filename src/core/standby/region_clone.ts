@@ -14,6 +14,7 @@ import { hasPassed } from "../state/clock.js";
 import type { Following } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
 import { isFresh } from "../view/peers.js";
+import { reportsNoSql } from "../view/without_sql.js";
 import { isEmptyPosition, type Term } from "../wal/position.js";
 import { failuresInLastHour } from "./clone_retry.js";
 
@@ -55,7 +56,7 @@ function remoteRegion(ctx: StepContext, { leader: id, term }: Leader): Region | 
 
 function hasUsableData({ witness, facts, cannotConnect, troubles = [] }: NodeStatus): boolean {
   const isHealthy = cannotConnect !== true && !troubles.some(({ code }) => code === "corrupt_pages");
-  return isHealthy && witness === undefined && facts.applyDelayMs === undefined;
+  return isHealthy && !reportsNoSql({ troubles }) && witness === undefined && facts.applyDelayMs === undefined;
 }
 
 function lagOf({ replayLsn }: NodeStatus, leader: NodeStatus): bigint {

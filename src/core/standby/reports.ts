@@ -8,6 +8,7 @@ import { NOT_STREAMING, STOPPED } from "../state/postgres.js";
 import type { StepContext } from "../state/step_context.js";
 import { stepDown } from "../term/leadership.js";
 import { previousDataToKeep } from "../view/restore.js";
+import { WITHOUT_SQL } from "../view/without_sql.js";
 import { POSITION_EMPTY, TERM_NONE } from "../wal/position.js";
 import { describeCloneRetry, withFailure } from "./clone_retry.js";
 import { clearWalDamage, recordWalDamage } from "./damaged_wal.js";
@@ -54,19 +55,19 @@ export function onReport(ctx: StepContext, report: ServerReport): void {
       // Stopping replication again reads the rulesets as of the final position.
       if (ctx.postgres.finalPosition?.replayLsn != null) ctx.setPostgres({ finalPosition: null });
       return;
-    case "settings_observed":
-      ctx.setPostgres({ settings: report.settings });
+    case "sql_accepted":
+      if (ctx.postgres.sql !== "accepted") ctx.setPostgres({ sql: "ready" });
       return;
+    case "settings_observed":
+      return ctx.setPostgres({ settings: report.settings });
     case "cluster_settings_observed":
       return ctx.setPostgres({ clusterSettings: report.status });
     case "repository_observed":
       return ctx.setPostgres({ repository: report.repository });
     case "problems_observed":
-      ctx.setPostgres({ troubles: report.problems });
-      return;
+      return ctx.setPostgres({ troubles: report.problems });
     case "disk_space_observed":
-      ctx.setPostgres({ room: report.diskSpace });
-      return;
+      return ctx.setPostgres({ room: report.diskSpace });
     case "reachability_observed":
       return ctx.setPostgres({ unreached: report.unreached });
     case "client_paths_observed":
@@ -151,10 +152,17 @@ function onRevoked(ctx: StepContext, report: Extract<ServerReport, { position: u
   if (hadData && systemIdentifier !== null && systemIdentifier !== report.systemIdentifier) {
     return quarantine(ctx, report.systemIdentifier);
   }
+  // Without SQL, missing rulesets do not prove that the data is empty.
+  const counts = hadData || report.withoutSql === true;
   // A node whose rulesets were deleted from data that once counted cannot vote. For other purposes, the last known
   // rulesets apply.
-  const dropped = hadData && !hasRuleset && adopting == null;
-  if (dropped)
+  const dropped = counts && !hasRuleset && (adopting == null || report.withoutSql === true);
+  const sql = report.withoutSql !== true ? "accepted" : report.replayLsn === undefined ? "blocked" : "recovering";
+  if (sql !== ctx.postgres.sql && sql === "blocked")
+    ctx.logEvent("warn", "hot_standby_blocked", WITHOUT_SQL.blocked.text, {});
+  if (sql !== ctx.postgres.sql && sql === "recovering")
+    ctx.logEvent("info", "crash_recovery", WITHOUT_SQL.recovering.text, {});
+  if (dropped && sql === "accepted")
     ctx.logEvent(
       "error",
       "rulesets_dropped",
@@ -162,10 +170,11 @@ function onRevoked(ctx: StepContext, report: Extract<ServerReport, { position: u
         "the schema quorate was dropped; a running leader restores it.",
       {},
     );
-  const position = hadData || hasRuleset ? report.position : POSITION_EMPTY;
+  const position = counts || hasRuleset ? report.position : POSITION_EMPTY;
   const rulesets = dropped ? ctx.postgres.rulesets : compact(report.rulesets);
   ctx.setPostgres({
     process: "running",
+    sql,
     primaryGone: true,
     finalPosition: {
       position,

@@ -31,7 +31,7 @@ import { comparePositions, formatPosition, isEmptyPosition, POSITION_EMPTY, TERM
 import { tryArchiveFirst } from "./archived_wal.js";
 import { beginClone } from "./begin_clone.js";
 import { isCloneDue, withFailure } from "./clone_retry.js";
-import { mayAppend, mayReclone, swapDamaged } from "./damaged_wal.js";
+import { mayReclone, swapDamaged } from "./damaged_wal.js";
 import { discardDivergedWal, hasWrongDelay, keepDelayedData } from "./delayed.js";
 import { changesUpstream, connectToRelay, updateRelayState } from "./relay.js";
 import { tryRewind } from "./rewind.js";
@@ -40,6 +40,8 @@ import { changeListener, listenerOption } from "./tcp_listener.js";
 /** Starts the next operation on the local PostgreSQL, unless this node is the leader. */
 export function manageStandby(ctx: StepContext): void {
   const { volatile, postgres } = ctx;
+  // A promoted server accepts SQL.
+  if (postgres.sql !== "accepted" && volatile.leading !== null) ctx.setPostgres({ sql: "accepted" });
   if (volatile.leading !== null || postgres.op !== null) return;
   if (volatile.stopping) {
     if (postgres.process === "running" && volatile.backWithinMs === 0)
@@ -68,7 +70,7 @@ export function manageStandby(ctx: StepContext): void {
     if (following?.ready != null && !hasLostData(ctx.state())) cloneOrSwap(ctx, following);
     return;
   }
-  if (changeListener(ctx) || hasWrongDelay(ctx)) {
+  if (changeListener(ctx) || hasWrongDelay(ctx) || postgres.sql === "ready") {
     ctx.setPostgres({ finalPosition: null });
     return stopReplication(ctx);
   }
@@ -116,11 +118,7 @@ function stopReplication(ctx: StepContext): void {
   const early = hadData && adopting == null && !ctx.postgres.restartFirst ? ({ acceptsUnreplayed: true } as const) : {};
   const noRelaySlots = !ctx.postgres.relay.mayHaveSlots;
   const options = { ...promotionSettings(ctx), ...listenerOption(ctx), ...restartOption, ...early };
-  const action = { kind: "revoke", noRelaySlots, ...options } as const;
-  const { following, pending } = ctx.volatile;
-  if (following !== null && pending === null && mayAppend(ctx, following) && isServed(ctx, following))
-    ctx.operate({ ...action, appendFrom: { leader: following.leader, term: following.term } }, promise.term);
-  else ctx.operate(action, promise.term);
+  ctx.operate({ kind: "revoke", noRelaySlots, ...options }, promise.term);
   ctx.setPostgres({ receiver: null, streaming: false });
 }
 
@@ -183,6 +181,7 @@ function isUnservedByLeader(ctx: StepContext): boolean {
  */
 function waitsForOwnReplay(ctx: StepContext): boolean {
   const { receiver, flushLsn, replayLsn } = ctx.postgres;
+  if (ctx.postgres.sql !== "accepted") return false;
   if (receiver?.wasServed !== true || flushLsn === null || replayLsn === null || replayLsn >= flushLsn) return false;
   return isDisconnectedFor(ctx, ctx.config.timings.heartbeatMs);
 }
@@ -213,6 +212,9 @@ function isServed(ctx: StepContext, { calledMs }: Following): boolean {
 function rejoinLeader(ctx: StepContext, following: Following): void {
   const { finalPosition } = ctx.postgres;
   if (finalPosition === null || following.ready === null) return;
+  // The archive is read only beside a server that accepts SQL, and may make a clone unnecessary.
+  const { sql, delay, slotLostInTerm } = ctx.postgres;
+  if (sql === "recovering" && delay === "none" && slotLostInTerm === following.term) return;
   tryArchiveFirst(ctx, following);
   const unserved = ctx.postgres.slotLostInTerm === following.term;
   if (ctx.postgres.delay !== "none") {
@@ -251,6 +253,7 @@ function connectAhead(ctx: StepContext, following: Following): void {
   const { finalPosition } = ctx.postgres;
   const { beginsAt } = following;
   if (finalPosition === null || beginsAt === null || needsInterimReceiver(finalPosition, following)) return;
+  if (ctx.postgres.sql !== "accepted") return;
   const local = finalPosition.position;
   if (isEmptyPosition(local)) return;
   if (local.timeline === beginsAt.timeline && local.lsn <= beginsAt.lsn) connectToLeader(ctx, following, beginsAt.lsn);
@@ -273,7 +276,7 @@ function connectToLeader(ctx: StepContext, following: Following, timelineStart: 
   const endsAtTimelineStart =
     local?.partialRecord === false && local.position.timeline < term && local.position.lsn === timelineStart;
   const withArchive = ctx.postgres.archiveTerm === term;
-  if (local !== null && (withArchive || needsInterimReceiver(local, following))) {
+  if (local !== null && (withArchive || ctx.postgres.sql !== "accepted" || needsInterimReceiver(local, following))) {
     const follow = { kind: "follow", leader, term, begins: null, interimFrom: local.position } as const;
     ctx.operate(withArchive ? { ...follow, withArchive } : follow, term);
     // The report of durable reads must end before the receiver writes, which is before the next poll.
@@ -370,7 +373,7 @@ function finishRejoin(ctx: StepContext, following: Following): void {
   const isSteady = hasPassed(ctx, postgres.receiver.streamsSinceMs ?? ctx.nowMs, ctx.config.timings.detectMs);
   if (postgres.archiveTerm !== TERM_NONE && isSteady) ctx.setPostgres({ archiveTerm: TERM_NONE });
   if (postgres.delay === "unserved" && isSteady) ctx.setPostgres({ delay: "active", slotLostInTerm: TERM_NONE });
-  if (postgres.listener !== "on") return;
+  if (postgres.listener !== "on" || postgres.sql !== "accepted") return;
   if (postgres.clientAccess === "closed" && ctx.config.witness !== true && !lacksLeadersSettings(ctx)) {
     if (mayShowOwnWal(ctx, following)) ctx.operate({ kind: "set_client_access", open: true }, postgres.receiver.term);
     return;

@@ -47,7 +47,8 @@ export function trackRejection(ctx: StepContext): void {
 function rejectsClients(ctx: StepContext): boolean {
   const { clientAccess, listener, process, data, op } = ctx.postgres;
   if (clientAccess === "open" || listener !== "on" || ctx.volatile.leading?.stage === "established") return false;
-  if (REPLACES_DATA.includes(op?.what)) return false;
+  // A server without SQL answers 57P03.
+  if (REPLACES_DATA.includes(op?.what) || ctx.postgres.sql !== "accepted") return false;
   // A start can also fail after PostgreSQL has begun to listen.
   return process === "running" || (data === "present" && postgresState(ctx.state()) === "failed");
 }

@@ -62,6 +62,7 @@ export function copyPostgres(p: LocalPostgres, change: Partial<LocalPostgres>): 
     walDamage: p.walDamage,
     unadopted: p.unadopted,
     process: p.process,
+    sql: p.sql,
     primaryGone: p.primaryGone,
     restartFirst: p.restartFirst,
     finalPosition: p.finalPosition,

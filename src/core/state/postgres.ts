@@ -47,6 +47,11 @@ export interface LocalPostgres {
   readonly unadopted: UnmanagedPostgres | null;
   readonly process: "stopped" | "running";
   /**
+   * Whether the running server accepts SQL (`view/without_sql.ts`). `blocked`: it does not, although it has replayed its
+   * WAL. `ready`: it has begun to since replication was last stopped.
+   */
+  readonly sql: "accepted" | "recovering" | "blocked" | "ready";
+  /**
    * It is proven that no former primary on this node is serving clients. A dead postmaster is no proof, because its
    * children may still be running.
    */
@@ -171,7 +176,7 @@ export interface CloneWait {
 export const NOT_STREAMING = Object.freeze({ finalPosition: null, receiver: null, streaming: false });
 
 /** No postmaster is running. */
-export const STOPPED = Object.freeze({ process: "stopped", ...NOT_STREAMING, clientAccess: "closed" });
+export const STOPPED = Object.freeze({ process: "stopped", sql: "accepted", ...NOT_STREAMING, clientAccess: "closed" });
 
 function initialDataState(data: StartupData): LocalPostgres["data"] {
   if (data.unmanaged !== undefined) return "unmanaged";
@@ -185,6 +190,7 @@ export function initialPostgresState(data: StartupData): LocalPostgres {
     walDamage: null,
     unadopted: data.unmanaged ?? null,
     process: "stopped",
+    sql: "accepted",
     primaryGone: false,
     restartFirst: false,
     finalPosition: null,

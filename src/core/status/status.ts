@@ -20,7 +20,6 @@ import type { OtherName, State } from "../state/state.js";
 import { grantOf } from "../term/lease_granted.js";
 import { leaseRequestOf, leaseWaitMs } from "../term/lease_held.js";
 import { applyDelayMsOf, applyDelayProblems } from "../view/apply_delay.js";
-import { blockedStandbyProblems } from "../view/blocked_standby.js";
 import { listenerProblems } from "../view/client_path.js";
 import { forkProblems, ownRemoval } from "../view/forks.js";
 import { healthProblems } from "../view/health.js";
@@ -34,6 +33,7 @@ import { relayStatusOf } from "../view/relays.js";
 import { isRelocating, missingConfirmations, ONLY_COPY } from "../view/relocation.js";
 import { restoredDataProblems } from "../view/restored_data.js";
 import { bootstrapText, hasLostData, hasLostRulesets, hasVote, isBootstrapDisabled } from "../view/self.js";
+import { withoutSqlProblems } from "../view/without_sql.js";
 import { TERM_NONE } from "../wal/position.js";
 import { configDriftProblems } from "./config_drift.js";
 
@@ -206,7 +206,7 @@ function collectProblems(state: State): readonly Problem[] {
     ...configDriftProblems(state),
     ...applyDelayProblems(state),
     ...restoredDataProblems(state),
-    ...blockedStandbyProblems(state),
+    ...withoutSqlProblems(state),
     ...listenerProblems(state),
   ];
   const { troubles: problems } = state.volatile.postgres;
@@ -222,7 +222,7 @@ function whyNot(state: State): string | null {
     return `this node, or the leader that it followed, was force-removed. It no longer participates in the cluster. Hint: ${FORCE_REMOVED_HINT}`;
   if (state.volatile.postgres.data === "wrong_system_id") return state.volatile.postgres.fault;
   if (state.volatile.postgres.data === "rewind_incomplete") return describeIncompleteRewind(state);
-  const [problem] = [...restoredDataProblems(state), ...blockedStandbyProblems(state)];
+  const [problem] = restoredDataProblems(state);
   if (problem !== undefined) return `${problem.text}. Hint: ${problem.next}`;
   const { data, unadopted: unmanaged, walDamage } = state.volatile.postgres;
   if (data === "wal_damaged" && walDamage !== null) return describeWalDamage(state, walDamage);
@@ -234,6 +234,8 @@ function whyNot(state: State): string | null {
       "this node was restored from a snapshot, rewound or re-cloned, and may lack WAL that it acknowledged; it " +
       "votes again after catching up with a leader"
     );
+  if (hasLostRulesets(state) && state.volatile.postgres.sql !== "accepted")
+    return "PostgreSQL accepts no SQL, and its WAL does not show the rulesets; this node votes again once it streams";
   if (hasLostRulesets(state))
     return (
       "the ruleset table was dropped or emptied, so the rulesets in effect are unknown; this node votes again " +

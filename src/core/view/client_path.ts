@@ -7,6 +7,7 @@ import type { NodeId } from "../ruleset/ruleset.js";
 import type { State } from "../state/state.js";
 import { membersWithStatus } from "./membership.js";
 import { isFresh } from "./peers.js";
+import { reportsNoSql } from "./without_sql.js";
 
 type Reporter = { readonly node: NodeId; readonly clientPaths?: ClientPaths };
 
@@ -30,7 +31,9 @@ export function listenerProblems({ volatile: { postgres } }: State): readonly Pr
 }
 
 /** False if the node itself reports why a connection would fail. */
-export function shouldAcceptConnections({ postgres, cannotConnect, troubles }: NodeStatus): boolean {
+export function shouldAcceptConnections(status: NodeStatus): boolean {
+  const { postgres, cannotConnect, troubles } = status;
+  if (reportsNoSql(status)) return false;
   return postgres === "running" && cannotConnect !== true && !troubles?.some(({ code }) => code === NO_TCP_LISTENER);
 }
 

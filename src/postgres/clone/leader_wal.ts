@@ -14,7 +14,7 @@ import { withTimeout } from "../../platform/polling.js";
 import { readControlData } from "../data_directory/control_data.js";
 import { formatHistoryFile, parseHistoryFile, readHistory } from "../data_directory/history_file.js";
 import { normalize } from "../data_directory/normalize.js";
-import { findWalEnd } from "../data_directory/wal_end.js";
+import { findRecoveryEnd } from "../data_directory/wal_end.js";
 import type { Source } from "../session/sources.js";
 import { connectToLeader, queryReplicationRow } from "../wal_stream/leader_client.js";
 import { PgWalSink, WalNotStored } from "../wal_stream/pg_wal_sink.js";
@@ -85,13 +85,8 @@ async function withConnection<T>({ source, signal }: LeaderServer, use: (client:
 
 /** The end of the last complete record of a stopped directory. */
 export async function readWalEnd(dataDir: string): Promise<Position> {
-  const control = await readControlData(dataDir);
-  const replayed =
-    control.minRecoveryLsn > control.checkpointLsn
-      ? { timeline: control.minRecoveryTimeline, lsn: control.minRecoveryLsn - 1n }
-      : { timeline: control.checkpointTimeline, lsn: control.checkpointLsn };
-  const end = await findWalEnd(dataDir, replayed);
-  if (end === null || end.lsn <= replayed.lsn) throw new Error(`could not find the end of the WAL in ${dataDir}`);
+  const end = await findRecoveryEnd(dataDir);
+  if (end === null) throw new Error(`could not find the end of the WAL in ${dataDir}`);
   return end;
 }
 

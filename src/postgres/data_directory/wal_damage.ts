@@ -6,7 +6,6 @@
 import { open, readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { formatLsn, type Lsn } from "../../core/wal/lsn.js";
-import { formatPosition, type Position } from "../../core/wal/position.js";
 import { exists } from "../../platform/exists.js";
 import { readControlData } from "./control_data.js";
 import { WAL_LINK } from "./external_dirs.js";
@@ -25,16 +24,6 @@ export class DamagedWal extends Error {
     readonly restored = false,
   ) {
     super(cause.message, { cause });
-  }
-}
-
-/** The WAL is intact, but hot standby needs records after its end: docs/development/postgres.md#trap-27 */
-export class HotStandbyBlocked extends DamagedWal {
-  constructor(readonly end: Position) {
-    const detail =
-      "hot standby cannot begin: a transaction with more than 64 subtransactions was running from the last " +
-      `checkpoint to the end of the WAL at ${formatPosition(end)}`;
-    super(detail, new Error(detail));
   }
 }
 

@@ -12,7 +12,7 @@ import { historyAt, readHistory } from "./history_file.js";
 import { newestTimeline } from "./normalize.js";
 import { parseSegmentName, segmentName } from "./segment_name.js";
 import { firstRecordOffset, PAGE_BYTES, pageHeader } from "./wal_records.js";
-import { continuedBytes, PAGE_HEADER_LONG_BYTES, WalWalk } from "./wal_walk.js";
+import { continuedBytes, PAGE_HEADER_LONG_BYTES, type WalkOptions, WalWalk } from "./wal_walk.js";
 
 const READ_BYTES = 2 ** 20;
 const PAGE = BigInt(PAGE_BYTES);
@@ -51,6 +51,17 @@ export async function findWalEnd(
   return lsn === null ? null : { timeline: historyAt(files.history, lsn - 1n).timeline, lsn };
 }
 
+/** Returns the end of the WAL, or null unless it reaches the checkpoint and the minimum recovery point in pg_control. */
+export async function findRecoveryEnd(dataDir: string): Promise<Position | null> {
+  const control = await readControlData(dataDir);
+  const replayed =
+    control.minRecoveryLsn > control.checkpointLsn
+      ? { timeline: control.minRecoveryTimeline, lsn: control.minRecoveryLsn - 1n }
+      : { timeline: control.checkpointTimeline, lsn: control.checkpointLsn };
+  const end = await findWalEnd(dataDir, replayed);
+  return end === null || end.lsn <= replayed.lsn ? null : end;
+}
+
 async function endInLastPages(files: WalFiles, segment: bigint): Promise<Lsn | null> {
   const start = segment * files.segmentBytes;
   const last = await files.lastWritten(start, start + files.segmentBytes, PAGE);
@@ -77,7 +88,7 @@ async function endInSegments(files: WalFiles, last: bigint): Promise<Lsn | null>
 }
 
 /** The segments of one timeline history, by number. */
-class WalFiles {
+export class WalFiles {
   private constructor(
     private readonly directory: string,
     readonly segmentBytes: bigint,
@@ -114,6 +125,25 @@ class WalFiles {
     return written * step;
   }
 
+  /** Returns the first of the `count` segments that end with `last`, or the first of them that has not been removed. */
+  async firstOfLast(count: bigint, last: bigint): Promise<bigint> {
+    let first = last;
+    while (last - first + 1n < count && first > 0n && (await this.header((first - 1n) * this.segmentBytes)) !== null)
+      first--;
+    return first;
+  }
+
+  /** Flushes the segment in which the WAL ends. PostgreSQL has flushed each earlier one before it began the next. */
+  async sync(end: Lsn): Promise<void> {
+    const handle = await open(this.pathOf((end - 1n) / this.segmentBytes), "r");
+    await handle.datasync().finally(() => handle.close());
+  }
+
+  private pathOf(number: bigint): string {
+    const { timeline } = historyAt(this.history, (number + 1n) * this.segmentBytes - 1n);
+    return join(this.directory, segmentName({ timeline, number }, this.segmentBytes));
+  }
+
   /** Returns the last segment up to this one in which a record starts, or null if that segment has been removed. */
   async withRecordStart(upTo: bigint): Promise<bigint | null> {
     for (let number = upTo; number > 0n; number--) {
@@ -128,13 +158,14 @@ class WalFiles {
    * Returns the end of the last record with a valid checksum, or null if there is none.
    * @param from the start of a record or a segment.
    */
-  async walk(from: Lsn, lastSegment: bigint): Promise<Lsn | null> {
+  async walk(from: Lsn, lastSegment: bigint, options: Partial<WalkOptions> = {}): Promise<Lsn | null> {
     const walk = new WalWalk({
       from,
       segmentBytes: Number(this.segmentBytes),
       checked: true,
       chained: true,
       onEvent: () => undefined,
+      ...options,
     });
     const part = Buffer.allocUnsafeSlow(READ_BYTES);
     for (let at = from; at / this.segmentBytes <= lastSegment; ) {
@@ -160,10 +191,8 @@ class WalFiles {
    * Reads at most to the end of a segment, from the file of the timeline on which the segment ends. A missing file
    * reads as empty.
    */
-  private async read(lsn: Lsn, into: Buffer): Promise<Buffer> {
-    const number = lsn / this.segmentBytes;
-    const { timeline } = historyAt(this.history, (number + 1n) * this.segmentBytes - 1n);
-    const path = join(this.directory, segmentName({ timeline, number }, this.segmentBytes));
+  async read(lsn: Lsn, into: Buffer): Promise<Buffer> {
+    const path = this.pathOf(lsn / this.segmentBytes);
     const handle = await open(path, "r").catch((error: unknown) => {
       if (hasCode(error, "ENOENT")) return null;
       throw error;

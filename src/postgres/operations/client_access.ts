@@ -42,6 +42,11 @@ export class ClientAccessManager {
     return this.currentState;
   }
 
+  /** Open, and not about to close. */
+  get isServing(): boolean {
+    return this.currentState === "open" && !this.isClosing;
+  }
+
   /** Sets the state of a server that the sidecar has reattached to. */
   adopt(currentState: "open" | "closed"): void {
     this.currentState = currentState;

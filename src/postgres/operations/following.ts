@@ -25,12 +25,12 @@ import { conninfo, TCP_KEEPALIVES } from "../session/conninfo.js";
 import { scramOnly } from "../session/scram_client.js";
 import { libpqTarget, type ServerAddress } from "../session/server_address.js";
 import type { Sources } from "../session/sources.js";
-import { supplyLeaderWal } from "./blocked_standby.js";
 import type { ClientAccessManager } from "./client_access.js";
 import { DelayedStandby } from "./delayed_standby.js";
 import type { ServerLifecycle } from "./lifecycle.js";
 import type { ReplayBacklog } from "./replay_backlog.js";
 import type { SyncStandbyNames } from "./sync_standby_names.js";
+import { WithoutSql } from "./without_sql.js";
 
 /** Replay can take long, and a failover waits for it. This deadline only guards against hangs. */
 export const REVOKE_DEADLINE_MS = 600_000;
@@ -48,6 +48,7 @@ interface StoppedReplica extends Omit<StoppedReplication, "names"> {
 export class Following {
   readonly rejoinCheck: RejoinCheck;
   readonly delayed: DelayedStandby;
+  readonly withoutSql: WithoutSql;
   /** The leader that this node streams from, or null. */
   followed: Upstream | null = null;
   /** The leader address last written to `primary_conninfo`. Null if an earlier sidecar wrote it. */
@@ -65,6 +66,7 @@ export class Following {
   ) {
     this.rejoinCheck = new RejoinCheck(options.start, options.rewindFromBytes ?? REWIND_FROM_BYTES);
     this.delayed = new DelayedStandby(options, lifecycle, clientAccess);
+    this.withoutSql = new WithoutSql(options, lifecycle);
     lifecycle.on("over", () => {
       this.followed = null;
     });
@@ -84,6 +86,7 @@ export class Following {
     relay,
   }: Omit<ActionOf<"follow">, "kind">): Promise<void> {
     await this.backlog.stop();
+    if (this.withoutSql.isActive) return this.withoutSql.follow({ leader, term });
     if (relay !== undefined) return this.startWalreceiver({ leader: relay, term, begins, isRelayed: true });
     const startWalreceiver = () => this.startWalreceiver({ leader, term, begins });
     if (from === undefined) return startWalreceiver();
@@ -174,7 +177,9 @@ export class Following {
   }
 
   /** Returns the position reached. After a cancellation it may be short of the target, so the caller must compare. */
-  async catchUp({ source, term, position }: ActionOf<"catch_up">, signal: AbortSignal): Promise<RevokedFacts> {
+  async catchUp(action: ActionOf<"catch_up">, signal: AbortSignal): Promise<RevokedFacts> {
+    if (this.withoutSql.isActive) return this.withoutSql.catchUp(action, signal).then(() => this.revoke());
+    const { source, term, position } = action;
     const { lifecycle, sources } = this;
     const [address, credentials] = [sources.address(source), sources.credentials()];
     await catchUp({
@@ -190,10 +195,13 @@ export class Following {
   }
 
   /** Restarts PostgreSQL at most once, since a second restart would not fix what the first did not. */
-  async revoke(revocation: Revocation = PLAIN_REVOCATION): Promise<RevokedFacts> {
+  async revoke(revocation: Revocation = PLAIN_REVOCATION, mayRestart = true): Promise<RevokedFacts> {
     const { lifecycle, backlog } = this;
     const { dataDir } = this.options.start;
     const restartFirst = revocation.restartFirst === true;
+    const fromFiles = await this.ensureStarted(revocation);
+    if (fromFiles !== null)
+      return { ...fromFiles, rejoinOptions: await this.rejoinCheck.optionsAt(fromFiles.position) };
     const stopped = await this.stopReplicationOnInstance(revocation);
     const { facts, hasMoreWal, isUnread } = await this.factsOf(stopped);
     if (this.delayed.isActive) {
@@ -205,12 +213,12 @@ export class Following {
       return facts;
     }
     backlog.distrustsFiles = false;
-    if (!(isUnread || (restartFirst && hasMoreWal)) || !(await lifecycle.couldStart())) return facts;
+    if (!mayRestart || !(isUnread || (restartFirst && hasMoreWal)) || !(await lifecycle.couldStart())) return facts;
     await lifecycle.fence();
     if (restartFirst) await truncatePartialRecord({ dataDir, position: stopped.position });
     const { syncStandbyNames, followers, withoutListener } = revocation;
     const again = { syncStandbyNames, followers, ...(withoutListener && { withoutListener }) };
-    return (await this.factsOf(await this.stopReplicationOnInstance(again))).facts;
+    return this.revoke(again, false);
   }
 
   private async factsOf({ instance, ...end }: StoppedReplica) {
@@ -236,27 +244,31 @@ export class Following {
     return { facts, hasMoreWal: Object.keys(beyond).length > 0, isUnread };
   }
 
-  /** The same reload applies the `synchronous_standby_names` that a promotion in the new term would need. */
-  private async stopReplicationOnInstance(revocation: Revocation): Promise<StoppedReplica> {
-    const { syncStandbyNames: requestedNames, followers } = revocation;
-    const { lifecycle, syncNames, backlog } = this;
+  /** Makes the server a standby. Returns the facts from its WAL files if it accepts no SQL yet. */
+  private async ensureStarted(revocation: Revocation): Promise<RevokedFacts | null> {
+    const { lifecycle, backlog, withoutSql } = this;
+    const isStarting = await withoutSql.stopReceiving(revocation);
     // A restart syncs any WAL that the interim receiver could not.
     if (!(await backlog.stop())) this.failedInstance = lifecycle.instance;
     // PostgreSQL may be running even though the sidecar has no session on it, so fence before starting. A server on
     // which stopping replication failed would fail again, for example because its socket was removed.
-    if (lifecycle.maybePrimary || lifecycle.instance === null || lifecycle.instance === this.failedInstance)
+    const { instance } = lifecycle;
+    if (lifecycle.maybePrimary || (instance === null ? !isStarting : instance === this.failedInstance))
       await lifecycle.fence();
     const withoutListener = revocation.withoutListener === true;
     // Without its binaries a server cannot start again, and its vote matters more than the listener.
     if (lifecycle.instance?.hasListener === withoutListener && (!withoutListener || (await lifecycle.couldStart())))
       await lifecycle.stop();
     await this.delayed.stopIfNeeded(revocation);
-    const { appendFrom } = revocation;
-    if (appendFrom !== undefined && lifecycle.instance === null) {
-      const source = this.sources.of(appendFrom, "clone");
-      await supplyLeaderWal(this.options.start, { source, term: appendFrom.term, signal: lifecycle.closing.signal });
-    }
-    const instance = lifecycle.instance ?? (await lifecycle.start({ withoutListener }));
+    const { acceptsUnreplayed: _, ...afterReplay } = revocation;
+    return withoutSql.revoke(backlog.distrustsFiles ? afterReplay : revocation);
+  }
+
+  /** The same reload applies the `synchronous_standby_names` that a promotion in the new term would need. */
+  private async stopReplicationOnInstance(revocation: Revocation): Promise<StoppedReplica> {
+    const { syncStandbyNames: requestedNames, followers } = revocation;
+    const { lifecycle, syncNames, backlog } = this;
+    const instance = lifecycle.requireInstance();
     syncNames.setVerified(null);
     this.followed = null;
     const extraSettings = requestedNames === null ? {} : { synchronous_standby_names: requestedNames };

@@ -7,7 +7,7 @@ import { comparePositions, formatPosition, isEmptyPosition } from "../../core/wa
 import { writeAutoConf } from "../data_directory/auto_conf.js";
 import type { ActionOf, LocalPostgresOptions } from "../local_options.js";
 import { createPostgresControl } from "../replication/local_control.js";
-import { promote } from "../replication/promote.js";
+import { completePromotion, promote, signalPromotion } from "../replication/promote.js";
 import { restrictToFollowers } from "../replication/slots.js";
 import { updateSynchronizedStandbySlots } from "../replication/synchronized_slots.js";
 import { RoleManager } from "../roles/role_manager.js";
@@ -22,6 +22,7 @@ import type { ClientAccessManager } from "./client_access.js";
 import type { Following } from "./following.js";
 import type { ServerLifecycle } from "./lifecycle.js";
 import { checkPreparedTransactions, readFlushLsn } from "./primary_restart.js";
+import type { StartingServer } from "./starting_server.js";
 import type { SyncStandbyNames } from "./sync_standby_names.js";
 
 const PROMOTE_DEADLINE_MS = 10_000;
@@ -85,9 +86,11 @@ export class Leading {
     const { lifecycle, following } = this;
     let position = action.position;
     if (action.bootstrapping && isEmptyPosition(position)) position = await this.initCluster();
-    // The promotion verifies that the restart has not changed the position.
-    else if (!lifecycle.requireInstance().hasListener) await following.revoke();
-    let outcome = await this.tryPromote(action, position, permitted);
+    const starting = following.withoutSql.isActive ? await following.withoutSql.forPromotion(position) : null;
+    // The promotion verifies that this has not changed the position.
+    if (starting === null && (following.withoutSql.isActive || !lifecycle.requireInstance().hasListener))
+      await following.revoke();
+    let outcome = await this.tryPromote(action, position, permitted, starting);
     if (outcome.kind === "refused" && outcome.code === "history_above") {
       // A safe start removes the history files of timelines that this node never reached:
       // docs/development/postgres.md#trap-4
@@ -111,11 +114,15 @@ export class Leading {
     { term, syncStandbyNames, followers }: ActionOf<"promote">,
     position: Position,
     permitted: Promise<void>,
+    starting: StartingServer | null = null,
   ) {
-    const { lifecycle, clientAccess, names } = this;
+    const { lifecycle, clientAccess, names, following } = this;
+    const withoutSql =
+      starting ?? (following.withoutSql.isActive ? await following.withoutSql.forPromotion(position) : null);
+    if (withoutSql !== null) await this.promoteBySignal(withoutSql, { term, position }, permitted);
     const instance = lifecycle.forPromotion();
     this.servedFollowers = followers;
-    return promote({
+    return (withoutSql === null ? promote : completePromotion)({
       session: instance.session,
       slotSession: instance.observer,
       control: createPostgresControl(instance),
@@ -135,6 +142,21 @@ export class Leading {
       permitted,
       deadlineMs: PROMOTE_DEADLINE_MS,
     });
+  }
+
+  /** Resolves once the server accepts SQL. Until it is prepared, it rejects clients, and no standby satisfies a commit. */
+  private async promoteBySignal(
+    server: StartingServer,
+    target: Pick<ActionOf<"promote">, "term" | "position">,
+    permitted: Promise<void>,
+  ): Promise<void> {
+    const { dataDir, user } = this.options.start;
+    await permitted;
+    server.isPromoted = true;
+    await signalPromotion({ ...target, dataDir, user });
+    if (await server.outlasts(PROMOTE_DEADLINE_MS))
+      throw new Error(`PostgreSQL accepts no connections ${PROMOTE_DEADLINE_MS} ms after the promotion was requested`);
+    await server.instance;
   }
 
   /**

@@ -7,13 +7,15 @@ import type { LocalPostgresOptions } from "../local_options.js";
 import { startHealthProbes } from "../monitoring/health_probes.js";
 import { type Serializer, SettingsMonitor } from "../monitoring/settings_monitor.js";
 import { checkpoint } from "../replication/promote.js";
+import { removeRelaySlots } from "../replication/relay_slots.js";
 import { allowSidecarRole } from "../server/client_access_options.js";
-import { fence } from "../server/fence.js";
-import type { Instance } from "../server/instance.js";
+import { fence, stopFast } from "../server/fence.js";
+import { type Instance, STOP_DEADLINE_MS } from "../server/instance.js";
 import { LogRotator } from "../server/log_files.js";
 import { type SafeStartOptions, serverPaths } from "../server/start_options.js";
 import { startAccepted } from "../validation/accepted_settings.js";
 import { shutDownPrimary } from "./primary_restart.js";
+import { StartingServer } from "./starting_server.js";
 
 /**
  * Starts and stops PostgreSQL and tracks the running instance. Emits `gone` if the server exits unexpectedly, `over`
@@ -22,6 +24,9 @@ import { shutDownPrimary } from "./primary_restart.js";
 export class ServerLifecycle extends EventEmitter<{ gone: [string]; over: []; reachable: [boolean] }> {
   private running: Instance | null = null;
   private promoted = false;
+  private starting: StartingServer | null = null;
+  /** Ends everything else that uses the WAL files. */
+  beforeStop: () => Promise<void> = () => Promise.resolve();
   /** Aborted when the sidecar stops. From then on, no server is started or promoted. */
   readonly closing = new AbortController();
   private primaryRestart = new AbortController();
@@ -59,7 +64,7 @@ export class ServerLifecycle extends EventEmitter<{ gone: [string]; over: []; re
    * True once a promotion has been requested. The server may then be a primary, and is fenced before its next start.
    */
   get maybePrimary(): boolean {
-    return this.promoted;
+    return this.promoted || this.starting?.isPromoted === true;
   }
 
   /** Returns the running server and marks it as a possible primary. */
@@ -98,17 +103,34 @@ export class ServerLifecycle extends EventEmitter<{ gone: [string]; over: []; re
     await finishSwap(dataDir, user);
     await this.options.selectBinaries?.(readDataMajorVersion(dataDir));
     await checkNotRestored(dataDir);
+    await removeRelaySlots(dataDir);
     // A spread would evaluate the getters of settings that can change during the start.
     const base = Object.defineProperties({}, Object.getOwnPropertyDescriptors(this.options.start)) as SafeStartOptions;
     const start = Object.assign(base, overrides);
     const instance = await startAccepted(this.settings.accepted, start, this.options.warn, this.closing.signal);
     this.over();
-    this.promoted = start.asPrimary === true;
+    this.promoted = start.asPrimary === true || this.starting?.isPromoted === true;
     this.watch(instance);
     void this.settings.check();
     // Other nodes may connect as soon as this start is reported.
     if (instance.hasListener) await this.options.tls?.check(String(instance.running.pid));
     return instance;
+  }
+
+  /** Starts PostgreSQL without waiting until it accepts SQL. */
+  beginStart(hasListener: boolean): StartingServer {
+    this.starting = new StartingServer(this.options.start.dataDir, hasListener, (overrides) => this.start(overrides));
+    return this.starting;
+  }
+
+  /** Ends a start in progress with `stop`. One that succeeds first leaves a running instance. */
+  private async endStart(stop: () => Promise<unknown>): Promise<void> {
+    const { starting } = this;
+    starting?.preventRetries();
+    const released = this.beforeStop();
+    if (starting?.isSettled === false) await Promise.all([stop(), starting.settled]);
+    await released;
+    this.starting = null;
   }
 
   private watch(instance: Instance): void {
@@ -159,6 +181,7 @@ export class ServerLifecycle extends EventEmitter<{ gone: [string]; over: []; re
    * Stops PostgreSQL cleanly so that it frees its shared memory. A killed server leaks it if its directory is renamed.
    */
   async stopCleanly(): Promise<void> {
+    await this.endStart(() => stopFast({ dataDir: this.options.start.dataDir, deadlineMs: STOP_DEADLINE_MS }));
     const { running } = this;
     this.running = null;
     if (running !== null && !this.promoted) await running.stop();
@@ -186,6 +209,7 @@ export class ServerLifecycle extends EventEmitter<{ gone: [string]; over: []; re
   }
 
   async fence(): Promise<void> {
+    await this.endStart(() => fence({ dataDir: this.options.start.dataDir }));
     const { running } = this;
     this.running = null;
     await (running?.fence() ?? fence({ dataDir: this.options.start.dataDir }));
@@ -217,6 +241,7 @@ export class ServerLifecycle extends EventEmitter<{ gone: [string]; over: []; re
 
   /** Closes the sidecar's sessions and leaves PostgreSQL running. */
   async detach(): Promise<void> {
+    await this.endStart(() => fence({ dataDir: this.options.start.dataDir }));
     const { running } = this;
     this.running = null;
     await running?.detach();

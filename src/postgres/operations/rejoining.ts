@@ -20,7 +20,7 @@ import {
 import { rewind } from "../clone/rewind_job.js";
 import { hasData } from "../data_directory/data_dir.js";
 import { clearRecoveryMarker } from "../data_directory/restored_backup.js";
-import { DamagedWal, HotStandbyBlocked } from "../data_directory/wal_damage.js";
+import { DamagedWal } from "../data_directory/wal_damage.js";
 import type { ActionOf, LocalPostgresOptions } from "../local_options.js";
 import { RestoreCommitter } from "../restore_commit/committer.js";
 import type { Sources } from "../session/sources.js";
@@ -74,7 +74,7 @@ export class Rejoining {
     if (!(error instanceof DamagedWal)) return {};
     try {
       const walDamage = { ...(await describeDamage(this.paths.dataDir, error.detail)), restored: error.restored };
-      return { walDamage: error instanceof HotStandbyBlocked ? { ...walDamage, blockedAt: error.end } : walDamage };
+      return { walDamage };
     } catch (cause) {
       this.options.warn("could not inspect the data directory with damaged WAL", cause);
       return {};

@@ -58,7 +58,8 @@ export class ReplayBacklog {
     const session: SqlRunner = {
       query: (text, values) => (signal.aborted ? Promise.reject(signal.reason) : instance.session.query(text, values)),
     };
-    const replayed = replayUntil(session, deadlineAfter(Number.POSITIVE_INFINITY), () => false, POLL_MS)
+    const standby = { session, dataDir: instance.start.dataDir };
+    const replayed = replayUntil(standby, deadlineAfter(Number.POSITIVE_INFINITY), () => false, POLL_MS)
       .catch(
         (error: unknown) =>
           isCurrent() && this.options.warn("could not wait for WAL replay to finish on this standby", error),

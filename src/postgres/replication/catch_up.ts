@@ -27,6 +27,7 @@ export interface CatchUpOptions {
 const POLL_MS = 20;
 /** If no WAL arrives for this long, the source has removed it or is unreachable. */
 const STALLED_MS = 5_000;
+const REPLAY_STALLED_MS = 60_000;
 
 /**
  * Streams from another standby until replay reaches the position or the signal aborts. The caller must then stop
@@ -52,19 +53,35 @@ export async function catchUp(options: CatchUpOptions): Promise<void> {
   await control.reload();
   // An election is waiting for this replay, so conflicting queries are canceled immediately.
   const conflicts = new ReplayConflicts(instance.session);
-  let reached: Lsn = 0n;
-  let stallDeadline = deadlineAfter(STALLED_MS);
+  const progress = new CatchUpProgress(position);
   while (!signal.aborted) {
     const { receiveLsn, replayLsn } = await observeStandby(instance.session);
     if (replayLsn !== null && replayLsn >= position.lsn) return;
     await conflicts.resolve();
-    const latestLsn = maxLsn(receiveLsn ?? 0n, replayLsn ?? 0n);
-    if (latestLsn > reached) stallDeadline = deadlineAfter(STALLED_MS);
-    reached = maxLsn(latestLsn, reached);
-    if (stallDeadline.remainingMs() <= 0)
+    await progress.wait((receiveLsn ?? 0n) + (replayLsn ?? 0n), receiveLsn !== null && receiveLsn >= position.lsn);
+  }
+}
+
+/** Detects a source that sends no WAL. */
+export class CatchUpProgress {
+  private reached: Lsn = 0n;
+  private deadline = deadlineAfter(STALLED_MS);
+
+  constructor(private readonly target: Position) {}
+
+  /**
+   * Waits for the next poll. @throws if `progress` has not grown for too long.
+   * @param hasAllWal one record can take long to replay, which is no fault of the source.
+   */
+  async wait(progress: bigint, hasAllWal = false): Promise<void> {
+    if (progress > this.reached) this.deadline = deadlineAfter(hasAllWal ? REPLAY_STALLED_MS : STALLED_MS);
+    this.reached = maxLsn(progress, this.reached);
+    if (this.deadline.hasPassed())
       throw new Error(
-        `could not catch up to ${formatPosition(position)}: no WAL arrived for ${STALLED_MS} ms. The source ` +
-          "standby has removed the WAL or is unreachable.",
+        `could not catch up to ${formatPosition(this.target)}: ` +
+          (hasAllWal
+            ? `WAL replay has not advanced for ${REPLAY_STALLED_MS} ms`
+            : `no WAL arrived for ${STALLED_MS} ms. The source standby has removed the WAL or is unreachable.`),
       );
     await sleep(POLL_MS);
   }

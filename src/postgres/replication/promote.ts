@@ -2,6 +2,7 @@
  * Promotes a revoked standby to the timeline of its term, and verifies the result:
  * docs/development/postgres.md#promotion
  */
+
 import { open, rm } from "node:fs/promises";
 import { join } from "node:path";
 import type { NodeIdentity } from "../../core/ruleset/members.js";
@@ -10,13 +11,15 @@ import type { Lsn } from "../../core/wal/lsn.js";
 import { formatLsn, parseLsn } from "../../core/wal/lsn.js";
 import type { Position, Term } from "../../core/wal/position.js";
 import { formatPosition } from "../../core/wal/position.js";
-import { syncDirectory } from "../../platform/durable_files.js";
+import { syncDirectory, writeFileDurably } from "../../platform/durable_files.js";
 import { hasCode } from "../../platform/errors.js";
 import type { OsUser } from "../../platform/os_user.js";
 import { type Deadline, deadlineAfter, poll } from "../../platform/polling.js";
+import { signal } from "../../platform/proc_table.js";
 import { readControlData } from "../data_directory/control_data.js";
 import { readHistory, realHistoriesAbove } from "../data_directory/history_file.js";
 import { writePlaceholders } from "../data_directory/placeholders.js";
+import { findPostmaster } from "../data_directory/postmaster_pid.js";
 import { renameRecycled } from "../data_directory/recycled_segments.js";
 import { oneRow, type SqlRunner } from "../session/runner.js";
 import { IN_RECOVERY, type InRecoveryRow } from "../sql/replication.js";
@@ -87,6 +90,30 @@ export async function promote(options: PromoteOptions): Promise<PromoteOutcome> 
   const refusal = (await checkPreconditions(options)) ?? (await prepare(options, deadline));
   if (refusal !== undefined) return refusal;
   await options.permitted;
+  return finish(options, deadline);
+}
+
+/** Requests a promotion as `pg_ctl promote` does, from a standby that accepts no SQL. `completePromotion` must follow. */
+export async function signalPromotion(
+  options: Pick<PromoteOptions, "dataDir" | "user" | "term" | "position">,
+): Promise<void> {
+  const { dataDir, user, term, position } = options;
+  await writePlaceholders({ dataDir, held: position.timeline, term, user });
+  await writeFileDurably({ path: join(dataDir, "promote"), content: "", user, sync: "none" });
+  const postmaster = await findPostmaster(dataDir);
+  if (postmaster === null || !signal(postmaster, "SIGUSR1")) throw new Error("PostgreSQL is not running");
+}
+
+/** Verifies the promotion, and takes the steps that normally precede it. The server has had no client since its start. */
+export async function completePromotion(options: PromoteOptions): Promise<PromoteOutcome> {
+  const outcome = await finish(options, deadlineAfter(options.deadlineMs));
+  if (outcome.kind !== "promoted") return outcome;
+  await restrictToFollowers(options.slotSession, options.followers, options.deadlineMs);
+  const names = await applySyncStandbyNamesBeforePromotion({ ...options, confirmed: false });
+  return names.kind === "failed" ? failed(names.reason) : outcome;
+}
+
+async function finish(options: PromoteOptions, deadline: Deadline): Promise<PromoteOutcome> {
   const namesMs = deadline.elapsedMs();
   const recoveryEnded = await endRecovery(options.session, deadline);
   if (recoveryEnded === undefined) return failed(`PostgreSQL is still in recovery after ${options.deadlineMs} ms`);

@@ -4,6 +4,8 @@
  * stream.
  */
 
+import { readdir, rename, rm } from "node:fs/promises";
+import { join } from "node:path";
 import { followerName } from "../../core/quorum/sync_standby_names.js";
 import { nameInPostgres } from "../../core/ruleset/node_names.js";
 import type { NodeId } from "../../core/ruleset/ruleset.js";
@@ -79,5 +81,20 @@ export async function advanceRelayedSlots(session: SqlRunner, relayed: readonly 
         await session.query(SLOT_CREATE, [name, true]);
     }
     await session.query(ADVANCE, [name, formatLsn(has)]);
+  }
+}
+
+/**
+ * Drops the relay slots of a stopped server, which may receive another term's WAL before it accepts SQL. As in
+ * PostgreSQL, the rename is what removes a slot.
+ */
+export async function removeRelaySlots(dataDir: string): Promise<void> {
+  const directory = join(dataDir, "pg_replslot");
+  // PostgreSQL reports an unreadable directory when it starts.
+  for (const name of await readdir(directory).catch(() => [])) {
+    if (!name.startsWith("quorate_") || !isRelaySlot(name)) continue;
+    const path = join(directory, name);
+    await rename(path, `${path}.tmp`);
+    await rm(`${path}.tmp`, { recursive: true });
   }
 }

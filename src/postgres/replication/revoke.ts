@@ -2,13 +2,16 @@
  * Stops a standby from receiving WAL and determines its final position:
  * docs/development/postgres.md#stopping-replication and docs/development/postgres.md#the-final-position
  */
+
 import type { History } from "../../core/wal/history.js";
 import type { Lsn } from "../../core/wal/lsn.js";
 import { formatLsn, parseLsn } from "../../core/wal/lsn.js";
 import type { Position, Term } from "../../core/wal/position.js";
 import { hasCode } from "../../platform/errors.js";
 import { type Deadline, deadlineAfter, poll } from "../../platform/polling.js";
+import { readControlData } from "../data_directory/control_data.js";
 import { readHistory } from "../data_directory/history_file.js";
+import { findWalEnd } from "../data_directory/wal_end.js";
 import { oneRow, type SqlRunner } from "../session/runner.js";
 import { REVOCATION_STATE, type RevocationStateRow } from "../sql/replication.js";
 import { ReplayConflicts } from "./replay_conflicts.js";
@@ -65,6 +68,7 @@ const POLL_MS = 1;
 const EMPTY_POLLS = 3;
 /** Wait event of a startup process that has run out of WAL. It never occurs while a walreceiver is running. */
 export const WAIT_END_OF_WAL = "RecoveryRetrieveRetryInterval";
+const REREADING_MS = 100;
 const PAUSED = "paused";
 const NOT_PAUSED = "not paused";
 /** A round is repeated only if records were replayed, so the local WAL bounds the number of rounds. */
@@ -136,9 +140,9 @@ function terminate(pid: number): void {
 export async function finalPosition({ session, control, dataDir, deadlineMs }: PositionOptions): Promise<Position> {
   const deadline = deadlineAfter(deadlineMs);
   for (let round = 0; round < ROUNDS_MAX; round++) {
-    const replayed = await waitForEndOfWal(session, deadline);
+    const replayed = await waitForEndOfWal({ session, dataDir }, deadline);
     const identity = await control.identify();
-    if ((await pauseAndResume(session, deadline)) !== replayed) continue;
+    if ((await pauseAndResume({ session, dataDir }, deadline)) !== replayed) continue;
     return { timeline: await timelineOfRecord(dataDir, identity.timeline, replayed), lsn: replayed };
   }
   throw new RevokeFailed(
@@ -186,8 +190,10 @@ async function readState(session: SqlRunner): Promise<State> {
 
 export const REPLAY_RESUME = "select pg_wal_replay_resume()";
 
-async function waitForEndOfWal(session: SqlRunner, deadline: Deadline): Promise<Lsn> {
-  return (await replayUntil(session, deadline, () => false, POLL_MS)).lsn;
+type Standby = Pick<PositionOptions, "session" | "dataDir">;
+
+async function waitForEndOfWal(standby: Standby, deadline: Deadline): Promise<Lsn> {
+  return (await replayUntil(standby, deadline, () => false, POLL_MS)).lsn;
 }
 
 export interface Replayed {
@@ -201,12 +207,13 @@ export interface Replayed {
  * hide received WAL, cancels conflicting queries and terminates any late walreceiver.
  */
 export async function replayUntil(
-  session: SqlRunner,
+  { session, dataDir }: Standby,
   deadline: Deadline,
   isFarEnough: (lsn: Lsn) => boolean,
   intervalMs: number,
 ): Promise<Replayed> {
   let last: State | undefined;
+  const rereadsLastRecord = partialRecordCheck(dataDir);
   const conflicts = new ReplayConflicts(session);
   const replayed = await poll(deadline, intervalMs, async () => {
     const state = await readState(session);
@@ -216,7 +223,7 @@ export async function replayUntil(
     else if (state.receiverPid !== null) terminate(state.receiverPid);
     else if (state.inConflict) await conflicts.resolve();
     else if (state.replayLsn !== null) {
-      const hasEnded = state.startupWait === WAIT_END_OF_WAL;
+      const hasEnded = state.startupWait === WAIT_END_OF_WAL || (await rereadsLastRecord(state.replayLsn, state));
       if (hasEnded || isFarEnough(state.replayLsn)) return { lsn: state.replayLsn, hasEnded };
     }
     return undefined;
@@ -229,11 +236,28 @@ export async function replayUntil(
   );
 }
 
+/**
+ * At each retry the startup process reads a partial record again, and sleeps only for the rest of the retry interval.
+ * With a very large record it never sleeps, so the files must show that no complete record follows.
+ */
+function partialRecordCheck(dataDir: string): (lsn: Lsn, state: State) => Promise<boolean> {
+  let stalled = { lsn: -1n, deadline: deadlineAfter(0) };
+  return async (lsn, { startupWait }) => {
+    if (lsn !== stalled.lsn) stalled = { lsn, deadline: deadlineAfter(REREADING_MS) };
+    if (!stalled.deadline.hasPassed() || startupWait?.toLowerCase() !== "walread") return false;
+    const { checkpointTimeline: timeline } = await readControlData(dataDir);
+    const end = await findWalEnd(dataDir, { timeline, lsn: lsn - 1n }, { isIntact: true });
+    stalled = { lsn, deadline: deadlineAfter(100 * REREADING_MS) };
+    return end?.lsn === lsn;
+  };
+}
+
 /** Wakes the startup process, which confirms the pause in its next loop iteration. */
 export const REPLAY_PAUSE = "select pg_wal_replay_pause()";
 
 /** Makes the startup process search for WAL once more, and returns the replay LSN. */
-async function pauseAndResume(session: SqlRunner, deadline: Deadline): Promise<Lsn> {
+async function pauseAndResume(standby: Standby, deadline: Deadline): Promise<Lsn> {
+  const { session } = standby;
   await session.query(REPLAY_PAUSE);
   const conflicts = new ReplayConflicts(session);
   try {
@@ -250,7 +274,7 @@ async function pauseAndResume(session: SqlRunner, deadline: Deadline): Promise<L
   } finally {
     await session.query(REPLAY_RESUME);
   }
-  return waitForEndOfWal(session, deadline);
+  return waitForEndOfWal(standby, deadline);
 }
 
 export async function timelineOfRecord(dataDir: string, replayed: Term, lsn: Lsn): Promise<Term> {

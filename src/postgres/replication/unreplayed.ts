@@ -35,7 +35,7 @@ const READ_AHEAD = "select setting as bytes from pg_settings where name = 'wal_d
 export async function unreplayedPosition(options: PositionOptions): Promise<Unreplayed | null> {
   const { session, control, dataDir } = options;
   const deadline = deadlineAfter(options.deadlineMs);
-  const until = (isFarEnough: (lsn: Lsn) => boolean) => replayUntil(session, deadline, isFarEnough, POLL_MS);
+  const until = (isFarEnough: (lsn: Lsn) => boolean) => replayUntil(options, deadline, isFarEnough, POLL_MS);
   if ((await until(() => true)).hasEnded) return null;
   const { timeline } = await control.identify();
   const lsns = new Set<Lsn>();

@@ -23,7 +23,7 @@ import { insertRestore, RESTORE_HISTORY_CREATE } from "../rulesets/restore_table
 import { insertRow, listRulesets, localTransaction, lockTable, readRulesets } from "../rulesets/ruleset_table.js";
 import { mayReadSchema } from "../rulesets/schema_owner.js";
 import { SETTINGS_CREATE } from "../rulesets/settings_table.js";
-import { notifyWitnesses } from "../rulesets/wal_message.js";
+import { emitRulesetMessage } from "../rulesets/wal_message.js";
 import { SIDECAR_ROLE } from "../session/local_connector.js";
 import { oneRow, type SqlRunner } from "../session/runner.js";
 import { passwordMatches } from "../session/scram_verifier.js";
@@ -159,7 +159,7 @@ async function completeRulesets(session: SqlRunner, { records, restore }: Rewrit
   const [actual, expected] = [compact(await listRulesets(session)), compact(records)];
   if (actual.length !== expected.length || !actual.every((row, index) => isSameRecord(row, expected[index])))
     throw new Error("could not write the current membership and durability policy into the restored data");
-  await notifyWitnesses(session, records);
+  await emitRulesetMessage(session, records);
 }
 
 function isSameRecord(a: RulesetRecord, b: RulesetRecord | undefined): boolean {

@@ -16,7 +16,7 @@ import { insertForceRemoved, withForceRemoved } from "./force_removed_table.js";
 import { isConsistentWith, lastForeignRow, removeUpTo } from "./foreign_rows.js";
 import { formatRuleset, parseRuleset } from "./ruleset_json.js";
 import { ensureSchema, mayReadSchema, schemaState } from "./schema_owner.js";
-import { notifyWitnesses } from "./wal_message.js";
+import { emitRulesetMessage } from "./wal_message.js";
 
 export interface RulesetRow extends RulesetRecord {
   /** Human-readable reason for the record. */
@@ -75,7 +75,7 @@ export async function writeBootstrap(session: SqlRunner, options: BootstrapOptio
   await lockTable(session);
   const first: RulesetRow = { number: { term, subterm: 0 }, state: "proposed", ruleset, writtenBy, cause };
   await insertRow(session, first);
-  await notifyWitnesses(session, [first]);
+  await emitRulesetMessage(session, [first]);
 }
 
 /**
@@ -100,7 +100,7 @@ export async function writeRuleset(
         if (last !== null || !(await containsAll(session, effectiveRecords)))
           for (const lost of effectiveRecords) await insertRow(session, asRewritten(lost));
         await insertRow(session, row);
-        await notifyWitnesses(session, [...effectiveRecords, row]);
+        await emitRulesetMessage(session, [...effectiveRecords, row]);
         if (last !== null) await removeUpTo(session, last);
       });
     } catch (error) {

@@ -1,5 +1,5 @@
 /**
- * Sends rulesets through the WAL to witnesses, which have no tables: docs/development/postgres.md#rulesets-on-witnesses
+ * Sends rulesets through the WAL to nodes that cannot read the table: docs/development/postgres.md#rulesets-without-sql
  *
  * Each transaction that writes a record also emits all effective records as a logical message. Any role can emit one,
  * so the transaction authenticates it with a restore point, which only a superuser can create.
@@ -10,6 +10,8 @@ import type { SqlRunner } from "../session/runner.js";
 import { formatRuleset, parseRuleset } from "./ruleset_json.js";
 
 export const MESSAGE_PREFIX = "quorate";
+/** A second message, since 0.3.0, names the file of the ruleset table as `DATABASE/FILENODE`. */
+export const TABLE_PREFIX = "quorate_table";
 export const RESTORE_POINT = "quorate rules";
 
 /**
@@ -22,14 +24,12 @@ const EMIT_MESSAGE = `
          set_config('log_min_messages', 'error', true),
          set_config('synchronous_commit', 'local', true),
          pg_create_restore_point('${RESTORE_POINT}'),
-         pg_logical_emit_message(true, '${MESSAGE_PREFIX}', $1::text)`;
+         pg_logical_emit_message(true, '${MESSAGE_PREFIX}', $1::text),
+         pg_logical_emit_message(true, '${TABLE_PREFIX}',
+           (select oid from pg_database where datname = current_database()) || '/' ||
+           pg_relation_filenode(to_regclass('quorate.ruleset_history')))`;
 
-/** Must run in the transaction that writes the last of these records. Does nothing if they include no witness. */
-export async function notifyWitnesses(session: SqlRunner, records: readonly RulesetRecord[]): Promise<void> {
-  const hasWitness = records.some(({ ruleset }) => ruleset?.cohort.some(({ witness }) => witness === true) === true);
-  if (hasWitness) await emitRulesetMessage(session, records);
-}
-
+/** Must run in the transaction that writes the last of these records, or while no record can be written. */
 export async function emitRulesetMessage(session: SqlRunner, records: readonly RulesetRecord[]): Promise<void> {
   await session.query(EMIT_MESSAGE, [formatRulesetMessage(records)]);
 }

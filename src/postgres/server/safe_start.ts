@@ -3,7 +3,6 @@
 import { open, readFile, rm } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import type { Position } from "../../core/wal/position.js";
 import { syncDirectory } from "../../platform/durable_files.js";
 import { CodedError, errorMessage } from "../../platform/errors.js";
 import { chownToUser, findInaccessibleDirectory, type OsUser } from "../../platform/os_user.js";
@@ -17,14 +16,13 @@ import { checkDisksMounted, createMissingTablespaceDir } from "../data_directory
 import { repairDataDirMode } from "../data_directory/modes.js";
 import { type NormalizeReport, normalize } from "../data_directory/normalize.js";
 import { readPostmasterPid } from "../data_directory/postmaster_pid.js";
-import { findEndWithoutSnapshot } from "../data_directory/standby_snapshot.js";
-import { checkpointDamage, DamagedWal, HotStandbyBlocked, recoveryRangeDamage } from "../data_directory/wal_damage.js";
+import { checkpointDamage, DamagedWal, recoveryRangeDamage } from "../data_directory/wal_damage.js";
 import { clearSockets, holdSocket, makeSocketDir, type SocketOwner } from "../session/socket_dir.js";
 import { probe } from "../session/startup_probe.js";
 import { NOT_ARCHIVING } from "./archiving.js";
 import { writeHba } from "./client_access.js";
 import { CURRENT_LOGFILES } from "./collector_log.js";
-import { fence, stopFast, sweepOrphans } from "./fence.js";
+import { fence, sweepOrphans } from "./fence.js";
 import { IdentFile } from "./ident_file.js";
 import { logSize, readLastRunLog, readStartErrors } from "./log_files.js";
 import { findPortConflict } from "./port_conflict.js";
@@ -80,11 +78,6 @@ export class StartDeadline {
     }
     return nowMs - this.progressMs > this.ms;
   }
-
-  /** Whether replay has begun, and had reached no new segment for `ms` at the last `hasPassed`. */
-  isIdleFor(ms: number): boolean {
-    return this.segment !== "" && this.checkedMs - this.progressMs > ms;
-  }
 }
 
 export interface Running {
@@ -109,9 +102,6 @@ export interface Started extends Running {
 const DEADLINE_MS = 60_000;
 /** A standby that lacks its checkpoint record waits for WAL forever instead of exiting. */
 const NO_CHECKPOINT_DEADLINE_MS = 3_000;
-/** Only a start that is idle for this long pays for reading the WAL. */
-const IDLE_MS = 2_000;
-const RESTARTPOINT_MS = 60_000;
 const COLLECTOR_EXIT_MS = 1_000;
 const POLL_MS = 5;
 const PROBE_TIMEOUT_MS = 1_000;
@@ -124,6 +114,7 @@ const PROBE_TIMEOUT_MS = 1_000;
  * The only exception is `asPrimary`: docs/development/postgres.md#lowering-parameters
  */
 export async function safeStart(options: SafeStartOptions): Promise<Started> {
+  options.fenced?.throwIfAborted();
   const startedAt = performance.now();
   const dataDir = resolve(options.dataDir);
   await checkVersion(dataDir, options.binaries);
@@ -162,7 +153,6 @@ export async function safeStart(options: SafeStartOptions): Promise<Started> {
   const asStarted = options.withoutListener === true ? { ...options, listenAddresses: [] } : options;
   const args = await startArguments({ ...asStarted, socketDirs: access.publicSockets.dirs }, undefined, true);
   let hasRun = false;
-  const ended = new AbortController();
   try {
     if (options.asPrimary === true) await removeStandbySignal(dataDir);
     options.fenced?.throwIfAborted();
@@ -174,8 +164,9 @@ export async function safeStart(options: SafeStartOptions): Promise<Started> {
     // Fencing may have missed the process until it was recorded.
     options.fenced?.throwIfAborted();
     hasRun = true;
+    options.onSpawned?.(child.pid);
     const deadlineMs = noCheckpoint === null ? (options.deadlineMs ?? DEADLINE_MS) : NO_CHECKPOINT_DEADLINE_MS;
-    const socketDir = await waitUntilReady({ ...options, child, dataDir, paths, logFrom, deadlineMs }, ended.signal);
+    const socketDir = await waitUntilReady({ ...options, child, dataDir, paths, logFrom, deadlineMs });
     if (options.asPrimary === true) await writeStandbySignal(dataDir, options.user);
     return {
       child,
@@ -193,8 +184,6 @@ export async function safeStart(options: SafeStartOptions): Promise<Started> {
     if (!hasRun) throw error;
     const damage = noCheckpoint ?? (await recoveryRangeDamage(dataDir).catch(undiagnosed));
     throw damage !== null && error instanceof Error ? new DamagedWal(damage, error) : error;
-  } finally {
-    ended.abort();
   }
 }
 
@@ -287,7 +276,7 @@ function standbySettings(names: string): AutoConfChanges {
   };
 }
 
-interface WaitOptions extends SocketOwner, Pick<SafeStartOptions, "binaries" | "receive" | "warn"> {
+interface WaitOptions extends SocketOwner {
   readonly child: PostgresChild;
   readonly dataDir: string;
   readonly paths: ServerPaths;
@@ -298,17 +287,10 @@ interface WaitOptions extends SocketOwner, Pick<SafeStartOptions, "binaries" | "
 /**
  * Waits until PostgreSQL is consistent, accepts connections and rejects the probe. Returns the socket directory to use.
  */
-async function waitUntilReady(options: WaitOptions, ended: AbortSignal): Promise<string> {
+async function waitUntilReady(options: WaitOptions): Promise<string> {
   const { child, paths } = options;
   const deadline = StartDeadline.of(child.pid, options.deadlineMs);
   let lastState = "starting";
-  let diagnosis: Promise<void> | null = null;
-  let blockedAt = null as Position | null;
-  const diagnose = async () => {
-    // A server with an upstream receives the missing records.
-    if (options.receive !== undefined) return;
-    blockedAt = await findEndWithoutSnapshot(options.dataDir, options.binaries.major, ended).catch(undiagnosed);
-  };
   for (;;) {
     const exit = child.exitStatus();
     if (exit !== null) {
@@ -332,17 +314,7 @@ async function waitUntilReady(options: WaitOptions, ended: AbortSignal): Promise
         );
       lastState = probeResult.reason;
     }
-    const isLate = deadline.hasPassed();
-    if (isLate || deadline.isIdleFor(IDLE_MS)) diagnosis ??= diagnose();
-    if (isLate) await diagnosis;
-    if (blockedAt !== null) {
-      // The restartpoint shortens the next replay and recycles WAL, which would otherwise grow with each attempt.
-      await stopFast({ dataDir: options.dataDir, deadlineMs: RESTARTPOINT_MS }).catch((error: unknown) =>
-        options.warn?.(errorMessage(error)),
-      );
-      throw new HotStandbyBlocked(blockedAt);
-    }
-    if (isLate) {
+    if (deadline.hasPassed()) {
       throw new Error(
         `PostgreSQL was stopped because it was not ready after ${options.deadlineMs} ms (${lastState}): ` +
           `${await readStartErrors(options.dataDir, paths.logFile, options.logFrom)}`,

@@ -45,6 +45,7 @@ export interface SafeStartOptions {
   readonly asPrimary?: boolean;
   /** Aborted by emergency fencing, which cannot kill a process that does not exist yet. The start then fails. */
   readonly fenced?: AbortSignal;
+  readonly onSpawned?: (postmasterPid: number) => void;
   /** Never empty. The default is a value that no follower satisfies. */
   readonly synchronousStandbyNames?: string;
   /** Maximum WAL that a slot retains, in kB; 4 GB by default. */

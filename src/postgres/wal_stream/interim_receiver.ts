@@ -15,7 +15,7 @@ export interface InterimReceiverOptions extends LeaderConnectionOptions {
   readonly leader: NodeId;
   /** The application name of this node's walreceiver. `slot` is likewise the walreceiver's. */
   readonly name: string;
-  readonly slot: string;
+  readonly slot: string | null;
   readonly systemIdentifier: string;
   readonly sink: PgWalSink;
   readonly warn: (text: string, cause: unknown) => void;

@@ -37,6 +37,18 @@ export interface WalSink {
   branch(history: History, switchPoint: Lsn, file: Buffer): Promise<void>;
 }
 
+/** WAL that a sidecar sends to a candidate, from a witness or from the `pg_wal` of a stopped server. */
+export interface ServedWal {
+  readonly position: Position | null;
+  readonly history: History;
+  /** The start of the oldest WAL. */
+  readonly from: Lsn;
+  readonly systemIdentifier: string;
+  readonly serverVersion: string;
+  /** May return fewer bytes. */
+  read(lsn: Lsn, length: number): Promise<Buffer>;
+}
+
 export interface StreamOptions {
   readonly client: Client;
   readonly log: WalSink;
@@ -68,6 +80,9 @@ export async function streamWal(options: StreamOptions): Promise<void> {
     const file = Buffer.from(rows[0]?.content ?? "");
     const read = parseHistoryFile(BigInt(number), file);
     if (read.kind !== "history") throw new Error(`the leader sent no valid history file for timeline ${number}`);
+    // PostgreSQL refuses such a request, but a witness only ends the timeline.
+    if (parseLsn(switchPoint) < lsn)
+      throw new Error(`the local WAL has diverged: timeline ${timeline} of the source ends at ${switchPoint}`);
     await log.branch(read.history, parseLsn(switchPoint), file);
     [timeline, lsn] = [read.history.timeline, parseLsn(switchPoint)];
   }

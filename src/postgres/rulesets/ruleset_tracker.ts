@@ -1,7 +1,7 @@
-/** Extracts the rulesets from the WAL messages that `postgres/rulesets/wal_message.ts` writes. */
-import type { RulesetRecord } from "../core/ruleset/ruleset.js";
-import type { WalEvent } from "../postgres/data_directory/wal_walk.js";
-import { MESSAGE_PREFIX, parseRulesetMessage, RESTORE_POINT } from "../postgres/rulesets/wal_message.js";
+/** Extracts the rulesets from the WAL messages that `wal_message.ts` writes. */
+import type { RulesetRecord } from "../../core/ruleset/ruleset.js";
+import type { WalEvent } from "../data_directory/wal_walk.js";
+import { MESSAGE_PREFIX, parseRulesetMessage, RESTORE_POINT } from "./wal_message.js";
 
 /** The ruleset state that a witness stores next to its WAL. */
 export interface StoredRulesets {
@@ -57,12 +57,12 @@ function restorePointName(body: Buffer): string {
 }
 
 /** replication/message.h: xl_logical_message. Returns null for another prefix or a non-transactional message. */
-function messageText(body: Buffer): string | null {
+export function messageText(body: Buffer, prefix = MESSAGE_PREFIX): string | null {
   const HEADER_BYTES = 24;
   if (body.length < HEADER_BYTES || body.readUInt8(4) !== 1) return null;
   const prefixBytes = Number(body.readBigUInt64LE(8));
   const rest = body.subarray(HEADER_BYTES);
-  if (cString(rest.subarray(0, prefixBytes)) !== MESSAGE_PREFIX) return null;
+  if (cString(rest.subarray(0, prefixBytes)) !== prefix) return null;
   return rest.toString("utf8", prefixBytes, prefixBytes + Number(body.readBigUInt64LE(16)));
 }
 

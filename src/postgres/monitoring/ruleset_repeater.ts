@@ -1,0 +1,65 @@
+/** Keeps a ruleset message near the end of a primary's WAL: docs/development/postgres.md#rulesets-without-sql */
+import { effectiveRecordsOf } from "../../core/ruleset/effective_rulesets.js";
+import type { Lsn } from "../../core/wal/lsn.js";
+import { errorMessage } from "../../platform/errors.js";
+import { readControlData } from "../data_directory/control_data.js";
+import { listRulesets, localTransaction } from "../rulesets/ruleset_table.js";
+import { emitRulesetMessage } from "../rulesets/wal_message.js";
+import type { Instance } from "../server/instance.js";
+
+/** Limits how much WAL a node without SQL reads in order to vote. */
+const DISTANCE_BYTES = 32n * 2n ** 20n;
+const INTERVAL_MS = 900;
+/** Excludes a concurrent record, whose message this one could otherwise follow and hide. */
+const LOCK = "lock table quorate.ruleset_history in share mode nowait";
+const FAILURES_BEFORE_WARNING = 10;
+
+export class RulesetRepeater {
+  private last: { readonly instance: Instance; readonly lsn: Lsn } | null = null;
+  private nextMs = 0;
+  private failures = 0;
+
+  /** @param mayWrite false during a switchover, whose target must receive all WAL. */
+  constructor(
+    private readonly mayWrite: () => boolean,
+    private readonly warn: (text: string, cause: unknown) => void,
+  ) {}
+
+  /** Called with each observation of the primary. Never rejects. */
+  async check(instance: Instance, flushLsn: Lsn): Promise<void> {
+    // A term begins with a message. The previous sidecar of a running server may have written none.
+    if (this.last?.instance !== instance)
+      this.last = { instance, lsn: instance.running.child === null ? 0n : flushLsn };
+    if (performance.now() < this.nextMs || !this.mayWrite()) return;
+    this.nextMs = Number.POSITIVE_INFINITY;
+    try {
+      if (await isDue(instance, this.last.lsn, flushLsn)) await this.repeat(instance, flushLsn);
+      this.failures = 0;
+    } catch (error) {
+      if (++this.failures === FAILURES_BEFORE_WARNING)
+        this.warn(`could not repeat the rulesets in the WAL: ${errorMessage(error)}; retrying`, error);
+    }
+    this.nextMs = performance.now() + INTERVAL_MS;
+  }
+
+  private async repeat(instance: Instance, flushLsn: Lsn): Promise<void> {
+    await instance.withSession((session) =>
+      localTransaction(session, async () => {
+        await session.query(LOCK);
+        const records = effectiveRecordsOf(await listRulesets(session));
+        // The leader rewrites deleted records, with a message.
+        if (records.length > 0 && this.mayWrite()) await emitRulesetMessage(session, records);
+      }),
+    );
+    this.last = { instance, lsn: flushLsn };
+  }
+}
+
+async function isDue({ start }: Instance, lastLsn: Lsn, flushLsn: Lsn): Promise<boolean> {
+  const { redoLsn, walSegmentBytes } = await readControlData(start.dataDir);
+  const size = BigInt(walSegmentBytes);
+  // Segments before the redo point may be removed, and are missing from a clone.
+  if (lastLsn / size < redoLsn / size) return true;
+  // More than one segment, so that a message and `archive_timeout` do not keep causing each other.
+  return flushLsn - lastLsn >= DISTANCE_BYTES && flushLsn - lastLsn >= 2n * size;
+}

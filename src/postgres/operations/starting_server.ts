@@ -1,0 +1,118 @@
+/** A start of PostgreSQL that continues in the background, and how far its WAL replay has come. */
+import { join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
+import { type Lsn, maxLsn } from "../../core/wal/lsn.js";
+import type { Position } from "../../core/wal/position.js";
+import { exists } from "../../platform/exists.js";
+import { isSleeping } from "../../platform/proc_table.js";
+import { readControlData } from "../data_directory/control_data.js";
+import { readPostmasterPid } from "../data_directory/postmaster_pid.js";
+import { checkpointDamage, recoveryRangeDamage } from "../data_directory/wal_damage.js";
+import { findRecoveryEnd, WalFiles } from "../data_directory/wal_end.js";
+import type { Instance } from "../server/instance.js";
+import type { SafeStartOptions } from "../server/start_options.js";
+import { findStartupProcess } from "../server/startup_process.js";
+
+const POLL_MS = 100;
+/** Hot standby normally begins within this many polls after replay has reached the last segment. */
+const POLLS_AT_END = 20;
+/** For a server that was blocked before. It searches for new WAL every 100 ms. */
+const POLLS_AT_NEW_END = 3;
+
+export interface WalOnDisk {
+  readonly position: Position;
+  readonly files: WalFiles;
+}
+
+export class StartingServer {
+  readonly instance: Promise<Instance>;
+  /** Never rejects. */
+  readonly settled: Promise<void>;
+  isSettled = false;
+  /** The postmaster of the current attempt. */
+  pid: number | null = null;
+  isPromoted = false;
+  /** Whether the startup process has shown a segment in its title. */
+  showsProgress = false;
+  private readonly attempts = new AbortController();
+  private wasBlocked = false;
+  private replayed: Lsn = 0n;
+
+  constructor(
+    private readonly dataDir: string,
+    readonly hasListener: boolean,
+    start: (overrides: Partial<SafeStartOptions>) => Promise<Instance>,
+  ) {
+    const onSpawned = (pid: number) => {
+      this.pid = pid;
+    };
+    const settle = () => {
+      this.isSettled = true;
+    };
+    this.instance = start({ withoutListener: !hasListener, fenced: this.attempts.signal, onSpawned });
+    this.settled = this.instance.then(settle, settle);
+  }
+
+  /** A running attempt continues. Another one would normalize the WAL files while they are in use. */
+  preventRetries(): void {
+    this.attempts.abort(new Error("the start of PostgreSQL was cancelled"));
+  }
+
+  /** @returns whether the start is still in progress. */
+  async outlasts(ms: number): Promise<boolean> {
+    await Promise.race([this.settled, delay(ms, undefined, { ref: false })]);
+    return !this.isSettled;
+  }
+
+  /** The approximate position of replay. */
+  async replayLsn(): Promise<Lsn> {
+    const { redoLsn, walSegmentBytes } = await readControlData(this.dataDir);
+    const size = BigInt(walSegmentBytes);
+    this.replayed = maxLsn(maxLsn(this.replayed, redoLsn), (this.startupProcess(size)?.segment?.number ?? 0n) * size);
+    return this.replayed;
+  }
+
+  /** Returns null unless the files show that PostgreSQL can become consistent with this WAL. */
+  async readWal(): Promise<WalOnDisk | null> {
+    const { dataDir } = this;
+    // PostgreSQL has not yet copied the label's checkpoint to pg_control.
+    if (this.pid === null || (await exists(join(dataDir, "backup_label")))) return null;
+    if (((await checkpointDamage(dataDir)) ?? (await recoveryRangeDamage(dataDir))) !== null) return null;
+    const position = await findRecoveryEnd(dataDir);
+    const files = position === null ? null : await WalFiles.of(dataDir, position);
+    return position === null || files === null ? null : { position, files };
+  }
+
+  /**
+   * Waits until PostgreSQL has read all of this WAL, and still accepts no SQL. A promotion then ends recovery exactly at
+   * its position. Returns false if the start settles or the wait is cancelled first.
+   */
+  async untilBlocked(wal: WalOnDisk, isCancelled: () => boolean): Promise<boolean> {
+    for (let polls = 0; polls < (this.wasBlocked ? POLLS_AT_NEW_END : POLLS_AT_END); ) {
+      if (!(await this.outlasts(POLL_MS)) || isCancelled()) return false;
+      const isReady = (await readPostmasterPid(this.dataDir))?.status === "ready";
+      polls = !isReady && this.seemsAtEnd(wal) ? polls + 1 : Math.max(0, polls - 4);
+    }
+    this.wasBlocked = this.showsProgress;
+    if (this.showsProgress) return true;
+    // An idle startup process may also have stopped at a damaged record.
+    const { redoLsn } = await readControlData(this.dataDir);
+    const { files, position } = wal;
+    return (await files.walk(redoLsn, (position.lsn - 1n) / files.segmentBytes)) === position.lsn;
+  }
+
+  /** PostgreSQL opens a segment only after it has verified all earlier records, and `readWal` has verified the rest. */
+  private seemsAtEnd({ files, position }: WalOnDisk): boolean {
+    const startup = this.startupProcess(files.segmentBytes);
+    if (startup === null) return false;
+    const { segment } = startup;
+    if (segment === null) return !this.showsProgress && isSleeping(startup.pid);
+    return segment.timeline >= position.timeline && segment.number >= (position.lsn - 1n) / files.segmentBytes;
+  }
+
+  private startupProcess(segmentBytes: bigint) {
+    const startup = this.pid === null ? null : findStartupProcess(this.pid, segmentBytes);
+    this.showsProgress ||= startup?.segment != null;
+    return startup;
+  }
+}

@@ -1,0 +1,305 @@
+/**
+ * Votes, streams and is promoted while PostgreSQL accepts no SQL, using only its WAL files:
+ * docs/development/protocol.md#nodes-without-sql
+ */
+import { setTimeout as delay } from "node:timers/promises";
+import { followerName } from "../../core/quorum/sync_standby_names.js";
+import { effectiveRulesetsOf } from "../../core/ruleset/effective_rulesets.js";
+import { memberOf, type NodeId, type RulesetRecord } from "../../core/ruleset/ruleset.js";
+import { comparePositions, formatPosition, type Position, type Term } from "../../core/wal/position.js";
+import { errorMessage } from "../../platform/errors.js";
+import { readControlData } from "../data_directory/control_data.js";
+import { truncatePartialRecord } from "../data_directory/partial_record.js";
+import type { ActionOf, LocalPostgresOptions, RevokedFacts } from "../local_options.js";
+import { CatchUpProgress } from "../replication/catch_up.js";
+import { slotName } from "../replication/slots.js";
+import { inspectTrailingWal } from "../replication/stop_replication.js";
+import { readRulesetsInWal } from "../rulesets/rulesets_in_wal.js";
+import { InterimReceiver } from "../wal_stream/interim_receiver.js";
+import { PgWalSink } from "../wal_stream/pg_wal_sink.js";
+import type { ServerLifecycle } from "./lifecycle.js";
+import type { StartingServer, WalOnDisk } from "./starting_server.js";
+
+/** Most starts finish within this time, and never read the WAL files. */
+const QUICK_START_MS = 400;
+const RETRY_MS = 1_000;
+/** Less WAL is replayed about as fast as the files can be read. */
+const LONG_RECOVERY_BYTES = 64n * 2n ** 20n;
+const OBSERVE_MS = 100;
+
+type Revocation = Omit<ActionOf<"revoke">, "kind">;
+
+interface Stopped extends WalOnDisk {
+  /** Null if the WAL does not prove them. */
+  readonly rulesets: readonly RulesetRecord[] | null;
+  readonly isReplayed: boolean;
+}
+
+export class WithoutSql {
+  /** The start that the core knows as a server without SQL. */
+  private server: StartingServer | null = null;
+  /** Set while no WAL arrives. */
+  private stopped: Stopped | null = null;
+  private receiving: { readonly sink: PgWalSink; readonly receiver: InterimReceiver } | null = null;
+  private receiverEnded: Promise<unknown> = Promise.resolve();
+  private walsender: { close(): Promise<void> } | null = null;
+  /** Whether WAL was appended since the server started. */
+  private hasReceived = false;
+  /** After a failure, only replay is trusted to show the position. */
+  private waitsForReplay = false;
+
+  constructor(
+    private readonly options: LocalPostgresOptions,
+    private readonly lifecycle: ServerLifecycle,
+  ) {
+    lifecycle.beforeStop = () => this.release();
+  }
+
+  /** Whether the last position came from the files. PostgreSQL may have begun to accept SQL since. */
+  get isActive(): boolean {
+    return this.server !== null || this.walsender !== null;
+  }
+
+  /** Whether the running start can continue. Otherwise the caller fences it. */
+  async stopReceiving({ restartFirst, withoutListener }: Revocation): Promise<boolean> {
+    const { server, stopped } = this;
+    await this.endReceiver();
+    if (server === null) return false;
+    if (restartFirst === true) {
+      await this.lifecycle.fence();
+      if (stopped !== null) await truncatePartialRecord({ dataDir: this.dataDir, position: stopped.position });
+      return false;
+    }
+    // Without a title, only a new start is certain to read a timeline that has arrived meanwhile.
+    const isOpaque = this.hasReceived && !server.showsProgress;
+    return !server.isSettled && !isOpaque && (server.hasListener || withoutListener === true);
+  }
+
+  /** Starts PostgreSQL unless it runs. Returns null once it accepts SQL, and otherwise the facts from its files. */
+  async revoke(revocation: Revocation): Promise<RevokedFacts | null> {
+    const server = this.server ?? (this.lifecycle.instance === null ? this.start(revocation.withoutListener) : null);
+    const stopped = server === null ? null : await this.readStopped(server, revocation);
+    if (server === null || stopped === null) {
+      await this.release();
+      await server?.instance;
+      this.waitsForReplay = false;
+      return null;
+    }
+    this.stopped = stopped;
+    const { position, rulesets, isReplayed } = stopped;
+    const { beyond } = await inspectTrailingWal({ dataDir: this.dataDir, position });
+    const replayLsn = await server.replayLsn();
+    const facts: RevokedFacts = {
+      ...beyond,
+      position,
+      rulesets: rulesets ?? [],
+      systemIdentifier: await this.systemIdentifier(),
+      clientAccess: "closed",
+      withoutSql: true,
+      ...(isReplayed ? {} : { replayLsn: replayLsn < position.lsn ? replayLsn : position.lsn }),
+      ...(this.isDelayed ? { delayed: true } : {}),
+    };
+    if (isReplayed && !this.mayLead(stopped) && (await this.serve(stopped))) return facts;
+    this.watch(server);
+    if (!isReplayed && !this.isDelayed) this.guard(server, this.awaitReplay(server, stopped));
+    // PostgreSQL accepts no replication connection either.
+    return { ...facts, walFrom: position.lsn };
+  }
+
+  private start(withoutListener?: boolean): StartingServer {
+    this.hasReceived = false;
+    return this.lifecycle.beginStart(withoutListener !== true);
+  }
+
+  private async readStopped(server: StartingServer, revocation: Revocation): Promise<Stopped | null> {
+    if (this.stopped?.isReplayed === true && !server.isSettled) return this.stopped;
+    this.stopped = null;
+    for (let ms = server === this.server ? 0 : QUICK_START_MS; await server.outlasts(ms); ms = RETRY_MS) {
+      const { pid } = server;
+      // The start reports an unreadable file, with a better diagnosis.
+      const wal = await server.readWal().catch(() => null);
+      const stopped = wal === null ? null : await this.untilReportable(server, wal, revocation);
+      if (stopped === null || server.isSettled || server.pid !== pid) continue;
+      server.preventRetries();
+      // A killed primary can leave WAL that was written but never flushed.
+      await stopped.files.sync(stopped.position.lsn);
+      return stopped;
+    }
+    return null;
+  }
+
+  private async untilReportable(server: StartingServer, wal: WalOnDisk, revocation: Revocation) {
+    const { position, files } = wal;
+    const read = () => readRulesetsInWal(files, position.lsn, this.options.start.binaries.major);
+    if (this.isDelayed)
+      return (await server.outlasts(2 * RETRY_MS)) ? { ...wal, rulesets: await read(), isReplayed: false } : null;
+    const isLong = position.lsn - (await server.replayLsn()) >= LONG_RECOVERY_BYTES;
+    const isEarly = isLong && revocation.acceptsUnreplayed === true && !this.waitsForReplay;
+    const rulesets = isEarly ? await read() : null;
+    if (rulesets !== null) return { ...wal, rulesets, isReplayed: false };
+    if (!(await server.untilBlocked(wal, () => false))) return null;
+    return { ...wal, rulesets: await read(), isReplayed: true };
+  }
+
+  private async awaitReplay(server: StartingServer, stopped: Stopped): Promise<void> {
+    if (!(await server.untilBlocked(stopped, () => this.stopped !== stopped)) || this.stopped !== stopped) return;
+    this.stopped = { ...stopped, isReplayed: true };
+    this.options.report({ kind: "replay_ended" });
+  }
+
+  private mayLead({ rulesets }: Stopped): boolean {
+    const newest = effectiveRulesetsOf(rulesets ?? [])?.newest;
+    return newest === undefined || memberOf(newest, this.options.self)?.eligible === true;
+  }
+
+  /** A node that cannot lead may have the newest WAL. It stops PostgreSQL, and serves a candidate as a witness does. */
+  private async serve(stopped: Stopped): Promise<boolean> {
+    const { serveWal, start } = this.options;
+    if (serveWal === undefined) return false;
+    const { files, position } = stopped;
+    await this.lifecycle.stopCleanly();
+    const last = (position.lsn - 1n) / files.segmentBytes;
+    this.walsender = await serveWal({
+      position,
+      history: files.history,
+      from: (await files.firstOfLast(last, last)) * files.segmentBytes,
+      systemIdentifier: await this.systemIdentifier(),
+      serverVersion: start.binaries.version,
+      read: (lsn, length) => files.read(lsn, Buffer.allocUnsafe(length)),
+    });
+    this.stopped = stopped;
+    return true;
+  }
+
+  /** Returns the server, after starting it again if `serve` has stopped it, and the end of its WAL. */
+  private async resume(): Promise<{ readonly server: StartingServer; readonly stopped: Stopped }> {
+    const { stopped } = this;
+    if (stopped === null) throw new Error("replication is not stopped");
+    if (this.server !== null) return { server: this.server, stopped };
+    await this.release();
+    const server = this.start();
+    while ((await server.outlasts(QUICK_START_MS)) && server.pid === null);
+    server.preventRetries();
+    this.watch(server);
+    return { server, stopped: { ...stopped, isReplayed: false } };
+  }
+
+  async follow({ leader, term }: Pick<ActionOf<"follow">, "leader" | "term">): Promise<void> {
+    const { self: id, incarnation } = this.options;
+    await this.receive(leader, term, followerName(id, term), slotName({ id, incarnation }));
+  }
+
+  /** The caller then stops replication again. */
+  async catchUp({ source, term, position }: ActionOf<"catch_up">, signal: AbortSignal): Promise<void> {
+    const sink = await this.receive(source, position.timeline, `${this.options.self}-catchup@${term}`, null);
+    const progress = new CatchUpProgress(position);
+    while (!signal.aborted && comparePositions({ timeline: sink.timeline, lsn: sink.flushedTo }, position) < 0)
+      await progress.wait(sink.flushedTo);
+  }
+
+  private async receive(leader: NodeId, timeline: Term, name: string, slot: string | null): Promise<PgWalSink> {
+    const { start, credentials, addressOf, warn } = this.options;
+    const { server, stopped } = await this.resume();
+    const sink = await PgWalSink.open(start.dataDir, start.user, stopped.position, timeline);
+    const login = {
+      addressOf,
+      systemIdentifier: await this.systemIdentifier(),
+      replicationUser: start.hba.replicationUser,
+      password: () => credentials.current()?.replicationPassword ?? null,
+    };
+    if (this.server !== server) throw new Error("PostgreSQL is not running");
+    [this.stopped, this.hasReceived] = [null, true];
+    this.receiving = { sink, receiver: new InterimReceiver({ ...login, leader, name, slot, sink, warn }) };
+    return sink;
+  }
+
+  /**
+   * Returns a server that listens, and has read its WAL up to exactly this position. Returns null if it accepts SQL by
+   * now, in which case the caller stops replication again.
+   */
+  async forPromotion(position: Position): Promise<StartingServer | null> {
+    const { stopped: before, server: running } = this;
+    const { beyond } = await inspectTrailingWal({ dataDir: this.dataDir, position });
+    // A start removes the history files of timelines that this node never reached: docs/development/postgres.md#trap-4
+    if (running?.hasListener === false || beyond.emptyTimelines !== undefined) {
+      await this.lifecycle.fence();
+      this.stopped = before;
+    }
+    const { server, stopped } = await this.resume();
+    if (comparePositions(stopped.position, position) !== 0)
+      throw new Error(`the WAL ends at ${formatPosition(stopped.position)}, expected ${formatPosition(position)}`);
+    if (server.isSettled || !(stopped.isReplayed || (await server.untilBlocked(stopped, () => false)))) return null;
+    await this.release();
+    return server;
+  }
+
+  private watch(server: StartingServer): void {
+    if (this.server === server) return;
+    this.server = server;
+    this.guard(server, this.observe(server));
+  }
+
+  /** Reports the receiver's state until PostgreSQL accepts SQL. @throws if the start or the receiver fails. */
+  private async observe(server: StartingServer): Promise<void> {
+    while ((await server.outlasts(OBSERVE_MS)) && this.server === server) {
+      const replayLsn = await server.replayLsn();
+      if (this.receiving === null) continue;
+      const { receiver, sink } = this.receiving;
+      if (receiver.failure !== null) throw receiver.failure;
+      const observation = {
+        flushLsn: sink.flushedTo,
+        replayLsn: replayLsn < sink.flushedTo ? replayLsn : sink.flushedTo,
+        postmasterPid: server.pid,
+        streaming: receiver.streaming,
+        receiverBusy: sink.isWriting,
+        isInterim: true,
+      };
+      const standby = { syncStandbyNames: null, senders: [], rulesets: null };
+      this.options.report({ kind: "observed", observation: { ...observation, ...standby } });
+    }
+    if (this.server === server) await server.instance;
+    // Repeated, because the report of the running operation may still describe a server without SQL.
+    while (this.server === server) {
+      this.options.report({ kind: "sql_accepted" });
+      await delay(OBSERVE_MS, undefined, { ref: false });
+    }
+  }
+
+  /** After a failure, the core starts PostgreSQL again, and that operation reports the cause. */
+  private guard(server: StartingServer, work: Promise<void>): void {
+    work.catch((error: unknown) => {
+      if (this.server !== server) return;
+      this.waitsForReplay = true;
+      void this.release();
+      this.lifecycle.emit("gone", errorMessage(error));
+    });
+  }
+
+  private async endReceiver(): Promise<void> {
+    const receiver = this.receiving?.receiver;
+    this.receiving = null;
+    this.receiverEnded = Promise.all([this.receiverEnded, receiver?.end()]).then(() => undefined);
+    await this.receiverEnded;
+    // The files may contain WAL that is not on disk, which only a new start syncs.
+    if (receiver?.failure != null && this.server !== null) await this.lifecycle.fence();
+  }
+
+  /** Resolves once no WAL is written, acknowledged or served. */
+  private async release(): Promise<void> {
+    const { walsender } = this;
+    [this.server, this.stopped, this.walsender] = [null, null, null];
+    await Promise.all([this.endReceiver(), walsender?.close()]);
+  }
+
+  private get dataDir(): string {
+    return this.options.start.dataDir;
+  }
+
+  private get isDelayed(): boolean {
+    return (this.options.start.applyDelayMs?.() ?? 0) > 0;
+  }
+
+  private async systemIdentifier(): Promise<string> {
+    return String((await readControlData(this.dataDir)).systemIdentifier);
+  }
+}

@@ -1,0 +1,62 @@
+/** Reads the rulesets as of the end of a data directory's WAL, without SQL: docs/development/postgres.md#rulesets-without-sql */
+import type { RulesetRecord } from "../../core/ruleset/ruleset.js";
+import type { Lsn } from "../../core/wal/lsn.js";
+import type { WalFiles } from "../data_directory/wal_end.js";
+import { transactionEnd } from "../data_directory/wal_scan.js";
+import type { WalEvent, WalkedRecord } from "../data_directory/wal_walk.js";
+import { RMGR, splitRecord } from "../lost/record_formats.js";
+import { applyWalRecord, messageText, NO_RULESETS, parseStoredRulesets } from "./ruleset_tracker.js";
+import { TABLE_PREFIX } from "./wal_message.js";
+
+/** Returns null unless the WAL proves them: it has a ruleset message, and the table has not changed since. */
+export async function readRulesetsInWal(
+  files: WalFiles,
+  end: Lsn,
+  major: number,
+): Promise<readonly RulesetRecord[] | null> {
+  const last = (end - 1n) / files.segmentBytes;
+  for (let count = 1n; ; count *= 4n) {
+    const first = await files.firstOfLast(count, last);
+    const message = await lastMessage(files, first, end);
+    if (message === null) return null;
+    const { stored, table } = message;
+    if (stored.text !== "") {
+      const isCurrent = table !== null && !(await mayHaveChanged(files, table, BigInt(stored.at), end, major));
+      return isCurrent ? parseStoredRulesets(stored) : null;
+    }
+    if (last - first + 1n < count) return null;
+  }
+}
+
+/** Returns null if the WAL from this segment to `end` is damaged. */
+async function lastMessage(files: WalFiles, first: bigint, end: Lsn) {
+  const found = { stored: NO_RULESETS, table: null as string | null };
+  const tables = new Map<number, string>();
+  const onEvent = (event: WalEvent) => {
+    const before = found.stored;
+    const isOurs = event.kind === "message" && before.begun.some(({ xid }) => xid === event.xid);
+    const table = isOurs ? messageText(event.body, TABLE_PREFIX) : null;
+    if (table !== null) tables.set(event.xid, table);
+    if (event.end <= end) found.stored = applyWalRecord(before, event);
+    if (found.stored.at !== before.at) found.table = tables.get(event.xid) ?? null;
+  };
+  const reached = await files.walk(first * files.segmentBytes, (end - 1n) / files.segmentBytes, { onEvent });
+  // No record is complete if the range begins within a very large one.
+  return reached === null ? { stored: NO_RULESETS, table: null } : reached < end ? null : found;
+}
+
+/** A sidecar before 0.3.0 writes records without a message, and so would a user. */
+async function mayHaveChanged(files: WalFiles, table: string, from: Lsn, end: Lsn, major: number): Promise<boolean> {
+  const writers = new Set<number>();
+  let hasChanged = false;
+  const onRecord = (record: WalkedRecord, body: Buffer | null) => {
+    const file = record.rmgr === RMGR.heap && body !== null ? splitRecord(body).target?.file : undefined;
+    if (file !== undefined && `${file.database}/${file.filenode}` === table) writers.add(record.xid);
+    const ended = writers.size === 0 ? null : transactionEnd(record, major);
+    if (ended?.committed === true && writers.has(ended.xid)) hasChanged = true;
+  };
+  // `lastMessage` has verified the checksums.
+  const options = { onRecord, keeps: (rmgr: number) => rmgr === RMGR.heap, checked: false };
+  await files.walk(from, (end - 1n) / files.segmentBytes, options);
+  return hasChanged;
+}
