@@ -12,6 +12,8 @@ import { ensure, FAULTS } from "./faults.js";
 import type { Column, Measurement, Row } from "./matrix.js";
 import { backlogOf, positionsOf, readyAfterMs, type Sample, sampleReplay } from "./replay_sampler.js";
 
+/** The rows in which the old primary can return by itself. */
+const REJOINS: readonly Row[] = ["postmaster", "switchover"];
 const CLIENTS = 3;
 const CLIENT_EVERY_MS = 20;
 const WRITE_BEFORE_MS = 1000;
@@ -87,7 +89,10 @@ class Cell {
 
     const resumed = await this.#commit("on a new primary", limitMs, ({ timeline }) => timeline > before.timeline);
     ensure(resumed.atMs > faultMs, "the leader changed before the fault");
-    const last = await this.#commit("after the failover", limitMs, ({ atMs }) => atMs > resumed.atMs + WRITE_AFTER_MS);
+    const [last, tolerantMs] = await Promise.all([
+      this.#commit("after the failover", limitMs, ({ atMs }) => atMs > resumed.atMs + WRITE_AFTER_MS),
+      REJOINS.includes(row) ? this.#untilFaultTolerant(resumed.node) : null,
+    ]);
     await this.stopClients();
     const commitTimes = this.#commits().map(({ atMs }) => Math.max(atMs, faultMs));
 
@@ -99,6 +104,7 @@ class Cell {
     return {
       ...state,
       downtime_ms: rounded(longestPause(commitTimes, faultMs, last.atMs), 0),
+      tolerance_ms: tolerantMs === null ? null : rounded(tolerantMs - faultMs, 0),
       new_primary: last.node.id,
       backlog_bytes: backlog.bytes,
       backlog_ms: rounded(backlog.ms, 0),
@@ -171,6 +177,16 @@ class Cell {
     if (column === "lag")
       ensure(state.lag_bytes >= this.options.lagBytes, `the replay lag was ${state.lag_bytes} bytes`);
     return state;
+  }
+
+  /** Resolves with the time at which both standbys are synchronous, and at most one segment behind. */
+  async #untilFaultTolerant(node: Node): Promise<number> {
+    const primary = await this.cluster.session(node);
+    const sql = `select count(*) = 2 as both from pg_stat_replication
+      where state = 'streaming' and sync_state = 'quorum' and pg_current_wal_flush_lsn() - flush_lsn <= ${16 * MB}`;
+    const reached = async () => ((await firstRow<{ both: boolean }>(primary, sql)).both ? performance.now() : null);
+    const wait = { deadlineMs: this.options.limitMs, everyMs: 50, signal: this.bench.signal };
+    return until(reached, { ...wait, what: "the old primary to count toward the quorum" });
   }
 
   #commits(): readonly Commit[] {

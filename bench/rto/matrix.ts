@@ -24,6 +24,8 @@ const BACKLOG_SHOWN_MS = 100;
 export interface Measurement {
   /** The longest time without an acknowledged commit. */
   readonly downtime_ms: number;
+  /** From the fault until both other nodes acknowledge current WAL. Null if the fault is permanent. */
+  readonly tolerance_ms: number | null;
   readonly new_primary: string;
   /** What the new primary had received and not replayed at the fault, and how long it took to replay. */
   readonly backlog_bytes: number;
@@ -78,6 +80,7 @@ export function missedTargets(cells: readonly Cell[]): readonly Miss[] {
 export function describeMeasurement(m: Measurement): string {
   return [
     `${seconds(m.downtime_ms)} of write downtime`,
+    ...(m.tolerance_ms === null ? [] : [`fault tolerance back after ${seconds(m.tolerance_ms)}`]),
     `${m.lost} of ${m.acked} rows lost`,
     `new primary ${m.new_primary} replayed ${megabytes(m.backlog_bytes)} in ${seconds(m.backlog_ms)} (${seconds(m.unavoidable_ms)} unavoidable)`,
     `${megabytes(m.wal_bytes)} since the checkpoint`,
@@ -113,8 +116,11 @@ function cellText({ rounds, errors }: Cell): string {
   const median = quantile(downtimes, 0.5);
   const [longest] = [...rounds].sort((a, b) => b.backlog_ms - a.backlog_ms);
   if (median === null || longest === undefined) return "failed";
+  const tolerances = rounds.flatMap(({ tolerance_ms }) => tolerance_ms ?? []);
+  const tolerance = quantile(tolerances, 0.5);
   const notes = [
     rounds.length > 1 && `worst ${seconds(Math.max(...downtimes))}`,
+    tolerance !== null && `fault tolerance: ${seconds(tolerance)}, worst ${seconds(Math.max(...tolerances))}`,
     longest.backlog_ms >= BACKLOG_SHOWN_MS &&
       `own replay: ${megabytes(longest.backlog_bytes)} in ${seconds(longest.backlog_ms)}`,
     errors.length > 0 && `${errors.length} failed`,

@@ -3,6 +3,7 @@ import { type Cell, type Column, type Measurement, missedTargets, renderMatrix }
 import { backlogOf, readyAfterMs } from "../../bench/rto/replay_sampler.js";
 
 const ROUND = {
+  tolerance_ms: null,
   new_primary: "n2",
   backlog_bytes: 0,
   backlog_ms: 0,
