@@ -57,6 +57,8 @@ export function waitForConvergence(world: World, core: readonly Machine[], bound
 function stopsClients({ loop, postgres }: Machine): boolean {
   const config = loop?.state.config;
   if (config === undefined || config.timings.rejectMs === 0 || config.witness === true) return false;
+  // Drivers try the next host after SQLSTATE 57P03.
+  if (!postgres.hotStandby.acceptsSql) return false;
   return postgres.running && postgres.unmanagedRole === null && postgres.listens !== (postgres.clientAccess === "open");
 }
 

@@ -34,7 +34,7 @@ const WORLD = [
   ...["request_lost", "request_again", "answer_lost", "answer_again", "peer_lost", "died_between_effects"],
   ...["state_write_lost", "start_refused_torn_state", "fatal_state_file", "emergency_fence", "unflushed_tail_torn"],
   ...["part_ends_with_a_page", "part_ends_with_a_segment", "part_in_two_segments", "part_begins_a_timeline"],
-  ...["durable_read_on_a_standby"],
+  ...["durable_read_on_a_standby", "note crash_recovery", "note hot_standby_blocked", "promoted_without_sql"],
   ...["started_afresh emptyTimelines", "note started_afresh"],
   ...[
     "revoked_before_replay",

@@ -54,6 +54,8 @@ export interface SimConfig {
   readonly replayStalls: number;
   /** Replay time per WAL byte on the slowest machines. With 0, replay time is independent of the amount of WAL. */
   readonly replayUsPerByte: number;
+  /** Probability that a server accepts no SQL after a start (hot_standby.ts). */
+  readonly startsWithoutSql: number;
   readonly operationFails: number;
   readonly operationSlow: number;
   readonly promoteSwallowed: number;
@@ -277,7 +279,7 @@ export function drawConfig(seed: number): SimConfig {
     withRewinds(withRestarts(withWitnesses(withLeases(withQuorumsPerLeader(withSlowReplay(drawBase(seed))))))),
   );
   const slow = withSlowMachines(withDnsOutages(withFullDisks(withAdoption(withArbitraryRulesets(older)))));
-  return withRegions(withLeaderFault(withUnhealthyServers(slow)));
+  return withRegions(withLeaderFault(withUnhealthyServers(withoutSql(slow))));
 }
 
 /** In a third of the seeds that monitor progress, storage hangs or servers refuse new connections. */
@@ -295,6 +297,14 @@ function withLeaderFault(config: SimConfig): SimConfig {
   if (config.ending !== "core" || config.slowAtTheEnd > 0 || config.clocks === "beyond") return config;
   if (config.progress) return { ...config, leaderFaults: [rng.pick(LEADER_FAULTS)] };
   return rng.below(8) === 0 ? { ...config, leaderFaults: [rng.pick(CRASHES)] } : config;
+}
+
+/** In a quarter of the seeds, servers restart with a long crash recovery, or cannot begin hot standby. */
+function withoutSql(config: SimConfig): SimConfig {
+  const rng = new Rng(config.seed, "without SQL");
+  if (rng.below(4) !== 0) return config;
+  const faults = { ...config.faults, postgres_dies: Math.max(config.faults.postgres_dies, 2) };
+  return { ...config, faults, startsWithoutSql: rng.pick([300_000, 1_000_000]) };
 }
 
 /** In a third of the seeds, replay lags on some machines. */
@@ -386,6 +396,7 @@ export const FEATURE_DEFAULTS = {
   adopted: false,
   slowAtTheEnd: 0,
   replayUsPerByte: 0,
+  startsWithoutSql: 0,
   leaderFaults: [],
 } as const satisfies Partial<SimConfig>;
 

@@ -12,6 +12,8 @@ export function acceptsConnection(self: Postgres, slots: Slots, down: Postgres, 
   const { world } = machine;
   if (!self.running || !self.listens || self.flushed === null) return false;
   if (!world.network.bothWays(machine.index, down.machine.index, "wal")) return false;
+  const { acceptsSql, servesWal } = self.hotStandby;
+  if (!acceptsSql && !(servesWal && name.endsWith(CATCH_UP_SUFFIX))) return false;
   const mayCascade = name.endsWith(CATCH_UP_SUFFIX) || isRelayed(name) || machine.rng.chance(world.config.cascades);
   if (self.primary === null && !mayCascade) return false;
   if (self.system !== down.system) return false;

@@ -49,7 +49,8 @@ export class CloneJob {
         if (this.current !== clone || machine.boot !== boot) return;
         const from = leader.postgres;
         // A standby also serves base backups, up to its replay position.
-        const served = from.primary !== null ? from.flushed : mayBeStandby ? from.replayed : null;
+        const served =
+          from.primary !== null ? from.flushed : mayBeStandby && from.hotStandby.acceptsSql ? from.replayed : null;
         if (!reachable() || from.epoch !== epoch || served === null) return failed("the leader is gone");
         if (leftUs > 200_000) return poll(leftUs - 200_000);
         if (!world.network.faultsDisabled && machine.rng.chance(world.config.operationFails))

@@ -23,6 +23,12 @@ const SWAP: Range = [20_000, 100_000];
 const FLUSH: Range = [2_000, 200_000];
 const WAL_HEARTBEAT: Range = [500, 3_000];
 
+function needsSql(action: PostgresAction): boolean {
+  if (action.kind === "follow") return action.interimFrom === undefined;
+  if (action.kind === "set_client_access") return action.open;
+  return action.kind === "set_relayed";
+}
+
 /**
  * The PostgreSQL adapter from the core's perspective: one operation queue and a concurrent clone. Each operation takes
  * time, may fail before or after taking effect, and is interrupted if the sidecar or PostgreSQL dies.
@@ -166,6 +172,8 @@ export class Operations extends RevocationOperations {
 
   protected begin(action: PostgresAction): void {
     this.world.standbyReads.operationBegins(this.postgres, action);
+    if (this.postgres.hotStandby.isWithoutSql && needsSql(action))
+      this.world.violate("core", `${this.postgres.machine.id} requested ${action.kind} from a server without SQL`);
     switch (action.kind) {
       case "revoke":
         return this.revoke(action);
@@ -316,6 +324,8 @@ export class Operations extends RevocationOperations {
       const branch = new Branch(action.term, tip, postgres.machine.index, postgres.system ?? "");
       world.checkerOf(postgres.machine).promoted(postgres, branch);
       if (this.caughtUpTerm === action.term) world.mark("led_after_a_catch_up");
+      if (!postgres.hotStandby.acceptsSql) world.mark("promoted_without_sql");
+      postgres.hotStandby.reset();
       postgres.primary = action.term;
       postgres.pending = { branch, count: 0 };
       postgres.visible = tip;

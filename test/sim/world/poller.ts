@@ -75,6 +75,7 @@ export class Poller {
     this.plan(this.polledUs + Math.max(IDLE_POLL_US, this.everyUs));
     // The leader's query fails on a standby, and vice versa.
     if ((this.as === "leader") !== (postgres.primary !== null)) return;
+    if (postgres.hotStandby.isWithoutSql && !postgres.replication.isInterim) return;
     const { boot } = machine;
     const observation = this.observation();
     machine.whenAwake(() => {
@@ -95,7 +96,7 @@ export class Poller {
       isInterim: postgres.replication.isInterim,
       syncStandbyNames: primary ? postgres.syncStandbyNames.text : null,
       senders: primary ? postgres.replication.observedSenders() : [],
-      rulesets: primary ? null : postgres.rulesets(),
+      rulesets: primary || postgres.hotStandby.isWithoutSql ? null : postgres.rulesets(),
       ...walFromOf(postgres),
     };
   }

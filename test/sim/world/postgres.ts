@@ -1,5 +1,6 @@
 import type { PostgresReport } from "../../../src/core/messages/postgres.js";
 import { Commits } from "./commits.js";
+import { HotStandby } from "./hot_standby.js";
 import type { Machine } from "./machine.js";
 import { Operations } from "./operations.js";
 import { Poller } from "./poller.js";
@@ -40,6 +41,7 @@ export class Postgres {
   readonly poller: Poller;
   readonly probes: Probes;
   readonly commits: Commits;
+  readonly hotStandby: HotStandby;
   readonly rewind: RewindJob;
   readonly restoreJob = new RestoreJob(this);
   readonly walTail: WalTail;
@@ -94,6 +96,7 @@ export class Postgres {
     this.poller = new Poller(this);
     this.probes = new Probes(this);
     this.commits = new Commits(this);
+    this.hotStandby = new HotStandby(this);
     this.rewind = new RewindJob(this);
     this.walTail = new WalTail(this);
     this.witnessWal = new WitnessWal(this);
@@ -324,6 +327,7 @@ export class Postgres {
     this.wait(byRecord ? us : machine.slow(us), () => {
       this.replaying = false;
       this.replayed = target;
+      this.hotStandby.replayed();
       world.standbyReads.replayed(this);
       this.operations.replayedTo();
       this.replay();
@@ -346,7 +350,7 @@ export class Postgres {
   }
 
   get replayedAll(): boolean {
-    return sameTip(this.replayed, this.flushed) && sameTip(this.pending, this.flushed);
+    return !this.hotStandby.isRecovering && sameTip(this.replayed, this.flushed) && sameTip(this.pending, this.flushed);
   }
 
   /** Discards the previous process's pending work. */
@@ -356,6 +360,7 @@ export class Postgres {
     this.replaying = false;
     this.poller.reset();
     this.commits.reset();
+    this.hotStandby.reset();
   }
 
   position() {

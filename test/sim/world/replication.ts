@@ -144,7 +144,7 @@ export class Replication {
   /** Once replay has caught up on the leader's timeline, the walreceiver takes over from the interim receiver. */
   replayed(): void {
     const { target, self } = this;
-    if (!this.isInterim || target === null || !self.replayedAll) return;
+    if (!this.isInterim || target === null || !self.replayedAll || self.hotStandby.isWithoutSql) return;
     if (!target.name.endsWith(`@${self.position().timeline}`)) return;
     this.machine.world.mark("walreceiver_took_over");
     this.connect(target.leader, target.name);
@@ -152,7 +152,8 @@ export class Replication {
 
   connect(leader: Machine, name: string, isInterim = false): void {
     this.stopReceiving();
-    this.isInterim = isInterim;
+    this.self.hotStandby.servesWal = false;
+    this.isInterim = isInterim || this.self.hotStandby.isWithoutSql;
     this.target = { leader, name };
     this.retries = 0;
     this.reconnect(1_000);

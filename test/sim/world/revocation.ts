@@ -99,7 +99,8 @@ export abstract class RevocationOperations extends OperationQueue {
     if (fencingUs > 0) return this.step(fencingUs, () => this.revoke(action));
     const restartFirst = action.restartFirst === true && postgres.walTail.isPresent;
     const listens = action.withoutListener !== true;
-    if (restartFirst || listens !== postgres.listens || this.maybePrimary || !this.watched || !postgres.running) {
+    const changesListener = listens !== postgres.listens && (listens || postgres.hotStandby.acceptsSql);
+    if (restartFirst || changesListener || this.maybePrimary || !this.watched || !postgres.running) {
       this.takeStep(postgres.running ? FENCE : [0, 1_000], () => {
         this.killed("fenced to be started as a standby");
         if (restartFirst) {
@@ -109,6 +110,7 @@ export abstract class RevocationOperations extends OperationQueue {
         this.takeStep(START, () => {
           if (!postgres.hasData) return this.fail("there is no data directory");
           postgres.start();
+          postgres.hotStandby.started();
           postgres.listens = listens;
           if (!listens) this.world.mark("listener_stopped");
           this.watched = true;
@@ -136,7 +138,8 @@ export abstract class RevocationOperations extends OperationQueue {
     if (noRelaySlots !== true) postgres.replication.relay([]);
     this.stopAwaitingReplay();
     if (names !== null) postgres.syncStandbyNames = parseSyncStandbyNames(names);
-    if (acceptsUnreplayed === true && postgres.replaysSlowly) this.reportUnreplayed();
+    if (acceptsUnreplayed === true && (postgres.replaysSlowly || postgres.hotStandby.isRecovering))
+      this.reportUnreplayed();
     else this.whenReplayed(() => this.finish(this.revoked()));
   }
 
@@ -152,6 +155,7 @@ export abstract class RevocationOperations extends OperationQueue {
       ...postgres.walTail.reportFields,
       ...postgres.walTail.receivedMore,
       ...rejoinOptionsOf(postgres),
+      ...postgres.hotStandby.stopped(),
       ...walFromOf(postgres),
     } as const;
   }
@@ -239,6 +243,7 @@ export abstract class RevocationOperations extends OperationQueue {
         clientAccess: postgres.clientAccess,
         ...postgres.walTail.reportFields,
         ...postgres.walTail.receivedMore,
+        ...postgres.hotStandby.stopped(),
       });
     });
   }

@@ -10,7 +10,7 @@ const DISK_FULL_PPM = 20_000;
 
 /**
  * A witness retains only the recent WAL that the most lagging data node needs. It has no ruleset table, only the
- * rulesets that a leader sent through the WAL (docs/development/postgres.md#rulesets-on-witnesses).
+ * rulesets that a leader sent through the WAL (docs/development/postgres.md#rulesets-without-sql).
  */
 export class WitnessWal {
   private from = 0;
@@ -64,13 +64,10 @@ function receivedRecords(records: readonly RulesetRecord[], initialRecordCount: 
   return known;
 }
 
-/** With each record that it writes, a leader sends the records in effect if they include a witness. */
+/** With each record that it writes, a leader sends the records in effect. */
 function lastSentRecords(records: readonly RulesetRecord[], initialRecordCount: number): readonly RulesetRecord[] {
-  for (let written = records.length; written > initialRecordCount; written--) {
-    const message = [...effectiveRecordsOf(records.slice(0, written - 1)), ...records.slice(written - 1, written)];
-    if (message.some(({ ruleset }) => ruleset?.cohort.some(({ witness }) => witness === true) === true)) return message;
-  }
-  return effectiveRecordsOf(records.slice(0, initialRecordCount));
+  if (records.length <= initialRecordCount) return effectiveRecordsOf(records);
+  return [...effectiveRecordsOf(records.slice(0, -1)), ...records.slice(-1)];
 }
 
 /** The `walFrom` field of a report. */
