@@ -12,7 +12,9 @@ import { HEAL_MS, type TestCluster } from "./cluster/cluster.js";
 import { sharedCluster } from "./cluster/scenarios.js";
 
 const SEGMENT = 2n ** 24n;
-const soon = <T>(what: string, probe: () => T | Promise<T>) => until(probe, { what, deadlineMs: HEAL_MS, everyMs: 2 });
+const { signal } = new AbortController();
+const soon = <T>(what: string, probe: () => T | Promise<T>) =>
+  until(probe, { what, deadlineMs: HEAL_MS, everyMs: 5, signal });
 const message = (megabytes: number) =>
   `pg_logical_emit_message(true, 'test', repeat(repeat('x', 1000000), ${megabytes}))`;
 
