@@ -31,7 +31,7 @@ function pollIntervalMs(ctx: StepContext, closely: boolean): number {
   if (mayHaveLostSyncStandby(ctx)) return soonMs;
   // Commits may depend on a single follower, so the leader must detect promptly that it has become unresponsive.
   if (closely) return timesPerDetect(20);
-  // WAL is waiting for a quorum, and `watchProgress` must not mistake a late poll for a stall.
+  // WAL is waiting for a quorum, and `watchProgress` detects a stall only at a poll.
   if (leading !== null && progress.walWaitingSinceMs !== null) return timesPerDetect(4);
   return observeIdleMs;
 }

@@ -93,7 +93,7 @@ export interface Output {
 }
 
 /** The order matters: each function sees the changes that the earlier ones made in this step. */
-function runPhases(ctx: StepContext): void {
+function runPhases(ctx: StepContext, event: Event): void {
   // Update this node's vote and membership after the event.
   regainVote(ctx);
   completeRelocation(ctx);
@@ -106,7 +106,7 @@ function runPhases(ctx: StepContext): void {
   watchDetach(ctx);
   watchProbes(ctx);
   stepDownIfUnhealthy(ctx);
-  watchProgress(ctx);
+  watchProgress(ctx, event.kind === "postgres" && event.report.kind === "observed");
   establish(ctx);
   stepDownIfRemoved(ctx);
   replaceUnusablePrimary(ctx);
@@ -152,7 +152,7 @@ export function step(before: State, event: Event, stamp: Stamp): { readonly stat
   const lastContactMs = event.kind === "peer_status" ? withEntry(last, event.peer, nowMs) : last;
   ctx.set({ nowMs, jitter: stamp.jitter, lastContactMs });
   dispatch(ctx, event);
-  runPhases(ctx);
+  runPhases(ctx, event);
   const { durable, after } = ctx;
   const state = ctx.state();
   checkInvariants(before, state);
@@ -293,6 +293,8 @@ function onPostgres(ctx: StepContext, report: PostgresReport | ProbeReport): voi
       return onRecordsObserved(ctx, report.records);
     case "unanswered":
       return onPollUnanswered(ctx, report.ms);
+    case "poll_blocked":
+      return onPollAnswered(ctx);
     case "probed":
       return onProbed(ctx, report);
     case "followers_set":

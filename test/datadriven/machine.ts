@@ -57,6 +57,7 @@ export interface Machine {
   watchdogStale: boolean;
   operations: Operation[];
   lastObservation: string;
+  observedMs?: number;
   /** The location of `data_dir`. */
   place: string;
   /** The sidecar is an older version that accepts only simple node names. */

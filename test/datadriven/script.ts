@@ -49,6 +49,7 @@ import { World } from "./world.js";
  *   clock N RATE                               set the clock rate (before `start`)
  *   detect N MS                                set `detect` for the next start
  *   unanswered N MS                            PostgreSQL has not responded to a poll for MS
+ *   poll-blocked N                             a poll has failed because a catalog is locked
  *   probe N connect|flush ok|hangs|fails ERROR
  *                                              report the result of a health probe
  *   paths N [-FAILED|!LOGIN_FAILED|+PASSED]... report the probes along a client's path
@@ -56,6 +57,7 @@ import { World } from "./world.js";
  *   cut A-B · cut A->B · heal                  partition in both directions or in one; remove all partitions
  *   hold KIND A->B · release [KIND A->B]       KIND: recruit promote catch_up follow answer any status ack, wal (no
  *                                              connection), lag (no new WAL); or `pg N ACTION`, `report N ACTION`
+ *   hold poll N                                N receives no observations of its PostgreSQL server
  *   deliver M · drop M · repeat M              act on a held message; `repeat` delivers it and keeps it
  *   send KIND/TERM A->B [KEY=VALUE..]          resend the last such request, to another node or modified
  *   replay K                                   deliver the K-th delivered message again
@@ -433,6 +435,9 @@ export class Script {
         return world.settle();
       case "gone":
         first().loop?.deliver({ kind: "postgres", report: { kind: "gone" } });
+        return world.settle();
+      case "poll-blocked":
+        first().loop?.deliver({ kind: "postgres", report: { kind: "poll_blocked" } });
         return world.settle();
       case "unanswered":
         first().loop?.deliver({ kind: "postgres", report: { kind: "unanswered", ms: Number(args[1]) } });

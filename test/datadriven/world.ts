@@ -358,8 +358,8 @@ export class World {
 
   private observe(machine: Machine): boolean {
     const { loop, postgres } = machine;
-    if (loop === null || !postgres.running) return false;
-    const { leading, leaderTransfer } = loop.state.volatile;
+    if (loop === null || !postgres.running || this.holds.has(`poll ${machine.id}`)) return false;
+    const { leading, leaderTransfer, progress } = loop.state.volatile;
     const transferState = [leaderTransfer?.stage, leaderTransfer?.polls, loop.state.volatile.postgres.clientAccess];
     const observed = [
       postgres.position.lsn,
@@ -382,7 +382,9 @@ export class World {
       // These are reported repeatedly.
       postgres.cannotWrite || postgres.archive === "advancing" ? this.clock.nowMs : 0,
     ].join();
-    if (key === machine.lastObservation) return false;
+    const isRepeated = progress.walWaitingSinceMs !== null && progress.unresponsiveSinceMs === null;
+    if (key === machine.lastObservation && !(isRepeated && machine.observedMs !== this.clock.nowMs)) return false;
+    machine.observedMs = this.clock.nowMs;
     machine.lastObservation = key;
     loop.deliver({ kind: "postgres", report: { kind: "observed", observation: postgres.observation() } });
     return true;

@@ -41,7 +41,8 @@ export function stepDownIfUnhealthy(ctx: StepContext): void {
   }
 }
 
-export function watchProgress(ctx: StepContext): void {
+/** @param isObserved this step handles an observation. An older one is no evidence that the quorum is stalled now. */
+export function watchProgress(ctx: StepContext, isObserved: boolean): void {
   const { leading, progress } = ctx.volatile;
   const { walHeartbeatIntervalMs, detectMs, stallMs } = ctx.config.timings;
   if (walHeartbeatIntervalMs === 0 || leading === null || leading.stage !== "established") return;
@@ -68,7 +69,8 @@ export function watchProgress(ctx: StepContext): void {
       progress: { ...progress, term, quorumLsn, advancedMs: ctx.nowMs, walWaitingSinceMs },
     });
   }
-  if (progress.walWaitingSinceMs !== null) {
+  if (hasPendingWal && progress.walWaitingSinceMs !== null) {
+    if (!isObserved) return;
     const factor = wasNewlyEstablished(ctx, leading, progress.walWaitingSinceMs) ? NEW_LEADER_STALL_FACTOR : 1;
     if (hasPassed(ctx, progress.walWaitingSinceMs, detectMs * factor))
       stepDownIfReplaceable(
@@ -84,7 +86,8 @@ export function watchProgress(ctx: StepContext): void {
   }
   const idle = !hasPendingWal && hasPassed(ctx, progress.advancedMs, walHeartbeatIntervalMs);
   if (idle) ctx.background({ kind: "write_wal_heartbeat" });
-  if (idle || hasPendingWal) ctx.set({ progress: { ...progress, walWaitingSinceMs: ctx.nowMs } });
+  const advancedMs = idle ? ctx.nowMs : progress.advancedMs;
+  if (idle || hasPendingWal) ctx.set({ progress: { ...progress, advancedMs, walWaitingSinceMs: ctx.nowMs } });
 }
 
 /**
@@ -115,9 +118,13 @@ export function onPollUnanswered(ctx: StepContext, ms: number): void {
   ctx.set({ progress: { ...progress, unresponsiveSinceMs: nowMs - ms } });
 }
 
+/** Runs before the leader stores the new observation. */
 export function onPollAnswered(ctx: StepContext): void {
-  const { progress } = ctx.volatile;
+  const { leading, progress } = ctx.volatile;
   const { unresponsiveSinceMs, walWaitingSinceMs } = progress;
+  // The heartbeat may be written late, so it waits for a quorum only from the poll that first shows it.
+  if (walWaitingSinceMs !== null && leading !== null && leading.flushLsn <= leading.quorumLsn)
+    return ctx.set({ progress: { ...progress, unresponsiveSinceMs: null, walWaitingSinceMs: ctx.nowMs } });
   if (unresponsiveSinceMs === null) return;
   // The time during which the server stalled does not count against its quorum.
   const since =

@@ -181,7 +181,9 @@ export type PostgresReport =
   | { readonly kind: "copy_swapped"; readonly op: OpId }
   | { readonly kind: "observed"; readonly observation: Observation }
   /** Unsolicited: a query has had no response for `ms`. The next `observed` clears this condition. */
-  | { readonly kind: "unanswered"; readonly ms: number };
+  | { readonly kind: "unanswered"; readonly ms: number }
+  /** Unsolicited: PostgreSQL responds, but a lock on a catalog has prevented an observation. */
+  | { readonly kind: "poll_blocked" };
 
 /** Reports that concern a leader's term. */
 export type LeaderReport =

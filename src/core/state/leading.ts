@@ -79,8 +79,9 @@ export interface ProbeFailure {
 export interface Progress {
   readonly term: Term;
   readonly quorumLsn: Lsn;
+  /** When the quorum LSN last advanced, or a WAL heartbeat was requested. */
   readonly advancedMs: number;
-  /** The time since which WAL has been waiting for a quorum, or null. */
+  /** The time since which WAL has been waiting for a quorum, or a requested heartbeat is expected; otherwise null. */
   readonly walWaitingSinceMs: number | null;
   /** The time since which a query to the primary has had no response, or null. */
   readonly unresponsiveSinceMs: number | null;

@@ -113,6 +113,22 @@ export const CATCH_UP_MUTANTS: readonly Mutant[] = [
     script: "progress_cut_from_followers.txt",
   },
   {
+    name: "stall-from-old-observation",
+    file: "src/core/leader/progress.ts",
+    find: "    if (!isObserved) return;",
+    replace: "    void isObserved;",
+    why: "Only a new observation shows that the quorum is stalled (docs/development/protocol.md#failure-detection)",
+    script: "progress_old_observation.txt",
+  },
+  {
+    name: "stall-from-heartbeat-request",
+    file: "src/core/leader/progress.ts",
+    find: "leading.flushLsn <= leading.quorumLsn)",
+    replace: "leading.flushLsn < 0n)",
+    why: "A heartbeat waits for a quorum only once it is observed (docs/development/protocol.md#failure-detection)",
+    script: "progress_old_observation.txt",
+  },
+  {
     name: "stalled-leader-votes-during-replay",
     file: "src/core/view/leadership.ts",
     find: " || yieldsToElection(ctx);",
