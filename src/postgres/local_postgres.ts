@@ -122,7 +122,8 @@ export class LocalPostgres implements PostgresPort {
     const instance = () => lifecycle.instance;
     this.times = new ServerTimesReader(instance);
     this.leaderships = new LeadershipRecorder({ instance, evidence, warn, nowMs: () => performance.now() });
-    const { leading, leaderships, measureData } = this;
+    const { leading, leaderships, measureData: measureDataSize } = this;
+    const isServing = () => this.clientAccess.isServing;
     const upstream = new UpstreamMonitor({
       nowMs: () => performance.now(),
       reportProblems: options.reportProblems,
@@ -131,7 +132,7 @@ export class LocalPostgres implements PostgresPort {
       redirect: (leader, address) => this.queue.push(() => this.following.redirect(leader, address)),
     });
     const newLogs = new WitnessRulesetSender(this.serialized, warn);
-    const repeater = new RulesetRepeater(() => this.clientAccess.isServing, warn);
+    const repeater = new RulesetRepeater(isServing, warn);
     this.observer = new Observer(
       instance,
       (observed) => {
@@ -139,10 +140,10 @@ export class LocalPostgres implements PostgresPort {
         report({ kind: "observed", observation });
         upstream.observe(observation.streaming);
       },
-      (ms) => report({ kind: "unanswered", ms }),
-      createMaintenanceTask({ ...options, lifetime: lifecycle, leading, leaderships, measureDataSize: measureData }),
+      report,
+      createMaintenanceTask({ ...options, lifetime: lifecycle, leading, leaderships, measureDataSize, isServing }),
       (primary, view) =>
-        void Promise.all([newLogs.check(primary.observer, view), repeater.check(primary, view.flushLsn)]),
+        void Promise.all([newLogs.check(primary.background, view), repeater.check(primary, view.flushLsn)]),
     );
   }
 

@@ -2,7 +2,8 @@
 import { DatabaseError } from "pg";
 import { errorMessage, hasCode } from "../../platform/errors.js";
 import type { Instance } from "../server/instance.js";
-import { DATABASE_REFUSED } from "../session/local_connector.js";
+import { DATABASE_REFUSED, OPTIONAL_WORK } from "../session/local_connector.js";
+import { isLockTimeout, oneRow, type SqlRunner } from "../session/runner.js";
 import { Session } from "../session/session.js";
 import { probe } from "../session/startup_probe.js";
 
@@ -31,17 +32,37 @@ export async function connectProbe(instance: Instance): Promise<ConnectProbeResu
   const server = { socketDir: running.socketDir, port: start.port, major: start.binaries.major };
   const attempt = async ({ role, database }: { role: string; database: string }): Promise<ConnectProbeResult> => {
     try {
-      const session = await Session.open({ ...server, superuser: role, database });
+      const session = await Session.open({
+        ...server,
+        superuser: role,
+        database,
+        lockTimeoutMs: OPTIONAL_WORK.lockTimeoutMs,
+      });
       return { kind: "connected", session };
     } catch (error) {
       const cause = error instanceof Error ? error.cause : error;
       // Rethrowing makes the connector try the next role or database.
       if (isRejection(cause)) throw error;
+      if (isLockTimeout(cause)) return REJECTED;
       if (isTimeout(cause)) return UNANSWERED;
       return hasCode(cause, ...NO_SOCKET) ? probeOverTcp(instance) : { kind: "failed", error: errorText(cause) };
     }
   };
   return connector.tryLogins(attempt).catch(() => REJECTED);
+}
+
+/** A backend that is still starting has no row with a database in the activity list. 1262 is `pg_database`. */
+const LOGIN_WAITS = `
+  select exists (select from pg_lock_status() l
+                  where not granted and (relation < 16384 or classid = 1262)
+                    and pid not in (select pid from pg_stat_get_activity(null) where datid is not null)) as waits`;
+
+/**
+ * Whether new connections wait for a user's lock, as during VACUUM FULL of a catalog or CREATE DATABASE with this
+ * database as the template. `lock_timeout` does not apply that early. Never rejects.
+ */
+export function loginWaitsForLock(session: SqlRunner): Promise<boolean> {
+  return oneRow<{ waits: boolean }>(session, LOGIN_WAITS).then(({ waits }) => waits, isLockTimeout);
 }
 
 /**

@@ -44,7 +44,7 @@ export class FilesProbe {
   async run(instance: Instance): Promise<PathResult> {
     if (this.checking !== null) return this.failure("the storage does not respond");
     // The other probes report a server that cannot be queried.
-    const row = await oneRow<Row>(instance.observer, CLIENT_FILES).catch(() => null);
+    const row = await oneRow<Row>(instance.background, CLIENT_FILES).catch(() => null);
     if (row === null) return { kind: "unknown" };
     this.checking = this.check(instance, row).finally(() => {
       this.checking = null;

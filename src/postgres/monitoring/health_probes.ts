@@ -17,7 +17,7 @@ import type { LocalPostgresOptions } from "../local_options.js";
 import type { Instance } from "../server/instance.js";
 import type { Session } from "../session/session.js";
 import { WRITE_WAL_RECORD } from "../sql/replication.js";
-import { connectProbe } from "./connect_probe.js";
+import { connectProbe, loginWaitsForLock } from "./connect_probe.js";
 import { readWalDemand, syncProbeFile } from "./flush_probe.js";
 
 /** Connection interval when each attempt appears in the server log, through `log_connections` or as an error. */
@@ -28,7 +28,7 @@ const QUICK_FAILURES = 10;
 const OK: ProbeResult = { kind: "ok" };
 const PENDING: ProbeResult = { kind: "pending", ms: PROBE_PENDING_MS };
 
-type Task = ProbeKind | "standing_in";
+type Task = ProbeKind | "standing_in" | "locks";
 type Options = NonNullable<LocalPostgresOptions["health"]> & Pick<LocalPostgresOptions, "warn">;
 
 /** Probes the running server in the role that the core requests, until `shutdownSignal` aborts. */
@@ -61,6 +61,8 @@ export class HealthProbes {
   private readonly running = new Set<Task>();
   private nextConnectMs = 0;
   private failures = 0;
+  /** The last connection attempt has not completed. */
+  private isUnanswered = false;
   private logsConnections = false;
   private warned = "";
 
@@ -73,7 +75,19 @@ export class HealthProbes {
 
   /** Never rejects. */
   async run(): Promise<void> {
+    if (this.isUnanswered && (await this.excuseLockWait())) return this.probeFlush(null);
     const connecting = performance.now() < this.nextConnectMs ? null : this.connect();
+    await this.probeFlush(connecting);
+  }
+
+  /** A login that waits for a lock is no fault. Further attempts would only use up the connection slots. */
+  private async excuseLockWait(): Promise<boolean> {
+    const waits = (await this.runExclusive("locks", () => loginWaitsForLock(this.instance.background))) === true;
+    if (waits) this.report("connect", OK);
+    return waits;
+  }
+
+  private async probeFlush(connecting: Promise<Session | null> | null): Promise<void> {
     if (this.role === "standby") {
       await Promise.all([
         connecting?.then((session) => this.close(session)),
@@ -98,7 +112,9 @@ export class HealthProbes {
   private async connect(): Promise<Session | null> {
     return this.runExclusive("connect", async () => {
       const startedMs = performance.now();
+      this.isUnanswered = true;
       const outcome = await this.reportingPending("connect", connectProbe(this.instance));
+      this.isUnanswered = outcome.kind === "unanswered";
       this.failures = outcome.kind === "failed" ? this.failures + 1 : 0;
       const isLogged =
         outcome.kind === "failed"
@@ -117,15 +133,15 @@ export class HealthProbes {
   }
 
   /**
-   * Used when no connection is available, as at `max_connections`. The observer's session may be busy, so a slow read
+   * Used when no connection is available, as at `max_connections`. The background session may be busy, so a slow read
    * is not evidence of a fault.
    */
   private async flushWithoutNewSession(): Promise<void> {
-    const { observer } = this.instance;
-    if (this.running.has("flush") || !(await this.isFlushStalled(observer))) return;
+    const { background } = this.instance;
+    if (this.running.has("flush") || !(await this.isFlushStalled(background))) return;
     await this.runExclusive("flush", async () => {
       const opened = this.logsConnections ? await this.connect() : null;
-      await this.reportingPending("flush", (opened ?? observer).query(WRITE_WAL_RECORD)).finally(() =>
+      await this.reportingPending("flush", (opened ?? background).query(WRITE_WAL_RECORD)).finally(() =>
         this.close(opened),
       );
       this.report("flush", OK);

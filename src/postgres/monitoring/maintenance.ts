@@ -16,15 +16,25 @@ import { UnloggedTableMonitor } from "./unlogged_table_monitor.js";
 const SERVE_DEADLINE_MS = 1_000;
 
 interface MaintenanceOptions extends LocalPostgresOptions {
-  readonly lifetime: { readonly instance: Instance | null; readonly closing: AbortController };
-  readonly leading: { readonly followers: readonly NodeIdentity[]; readonly leads: History | null };
+  readonly lifetime: {
+    readonly instance: Instance | null;
+    readonly maybePrimary: boolean;
+    readonly closing: AbortController;
+  };
+  readonly leading: {
+    readonly followers: readonly NodeIdentity[];
+    readonly leads: History | null;
+    readonly recordsWritten: number;
+  };
+  /** Whether client access is open and not about to close. */
+  readonly isServing: () => boolean;
   readonly leaderships: LeadershipRecorder;
   /** Starts measuring the data size, on which a later rejoin bases its method. */
   readonly measureDataSize: () => void;
 }
 
 /**
- * Periodic maintenance of a running server, done while no operation is waiting: maintains the slots, checks the ruleset
+ * Periodic maintenance of a running server, for which no observation waits: maintains the slots, checks the ruleset
  * table and records the leadership history.
  */
 export function createMaintenanceTask(options: MaintenanceOptions) {
@@ -43,27 +53,29 @@ export function createMaintenanceTask(options: MaintenanceOptions) {
   return async (instance: Instance, role: "leader" | "follower"): Promise<void> => {
     measureDataSize();
     await disks
-      .check(instance.observer)
+      .check(instance.background)
       .catch((error: unknown) => warn("could not check the disks for misplaced directories and corrupt pages", error));
     await host
       .check(instance, role)
       .catch((error: unknown) => warn("could not check the socket and the PostgreSQL binaries", error));
     await instance.returnToMainDatabase();
+    if (lifetime.instance !== instance || lifetime.maybePrimary !== (role === "leader")) return;
     consumers.check(instance, role);
     migration.check(instance, role);
     const { followers } = leading;
-    await maintainSlots(instance.observer, role, followers, slots());
+    await maintainSlots(instance.background, role, followers, slots());
     if (role === "follower") return;
-    await advanceRelayedSlots(instance.observer, options.relayedSlots?.() ?? []).catch((error: unknown) =>
+    await advanceRelayedSlots(instance.background, options.relayedSlots?.() ?? []).catch((error: unknown) =>
       warn("could not advance the replication slots of relayed nodes; the slots retain WAL until this succeeds", error),
     );
     // The followers changed in the meantime, so drop slots created from the old list.
     if (leading.followers !== followers)
-      await restrictToFollowers(instance.observer, leading.followers, SERVE_DEADLINE_MS);
-    const read = await readNewest(instance.observer).catch(
+      await restrictToFollowers(instance.background, leading.followers, SERVE_DEADLINE_MS);
+    const { recordsWritten } = leading;
+    const read = await readNewest(instance.background).catch(
       (error: unknown) => ({ kind: "unreadable", reason: errorMessage(error) }) as const,
     );
-    if (lifetime.instance !== instance) return;
+    if (lifetime.instance !== instance || leading.recordsWritten !== recordsWritten) return;
     const problem = "reason" in read ? read.reason : read.kind === "locked" ? "the table was locked by a session" : "";
     if (problem !== lastTableProblem && problem !== "")
       warn(`could not read the membership and durability policy from quorate.ruleset_history: ${problem}`, problem);

@@ -74,7 +74,7 @@ export class MigrationMonitor {
       );
       publish(null);
     };
-    const [database] = await instance.observer.query<MigrationOwnerRow>(MIGRATION_OWNER);
+    const [database] = await instance.background.query<MigrationOwnerRow>(MIGRATION_OWNER);
     if (database === undefined) return ignore(null);
     const { owner, superuser, replication } = database;
     // A role that cannot replicate cannot have started a migration.

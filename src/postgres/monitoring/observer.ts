@@ -1,4 +1,4 @@
-import type { Observation, WalSenderInfo } from "../../core/messages/postgres.js";
+import type { Observation, PostgresReport, WalSenderInfo } from "../../core/messages/postgres.js";
 import type { RulesetRecord } from "../../core/ruleset/ruleset.js";
 import { LSN_ZERO, type Lsn, maxLsn } from "../../core/wal/lsn.js";
 import { pidExists } from "../../platform/proc_table.js";
@@ -6,6 +6,7 @@ import { type LeaderView, observeLeader, observeStandby, type StandbyView } from
 import { isBarrier } from "../replication/sync_names.js";
 import { readRulesets, readRulesetsVersion } from "../rulesets/ruleset_table.js";
 import type { Instance } from "../server/instance.js";
+import { isLockTimeout } from "../session/runner.js";
 
 /** Checking a process takes about a microsecond, a hundredth of a query. */
 const PROCESS_POLL_MS = 5;
@@ -50,18 +51,36 @@ const RULESETS_INTERVAL_MS = 1_000;
 /** A slower response means that PostgreSQL is hung or the host is overloaded. Either is reported to the core. */
 const UNRESPONSIVE_MS = 250;
 
+/** Work that a poll starts but never awaits. A run that fails, as on a lost session or a lock, is repeated when due. */
+class BackgroundTask {
+  private dueMs = 0;
+
+  constructor(private readonly intervalMs: number) {}
+
+  startIfDue(run: () => Promise<void>): void {
+    const startedMs = performance.now();
+    if (startedMs < this.dueMs) return;
+    this.dueMs = Number.POSITIVE_INFINITY;
+    const schedule = () => {
+      this.dueMs = startedMs + this.intervalMs;
+    };
+    run().then(schedule, schedule);
+  }
+}
+
 /** Polls the running server at the interval that the core requests, which is short while a decision is pending. */
 export class Observer {
   private readonly current: () => Instance | null;
   private readonly onObservation: (observation: Observation) => void;
-  private readonly onUnresponsive: (ms: number) => void;
+  private readonly report: (report: PostgresReport) => void;
   private readonly maintain: (instance: Instance, role: "leader" | "follower") => Promise<void>;
   private intervalMs = 1000;
   private role: "leader" | "follower" | "idle" = "idle";
   private timer: NodeJS.Timeout | null = null;
   private polling = false;
   private pollAgain = false;
-  private maintainedMs = Number.NEGATIVE_INFINITY;
+  private readonly maintenance = new BackgroundTask(MAINTENANCE_INTERVAL_MS);
+  private readonly rulesetsRead = new BackgroundTask(RULESETS_INTERVAL_MS);
   private rulesets: RulesetsCheck | null = null;
   private watchWalsenders = false;
   private readonly connections = new WalsenderWatch(() => void this.poll());
@@ -69,14 +88,14 @@ export class Observer {
   constructor(
     current: () => Instance | null,
     onObservation: (observation: Observation) => void,
-    onUnresponsive: (ms: number) => void,
+    report: (report: PostgresReport) => void,
     maintain: (instance: Instance, role: "leader" | "follower") => Promise<void>,
     /** Called with each observation of a primary. Must not block. */
     private readonly onLeaderView: (instance: Instance, view: LeaderView) => void = () => undefined,
   ) {
     this.current = current;
     this.onObservation = onObservation;
-    this.onUnresponsive = onUnresponsive;
+    this.report = report;
     this.maintain = maintain;
   }
 
@@ -116,7 +135,7 @@ export class Observer {
           this.onObservation(observation);
           if (this.watchWalsenders) this.connections.watch(observation.senders.map(({ pid }) => pid));
         }
-        if (this.intervalMs > DECISION_INTERVAL_MS) await this.maintainNow(instance, role);
+        if (this.intervalMs > DECISION_INTERVAL_MS) this.maintenance.startIfDue(() => this.maintain(instance, role));
       }
     } catch {
       // The session was lost, or the server changed its role during the query. The instance reports lost sessions, and
@@ -131,11 +150,15 @@ export class Observer {
   }
 
   private async pollAs(role: "leader" | "follower", instance: Instance): Promise<Observation | null> {
-    const late = setTimeout(() => {
-      if (this.role === role && this.current() === instance) this.onUnresponsive(UNRESPONSIVE_MS);
-    }, UNRESPONSIVE_MS);
+    const report = (outcome: PostgresReport) => {
+      if (this.role === role && this.current() === instance) this.report(outcome);
+    };
+    const late = setTimeout(() => report({ kind: "unanswered", ms: UNRESPONSIVE_MS }), UNRESPONSIVE_MS);
     try {
       return await (role === "leader" ? this.pollLeader(instance) : this.pollStandby(instance));
+    } catch (error) {
+      report(isLockTimeout(error) ? { kind: "poll_blocked" } : { kind: "unanswered", ms: 0 });
+      throw error;
     } finally {
       clearTimeout(late);
     }
@@ -149,26 +172,21 @@ export class Observer {
 
   private async pollStandby(instance: Instance): Promise<Observation | null> {
     const observation = await standbyObservation(instance);
-    return observation === null ? null : { ...observation, rulesets: await this.replayedRulesets(instance) };
+    if (observation === null) return null;
+    const rulesets = this.rulesets?.instance === instance ? this.rulesets.unreported : null;
+    if (this.rulesets !== null) this.rulesets.unreported = null;
+    this.rulesetsRead.startIfDue(() => this.readReplayedRulesets(instance));
+    return { ...observation, rulesets };
   }
 
   /** Reads the whole table only when its last row has changed, since the table grows without bound. */
-  private async replayedRulesets(instance: Instance): Promise<readonly RulesetRecord[] | null> {
-    const nowMs = performance.now();
-    const before = this.rulesets?.instance === instance ? this.rulesets : null;
-    if (before !== null && nowMs - before.atMs < RULESETS_INTERVAL_MS) return null;
-    const end = await readRulesetsVersion(instance.observer);
-    const changed = end !== null && end !== before?.end;
-    const read = changed ? await readRulesets(instance.observer) : null;
-    this.rulesets = { instance, end: changed && read?.kind !== "rows" ? (before?.end ?? null) : end, atMs: nowMs };
-    return read?.kind === "rows" ? read.rows : null;
-  }
-
-  private async maintainNow(instance: Instance, role: "leader" | "follower"): Promise<void> {
-    const nowMs = performance.now();
-    if (nowMs - this.maintainedMs < MAINTENANCE_INTERVAL_MS) return;
-    this.maintainedMs = nowMs;
-    await this.maintain(instance, role);
+  private async readReplayedRulesets(instance: Instance): Promise<void> {
+    const end = await readRulesetsVersion(instance.background);
+    if (end === null || (this.rulesets?.instance === instance && this.rulesets.end === end)) return;
+    const read = await readRulesets(instance.background);
+    if (read.kind !== "rows") return;
+    this.rulesets = { instance, end, unreported: read.rows };
+    void this.poll();
   }
 }
 
@@ -203,8 +221,8 @@ export function standbyFlushLsn(view: StandbyView): Lsn {
 
 interface RulesetsCheck {
   readonly instance: Instance;
-  readonly end: string | null;
-  readonly atMs: number;
+  readonly end: string;
+  unreported: readonly RulesetRecord[] | null;
 }
 
 async function standbyObservation(instance: Instance): Promise<Omit<Observation, "rulesets"> | null> {

@@ -43,7 +43,7 @@ export class RulesetRepeater {
   }
 
   private async repeat(instance: Instance, flushLsn: Lsn): Promise<void> {
-    await instance.withSession((session) =>
+    await instance.background.exclusively((session) =>
       localTransaction(session, async () => {
         await session.query(LOCK);
         const records = effectiveRecordsOf(await listRulesets(session));

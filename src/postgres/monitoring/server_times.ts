@@ -47,7 +47,7 @@ export class ServerTimesReader {
   private async query(): Promise<ServerTimes> {
     const instance = this.instance();
     if (instance === null) throw new Error("PostgreSQL is not running");
-    const { started, replayed, paused } = await oneRow<TimesRow>(instance.observer, TIMES);
+    const { started, replayed, paused } = await oneRow<TimesRow>(instance.background, TIMES);
     this.started = { instance, unixSeconds: started };
     return { startedUnixSeconds: started, replayedUnixSeconds: replayed, replayPaused: paused };
   }

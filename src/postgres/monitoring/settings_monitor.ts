@@ -136,7 +136,7 @@ export class SettingsMonitor {
     const digests = this.options.ruleDigests?.();
     const start = await this.accepted.validate(desired, revalidate);
     await this.reloadTlsFiles(instance, start);
-    const { loaded_at: loadedAt } = await oneRow<SettingsLoadRow>(instance.observer, SETTINGS_LOAD);
+    const { loaded_at: loadedAt } = await oneRow<SettingsLoadRow>(instance.background, SETTINGS_LOAD);
     const asPrimary = this.running.isPrimary();
     const { primarySettings } = await readControlData(start.dataDir);
     const inputs = [loadedAt, userSettings, asPrimary, ...Object.values(primarySettings)];
@@ -190,9 +190,9 @@ export class SettingsMonitor {
 }
 
 /** Covers a file that PostgreSQL reads directly. The generated one contains only validated lines. */
-async function identFileErrors({ running, observer }: Instance): Promise<readonly IdentErrorRow[]> {
+async function identFileErrors({ running, background }: Instance): Promise<readonly IdentErrorRow[]> {
   if (running.identFile !== null) return [];
-  return observer.query<IdentErrorRow>(IDENT_ERRORS).catch((error: unknown) => {
+  return background.query<IdentErrorRow>(IDENT_ERRORS).catch((error: unknown) => {
     // An adopted Debian cluster has no pg_ident.conf in its data directory, and needs none.
     if (hasCode(error, UNDEFINED_FILE)) return [];
     throw error;
@@ -209,7 +209,7 @@ async function observeSettings(instance: Instance, start: SafeStartOptions): Pro
     filed: fileSettings(start.userSettings),
     userSettings: start.userSettings ?? {},
   };
-  const rows = await instance.observer.query<PendingSettingRow>(PENDING_SETTINGS, [changedParameterNames(settings)]);
+  const rows = await instance.background.query<PendingSettingRow>(PENDING_SETTINGS, [changedParameterNames(settings)]);
   return { postmasterPid: instance.running.pid, version: start.binaries.version, ...pendingAndHeld(settings, rows) };
 }
 

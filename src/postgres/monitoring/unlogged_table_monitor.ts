@@ -3,6 +3,7 @@ import { join } from "node:path";
 import type { PostgresReport } from "../../core/messages/postgres.js";
 import { hasCode } from "../../platform/errors.js";
 import type { Instance } from "../server/instance.js";
+import { OPTIONAL_WORK } from "../session/local_connector.js";
 import { oneRow } from "../session/runner.js";
 import { DATABASES, type DatabaseRow, UNLOGGED_TABLES, type UnloggedTablesRow } from "../sql/databases.js";
 
@@ -23,7 +24,7 @@ export class UnloggedTableMonitor {
     if (nowMs - this.checkedMs < CHECK_INTERVAL_MS) return;
     this.checkedMs = nowMs;
     let tables = 0;
-    for (const { oid, name } of await instance.observer.query<DatabaseRow>(DATABASES)) {
+    for (const { oid, name } of await instance.background.query<DatabaseRow>(DATABASES)) {
       // Most databases have none, and checking their files avoids a connection to each.
       if (await mayHaveUnloggedTables(instance.start.dataDir, oid)) tables += await countUnloggedTables(instance, name);
     }
@@ -34,6 +35,7 @@ export class UnloggedTableMonitor {
 
 function countUnloggedTables(instance: Instance, database: string): Promise<number> {
   return instance.withSession(async (session) => (await oneRow<UnloggedTablesRow>(session, UNLOGGED_TABLES)).tables, {
+    ...OPTIONAL_WORK,
     database,
   });
 }

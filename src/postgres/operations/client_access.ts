@@ -69,18 +69,18 @@ export class ClientAccessManager {
 
   async close(walsenders: CloseClientAccessOptions["walsenders"]): Promise<void> {
     const instance = this.lifecycle.requireInstance();
-    const { session, observer } = instance;
+    const { session, backendPids } = instance;
     this.isClosing = true;
-    await closeClientAccess({ ...this.optionsFor(instance), session, spare: [observer.backendPid], walsenders });
+    await closeClientAccess({ ...this.optionsFor(instance), session, spare: backendPids, walsenders });
     this.currentState = "closed";
   }
 
   /** Closes client access on a leader during a switchover. Its followers keep streaming. */
   async drain(deadlineMs: number): Promise<void> {
     const instance = this.lifecycle.requireInstance();
-    const { session, observer } = instance;
+    const { session, backendPids } = instance;
     this.isClosing = true;
-    await drain({ ...this.optionsFor(instance), deadlineMs, session, spare: [observer.backendPid] });
+    await drain({ ...this.optionsFor(instance), deadlineMs, session, spare: backendPids });
     this.currentState = "closed";
   }
 

@@ -41,6 +41,8 @@ export class Leading {
    * maintain.
    */
   private isBootstrapping = false;
+  /** A read of the ruleset table is outdated if this count has changed since it began. */
+  recordsWritten = 0;
 
   constructor(
     private readonly options: LocalPostgresOptions,
@@ -133,7 +135,7 @@ export class Leading {
       names: syncStandbyNames,
       namesConfirmed: names.confirmed === syncStandbyNames,
       followers,
-      keepPids: [instance.session.backendPid, instance.observer.backendPid],
+      keepPids: instance.backendPids,
       closeClientAccess: async () => {
         const startedMs = performance.now();
         if (clientAccess.state === "open") await clientAccess.close("ours");
@@ -234,6 +236,7 @@ export class Leading {
       throw new Error(`${reason}. Hint: ${nextStep}`, { cause });
     });
     this.isBootstrapping = false;
+    this.recordsWritten++;
     this.roles.checkSoon();
     return lsn;
   }
@@ -261,8 +264,8 @@ export class Leading {
     await restrictToFollowers(this.lifecycle.requireInstance().session, followers, FOLLOWERS_DEADLINE_MS);
   }
 
-  /** Uses the observer's session, because a new connection would cost a fork in the middle of a failover. */
+  /** Uses a permanent session, because a new connection would cost a fork in the middle of a failover. */
   async writeWalHeartbeat(): Promise<void> {
-    await this.lifecycle.requireInstance().observer.query(WRITE_WAL_RECORD);
+    await this.lifecycle.requireInstance().background.query(WRITE_WAL_RECORD);
   }
 }

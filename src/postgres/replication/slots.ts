@@ -23,6 +23,8 @@ export const ARCHIVE_SLOT = "quorate_archive";
 const INCARNATION_CHARS = 14;
 const POLL_MS = 5;
 const SQLSTATE_OBJECT_IN_USE = "55006";
+const SQLSTATE_UNDEFINED_OBJECT = "42704";
+const SQLSTATE_DUPLICATE_OBJECT = "42710";
 
 /**
  * Returns a follower's slot name, such as `quorate_n2_8f3a09c2b71d4e`. Names are unique, because `nameInPostgres` is
@@ -50,10 +52,10 @@ export async function ensureSlots(
   liveIncarnations: readonly NodeIdentity[],
 ): Promise<readonly string[]> {
   const rows = await listMemberSlots(session);
-  for (const row of rows) if (row.lost && row.active_pid === null) await session.query(SLOT_DROP, [row.slot_name]);
+  for (const row of rows) if (row.lost && row.active_pid === null) await tryDropSlot(session, row.slot_name);
   const present = new Set(rows.filter((row) => !row.lost || row.active_pid !== null).map((row) => row.slot_name));
   const missing = liveIncarnations.map(slotName).filter((name) => !present.has(name));
-  for (const name of missing) await session.query(SLOT_CREATE, [name, true]);
+  for (const name of missing) await createSlot(session, name);
   return missing;
 }
 
@@ -98,12 +100,20 @@ export async function restrictToFollowers(
   await ensureSlots(session, liveIncarnations);
 }
 
+/** An operation and the periodic maintenance may create the same slot concurrently. */
+async function createSlot(session: SqlRunner, slot: string): Promise<void> {
+  await session.query(SLOT_CREATE, [slot, true]).catch((error: unknown) => {
+    if (!hasCode(error, SQLSTATE_DUPLICATE_OBJECT)) throw error;
+  });
+}
+
 /** @returns false if the former follower has reconnected to the slot, which takes only a few milliseconds. */
 export async function tryDropSlot(session: SqlRunner, slot: string): Promise<boolean> {
   try {
     await session.query(SLOT_DROP, [slot]);
     return true;
   } catch (error) {
+    if (hasCode(error, SQLSTATE_UNDEFINED_OBJECT)) return true;
     if (!hasCode(error, SQLSTATE_OBJECT_IN_USE)) throw error;
     return false;
   }
@@ -126,7 +136,7 @@ export async function maintainStandbySlots(session: SqlRunner, kept: readonly Ke
     if (drop && active_pid === null) await session.query(SLOT_DROP, [slot_name]);
     else remaining.add(slot_name);
   }
-  for (const name of expected.keys()) if (!remaining.has(name)) await session.query(SLOT_CREATE, [name, true]);
+  for (const name of expected.keys()) if (!remaining.has(name)) await createSlot(session, name);
   const known = [...expected].flatMap(([name, has]) => (has === null ? [] : [{ name, has: formatLsn(has) }]));
   await session.query(SLOTS_ADVANCE, [known.map(({ name }) => name), known.map(({ has }) => has)]);
 }

@@ -140,7 +140,7 @@ export class RoleManager {
   private async checkAndRepair(instance: Instance): Promise<void> {
     const { names, passwords } = this.options;
     const roles = [SIDECAR_ROLE, names.replicationUser, names.superuser, FEED_ROLE];
-    const fetchRoles = () => instance.observer.query<FactsRow>(ROLE_FACTS, [roles]);
+    const fetchRoles = () => instance.background.query<FactsRow>(ROLE_FACTS, [roles]);
     let [sidecar, replication, superuser, feed] = await fetchRoles();
     if (sidecar === undefined || sidecar.in_recovery) return;
     if (!sidecar.allows) {
@@ -184,7 +184,7 @@ export class RoleManager {
   private async applyRepairs(instance: Instance, repairs: readonly Repair[]): Promise<void> {
     const statements = repairs.flatMap((repair) => repair.statements);
     if (statements.length === 0) return;
-    // Use a separate session, or the observer's queries would run inside this transaction.
+    // Use a separate session, or other queries would run inside this transaction.
     await instance.withSession((session) =>
       localTransaction(session, async () => {
         for (const statement of statements) await session.query(statement);

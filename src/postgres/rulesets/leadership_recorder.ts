@@ -2,6 +2,7 @@ import type { LeadershipLog } from "../../core/status/leaderships.js";
 import type { TermEvidence } from "../../core/status/term_evidence.js";
 import { CodedError, errorMessage } from "../../platform/errors.js";
 import type { Instance } from "../server/instance.js";
+import { OPTIONAL_WORK } from "../session/local_connector.js";
 import { readLeadershipLog, recordEvidence } from "./leadership_table.js";
 
 /** The history is queried at most once per interval and never concurrently, regardless of the request rate. */
@@ -34,8 +35,7 @@ export class LeadershipRecorder {
     const evidence = this.options.evidence();
     if (evidence === null || evidence.term === this.recordedTerm) return;
     try {
-      // Use a separate session, or the observer's queries would run inside this transaction.
-      await instance.withSession((session) => recordEvidence(session, evidence));
+      await instance.withSession((session) => recordEvidence(session, evidence), OPTIONAL_WORK);
       this.recordedTerm = evidence.term;
       this.failure = "";
     } catch (error) {
@@ -66,7 +66,7 @@ export class LeadershipRecorder {
       throw new CodedError("postgres_not_running", "could not read the leadership history: PostgreSQL is not running");
     this.queryRunning = true;
     try {
-      return await readLeadershipLog(instance.observer);
+      return await readLeadershipLog(instance.background);
     } finally {
       this.queryRunning = false;
     }

@@ -6,7 +6,7 @@ import { deadlineAfter } from "../../platform/polling.js";
 import { isDying, isRunning, type ProcessId, signal } from "../../platform/proc_table.js";
 import { readControlData } from "../data_directory/control_data.js";
 import { readPostmasterPid } from "../data_directory/postmaster_pid.js";
-import { LocalConnector, MAIN_DATABASE } from "../session/local_connector.js";
+import { LocalConnector, MAIN_DATABASE, OPTIONAL_WORK, type OpenOptions } from "../session/local_connector.js";
 import type { Session } from "../session/session.js";
 import { checkSocketDir, holdSocket } from "../session/socket_dir.js";
 import { fence, stopFast } from "./fence.js";
@@ -33,17 +33,19 @@ const REOPEN_MS = 1_000;
 /** Error codes of a server that is shutting down or has removed its socket. */
 const SHUTDOWN_ERROR_CODES = ["57P03", "ECONNREFUSED", "ENOENT"];
 
-type Purpose = "operations" | "observer";
+const PURPOSES = ["operations", "observer", "background"] as const;
+type Purpose = (typeof PURPOSES)[number];
 
-const LOCK_TIMEOUTS_MS: Readonly<Record<Purpose, number>> = {
+const OPEN_OPTIONS: Readonly<Record<Purpose, OpenOptions>> = {
   /** After this timeout the operation fails and the core retries it. */
-  operations: 5_000,
-  /** A user's lock on a sidecar table must not delay the observations from which the leader evaluates its quorum. */
-  observer: 50,
+  operations: { lockTimeoutMs: 5_000 },
+  /** A lock on a catalog must not be mistaken for a hung server. */
+  observer: { lockTimeoutMs: 50 },
+  background: { ...OPTIONAL_WORK, isOptional: false },
 };
 
 /**
- * A running PostgreSQL server with two sidecar sessions, one for operations and one for observation. Emits `gone` once
+ * A running PostgreSQL server and its sidecar sessions: docs/development/postgres.md#sidecar-sessions. Emits `gone` once
  * if the server exits unexpectedly. Emits `reachable` with false when it appears to be exiting, a few milliseconds
  * before that is certain, and with true when a session has reconnected.
  */
@@ -65,8 +67,7 @@ export class Instance extends EventEmitter<{ gone: [string]; reachable: [boolean
     void running.child?.exited.then((status) =>
       this.markLost(`the postmaster exited (${status.signal ?? `exit code ${status.code}`})`),
     );
-    this.watch("operations");
-    this.watch("observer");
+    for (const purpose of PURPOSES) this.watch(purpose);
   }
 
   /**
@@ -132,8 +133,19 @@ export class Instance extends EventEmitter<{ gone: [string]; reachable: [boolean
     return this.sessions.operations;
   }
 
+  /** On a primary, reserved for observations. */
   get observer(): Session {
     return this.sessions.observer;
+  }
+
+  /** For periodic checks and requests for information. No observation or promotion waits for it. */
+  get background(): Session {
+    return this.sessions.background;
+  }
+
+  /** The backends of the permanent sessions. */
+  get backendPids(): readonly number[] {
+    return PURPOSES.map((purpose) => this.sessions[purpose].backendPid);
   }
 
   /** Cached, since it cannot change while the server runs. */
@@ -148,10 +160,7 @@ export class Instance extends EventEmitter<{ gone: [string]; reachable: [boolean
   }
 
   /** Runs `use` on a temporary session. */
-  async withSession<T>(
-    use: (session: Session) => Promise<T>,
-    sessionOptions: Parameters<LocalConnector["open"]>[0] = {},
-  ): Promise<T> {
+  async withSession<T>(use: (session: Session) => Promise<T>, sessionOptions: OpenOptions = {}): Promise<T> {
     const session = await this.connector.open(sessionOptions);
     try {
       return await use(session);
@@ -162,7 +171,7 @@ export class Instance extends EventEmitter<{ gone: [string]; reachable: [boolean
 
   /** Moves the sessions from the fallback database back to the main one, once that accepts connections again. */
   async returnToMainDatabase(): Promise<void> {
-    for (const purpose of ["operations", "observer"] as const) {
+    for (const purpose of PURPOSES) {
       const previous = this.sessions[purpose];
       if (previous.database === MAIN_DATABASE || !previous.alive) continue;
       const session = await openFor(purpose, this.connector);
@@ -191,22 +200,22 @@ export class Instance extends EventEmitter<{ gone: [string]; reachable: [boolean
   }
 
   private async closeSessions(): Promise<void> {
-    await Promise.allSettled([this.sessions.operations.close(), this.sessions.observer.close()]);
+    await Promise.allSettled(PURPOSES.map((purpose) => this.sessions[purpose].close()));
   }
 
-  /** Reconnects a lost session. `pg_terminate_backend` may end either or both at any time. */
+  /** Reconnects a lost session. `pg_terminate_backend` may end any of them at any time. */
   private watch(purpose: Purpose): void {
     const session = this.sessions[purpose];
     const replace = (cause: Error): void => {
       if (this.closing || this.lostReason !== null) return;
       const areBothLost = !this.sessions.operations.alive && !this.sessions.observer.alive;
-      if (areBothLost || isDying(this.running.process)) this.emit("reachable", false);
+      if ((areBothLost && purpose !== "background") || isDying(this.running.process)) this.emit("reachable", false);
       // A server that is not a child process produces no exit event, so a lost session is the only sign of its exit.
       const graceMs = isRunning(this.running.process) ? SESSION_GRACE_MS : 0;
       setTimeout(() => void this.replace(purpose, cause), graceMs).unref();
     };
     if (session.alive) session.once("lost", replace);
-    else replace(new Error("connection lost while opening the second session"));
+    else replace(new Error("connection lost while opening the other sessions"));
   }
 
   private async replace(purpose: Purpose, cause: Error): Promise<void> {
@@ -218,11 +227,12 @@ export class Instance extends EventEmitter<{ gone: [string]; reachable: [boolean
         this.sessions[purpose] = await openFor(purpose, this.connector);
         // The sidecar detached from the server in the meantime.
         if (this.closing) return await this.closeSessions();
-        this.emit("reachable", true);
+        if (purpose !== "background") this.emit("reachable", true);
         return this.watch(purpose);
       } catch (error) {
         const isShuttingDown = error instanceof Error && hasCode(error.cause, ...SHUTDOWN_ERROR_CODES);
-        if (isShuttingDown || deadline.hasPassed())
+        if (purpose === "background") await delay(REOPEN_MS, undefined, { ref: false });
+        else if (isShuttingDown || deadline.hasPassed())
           return this.markLost(
             `could not reconnect to PostgreSQL after losing the sidecar's session (${cause.message}): ` +
               `${errorMessage(error)}`,
@@ -261,14 +271,16 @@ async function openSessions({ start, superuser, warn }: InstanceOptions, running
     withRole,
   });
   const operations = await openFor("operations", connector);
+  const others = [openFor("observer", connector), openFor("background", connector)] as const;
   try {
-    return { connector, operations, observer: await openFor("observer", connector) };
+    const [observer, background] = await Promise.all(others);
+    return { connector, operations, observer, background };
   } catch (error) {
-    await operations.close();
+    await Promise.allSettled([operations, ...others].map(async (session) => (await session).close()));
     throw error;
   }
 }
 
 function openFor(purpose: Purpose, connector: LocalConnector): Promise<Session> {
-  return connector.open({ lockTimeoutMs: LOCK_TIMEOUTS_MS[purpose] });
+  return connector.open(OPEN_OPTIONS[purpose]);
 }

@@ -32,6 +32,15 @@ export interface LocalConnectorOptions extends Pick<SessionOptions, "socketDir" 
   readonly withRole?: <T>(role: string, login: () => Promise<T>) => Promise<T>;
 }
 
+export interface OpenOptions
+  extends Pick<SessionOptions, "lockTimeoutMs" | "statementTimeoutMs" | "synchronousCommit" | "database"> {
+  /** Fails if all connection slots are in use, instead of terminating a client. */
+  readonly isOptional?: boolean;
+}
+
+/** For work that can be skipped or retried. */
+export const OPTIONAL_WORK = { isOptional: true, lockTimeoutMs: 50, statementTimeoutMs: 5_000 } as const;
+
 /** Only a server with a public socket uses this method for the sidecar. `lc_messages` is always C. */
 const NOT_IN_MAP = /Peer authentication failed/;
 /** The postmaster normally reloads before it accepts the next connection. */
@@ -53,9 +62,7 @@ export class LocalConnector {
   }
 
   /** Opens a session. If all connection slots are in use, the longest-idle client sessions are terminated. */
-  async open(
-    overrides: Pick<SessionOptions, "lockTimeoutMs" | "synchronousCommit" | "database"> = {},
-  ): Promise<Session> {
+  async open({ isOptional = false, ...overrides }: OpenOptions = {}): Promise<Session> {
     const { socketDir, port, major } = this.options;
     const open = () =>
       this.tryLogins(({ role, database }) =>
@@ -65,7 +72,7 @@ export class LocalConnector {
       try {
         return await open();
       } catch (error) {
-        if (!isFull(error) || attempt > FREE_SLOT_ATTEMPTS_MAX) throw error;
+        if (isOptional || !isFull(error) || attempt > FREE_SLOT_ATTEMPTS_MAX) throw error;
         await this.freeConnectionSlots(attempt);
         await delay(FREE_SLOT_WAIT_MS);
       }

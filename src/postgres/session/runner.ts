@@ -1,7 +1,12 @@
+import { hasCode } from "../../platform/errors.js";
 import type { Session } from "./session.js";
 
 /** A sidecar session or a test double. */
 export type SqlRunner = Pick<Session, "query">;
+
+export function isLockTimeout(error: unknown): boolean {
+  return hasCode(error, "55P03");
+}
 
 /** Runs a statement that always returns exactly one row. */
 export async function oneRow<Row extends Record<string, unknown>>(

@@ -50,6 +50,8 @@ export interface SessionOptions {
   readonly connectTimeoutMs?: number;
   /** Unlimited by default. */
   readonly lockTimeoutMs?: number;
+  /** Unlimited by default. */
+  readonly statementTimeoutMs?: number;
 }
 
 const CONNECT_TIMEOUT_MS = 5_000;
@@ -77,6 +79,7 @@ export class Session extends EventEmitter<{ lost: [Error] }> {
     const ClientClass = options.password === undefined ? Client : ScramClient;
     const settings = {
       lock_timeout: String(options.lockTimeoutMs ?? 0),
+      statement_timeout: String(options.statementTimeoutMs ?? 0),
       synchronous_commit: options.synchronousCommit ?? "on",
       default_transaction_read_only: "off",
     };
@@ -116,14 +119,23 @@ export class Session extends EventEmitter<{ lost: [Error] }> {
    * Returns rows as `pg` parses them, with `int8` and LSNs as strings. Without values, the text may contain several
    * statements, and the last one's rows are returned.
    */
-  async query<Row extends Record<string, unknown>>(text: string, values: readonly unknown[] = []): Promise<Row[]> {
-    if (this.#ended) throw new Error("could not run the query: the PostgreSQL session is closed");
+  query<Row extends Record<string, unknown>>(text: string, values: readonly unknown[] = []): Promise<Row[]> {
     // Serialize queries, since `pg` warns about concurrent ones.
-    const name = PREPARED.get(text);
-    const run = () => this.#client.query<Row>({ ...(name === undefined ? {} : { name }), text, values: [...values] });
-    const pending = this.#last.then(run, run);
+    return this.exclusively((session) => session.query<Row>(text, values));
+  }
+
+  /** Holds back the queries of other callers until `use` ends, so that it can run a transaction on a shared session. */
+  exclusively<T>(use: (session: Pick<Session, "query">) => Promise<T>): Promise<T> {
+    const pending = this.#last.then(() => use({ query: (text, values = []) => this.#send(text, values) }));
     this.#last = pending.catch(() => undefined);
-    const results = [await pending].flat();
+    return pending;
+  }
+
+  async #send<Row extends Record<string, unknown>>(text: string, values: readonly unknown[]): Promise<Row[]> {
+    if (this.#ended) throw new Error("could not run the query: the PostgreSQL session is closed");
+    const name = PREPARED.get(text);
+    const query = { ...(name === undefined ? {} : { name }), text, values: [...values] };
+    const results = [await this.#client.query<Row>(query)].flat();
     return results.at(-1)?.rows ?? [];
   }
 

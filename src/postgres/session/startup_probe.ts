@@ -31,12 +31,20 @@ export const PROBE_ROLE = "quorate_probe";
 
 const PROTOCOL_3 = 196608;
 const REFUSED_BY_HBA = "28000";
+const TOO_MANY_CONNECTIONS = "53300";
 const AUTHENTICATION_SASL = 10;
 /** Far larger than an ErrorResponse with detail and hint. */
 const RESPONSE_BYTES_MAX = 16_384;
 
 /** Never rejects. Failures yield `unknown`. */
-export function probe(target: ProbeTarget, timeoutMs: number): Promise<ProbeResponse> {
+export async function probe(target: ProbeTarget, timeoutMs: number): Promise<ProbeResponse> {
+  const response = await exchange(target, startupPacket(), timeoutMs);
+  if (response.kind !== "unknown" || response.code !== TOO_MANY_CONNECTIONS) return response;
+  // The same hba lines apply to a logical replication connection, but `max_connections` does not.
+  return exchange(target, startupPacket("replication\0database\0"), timeoutMs);
+}
+
+function exchange(target: ProbeTarget, packet: Buffer, timeoutMs: number): Promise<ProbeResponse> {
   return new Promise((done) => {
     const socket = target.host.startsWith("/")
       ? connect({ path: socketFile(target.host, target.port) })
@@ -51,7 +59,7 @@ export function probe(target: ProbeTarget, timeoutMs: number): Promise<ProbeResp
       done(response);
     };
     let received = Buffer.alloc(0);
-    socket.on("connect", () => socket.write(startupPacket()));
+    socket.on("connect", () => socket.write(packet));
     socket.on("data", (chunk) => {
       received = Buffer.concat([received, chunk]);
       const response = parseProbeResponse(received);
@@ -62,8 +70,8 @@ export function probe(target: ProbeTarget, timeoutMs: number): Promise<ProbeResp
   });
 }
 
-export function startupPacket(): Buffer {
-  const body = Buffer.from(`user\0${PROBE_ROLE}\0database\0postgres\0application_name\0${PROBE_ROLE}\0\0`);
+export function startupPacket(more = ""): Buffer {
+  const body = Buffer.from(`user\0${PROBE_ROLE}\0database\0postgres\0application_name\0${PROBE_ROLE}\0${more}\0`);
   const head = Buffer.alloc(8);
   head.writeInt32BE(head.length + body.length, 0);
   head.writeInt32BE(PROTOCOL_3, 4);

@@ -12,15 +12,18 @@ export type ObserveLeaderRow = {
   replay_lsn: string | null;
 };
 
-/** A single statement, so that the primary's flush LSN is at least that of every follower. */
+/**
+ * A single statement, so that the primary's flush LSN is at least that of every follower. It avoids the system views,
+ * which read `pg_authid` and `pg_database` and would wait for a VACUUM FULL of those.
+ */
 export const OBSERVE_LEADER = `
-  select r.pid, r.application_name, r.state, s.slot_name,
+  select r.pid, a.application_name, r.state, s.slot_name,
          r.sent_lsn::text, r.write_lsn::text, r.flush_lsn::text, r.replay_lsn::text,
          pg_current_wal_flush_lsn()::text as wal_flush_lsn,
          current_setting('synchronous_standby_names') as names
     from (select 1) as always
-    left join pg_stat_replication r on true
-    left join pg_replication_slots s on s.active_pid = r.pid
+    left join (pg_stat_get_wal_senders() r join pg_stat_get_activity(null) a on a.pid = r.pid) on true
+    left join pg_get_replication_slots() s on s.active_pid = r.pid
    order by r.pid`;
 
 export type ObserveStandbyRow = {
@@ -56,7 +59,7 @@ export const OBSERVE_STANDBY = `
     from (select max(wait_event) filter (where backend_type = 'startup') as startup_wait,
                  bool_or(coalesce(wait_event_type, '') not in ('Activity', 'Client', 'IPC'))
                    filter (where backend_type = 'walreceiver') as receiver_busy
-            from pg_stat_activity) a
+            from pg_stat_get_activity(null)) a
     left join pg_stat_wal_receiver w on true`;
 
 export type InRecoveryRow = { in_recovery: boolean };
@@ -81,14 +84,14 @@ export type RevocationStateRow = {
 export const REVOCATION_STATE = `
   select pg_conf_load_time()::text as loaded_at,
          coalesce((select pid from pg_stat_wal_receiver),
-                  (select min(pid) from pg_stat_activity where backend_type = 'walreceiver')) as receiver_pid,
+                  (select min(pid) from pg_stat_get_activity(null) where backend_type = 'walreceiver')) as receiver_pid,
          pg_last_wal_receive_lsn()::text as receive_lsn,
          pg_last_wal_replay_lsn()::text as replay_lsn,
          pg_get_wal_replay_pause_state() as pause_state,
          s.wait_event as startup_wait,
          coalesce(s.wait_event like 'RecoveryConflict%' or s.wait_event_type in ('Lock', 'BufferPin'), false) as in_conflict
     from (select 1) as always
-    left join pg_stat_activity s on s.backend_type = 'startup'`;
+    left join pg_stat_get_activity(null) s on s.backend_type = 'startup'`;
 
 export type FlushLsnRow = { flush_lsn: string };
 
@@ -120,9 +123,9 @@ export type WalsenderCountedRow = {
 
 /** Excludes base backups and connections that have not started streaming, which neither count nor release commits. */
 export const WALSENDERS_COUNTED = `
-  select r.pid, r.application_name, r.application_name ~ '@[0-9]+$' as follower, r.sync_priority > 0 as counted,
+  select r.pid, a.application_name, a.application_name ~ '@[0-9]+$' as follower, r.sync_priority > 0 as counted,
          coalesce(a.wait_event = 'WalSenderMain', false) as asleep
-    from pg_stat_replication r join pg_stat_activity a using (pid)
+    from pg_stat_get_wal_senders() r join pg_stat_get_activity(null) a using (pid)
    where r.state not in ('backup', 'startup')`;
 
 export const TERMINATE_BACKENDS = "select pg_terminate_backend(pid) from unnest($1::int[]) as pid";

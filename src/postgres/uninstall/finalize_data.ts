@@ -120,7 +120,7 @@ export async function finalizeAsPrimary({ instance, position }: FinalState): Pro
       followers: [],
       permitted: Promise.resolve(),
       deadlineMs: PROMOTE_TIMEOUT_MS,
-      keepPids: [session.backendPid, observer.backendPid],
+      keepPids: instance.backendPids,
       // Client access was never opened.
       closeClientAccess: async () => undefined,
     });

@@ -181,7 +181,7 @@ export class ReplicatedSettings {
       state: () => loop.state,
       nowMs: () => link.clock.nowMs(),
       unixMs: () => Date.now(),
-      readTable: (term, done) => this.run(done, () => readNewestSettings(instanceOf(local).observer, term)),
+      readTable: (term, done) => this.run(done, () => readNewestSettings(instanceOf(local).background, term)),
       // A separate session, or the observer's queries would run inside the transaction.
       append: (term, entry, after, done) =>
         this.run(done, () => instanceOf(local).withSession((session) => appendSettings(session, term, entry, after))),

@@ -20,12 +20,14 @@ function createObserver(pid: number) {
     state: "streaming",
     slot_name: "quorate_n2",
   };
-  const instance = { observer: { query: async () => [row] }, running: { pid: 1 } } as unknown as Instance;
+  const query = vi.fn(async () => [row]);
+  const report = vi.fn();
+  const instance = { observer: { query }, running: { pid: 1 } } as unknown as Instance;
   const onObservation = vi.fn();
   const maintained = vi.fn(async () => undefined);
-  const observer = new Observer(() => instance, onObservation, vi.fn(), maintained);
+  const observer = new Observer(() => instance, onObservation, report, maintained);
   onTestFinished(() => observer.stop());
-  return { observer, onObservation, maintained };
+  return { observer, onObservation, maintained, query, report };
 }
 
 test("maintains the leader's slots while monitoring followers, but not while a decision is pending", async () => {
@@ -35,6 +37,24 @@ test("maintains the leader's slots while monitoring followers, but not while a d
   expect(maintained).not.toHaveBeenCalled();
   observer.setPolling(60, "leader", true);
   await eventually(() => expect(maintained).toHaveBeenCalledOnce());
+});
+
+test("keeps polling while maintenance hangs", async () => {
+  const { observer, onObservation, maintained } = createObserver(process.pid);
+  maintained.mockReturnValue(new Promise(() => undefined));
+  observer.setPolling(60, "leader", false);
+  await eventually(() => expect(onObservation.mock.calls.length).toBeGreaterThan(2));
+  expect(maintained).toHaveBeenCalledOnce();
+});
+
+test.each([
+  ["55P03", "poll_blocked"],
+  ["XX000", "unanswered"],
+])("reports a poll that fails with %s as %s", async (code, kind) => {
+  const { observer, query, report } = createObserver(process.pid);
+  query.mockRejectedValue(Object.assign(new Error("failed"), { code }));
+  observer.setPolling(3_600_000, "leader", false);
+  await eventually(() => expect(report.mock.calls).toMatchObject([[{ kind }]]));
 });
 
 test("polls as soon as a walsender exits during close monitoring, regardless of the interval", async () => {

@@ -35,7 +35,7 @@ function fakePostgres() {
     return text.includes("as present") ? [{ present: true }] : [];
   };
   const session = { query };
-  const instance = { observer: session, withSession: <T>(use: (s: typeof session) => Promise<T>) => use(session) };
+  const instance = { background: session, withSession: <T>(use: (s: typeof session) => Promise<T>) => use(session) };
   return {
     instance: instance as unknown as Instance,
     count: (word: string) => statements.filter((text) => text.includes(word)).length,
