@@ -4,14 +4,16 @@
  * processes.
  */
 import { setTimeout as delay } from "node:timers/promises";
-import { describe, expect, test } from "vitest";
+import { describe, expect, onTestFinished, test } from "vitest";
 import { sendSignal } from "../../src/local_cluster/proc_files.js";
 import { Rng } from "../sim/world/prng.js";
-import { TestCluster } from "./cluster/cluster.js";
+import { AWKWARD_SETTINGS, AwkwardSql, createAwkwardDatabase } from "./cluster/awkward_sql.js";
+import { HEAL_MS, TestCluster } from "./cluster/cluster.js";
 import { controlFilesAfterCut, powerCutUnsupportedReason, withTemporaryDisk } from "./cluster/loop_disk.js";
 import { type CutPower, onLoopDisks } from "./cluster/power.js";
 import { dedicatedCluster, loadOn } from "./cluster/scenarios.js";
 import { DEFAULT_TIMINGS } from "./cluster/timings.js";
+import { waitFor } from "./cluster/waiting.js";
 
 const CLUSTERS = Number(process.env.QUORATE_TEST_ROUNDS ?? 2);
 const SEED = Number(process.env.QUORATE_NEMESIS_SEED ?? 1);
@@ -96,5 +98,27 @@ describe(`random faults with seed ${SEED}`, () => {
         await injectFaults(cluster, cutPower, rng, rng.between(1, 5));
         await load.stopAndVerify();
       }
+    });
+
+  for (let round = 0; round < CLUSTERS; round++)
+    test(`awkward SQL on cluster ${round}`, { timeout: 4 * HEAL_MS }, async (context) => {
+      const rng = new Rng(SEED + round, "faults under awkward SQL");
+      const cluster = await dedicatedCluster(
+        context,
+        await TestCluster.create(3, { ...DEFAULT_TIMINGS, settings: AWKWARD_SETTINGS }),
+      );
+      const cutPower: CutPower = NO_POWER_CUTS === null ? await onLoopDisks(cluster) : (ids) => cluster.killNodes(ids);
+      cluster.startAll();
+      await createAwkwardDatabase(cluster);
+      const load = await loadOn(cluster);
+      const sql = new AwkwardSql(cluster, new Rng(SEED + round, "awkward SQL"));
+      onTestFinished(async () => void (await sql.stop()));
+      for (let i = 0; i < ROUNDS_PER_CLUSTER; i++) {
+        await injectFaults(cluster, cutPower, rng, rng.between(1, 5));
+        await load.expectProgress();
+      }
+      await waitFor("each kind of SQL to complete", HEAL_MS, () => sql.hasRunAll);
+      expect(await sql.stop()).toEqual([]);
+      await load.stopAndVerify();
     });
 });
