@@ -34,6 +34,7 @@ export interface PostgresConfig {
   readonly socket_dirs: readonly string[];
   /** The file-only parameters that cluster-wide settings may set nevertheless. */
   readonly allow_cluster_wide: readonly string[];
+  readonly analyze_after_promotion: boolean;
   /** What the node's own block sets, such as `hba` and `settings.work_mem`. It overrides cluster-wide settings. */
   readonly node_keys: readonly string[];
   readonly superuser: Credentials;

@@ -90,6 +90,7 @@ const NODE: Allowlist = {
     ident: "all",
     socket_dirs: "all",
     allow_cluster_wide: "all",
+    analyze_after_promotion: "all",
     node_keys: "all",
     superuser: { user: "all" },
     replication: { user: "all" },

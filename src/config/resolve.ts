@@ -97,6 +97,7 @@ export function resolveNode(file: string, top: FileConfig, id: string, passwords
       ident: node.postgres?.ident ?? top.postgres?.ident ?? [],
       socket_dirs: node.postgres?.socket_dirs ?? top.postgres?.socket_dirs ?? [],
       allow_cluster_wide: node.postgres?.allow_cluster_wide ?? top.postgres?.allow_cluster_wide ?? [],
+      analyze_after_promotion: node.postgres?.analyze_after_promotion ?? top.postgres?.analyze_after_promotion ?? true,
       node_keys: nodeKeysOf(node),
       superuser: role("superuser", DEFAULT_SUPERUSER),
       replication: role("replication", DEFAULT_REPLICATION_USER),

@@ -128,6 +128,11 @@ const postgres = z.strictObject(
       "Parameters that `quorate config set` may change although they run programs, load libraries or choose files that PostgreSQL writes, such as `shared_preload_libraries`. The file's value applies while the cluster-wide settings have none.",
       { text: "none" },
     ),
+    analyze_after_promotion: key(
+      booleanKey("analyze_after_promotion"),
+      "Runs a throttled `ANALYZE` of all databases on a new primary. This restores the dead row counts that autovacuum needs, which PostgreSQL does not replicate.",
+      { value: true },
+    ),
     superuser: key(role("superuser", "postgres"), "The PostgreSQL superuser."),
     replication: key(role("replication", "quorate_replication"), "The role for streaming replication and cloning."),
   },

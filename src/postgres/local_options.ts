@@ -27,6 +27,7 @@ export interface LocalPostgresOptions {
   readonly start: SafeStartOptions;
   /** Identifies the current authentication rules in the status. */
   readonly ruleDigests?: () => RuleDigests;
+  readonly analyzeAfterPromotion?: boolean;
   readonly walSegmentSizeMb?: number;
   /** Called when this node bootstraps a cluster. */
   readonly localeRequirement?: () => LocaleRequirements;

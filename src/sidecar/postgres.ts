@@ -176,6 +176,7 @@ export function createLocalPostgres(wiring: Wiring): LocalPostgres {
       return version === null ? null : Number.parseInt(version, 10);
     },
     rewindFromBytes: rewindFromBytes(),
+    analyzeAfterPromotion: node.postgres.analyze_after_promotion,
     logKeepBytes: node.log.postgres_kb * 1024,
     aroundLogRotation: logForwarder?.followRotation.bind(logForwarder),
     clones: { maxRateKbPerS: max_rate_kb_per_s, atOnce: at_once },

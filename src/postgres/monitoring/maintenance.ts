@@ -11,6 +11,7 @@ import { Consumers } from "./consumers.js";
 import { DiskMonitor } from "./disk_monitor.js";
 import { HostMonitor } from "./host_monitor.js";
 import { MigrationMonitor } from "./migration_monitor.js";
+import { StatisticsRefresher } from "./statistics_refresher.js";
 import { UnloggedTableMonitor } from "./unlogged_table_monitor.js";
 
 const SERVE_DEADLINE_MS = 1_000;
@@ -42,6 +43,10 @@ export function createMaintenanceTask(options: MaintenanceOptions) {
   const disks = new DiskMonitor(options);
   const host = new HostMonitor(options);
   const unlogged = new UnloggedTableMonitor(report);
+  const analyzer = new StatisticsRefresher({
+    ...options,
+    isServing: (instance) => lifetime.instance === instance && options.isServing(),
+  });
   const consumers = new Consumers({
     ...options,
     leaderHistory: () => leading.leads,
@@ -83,6 +88,8 @@ export function createMaintenanceTask(options: MaintenanceOptions) {
     // A damaged table counts as empty, so the leader rewrites its records.
     if (read.kind !== "unreadable" && read.kind !== "locked")
       report({ kind: "records_observed", records: read.kind === "rows" ? read.rows : [] });
+    if (options.analyzeAfterPromotion === true && leading.leads !== null)
+      analyzer.check(instance, leading.leads.timeline);
     await leaderships.record(instance);
     await unlogged
       .check(instance)
