@@ -94,6 +94,7 @@ function reasonToStopListening(ctx: StepContext): LocalPostgres["listener"] {
   if (rejectsSinceMs === null || isReadyToOpen(ctx, 0)) return "on";
   const state = ctx.state();
   if (!reachesLeader(state) && isCutOff(state)) return "cut_off";
+  if (ctx.durable.givenUp === true) return "not_streaming";
   return hasPassed(ctx, rejectsSinceMs, ctx.config.timings.rejectMs) ? "not_streaming" : "on";
 }
 

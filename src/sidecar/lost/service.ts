@@ -40,6 +40,14 @@ export interface LostParts {
 
 type Request<Kind> = Extract<LostRequest, { kind: Kind }>;
 
+/** Whether a force-removed node's server has finished recovery, and the restart that stops its TCP listener. */
+function isSettled({ config, volatile: { postgres } }: State): boolean {
+  const { finalPosition, sql, listener, delay: applyDelay } = postgres;
+  if (finalPosition === null) return false;
+  if (config.witness === true || applyDelay !== "none" || sql === "blocked") return true;
+  return sql === "accepted" && (listener !== "on" || config.timings.rejectMs === 0);
+}
+
 export class LostService {
   private readonly job = new Job();
   private readonly root: string;
@@ -169,14 +177,15 @@ export class LostService {
       );
     const isDown = ({ data, failures, process }: State["volatile"]["postgres"]) =>
       data !== "present" || (process === "stopped" && failures >= FAILURES_MAX);
-    while (this.state.volatile.postgres.finalPosition === null && !isDown(this.state.volatile.postgres)) {
+    while (!isSettled(this.state) && !isDown(this.state.volatile.postgres)) {
       const { fault } = this.state.volatile.postgres;
       progress(`waiting for PostgreSQL to start as a standby${fault === null ? "" : `: ${fault}`}`);
       await delay(WAIT_POLL_MS);
     }
     const wal = await this.parts.wal();
     const { node } = this.parts;
-    const hasCatalog = !node.witness && applyDelayOf(node) === 0 && !isDown(this.state.volatile.postgres);
+    const { postgres } = this.state.volatile;
+    const hasCatalog = !node.witness && applyDelayOf(node) === 0 && !isDown(postgres) && postgres.sql === "accepted";
     if (hasCatalog) await this.untilReplayed(wal.end.lsn, progress);
     return { wal, hasCatalog };
   }
