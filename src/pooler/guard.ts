@@ -6,13 +6,13 @@ import { type ChildProcess, spawn } from "node:child_process";
 import type { ProcessId } from "../platform/proc_table.js";
 
 /**
- * Each input line is `hold SECONDS`, `database NAME` or `free`. SIGUSR2 makes PgBouncer end a global pause, but not
+ * Each input line is `hold SECONDS`, `database NAME`, `reload` or `free`. SIGUSR2 makes PgBouncer end a global pause, but not
  * that of individual databases. The start time is compared because PgBouncer's PID may have been reused. Signals are
  * ignored because systemd stops all processes of a unit together, and the guard must exit last.
  */
 const SCRIPT = `
 trap '' TERM INT HUP
-pid=$1 began=$2 hold= databases=()
+pid=$1 began=$2 hold= reload= databases=()
 shift 2
 resume_databases=("$@")
 resume() {
@@ -21,6 +21,7 @@ resume() {
   read -r stat < "/proc/$pid/stat" || exit 0
   set -- \${stat##*) }
   [[ \${20} == "$began" ]] || exit 0
+  [[ -z $reload ]] || kill -HUP "$pid"
   kill -USR2 "$pid"
   (( \${#databases[@]} == 0 )) || "\${resume_databases[@]}" "\${databases[@]}" </dev/null
 }
@@ -31,8 +32,9 @@ while :; do
   if (( read_status != 0 )); then [[ -n $hold ]] && resume; exit 0; fi
   case $word in
     hold) hold=$value ;;
+    reload) reload=1 ;;
     database) databases=("$value" "\${databases[@]}") ;;
-    *) hold= databases=() ;;
+    *) hold= reload= databases=() ;;
   esac
 done
 `;
@@ -99,6 +101,11 @@ export class Guard {
    */
   addDatabase(argument: string): void {
     this.child.stdin?.write(`database ${argument}\n`);
+  }
+
+  /** Registers that a setting is about to be changed on the console, which a reload reverts. */
+  addReload(): void {
+    this.child.stdin?.write("reload\n");
   }
 
   disarm(): void {

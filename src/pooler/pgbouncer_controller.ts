@@ -2,13 +2,15 @@
  * Drives one PgBouncer to the state chosen by the routing logic: PAUSE, write the new hosts, RELOAD, RESUME. If the
  * console connection fails, the whole sequence is repeated, because PgBouncer may have been restarted.
  */
+
 import { errorMessage } from "../platform/errors.js";
-import { Console, type ConsoleAddress, formatClients, SpareConsole, socketOf, tryCommand } from "./console.js";
+import { Console, type ConsoleAddress, formatClients, SpareConsole, socketOf } from "./console.js";
 import type { DatabaseLine } from "./database_lines.js";
 import { errorFinding, type Finding } from "./finding.js";
 import { Guard } from "./guard.js";
 import type { ReadName, Targets } from "./hosts_file.js";
 import type { Inspection } from "./inspect.js";
+import { killAfterLogins } from "./kill_database.js";
 import { listenerOn } from "./listener.js";
 import type { HostPort } from "./node_view.js";
 import { argumentOf, FIRST_LOGINS_MS, Pause, resumeDatabases, resumeLeftovers, type Scope } from "./pause.js";
@@ -364,9 +366,10 @@ export class PgBouncerController {
     if (!staysPaused) {
       this.pausedDatabases.add(name);
       this.guard?.addDatabase(argumentOf(name));
+      this.guard?.addReload();
       this.guard?.arm(this.options.holdMs / 1000);
     }
-    const refusal = await tryCommand(console, `KILL ${argumentOf(name)}`);
+    const refusal = await killAfterLogins(console, name);
     await resumeDatabases(console, this.pausedDatabases);
     this.guard?.disarm();
     const clients = `all clients of database ${JSON.stringify(name)} to free its connections to a dead server`;
