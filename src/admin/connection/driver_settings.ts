@@ -59,8 +59,11 @@ const isPooled = ({ route }: Destination) => route === "pgbouncer";
 const connectTimeout = (to: Destination) => (isDirect(to) ? HOST_TIMEOUT_S : CONNECT_TIMEOUT_S);
 const quote = (text: string) => JSON.stringify(text);
 
+/** After a reload or a switchover, HAProxy can briefly send a new session to a standby, where it would stay. */
+const checksRole = (to: Destination) => isDirect(to) || (to.route === "proxy" && !to.preferStandby);
+
 function sessionAttributes(to: Destination): Parameters {
-  return isDirect(to) ? { target_session_attrs: to.preferStandby ? "prefer-standby" : "read-write" } : {};
+  return checksRole(to) ? { target_session_attrs: to.preferStandby ? "prefer-standby" : "read-write" } : {};
 }
 
 function libpqParameters(to: Destination): Parameters {
@@ -96,10 +99,11 @@ function socketOptions(to: Destination): readonly (readonly [level: string, name
 }
 
 function psycopg(to: Destination): Lines {
-  const parameters = { ...libpqParameters(to), ...(to.preferStandby && { target_session_attrs: "standby" }) };
+  const needsStandby = to.preferStandby && isDirect(to);
+  const parameters = { ...libpqParameters(to), ...(needsStandby && { target_session_attrs: "standby" }) };
   return [
     "# Use psycopg.connect(CONNINFO, **KWARGS) or ConnectionPool(CONNINFO, kwargs=KWARGS).",
-    to.preferStandby && "# This never selects the primary. With prefer-standby, psycopg 3.2 would take the first host.",
+    needsStandby && "# This never selects the primary. With prefer-standby, psycopg 3.2 would take the first host.",
     `CONNINFO = ${quote(uri(to, parameters))}`,
     `KWARGS = {${isPooled(to) ? '"prepare_threshold": None' : ""}}`,
   ];
@@ -107,10 +111,10 @@ function psycopg(to: Destination): Lines {
 
 /** asyncpg has one timeout for all hosts, which a dead first host uses up. */
 function asyncpg(to: Destination): Lines {
-  const kinds = to.preferStandby ? ["standby", "any"] : ["read-write"];
+  const kinds = to.preferStandby && isDirect(to) ? ["standby", "any"] : ["read-write"];
   const uris = kinds.flatMap((kind) =>
     to.addresses.map((address) =>
-      uri({ ...to, addresses: [address] }, isDirect(to) ? { target_session_attrs: kind } : {}),
+      uri({ ...to, addresses: [address] }, checksRole(to) ? { target_session_attrs: kind } : {}),
     ),
   );
   const options = `timeout=${connectTimeout(to)}${isPooled(to) ? ", statement_cache_size=0" : ""}`;
@@ -119,6 +123,13 @@ function asyncpg(to: Destination): Lines {
     "import asyncio",
     "import socket",
     "import asyncpg",
+    "",
+    "# A pool loses the slot of a connection that the server terminates between two statements.",
+    "def release_when_closed(connection):",
+    "    if connection.is_closed():",
+    "        connection.terminate()",
+    "    else:",
+    "        asyncio.get_running_loop().call_later(1, release_when_closed, connection)",
     "",
     "async def connect(_dsn=None, **kwargs):",
     "    errors = []",
@@ -134,6 +145,7 @@ function asyncpg(to: Destination): Lines {
     ...socketOptions(to).map(
       ([level, name, value]) => `        tcp.setsockopt(socket.${level}, socket.${name}, ${value})`,
     ),
+    "        release_when_closed(connection)",
     "        return connection",
     "    raise ConnectionError(errors)",
   ];
@@ -143,7 +155,10 @@ function asyncpg(to: Destination): Lines {
 function jdbc(to: Destination): Lines {
   const parameters = {
     user: to.user,
-    ...(isDirect(to) && { targetServerType: to.preferStandby ? "preferSecondary" : "primary", hostRecheckSeconds: 0 }),
+    ...(checksRole(to) && {
+      targetServerType: to.preferStandby ? "preferSecondary" : "primary",
+      hostRecheckSeconds: 0,
+    }),
     connectTimeout: isDirect(to) ? 1 : CONNECT_TIMEOUT_S,
     tcpKeepAlive: true,
     ...(isPooled(to) && { prepareThreshold: 0 }),

@@ -48,7 +48,7 @@ export function registerUri(program: Command, context: CliContext, isTty = proce
     .addOption(
       new Option("--proxy <host:port>", "connect through HAProxy at this address or virtual IP; requires --driver")
         .argParser(parseAddress)
-        .conflicts(["pgbouncer", "preferStandby"]),
+        .conflicts("pgbouncer"),
     )
     .addOption(
       new Option(

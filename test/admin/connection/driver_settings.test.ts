@@ -46,7 +46,15 @@ test.for(DRIVERS)(
   async (driver) => {
     const run = await uri(["--driver", driver, "-U", "shop", "--proxy", "db.example:5000"], { sidecar: false });
     expect(run).toMatchObject({ code: 0, stdout: expect.stringContaining("db.example") });
-    expect(run.stdout).not.toMatch(/user_timeout|target_session_attrs|targetServerType/i);
+    expect(run.stdout).not.toMatch(/user_timeout/i);
+    expect(/read-write|targetServerType=primary/.test(run.stdout)).toBe(driver !== "node-postgres");
+    const reads = await uri(["--driver", driver, "-U", "shop", "--proxy", "a:1", "--prefer-standby"], {
+      sidecar: false,
+    });
+    expect(reads).toMatchObject({
+      code: 0,
+      stdout: expect.not.stringMatching(/target_session_attrs|targetServerType/),
+    });
   },
 );
 
