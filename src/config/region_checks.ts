@@ -75,7 +75,7 @@ export function regionWarnings({ source, file, nodes }: CheckInput, policy: Poli
   if (failover === "automatic" && others.length > 0 && !isSufficient(remote) && !isSufficient(local))
     warn(
       `elections need nodes both in and outside region ${home}, so the loss of that region causes no automatic ` +
-        "failover; add a witness in a third region with `policy: { label: region, at_least: 2 }`, or use " +
+        "failover; add a witness in a third region with `policy: majority` and equal regions, or use " +
         "`failover: manual` with `policy: { at_least: 2, of: { same: region } }`",
     );
   return warnings;

@@ -21,7 +21,7 @@ const LAYOUT: readonly Pick<NodePlan, "id" | "region" | "witness">[] = [
   { id: "b2", region: "west" },
   { id: "w1", region: "third", witness: true },
 ];
-const POLICY: Policy = { spread: "region", at_least: 2 };
+const POLICY: Policy = "majority";
 const SWITCHOVER_TIMEOUT_MS = 90_000;
 
 /** The options that `--regions` implies. */
@@ -40,7 +40,7 @@ export function describeRegions(nodes: readonly NodePlan[]): string {
   const idsIn = (region: string) => nodes.flatMap((node) => (node.region === region ? [node.id] : [])).join(" and ");
   return (
     `${idsIn(HOME_REGION)} in the home region ${HOME_REGION}, ${idsIn("west")} in region west, ${idsIn("third")} at ` +
-    "a third site; a commit is acknowledged once two sites have flushed it"
+    "a third site; a commit is acknowledged once three nodes at two or more sites have flushed it"
   );
 }
 

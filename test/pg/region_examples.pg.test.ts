@@ -26,9 +26,9 @@ class Example {
     return leader;
   }
 
-  async expectCommitToWaitForOneOf(leader: string, standbys: readonly string[]): Promise<void> {
+  async expectCommitToWaitFor(leader: string, standbys: readonly string[], count = 1): Promise<void> {
     const { cluster } = this.regions;
-    expect(await cluster.queryValue(leader, "show synchronous_standby_names")).toMatch(/^ANY 1 /);
+    expect(await cluster.queryValue(leader, "show synchronous_standby_names")).toMatch(`ANY ${count} `);
     const sql = `select string_agg(split_part(application_name, '@', 1), ' ' order by application_name)
       from pg_stat_replication where sync_state = 'quorum'`;
     const matches = async () => (await cluster.queryValue(leader, sql)) === standbys.join(" ");
@@ -58,7 +58,7 @@ test("standby-region.yaml commits and fails over without the west, which is prom
   const { regions } = example;
   const leader = await example.expectWritesIn("east");
   const otherHomeNodes = regions.ids("east").filter((id) => id !== leader);
-  await example.expectCommitToWaitForOneOf(leader, otherHomeNodes);
+  await example.expectCommitToWaitFor(leader, otherHomeNodes);
   const relay = await untilOneStream(regions, leader, regions.ids("west"));
   const isEncrypted = "select bool_and(ssl) from pg_stat_replication join pg_stat_ssl using (pid)";
   expect(await regions.cluster.queryValue(relay, isEncrypted)).toBe("true");
@@ -77,7 +77,7 @@ test("two-regions.yaml commits without the west, but needs both regions for an e
   const { regions } = example;
   const leader = await example.expectWritesIn("east");
   const otherHomeNodes = regions.ids("east").filter((id) => id !== leader);
-  await example.expectCommitToWaitForOneOf(leader, otherHomeNodes);
+  await example.expectCommitToWaitFor(leader, otherHomeNodes);
 
   await regions.killRegion("west");
   await example.expectWritesIn("east");
@@ -90,22 +90,21 @@ test("two-regions.yaml commits without the west, but needs both regions for an e
   await example.expectForcedPromotion();
 });
 
-test("witness-site.yaml loses no commit with any one site, and keeps committing", async (context) => {
+test("witness-site.yaml loses no commit with any one site or any two nodes, and keeps committing", async (context) => {
   const example = await Example.start(context, "C");
   const { regions } = example;
   const first = await example.expectWritesIn("east");
-  await example.expectCommitToWaitForOneOf(first, ["b1", "b2", "w1"]);
+  await example.expectCommitToWaitFor(first, regions.cluster.others(first), 2);
 
-  await regions.cluster.killNode(first);
-  await example.expectWritesIn("east");
-
-  // Commits continue without the west or the witness, but an election needs both.
-  for (const site of ["west", "third"] as const) {
-    await example.restartAll();
-    await regions.killRegion(site);
+  for (const down of ["b2", "w1"]) {
+    await regions.cluster.killNode(down);
     await regions.cluster.killNode(await example.expectWritesIn("east"));
-    await example.expectBlockedIn("east");
+    await example.expectWritesIn("east");
+    await example.restartAll();
   }
+
+  await regions.killRegion("west");
+  await example.expectWritesIn("east");
   await example.restartAll();
 
   // Only the east and the witness have these rows.

@@ -1,4 +1,4 @@
-# A witness at a third site, near the east. Every commit is stored at two sites, so a region can fail without data loss.
+# A witness at a third site, near the east. Every majority spans two sites, so a site or any two nodes can fail.
 cluster: shop
 nodes:
   a1: { host: 10.1.0.1, labels: { region: east } }
@@ -6,6 +6,6 @@ nodes:
   b1: { host: 10.2.0.1, labels: { region: west } }
   b2: { host: 10.2.0.2, labels: { region: west } }
   w1: { host: 10.3.0.1, labels: { region: third }, witness: true }
-policy: { label: region, at_least: 2 }
+policy: majority
 regions: { home: east }
 tls: { ca: tls/ca.crt, cert: tls/tls.crt, key: tls/tls.key }
