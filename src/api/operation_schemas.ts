@@ -64,6 +64,8 @@ export const forceRemovalShape = z.looseObject({
       policy,
       /** Sets of removed nodes, each sufficient to acknowledge a commit. If empty, no data can be lost. */
       lost_with: z.array(z.array(id)),
+      /** The remaining witnesses whose newer WAL is left out, because no data node can fetch it. Absent if none. */
+      stranded: z.array(id).optional(),
       /** Null if unknown, or if `lost_with` is empty. */
       missing_after: missingAfter,
       /** The most recent WAL on a remaining node. */

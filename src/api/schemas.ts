@@ -294,6 +294,8 @@ export const statusShape = z.looseObject({
       next_step: z.string(),
       /** Sets of missing nodes. The cluster recovers when any one set returns. */
       enough: z.array(z.array(id)).optional(),
+      /** The witnesses with newer WAL than any available data node has or can fetch. Absent if none. */
+      stranded: z.array(id).optional(),
     })
     .nullable(),
   uri: z.string().startsWith("postgresql://").nullable(),

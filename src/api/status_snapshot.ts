@@ -3,6 +3,8 @@
 import { lookUp } from "../core/lookup.js";
 import { type NodeStatus, UNREPORTED_VERSION } from "../core/messages/nodes.js";
 import { isLowOnDiskSpace } from "../core/messages/postgres_facts.js";
+import { strandedWitnesses } from "../core/proposal/catch_up.js";
+import { isWitnessIn } from "../core/proposal/decide.js";
 import { durableStandbyReads } from "../core/quorum/durable_pairs.js";
 import type { EffectiveRulesets } from "../core/ruleset/effective_rulesets.js";
 import { effectiveRulesetsOf } from "../core/ruleset/effective_rulesets.js";
@@ -239,6 +241,7 @@ function estimateFailover(
 ) {
   const established = leader?.established === true;
   if (effective === undefined || (established && !survives.some((lost) => lost.includes(leader.node)))) return null;
+  if (leader === null && blockedJson(state, observed, leader, effective)?.code === "needs_catch_up") return null;
   // A leader that is not established yet has already been elected, so it is the only candidate.
   const ids = leader === null || established ? reachableVoters(effective, observed) : [leader.node];
   const voters = ids.flatMap((id) => {
@@ -340,6 +343,15 @@ function lag(leader: NodeStatus | null, flushLsn: Lsn | null): number | null {
   return behind > 0n ? Number(behind) : 0;
 }
 
+function strandedAmong(effective: EffectiveRulesets, observed: Map<NodeId, PeerObservation>): NodeId[] {
+  const voters = reachableVoters(effective, observed).flatMap((id) => {
+    const status = observed.get(id)?.status;
+    if (status == null) return [];
+    return [{ ...status, id, ...(status.witness?.from == null ? {} : { walFrom: status.witness.from }) }];
+  });
+  return strandedWitnesses(voters, isWitnessIn(effective));
+}
+
 function blockedJson(
   state: State,
   observed: Map<NodeId, PeerObservation>,
@@ -358,7 +370,9 @@ function blockedJson(
       : leader === null
         ? reachableVoters(effective, observed)
         : streamingVoters(effective, observed);
+  const stranded = effective === undefined ? [] : strandedAmong(effective, observed);
   return {
+    ...(stranded.length === 0 ? {} : { stranded }),
     code: blocked.code,
     reason: blocked.reason,
     missing: [...blocked.missing],

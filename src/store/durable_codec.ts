@@ -2,7 +2,7 @@ import { decodeBigintJson, encodeBigintJson } from "../core/bigint_json.js";
 import { DIVERGENCE_KINDS } from "../core/messages/forks.js";
 import { NEVER_PAUSED } from "../core/messages/nodes.js";
 import type { Durable } from "../core/state/durable.js";
-import type { Term } from "../core/wal/position.js";
+import type { Position, Term } from "../core/wal/position.js";
 import type { StateCodec } from "./state_format.js";
 
 /** Serializes a node's durable state. `decode` rejects anything that `encode` cannot have produced. */
@@ -19,17 +19,30 @@ export const durableCodec: StateCodec<Durable> = {
  * The durable state with the keys used in the file. These keys never change, because older and newer sidecars read
  * them.
  */
-type FileState = Omit<Durable, "hadData" | "promises"> & {
+type FileState = Omit<Durable, "hadData" | "promises" | "rewindsFrom"> & {
   readonly held: boolean;
-  readonly promises: readonly { readonly term: Term; readonly boot: string }[];
+  readonly promises: readonly { readonly term: Term; readonly boot: string; readonly rewindsFrom?: Position }[];
 };
 
-function toFile({ hadData, promises, ...rest }: Durable): FileState {
-  return { ...rest, held: hadData, promises: promises.map(({ term, sidecarStart }) => ({ term, boot: sidecarStart })) };
+/**
+ * `rewindsFrom` is stored in the last promise, where a write by 0.2.0 drops it. That version preserves unknown top-level
+ * keys, and would leave the position in place while it acknowledges later commits.
+ */
+function toFile({ hadData, promises, rewindsFrom, ...rest }: Durable): FileState {
+  const stored = promises.map(({ term, sidecarStart: boot }, i) =>
+    rewindsFrom !== undefined && i === promises.length - 1 ? { term, boot, rewindsFrom } : { term, boot },
+  );
+  return { ...rest, held: hadData, promises: stored };
 }
 
 function fromFile({ held, promises, ...rest }: FileState): Durable {
-  return { ...rest, hadData: held, promises: promises.map(({ term, boot }) => ({ term, sidecarStart: boot })) };
+  const rewindsFrom = promises.at(-1)?.rewindsFrom;
+  return {
+    ...rest,
+    hadData: held,
+    promises: promises.map(({ term, boot }) => ({ term, sidecarStart: boot })),
+    ...(rewindsFrom === undefined ? {} : { rewindsFrom }),
+  };
 }
 
 function upgradeFormat(value: unknown, format: number): unknown {
@@ -57,7 +70,11 @@ function isFileState(value: unknown): value is FileState {
     typeof term === "bigint" &&
     isAttemptValid &&
     value.promises.every(
-      (promise) => isRecord(promise) && typeof promise.term === "bigint" && typeof promise.boot === "string",
+      (promise) =>
+        isRecord(promise) &&
+        typeof promise.term === "bigint" &&
+        typeof promise.boot === "string" &&
+        (promise.rewindsFrom === undefined || isPosition(promise.rewindsFrom)),
     ) &&
     typeof value.nonVoter === "boolean" &&
     typeof value.promotionStarted === "bigint" &&
@@ -100,8 +117,11 @@ function isPeerRelocation(value: unknown): boolean {
 function isDivergence(value: unknown): boolean {
   if (!isRecord(value) || typeof value.term !== "bigint") return false;
   const { kind, branchPoint: at } = value;
-  const isPosition = isRecord(at) && typeof at.timeline === "bigint" && typeof at.lsn === "bigint";
-  return DIVERGENCE_KINDS.some((known) => known === kind) && (at === null || isPosition);
+  return DIVERGENCE_KINDS.some((known) => known === kind) && (at === null || isPosition(at));
+}
+
+function isPosition(value: unknown): boolean {
+  return isRecord(value) && typeof value.timeline === "bigint" && typeof value.lsn === "bigint";
 }
 
 function isPause(value: unknown): boolean {

@@ -2,12 +2,14 @@
  * Implements the PostgreSQL port for a witness, which stores recent WAL and has no server. Like
  * `postgres/local_postgres.ts`, it performs the core's actions one at a time. It rejects those that require a database.
  */
+
 import { existsSync } from "node:fs";
-import { rename, rm } from "node:fs/promises";
-import { dirname } from "node:path";
+import { mkdir, rename, rm } from "node:fs/promises";
+import { dirname, join } from "node:path";
 import type { OpId, PostgresAction, PostgresReport } from "../core/messages/postgres.js";
 import type { StartupData } from "../core/messages/postgres_facts.js";
 import type { RulesetRecord } from "../core/ruleset/ruleset.js";
+import { historyOfTimeline } from "../core/wal/history.js";
 import { syncDirectory } from "../platform/durable_files.js";
 import { errorMessage } from "../platform/errors.js";
 import { SerialQueue } from "../platform/serial_queue.js";
@@ -21,6 +23,8 @@ import { WalStore } from "./wal_store.js";
 import { Walsender } from "./walsender.js";
 
 const NO_DATABASE = "a witness has no PostgreSQL server";
+/** An entry of this name marks WAL that may be the only copy of acknowledged commits. */
+const KEEP_MARKER = "keep";
 
 interface PendingClone {
   readonly cancel: AbortController;
@@ -83,10 +87,10 @@ export class Witness implements PostgresPort {
       case "cancel_clone":
         return this.cancelClone();
       case "swap":
-        return operate(() => this.swap(op));
+        return operate(() => this.swap(op, action));
       case "discard_old":
         return this.queue.push(() =>
-          rm(this.directories.old, { recursive: true, force: true }).catch((error: unknown) =>
+          this.discardOld().catch((error: unknown) =>
             this.options.warn("could not remove the old WAL directory of the witness; it still uses disk space", error),
           ),
         );
@@ -177,7 +181,7 @@ export class Witness implements PostgresPort {
       systemIdentifier: wal.systemIdentifier,
       clientAccess: "closed" as const,
       walFrom: wal.from,
-      rejoinOptions: { bytes: null, noRewind: NO_DATABASE },
+      rejoinOptions: { bytes: null, noRewind: NO_DATABASE, history: historyOfTimeline(wal.history, position.timeline) },
     };
   }
 
@@ -237,10 +241,14 @@ export class Witness implements PostgresPort {
     if (existsSync(now) || !existsSync(old)) await rm(next, { recursive: true, force: true });
   }
 
-  private async swap(op: OpId): Promise<PostgresReport> {
+  private async swap(op: OpId, { keepWal }: ActionOf<"swap">): Promise<PostgresReport> {
     const { pendingClone } = this;
     if (pendingClone === null) throw new Error("no WAL clone is available to swap in");
     await this.stopReceiving();
+    if (keepWal === true) {
+      await mkdir(join(this.directories.now, KEEP_MARKER), { recursive: true });
+      await syncDirectory(this.directories.now);
+    }
     await (await pendingClone.log).close();
     await this.wal?.close();
     this.wal = null;
@@ -254,10 +262,19 @@ export class Witness implements PostgresPort {
   private async swapDirectories(): Promise<void> {
     const { now, next, old } = this.directories;
     if (existsSync(now)) {
-      await rm(old, { recursive: true, force: true });
+      await this.discardOld();
       await rename(now, old);
     }
     await rename(next, now);
+    await syncDirectory(dirname(now));
+  }
+
+  private async discardOld(): Promise<void> {
+    const { now, old } = this.directories;
+    if (!existsSync(join(old, KEEP_MARKER))) return rm(old, { recursive: true, force: true });
+    let number = 1;
+    while (existsSync(`${now}.kept.${number}`)) number++;
+    await rename(old, `${now}.kept.${number}`);
     await syncDirectory(dirname(now));
   }
 

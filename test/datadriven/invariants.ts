@@ -31,14 +31,15 @@ export function establishedLeaders(world: World): Machine[] {
   return leaders.sort((a, b) => Number(termOf(b) - termOf(a)));
 }
 
-/** Exempts from I1 the commits that existed only on the force-removed nodes. */
+/** Exempts from I1 the commits that existed only on the force-removed nodes, or on witnesses named in the request. */
 export function exemptForceRemovedWrites(world: World, { givenUp, writtenBy }: RulesetRecord): void {
   if (givenUp === undefined) return;
   const isLeft = (machine: Machine) => !givenUp.some((n) => n.incarnation === world.durableOf(machine).incarnation);
   // An observer may be on the side of the removed nodes.
   const isReachable = ({ id }: Machine) => !world.cuts.has(`${writtenBy}->${id}`);
+  const stranded = world.machines.get(writtenBy)?.loop?.state.volatile.leaderTransfer?.forceRemoval?.stranded ?? [];
   const left = [...world.machines.values()]
-    .filter((machine) => isLeft(machine) && isReachable(machine))
+    .filter((machine) => isLeft(machine) && isReachable(machine) && !stranded.includes(machine.id))
     .flatMap(({ postgres }) => postgres.log.map((e) => e.write));
   for (const write of world.acknowledged.keys()) {
     if (left.includes(write)) continue;

@@ -26,12 +26,15 @@ export function requestText(kind: string, request: Request): string {
 
 export function answerText(result: RecruitResult | PromoteResult | CatchUpResult | FollowResult): string {
   if (!result.ok) return `${result.refusal.code} promise=${result.refusal.promise}`;
+  if ("answer" in result && result.answer.rewindsFrom !== undefined)
+    return `${formatPosition(result.answer.rewindsFrom)}, position only`;
   if ("answer" in result)
     return `${formatPosition(result.answer.position)}${result.answer.voter ? "" : ", non-voter"}${result.answer.replayLsn === undefined ? "" : ", unreplayed"}`;
   return "yes";
 }
 
 export function actionText(action: PostgresAction): string {
+  if (action.kind === "swap" && action.keepWal === true) return "swap, keeping the old WAL";
   switch (action.kind) {
     case "promote":
       return `promote ${action.term}${action.bootstrapping ? " bootstrap" : ""} with ${action.syncStandbyNames}`;

@@ -19,7 +19,7 @@ export function nodeLine({ id, loop, postgres }: Machine): string {
   const rest = [
     election.stage === "idle" ? "" : `, ${election.stage} ${election.term}`,
     blocked === null ? "" : `, blocked: ${blocked.code}`,
-    durable.nonVoter ? ", non-voter" : "",
+    durable.rewindsFrom !== undefined ? ", position only" : durable.nonVoter ? ", non-voter" : "",
     durable.givenUp === true ? ", force-removed" : "",
     durable.pause.paused ? ", PAUSED" : "",
     volatile.leaderTransfer === null ? "" : `, ${volatile.leaderTransfer.kind} ${volatile.leaderTransfer.stage}`,

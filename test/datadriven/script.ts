@@ -89,7 +89,7 @@ import { World } from "./world.js";
  *   failover N CALL confirm-region REGION      confirm a restarted region
  *   cancel N CALL [CAUSE]                      cancel the requests in progress on N, or only that with CAUSE
  *   pause|resume N CALL                        pause or resume elections
- *   give-up N CALL n2 n3 [policy POLICY] [deadline MS]
+ *   give-up N CALL n2 n3 [stranded WITNESS] [policy POLICY] [deadline MS]
  *                                              force-remove n2 and n3
  *   poolers N app1 app2:holds app3:runs        set the pooler agents of N and their responses (poolers.ts)
  *   route                                      print the route that each node publishes to the agents

@@ -50,8 +50,7 @@ describe("a diverged former leader rejoins with pg_rewind", NEEDS_REWIND, () => 
     expect(cluster.logEvents(victim, "rewinding").map(({ text }) => text)).toHaveLength(1);
     expect(cluster.logEvents(victim, "rewound")).toHaveLength(1);
     expect(cluster.logEvents(victim, "swapped").length, "clones, including the initial one").toBeLessThanOrEqual(1);
-    const votes = cluster.logEvents(victim, "caught_up_from_the_past");
-    expect(votes).toHaveLength(1);
+    await cluster.untilStatus("all nodes to vote", ({ nodes }) => nodes.every(({ voter }) => voter));
     expect(existsSync(rewindMarkerPath(join(cluster.node(victim).dataDir, "pgdata")))).toBe(false);
     // A leader needs the history files of all timelines up to its own, because followers request them:
     // docs/development/postgres.md#trap-10
@@ -60,7 +59,7 @@ describe("a diverged former leader rejoins with pg_rewind", NEEDS_REWIND, () => 
     await load.stopAndVerify();
   });
 
-  test("is recloned after a kill during the rewind, and never starts on the partly rewound data", async () => {
+  test.for(["survives", "is lost"])("is recloned after a kill during the rewind, if the leader %s", async (fate) => {
     const cluster = shared();
     await untilCheckpointed(cluster);
     const load = await loadOn(cluster);
@@ -77,7 +76,14 @@ describe("a diverged former leader rejoins with pg_rewind", NEEDS_REWIND, () => 
     await cluster.killNode(victim);
     expect(existsSync(marker)).toBe(true);
     const clones = cluster.logEvents(victim, "cloning").length;
+    const leader = await cluster.untilLeader([victim]);
+    if (fate === "is lost") await cluster.killNode(leader);
     cluster.start(victim);
+    if (fate === "is lost") {
+      expect(await cluster.untilLeader([leader])).not.toBe(victim);
+      await load.expectProgress();
+      cluster.start(leader);
+    }
     await cluster.untilHealthy();
     const newClones = cluster.logEvents(victim, "cloning").slice(clones);
     expect(newClones.at(-1)?.data.code).toBe("rewind_incomplete");

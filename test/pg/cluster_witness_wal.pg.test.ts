@@ -1,16 +1,19 @@
-import { appendFile, readFile, rm } from "node:fs/promises";
+import { appendFile, readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { expect, onTestFinished, test } from "vitest";
+import { forceRemovalShape } from "../../src/api/operation_schemas.js";
 import { parseLsn } from "../../src/core/wal/lsn.js";
 import { connect, disconnect } from "../../src/local_cluster/client.js";
 import { HOST, withLastAsWitness } from "../../src/local_cluster/plan.js";
 import { byDepth } from "../depth.js";
 import { HEAL_MS, TestCluster } from "./cluster/cluster.js";
 import { quorate } from "./cluster/command.js";
+import { diverge } from "./cluster/diverge.js";
 import { changeMembership } from "./cluster/membership_request.js";
 import { dedicatedCluster, loadOn } from "./cluster/scenarios.js";
 import { canMountDisks, SmallDisk } from "./cluster/small_disk.js";
+import { waitFor } from "./cluster/waiting.js";
 
 const WITNESS = "n3";
 const KEEP_WAL_MB = 256;
@@ -59,6 +62,34 @@ test("a witness retains WAL beyond keep_wal for a node that is down, even after 
   expect(await cluster.untilLeader([leader])).toBe(follower);
   cluster.start(leader);
   await load.stopAndVerify();
+});
+
+test("a witness and a diverged node report the block, and give-up states the loss and keeps the WAL", async (context) => {
+  const cluster = await dedicatedCluster(context, await TestCluster.create(3, {}, withLastAsWitness));
+  cluster.startAll();
+  await cluster.untilHealthy();
+  const diverged = await diverge(cluster, await loadOn(cluster));
+  const lost = await cluster.untilLeader([diverged]);
+  await cluster.queryValue(lost, "create table later as select 'only on the witness'::text");
+  await cluster.killNode(lost);
+  cluster.start(diverged);
+  await cluster.untilStatus(
+    "the block",
+    ({ blocked }) => blocked?.code === "needs_catch_up" && blocked.stranded?.join() === WITNESS,
+  );
+
+  const { stdout } = await quorate(["give-up", lost, "--yes", "-o", "json", "-c", cluster.home.config]);
+  expect(forceRemovalShape.parse(JSON.parse(stdout))).toMatchObject({
+    ok: true,
+    leader: diverged,
+    plan: { lost_with: [[lost, WITNESS]], stranded: [WITNESS], newest: { node: diverged } },
+  });
+  const { dataDir } = cluster.node(WITNESS);
+  const kept = async () =>
+    (await readdir(dataDir, { recursive: true })).filter((name) => /\.kept\.1\/[0-9A-F]{24}/.test(name));
+  await waitFor("the old WAL to be set aside", HEAL_MS, async () => (await kept()).length > 0);
+  const segments = await Promise.all((await kept()).map((name) => readFile(join(dataDir, name))));
+  expect(segments.some((segment) => segment.includes("only on the witness"))).toBe(true);
 });
 
 test("a witness reports a full disk, and resumes without recloning once disk space is available", async (context) => {

@@ -163,7 +163,7 @@ export const LOG_EVENT_MEANINGS: Meanings = {
     rejoin_requested: "`quorate rejoin` restarts the sidecar as a new incarnation. The old data directory is kept.",
     clone_instead_of_rewind: "A diverged node is cloned instead of rewound with `pg_rewind`.",
     rewind_awaited: "A rewind waits for a checkpoint on the new primary, and for the other voting nodes to stream.",
-    rewinding: "`pg_rewind` is running. The node does not vote meanwhile.",
+    rewinding: "`pg_rewind` is running. The node cannot become leader meanwhile.",
     rewound: "`pg_rewind` has completed, and the node follows the leader again.",
   },
   "Restored and copied nodes": {

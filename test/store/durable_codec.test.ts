@@ -23,6 +23,15 @@ function parseLegacy(format: number, fields: object): Parsed<Durable> {
 }
 
 describe("durable state codec", () => {
+  test("stores the position of a rewind where a write by 0.2.0 drops it", () => {
+    const rewinding = { ...STATE, rewindsFrom: { timeline: 6n, lsn: 80n } };
+    const text = durableCodec.encode(rewinding);
+    expect(durableCodec.decode(text, 3)).toEqual(rewinding);
+    const file = JSON.parse(text) as { promises: { term: unknown; boot: string }[] };
+    const rewritten = { ...file, promises: file.promises.map(({ term, boot }) => ({ term, boot })) };
+    expect(durableCodec.decode(JSON.stringify(rewritten), 3)).toEqual(STATE);
+  });
+
   test("survives a round trip", () => {
     const parsed = parseState("f", serializeState(IDENTITY, STATE, durableCodec), durableCodec);
     expect(parsed).toMatchObject({ kind: "ok", value: STATE });

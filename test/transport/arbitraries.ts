@@ -186,6 +186,9 @@ const answer: fc.Arbitrary<RecruitReply> = fc.record({
 });
 export const recruited: fc.Arbitrary<RecruitResult> = fc.oneof(
   fc.record({ ok: fc.constant(true as const), answer }),
+  fc
+    .tuple(answer, history, position)
+    .map(([given, history, rewindsFrom]) => ({ ok: true as const, answer: { ...given, history, rewindsFrom } })),
   fc.tuple(answer, lsn).map(([given, walFrom]) => ({ ok: true as const, answer: { ...given, walFrom } })),
   fc.tuple(answer, lsn).map(([given, replayLsn]) => ({
     ok: true as const,
@@ -325,6 +328,7 @@ export const giveUp = fc.record({
   giveUp: fc.record({
     nodes: fc.array(id, { minLength: 1, maxLength: 4 }),
     policy: orNull(policy),
+    stranded: fc.option(fc.constant(["w1"]), { nil: undefined }),
     archivedTimeline: fc.option(anyTerm, { nil: undefined }),
   }),
 });
@@ -526,7 +530,13 @@ export const nodeStatus: fc.Arbitrary<NodeStatus> = fc.oneof(
   fc.tuple(withoutSettings, problems).map(([status, problems]) => ({ ...status, troubles: problems })),
   fc
     .tuple(withoutSettings, diskSpace)
-    .map(([status, left]) => ({ ...status, room: left, branchPoint: status.position })),
+    .map(([status, left]) => ({
+      ...status,
+      room: left,
+      branchPoint: status.position,
+      rewindsFrom: status.position,
+      history: { timeline: 3n, ancestors: [{ timeline: 2n, end: 80n }] },
+    })),
   withoutSettings.map((status) => ({ ...status, unreached: ["n2", "constructor"] })),
   withoutSettings.map((status) => ({ ...status, takesAnyName: true, takesAnyRules: true, knowsGivenUp: true })),
   fc.tuple(withoutSettings, settingsStatus).map(([status, clusterSettings]) => ({ ...status, clusterSettings })),

@@ -75,7 +75,7 @@ export async function forceRemove(
   const to = { ...requestTarget(config, asked, tls), deadlineMs: deadlineMs + RESPONSE_MARGIN_MS };
   const cause = requestCause(context, options.reason);
   const archivedTimeline = await highestArchivedTimeline(context, { config, tls }, responses, nodes);
-  const giveUp = { nodes: plan.gone, policy, archivedTimeline };
+  const giveUp = { nodes: plan.gone, policy, archivedTimeline, stranded: plan.json.stranded };
   const startedMs = performance.now();
   const reply = await sendInterruptibly({
     context,

@@ -60,7 +60,8 @@ export function planForceRemoval(
       [],
       ONLY_LOST_HINT,
     );
-  const left = responses.filter(({ id }) => !nodes.includes(id));
+  const stranded = [...new Set(statuses.flatMap(({ blocked }) => blocked?.stranded ?? []))];
+  const left = responses.filter(({ id }) => !nodes.includes(id) && !stranded.includes(id));
   const newest = nodeWithNewestWal(left, (node) => node.member !== false || observers.includes(node.id));
   const rulesets = newest === null ? null : rulesetsFromStatus(newest.status);
   const [present] = rulesets ?? [];
@@ -71,7 +72,12 @@ export function planForceRemoval(
       [],
       "start a node that has the cluster's data",
     );
-  const members = [...new Set(rulesets.flatMap(({ cohort }) => cohort.map(({ id }) => id)))].sort();
+  const strandedRulesets = responses.flatMap(({ id, status }) =>
+    status !== null && stranded.includes(id) ? (rulesetsFromStatus(status) ?? []) : [],
+  );
+  const members = [
+    ...new Set([...rulesets, ...strandedRulesets].flatMap(({ cohort }) => cohort.map(({ id }) => id))),
+  ].sort();
   const unresponsive = [...new Set([...members, ...configured])].filter(
     (id) => !nodes.includes(id) && responses.find((response) => response.id === id)?.status == null,
   );
@@ -101,7 +107,10 @@ export function planForceRemoval(
   const json = {
     remaining,
     policy: policyToJson(reduced.ruleset.policy),
-    lost_with: rulesets.flatMap((ruleset) => quorumsWithin(ruleset, gone)),
+    lost_with: uniqueSets(
+      [...rulesets, ...strandedRulesets].flatMap((ruleset) => quorumsWithin(ruleset, [...gone, ...stranded])),
+    ),
+    ...(stranded.length === 0 ? {} : { stranded }),
     newest: { node: newest.id, timeline: newest.node.timeline, flush_lsn: newest.node.flush_lsn },
     last_heard: gone.map((id) => lastKnownPosition(statuses, id, newest.node)),
   };
@@ -162,6 +171,10 @@ function quorumsWithin(ruleset: Ruleset, gone: readonly NodeId[]): NodeId[][] {
   );
 }
 
+function uniqueSets(sets: readonly NodeId[][]): NodeId[][] {
+  return [...new Map(sets.map((set) => [set.join(), set])).values()];
+}
+
 /** The last WAL position of a lost node, as recorded by the responding nodes. */
 function lastKnownPosition(
   statuses: readonly StatusJson[],
@@ -183,16 +196,21 @@ function lastKnownPosition(
 }
 
 export function formatForceRemovalPlan({ gone, ruleset, json }: ForceRemovalPlan): string {
-  const { remaining, lost_with, newest, last_heard } = json;
+  const { remaining, lost_with, newest, last_heard, stranded = [] } = json;
   const left = remaining.length === 1 ? `${remaining[0]} continues alone` : `${joinNames(remaining)} continue`;
   return [
     `${joinNames(gone)} will be removed permanently, and ${left} with the policy ${formatPolicyYaml(ruleset.policy)}: ` +
       `${describeFaultTolerance(ruleset)}`,
     lost_with.length === 0
       ? "no data loss: every acknowledged commit is on a remaining node"
-      : "possible data loss: acknowledged commits that no remaining node has will be lost. A commit could be " +
+      : "possible data loss: acknowledged commits that the new leader cannot fetch will be lost. A commit could be " +
         `acknowledged by ${describeSets(lost_with)} alone\n${formatMissingAfter(json.missing_after)}`,
-    `most recent remaining WAL: ${newest.node}, timeline ${newest.timeline ?? "?"}, up to ` +
+    ...stranded.map(
+      (id) =>
+        `witness ${id} has newer WAL that no data node can fetch. Its commits will be missing from the database; ${id} ` +
+        "keeps the files in data_dir/wal.kept.N",
+    ),
+    `most recent ${stranded.length === 0 ? "remaining" : "usable"} WAL: ${newest.node}, timeline ${newest.timeline ?? "?"}, up to ` +
       `${newest.flush_lsn ?? "?"}${remaining.includes(newest.node) ? "" : " (an observer: the next leader fetches the WAL from it)"}`,
     ...last_heard.map(formatLastKnownPosition),
   ].join("\n");

@@ -35,7 +35,14 @@ import { allPeerRecords } from "../view/peers.js";
 import { finalPositionOf, flushedPositionOf } from "../view/postgres.js";
 import { regionEvidence } from "../view/region_evidence.js";
 import { isRelocating } from "../view/relocation.js";
-import { bootstrapText, hasLostData, hasVote, isBootstrapDisabled, systemIdMismatch } from "../view/self.js";
+import {
+  bootstrapText,
+  hasLostData,
+  hasVote,
+  isBootstrapDisabled,
+  systemIdMismatch,
+  walEvidence,
+} from "../view/self.js";
 import { isRecoveringAhead } from "../view/without_sql.js";
 import { contains } from "../wal/history.js";
 import { formatLsn } from "../wal/lsn.js";
@@ -159,6 +166,8 @@ export function replyToPendingRecruits(ctx: StepContext): void {
   if (pending === null || pending.calls.length === 0) return;
   const local = pending.acceptsUnreplayed === true ? flushedPositionOf(ctx) : finalPositionOf(ctx);
   if (local === null || isRecoveringAhead(ctx.state())) return;
+  const evidence = walEvidence(ctx.state());
+  const position = formatPosition(evidence.rewindsFrom ?? local.position);
   for (const call of pending.calls) {
     ctx.emit({
       kind: "answer_recruit",
@@ -177,6 +186,7 @@ export function replyToPendingRecruits(ctx: StepContext): void {
           promises: ctx.durable.promises,
           seen: allPeerRecords(ctx.state()),
           ...regionEvidence(ctx.state()),
+          ...evidence,
           ...(ctx.postgres.walFrom === null ? {} : { walFrom: ctx.postgres.walFrom }),
           ...(local.replayLsn === null ? {} : { replayLsn: local.replayLsn }),
           ...(local.partialRecord || local.receivedMore ? { partialRecord: true } : {}),
@@ -187,11 +197,11 @@ export function replyToPendingRecruits(ctx: StepContext): void {
   ctx.logEvent(
     "info",
     "recruited",
-    `voted in the leader election for term ${pending.term}: reported WAL position ${formatPosition(local.position)} ` +
+    `voted in the leader election for term ${pending.term}: reported WAL position ${position} ` +
       `to coordinator ${pending.attempt.node}, which compares the positions to choose the leader`,
     {
       term: Number(pending.term),
-      position: formatPosition(local.position),
+      position,
       ...(local.replayLsn === null ? {} : { replay_lsn: formatLsn(local.replayLsn) }),
     },
   );
@@ -314,7 +324,8 @@ export function onFollow(ctx: StepContext, call: string, from: Sender, request: 
 function acceptLeader(ctx: StepContext, request: FollowRequest): void {
   const current = ctx.volatile.following;
   if (current !== null && current.term === request.term) {
-    ctx.set({ following: { ...current, ready: current.ready ?? request.ready, calledMs: ctx.nowMs } });
+    const removalTerm = current.removalTerm ?? request.removal?.term;
+    ctx.set({ following: { ...current, ready: current.ready ?? request.ready, removalTerm, calledMs: ctx.nowMs } });
     return;
   }
   stepDown(ctx, "newer_leader", `following ${request.leader} in term ${request.term}`);
@@ -327,6 +338,7 @@ function acceptLeader(ctx: StepContext, request: FollowRequest): void {
       leader: request.leader,
       ready: request.ready,
       beginsAt: request.beginsAt,
+      removalTerm: request.removal?.term,
       sinceMs: ctx.nowMs,
       calledMs: ctx.nowMs,
     },

@@ -11,6 +11,7 @@
 import type { Relocation } from "../messages/nodes.js";
 import { LOCATION_SUPERSEDED, withPromise } from "../state/durable.js";
 import type { StepContext } from "../state/step_context.js";
+import { dropPositionOnlyVote } from "../term/position_only_vote.js";
 import { peersHaveLeader } from "../view/electability.js";
 import { newestTrustedRulesets } from "../view/membership.js";
 import { isRelocating, isRelocationConfirmed } from "../view/relocation.js";
@@ -48,6 +49,8 @@ export function startRelocation(ctx: StepContext): void {
   const { term } = durable.promise;
   const promiseMade = { term, sidecarStart: `${config.sidecarStart}-${number}` };
   const moved: Relocation = { number, place: config.place, ...promiseMade };
+  // The other instance may have completed a rewind, and acknowledged commits since.
+  dropPositionOnlyVote(ctx);
   ctx.promise({ moved, promises: withPromise(durable.promises, promiseMade) });
   const text =
     "data_dir was copied from another location: this node cannot vote until the other members have recorded the " +

@@ -16,6 +16,7 @@ import type { PeerRecord } from "../messages/nodes.js";
 import { hasLostPromise, LOCATION_SUPERSEDED, withPromise } from "../state/durable.js";
 import type { StepContext } from "../state/step_context.js";
 import { stepDown } from "../term/leadership.js";
+import { dropPositionOnlyVote } from "../term/position_only_vote.js";
 import { isVoteUnsafe, peersHaveLeader } from "../view/electability.js";
 import { isFresh } from "../view/peers.js";
 import { isNewerRelocation, isRelocating, relocationOf } from "../view/relocation.js";
@@ -45,6 +46,7 @@ export function onPeerReportedPromise(ctx: StepContext, reporter: string, observ
   }
   // If this node is the leader, its election may have depended on its own invalid vote.
   stepDown(ctx, "stale_data_dir", reason);
+  dropPositionOnlyVote(ctx);
   ctx.promise({
     promise: isBehindPromise ? { term: observed.term, attempt: null } : promise,
     promises: withPromise(promises, { term: observed.term, sidecarStart: observed.sidecarStart }),

@@ -24,6 +24,8 @@ export function repliesOf(ctx: StepContext, election: Recruiting): NodeReply[] {
     id,
     ...a,
     voter: a.voter && !replyShowsLostPromise(state, id, memberReplies, election.term),
+    rewindsFrom:
+      a.rewindsFrom && !replyShowsLostPromise(state, id, memberReplies, election.term) ? a.rewindsFrom : undefined,
     unknownNode: !isKnown(id, a),
     // An operator may have confirmed this node since its reply.
     restarted: id === ctx.self ? ctx.volatile.restarted : a.restarted,

@@ -74,7 +74,7 @@ export function advanceRecruiting(ctx: StepContext, previous: Recruiting): void 
     election = {
       ...election,
       contacted: election.contacted.filter(
-        (id) => hasReplayed(election, id) || lookUp(election.refusals, id) !== undefined,
+        (id) => hasFinalReply(election, id) || lookUp(election.refusals, id) !== undefined,
       ),
       resendAtMs: ctx.nowMs + ctx.config.timings.resendIntervalMs,
       widened: election.widened || !decideOnReplies(ctx, election).ok,
@@ -83,6 +83,11 @@ export function advanceRecruiting(ctx: StepContext, previous: Recruiting): void 
   election = sendRecruits(ctx, election);
   ctx.set({ election });
   if (!election.restores) concludeRecruitment(ctx, election);
+}
+
+/** A node that is replaying or rewinding may be able to lead when it has finished. */
+function hasFinalReply(election: Recruiting, id: NodeId): boolean {
+  return hasReplayed(election, id) && lookUp(election.replies, id)?.rewindsFrom === undefined;
 }
 
 /**

@@ -67,6 +67,10 @@ export function checkInvariants(before: State, after: State): void {
     postgres.data !== "rewind_incomplete" || durable.nonVoter,
     "a node is a voter although its rewind is incomplete",
   );
+  assert(
+    durable.rewindsFrom === undefined || postgres.receiver === null,
+    "a node is receiving WAL although it votes with its position from before a rewind",
+  );
   if (postgres.op?.what === "swap_copy" && postgres.op !== before.volatile.postgres.op)
     assert(postgres.op.term === durable.promise.term, "I14: a restore replaced the data after a later promise");
   if (postgres.finalPosition !== null)

@@ -29,6 +29,8 @@ export interface HandoverRequest {
 }
 
 export interface ForceRemoveRequest {
+  /** The witnesses whose WAL the operator has agreed to lose, because no data node can fetch it. */
+  readonly stranded?: readonly NodeId[] | undefined;
   readonly nodes: readonly NodeId[];
   /** The policy for the remaining members. If null, the current policy if they can satisfy it, otherwise `majority`. */
   readonly policy: Policy | null;

@@ -120,10 +120,18 @@ export interface RecruitRequest {
   readonly removes?: readonly NodeId[] | undefined;
 }
 
+/** What an election needs besides a node's position. Absent before 0.3.0. */
+export interface WalEvidence {
+  /** The history of the position's timeline. Present only while the position is final. */
+  readonly history?: History | undefined;
+  /** A position-only vote. `voter` is false, so that older coordinators do not count the node. */
+  readonly rewindsFrom?: Position | undefined;
+}
+
 /**
  * The reply of a node that has promised the term, with its final position (docs/development/protocol.md#recruitment).
  */
-export interface RecruitReply extends RegionEvidence {
+export interface RecruitReply extends RegionEvidence, WalEvidence {
   readonly position: Position;
   /** Set in an unreplayed reply: the LSN that replay has reached. */
   readonly replayLsn?: Lsn;
@@ -241,7 +249,7 @@ export interface FollowRequest {
 export type PostgresState = "running" | "starting" | "stopped" | "cloning" | "rewinding" | "failed";
 
 /** The status that each sidecar sends to all peers, on every change and as a heartbeat. */
-export interface NodeStatus extends Findings, RelayStatus, RegionEvidence {
+export interface NodeStatus extends Findings, RelayStatus, RegionEvidence, WalEvidence {
   readonly node: NodeId;
   readonly incarnation: Incarnation;
   /** A random value, generated at each start of the sidecar. */

@@ -137,10 +137,16 @@ export type PostgresAction =
   | { readonly kind: "clone"; readonly leader: NodeId; readonly source?: NodeId; readonly term: Term }
   | { readonly kind: "cancel_clone" }
   /**
-   * Replace the data directory with the finished clone, and keep the old one beside it; permanently if `keepDamaged` or
-   * `keepPrevious` is set.
+   * Replace the data directory with the finished clone, and keep the old one beside it; permanently if `keepDamaged`,
+   * `keepPrevious` or, on a witness, `keepWal` is set.
    */
-  | { readonly kind: "swap"; readonly term: Term; readonly keepDamaged?: true; readonly keepPrevious?: KeepPrevious }
+  | {
+      readonly kind: "swap";
+      readonly term: Term;
+      readonly keepDamaged?: true;
+      readonly keepWal?: true;
+      readonly keepPrevious?: KeepPrevious;
+    }
   | RestoreAction
   | { readonly kind: "discard_old" }
   /**

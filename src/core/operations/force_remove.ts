@@ -33,7 +33,7 @@ export function formatRemovedNodes({ members }: ForceRemoval): string {
  * gone.
  */
 export function resolveForceRemoval(ctx: StepContext, request: ForceRemoveRequest): ForceRemovalCheck {
-  const { nodes, policy } = request;
+  const { nodes, policy, stranded } = request;
   const refused = (
     code: AdminRefusal["code"],
     reason: string,
@@ -88,7 +88,11 @@ export function resolveForceRemoval(ctx: StepContext, request: ForceRemoveReques
     );
   // A standby can send only the WAL that it has replayed, so an election would wait for the whole delay.
   const observers = ctx.config.observers.filter((id) => !isDelayedPeer(ctx, id));
-  return { ok: true, forceRemoval: { members: removedMembers, policy, observers }, minTerm: minTermOf(ctx, request) };
+  return {
+    ok: true,
+    forceRemoval: { members: removedMembers, policy, observers, stranded },
+    minTerm: minTermOf(ctx, request),
+  };
 }
 
 /** Avoids the timeline numbers of the removed side (docs/development/protocol.md#forks). */

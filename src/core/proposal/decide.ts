@@ -25,6 +25,7 @@ import {
 } from "../ruleset/ruleset.js";
 import type { Decision, FailedCatchUp, NodeReply, Proposal } from "../state/election.js";
 import { comparePositions, isEmptyPosition, POSITION_EMPTY, type Position } from "../wal/position.js";
+import { blockedByCatchUp, canCatchUp } from "./catch_up.js";
 import { heldByRepository, refusedBootstrap } from "./refused_bootstrap.js";
 import { rulesetsAfterVoiding, writersMissing } from "./void.js";
 
@@ -64,11 +65,24 @@ export function decide(
   let first: Decision | undefined;
   for (const position of distinctPositions(withData)) {
     const recruited = voters.filter((a) => comparePositions(a.position, position) <= 0);
-    const decision = decideAt(position, recruited, unknownNodes, { prefer, failed, mayBeCandidate });
+    const rewinding = positionOnlyVotes(answers).filter((a) => comparePositions(a.rewindsFrom, position) <= 0);
+    const decision = decideAt(position, [...recruited, ...rewinding], unknownNodes, { prefer, failed, mayBeCandidate });
     if (decision.ok) return decision;
     first ??= decision;
   }
   return first ?? blocked("nobody", "no node responded", [], "start the nodes");
+}
+
+/**
+ * The replies of rewinding members (docs/development/protocol.md#votes-during-a-rewind). Being empty, they are neither
+ * candidate nor source, and prove no ruleset void.
+ */
+export function positionOnlyVotes(answers: readonly NodeReply[]): (NodeReply & { readonly rewindsFrom: Position })[] {
+  return answers.flatMap((a) =>
+    a.rewindsFrom === undefined || a.voter || a.unknownNode
+      ? []
+      : [{ ...a, rewindsFrom: a.rewindsFrom, position: POSITION_EMPTY, rulesets: [] }],
+  );
 }
 
 export interface Choice {
@@ -127,7 +141,7 @@ export function chooseCandidate(
     const isNewest = sources.includes(answer);
     const source = isNewest
       ? null
-      : sources.find((from) => covers(from, answer) && !hasFailed(failed, candidate, from.id));
+      : sources.find((from) => canCatchUp(answer, from) && !hasFailed(failed, candidate, from.id));
     // An empty node would need a clone, which cannot end at exactly this position.
     if (source === undefined || (source !== null && isEmptyPosition(answer.position))) continue;
     if (!mayBeCandidate(candidate) || !mayLead(rules.newest, answer)) continue;
@@ -164,11 +178,6 @@ export function isReplayed({ replayLsn }: Pick<NodeReply, "replayLsn">): boolean
 function mostReplayedFirst(a: NodeReply, b: NodeReply): number {
   const replayed = ({ position, replayLsn }: NodeReply) => ({ ...position, lsn: replayLsn ?? position.lsn });
   return comparePositions(replayed(b), replayed(a)) || Number(isReplayed(b)) - Number(isReplayed(a));
-}
-
-/** Whether the source still has the WAL that the candidate needs. A witness keeps only recent WAL. */
-function covers({ walFrom }: NodeReply, { position }: NodeReply): boolean {
-  return walFrom === undefined || walFrom <= position.lsn;
 }
 
 function hasFailed(failed: readonly FailedCatchUp[], candidate: NodeId, source: NodeId): boolean {
@@ -237,27 +246,12 @@ function explainBlocked(
       `bring ${sets} back online (the sidecar must be running and reachable)`,
     );
   }
-  if (newest.every(({ walFrom }) => walFrom !== undefined)) return newestOnlyOnWitnesses(idsOf(newest));
-  return blocked(
-    "needs_catch_up",
-    `the newest WAL is only on ${newest.map((a) => a.id).join(", ")}, which cannot become leader, and no other ` +
-      "available node can catch up and become leader",
-    newest.map((a) => a.id),
-    "bring the other nodes back online so that a node with this WAL can become leader",
-  );
+  const eligible = recruited.filter((a) => mayLead(rules.newest, a));
+  return { ok: false, blocked: blockedByCatchUp(newest, eligible, isWitnessIn(rules)) };
 }
 
-function newestOnlyOnWitnesses(witnesses: readonly NodeId[]): Decision {
-  const who = witnesses.join(" and ");
-  return blocked(
-    "needs_catch_up",
-    `the newest WAL is only on ${who}, and a witness keeps only recent WAL: no available data node is recent ` +
-      "enough to catch up from it",
-    witnesses,
-    "bring the other nodes back online so that a node with this WAL can become leader. If their data is " +
-      `permanently lost, restore a backup, or stop ${who} and force-remove all of these nodes with quorate ` +
-      "give-up, which loses the commits that the remaining nodes do not have",
-  );
+export function isWitnessIn({ all }: EffectiveRulesets): (id: NodeId) => boolean {
+  return (id) => all.some((ruleset) => memberOf(ruleset, id)?.witness === true);
 }
 
 /** Caches `missingNodeSets`. A blocked node evaluates it after every event, but its inputs rarely change. */

@@ -77,6 +77,10 @@ function sameReply(a: NodeReply, b: NodeReply | undefined): boolean {
     a.position.lsn === b.position.lsn &&
     a.replayLsn === b.replayLsn &&
     a.rulesets === b.rulesets &&
+    a.walFrom === b.walFrom &&
+    a.restoreTerm === b.restoreTerm &&
+    a.history?.timeline === b.history?.timeline &&
+    a.rewindsFrom === b.rewindsFrom &&
     a.voter === b.voter &&
     a.restarted === b.restarted &&
     a.removes === b.removes &&

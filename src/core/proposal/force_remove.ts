@@ -19,8 +19,9 @@ import type { Member, NodeId, NodeIdentity, Ruleset } from "../ruleset/ruleset.j
 import type { Decision, ForceRemoval, NodeReply } from "../state/election.js";
 import type { Position } from "../wal/position.js";
 import { comparePositions, POSITION_EMPTY } from "../wal/position.js";
+import { strandedWitnesses } from "./catch_up.js";
 import type { Choice } from "./decide.js";
-import { chooseCandidate, rulesetsOfReplies } from "./decide.js";
+import { chooseCandidate, isWitnessIn, positionOnlyVotes, rulesetsOfReplies } from "./decide.js";
 
 /** The codes of blocked decisions that are caused by missing members. */
 const MISSING_MEMBER_CODES: ReadonlySet<string> = new Set(["not_enough", "wiped_node", "needs_catch_up"]);
@@ -29,10 +30,11 @@ const MISSING_MEMBER_CODES: ReadonlySet<string> = new Set(["not_enough", "wiped_
 export function decideForceRemoval(
   ordinary: Decision,
   answers: readonly NodeReply[],
-  { members, policy, observers }: ForceRemoval,
+  removal: ForceRemoval,
   choice: Choice,
 ): Decision {
   if (ordinary.ok || !MISSING_MEMBER_CODES.has(ordinary.blocked.code)) return ordinary;
+  const { members, observers } = removal;
   const responding = answers.filter((a) => isAmong(members, a)).map(({ id }) => id);
   if (responding.length > 0)
     return blocked({
@@ -41,19 +43,16 @@ export function decideForceRemoval(
       missing: [],
       nextStep: `force-remove only the other nodes, or permanently shut down ${responding.join(" and ")} first`,
     });
-  const voters = answers.filter((a) => a.voter && !a.unknownNode);
+  const voters = [...answers.filter((a) => a.voter && !a.unknownNode), ...positionOnlyVotes(answers)];
   const observing = answers.filter((a) => a.voter && a.unknownNode && observers.includes(a.id));
-  const among = (replies: readonly NodeReply[]) => proposalAmong(replies, { members, policy, observers }, choice);
+  const among = (replies: readonly NodeReply[]) => proposalAmong(replies, removal, choice);
   // If no candidate can catch up from an observer, fall back to the newest WAL among the members.
   return (observing.length === 0 ? null : among([...voters, ...observing])) ?? among(voters) ?? ordinary;
 }
 
 /** Null if none of the remaining members can be promoted. */
-function proposalAmong(
-  replies: readonly NodeReply[],
-  { members, policy }: ForceRemoval,
-  choice: Choice,
-): Decision | null {
+function proposalAmong(replies: readonly NodeReply[], removal: ForceRemoval, choice: Choice): Decision | null {
+  const { members, policy } = removal;
   const position = newestOf(replies);
   const rules = rulesetsOfReplies(replies.filter((a) => comparePositions(a.position, position) === 0));
   if (rules === undefined) return null;
@@ -70,7 +69,12 @@ function proposalAmong(
   const { ruleset } = result;
   const alone = { ...rules, newest: ruleset, effectiveRulesets: [ruleset], all: [ruleset, ruleset] };
   const proposal = chooseCandidate(alone, null, position, replies, choice);
-  if (proposal === null) return null;
+  if (proposal === null) {
+    // A failed catch-up may succeed later, so it never justifies this loss.
+    const stranded = strandedWitnesses(replies, isWitnessIn(rules)).filter((id) => removal.stranded?.includes(id));
+    const usable = replies.map((a) => (stranded.includes(a.id) ? { ...a, position: POSITION_EMPTY } : a));
+    return stranded.length === 0 ? null : proposalAmong(usable, removal, choice);
+  }
   const before = (rules.forceRemovedBy?.givenUp ?? []).filter((node) => !isAmong(members, node));
   return { ok: true, proposal: { ...proposal, givenUp: [...before, ...members] } };
 }

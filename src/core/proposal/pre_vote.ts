@@ -21,7 +21,7 @@ import { isMember, mayCoordinate, membersWithStatus, newestTrustedRulesets } fro
 import { isFresh, isNonVoter } from "../view/peers.js";
 import { postgresState } from "../view/postgres.js";
 import { regionEvidence } from "../view/region_evidence.js";
-import { bootstrapText, hasVote } from "../view/self.js";
+import { bootstrapText, hasVote, walEvidence } from "../view/self.js";
 import { electionDelayFactor } from "../view/timeout_scaling.js";
 import { reportsNoSql } from "../view/without_sql.js";
 import { TERM_NONE } from "../wal/position.js";
@@ -33,7 +33,7 @@ import { TERM_NONE } from "../wal/position.js";
 export function predictReplies(state: State, reason: Suspicion): NodeReply[] {
   const { volatile, durable, config } = state;
   const answers: NodeReply[] = [];
-  const { unadopted: unmanaged } = volatile.postgres;
+  const { unadopted: unmanaged, walFrom, finalPosition } = volatile.postgres;
   if (
     volatile.postgres.data === "absent" ||
     volatile.postgres.position.timeline !== TERM_NONE ||
@@ -49,7 +49,11 @@ export function predictReplies(state: State, reason: Suspicion): NodeReply[] {
       systemIdentifier: unmanaged?.systemIdentifier ?? durable.systemIdentifier,
       initial: bootstrapText(state),
       unknownNode: false,
+      restoreTerm: durable.restoreTerm,
+      // A witness first holds one election: only final positions show whether its WAL is stranded.
+      ...(config.witness === true && walFrom !== null && finalPosition !== null ? { walFrom } : {}),
       ...regionEvidence(state),
+      ...walEvidence(state),
     });
   }
   for (const [id, peer] of Object.entries(volatile.peers)) {
@@ -73,6 +77,9 @@ export function predictReplies(state: State, reason: Suspicion): NodeReply[] {
       unknownNode: !isMember(state, status),
       restarted: status.restarted,
       removes: status.removes,
+      restoreTerm: status.restoreTerm,
+      history: status.history,
+      rewindsFrom: peer.lostPromise ? undefined : status.rewindsFrom,
     });
   }
   return answers;

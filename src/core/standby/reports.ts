@@ -13,7 +13,7 @@ import { POSITION_EMPTY, TERM_NONE } from "../wal/position.js";
 import { describeCloneRetry, withFailure } from "./clone_retry.js";
 import { clearWalDamage, recordWalDamage } from "./damaged_wal.js";
 import { pauseRelaying, updateRelayState } from "./relay.js";
-import { dataAfterFailure, onRewound } from "./rewind.js";
+import { dataAfterFailure, endPositionOnlyVote, onRewound } from "./rewind.js";
 
 /** Stopping replication drops all relay slots. */
 const NOT_RELAYING = Object.freeze({ served: [], mayHaveSlots: false });
@@ -171,6 +171,7 @@ function onRevoked(ctx: StepContext, report: Extract<ServerReport, { position: u
       {},
     );
   const position = counts || hasRuleset ? report.position : POSITION_EMPTY;
+  endPositionOnlyVote(ctx, position);
   const rulesets = dropped ? ctx.postgres.rulesets : compact(report.rulesets);
   ctx.setPostgres({
     process: "running",

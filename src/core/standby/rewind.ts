@@ -2,10 +2,9 @@
  * Chooses how a diverged node rejoins: by a clone beside its data, or by a rewind in place
  * (docs/development/protocol.md#rejoining).
  *
- * A node keeps its vote during a clone, so it clones if that is quick, if its vote may be needed, or in case of doubt.
- * A rewind destroys the WAL with which the node would vote. It therefore first persists that it is a non-voter, until
- * it has flushed the LSN that its leader reports afterwards (`regainVote`). Its data is `rewind_incomplete` until the
- * rewind ends.
+ * A node can still become leader during a clone, so it clones if that is quick, if it may be needed, or in case of
+ * doubt. A rewind destroys its WAL, so it first persists its position, and votes with that alone until it has data again.
+ * Its data is `rewind_incomplete` until the rewind ends.
  */
 
 import { REWIND_FROM_BYTES } from "../limits.js";
@@ -20,11 +19,12 @@ import type { LocalPostgres } from "../state/postgres.js";
 import { STOPPED } from "../state/postgres.js";
 import type { Following } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
+import { dropPositionOnlyVote, keepPositionOnlyVote } from "../term/position_only_vote.js";
 import { isFresh } from "../view/peers.js";
 import { previousDataToKeep } from "../view/restore.js";
 import { hasVote } from "../view/self.js";
 import type { Position } from "../wal/position.js";
-import { formatPosition, POSITION_EMPTY } from "../wal/position.js";
+import { comparePositions, formatPosition, POSITION_EMPTY } from "../wal/position.js";
 import { isCloneDue } from "./clone_retry.js";
 
 export interface RejoinChoiceFacts {
@@ -65,7 +65,7 @@ export function chooseRejoinMethod(facts: RejoinChoiceFacts): RejoinMethod {
   if (rejoinOptions.bytes < fromBytes && (rejoinOptions.noClone ?? null) === null)
     return clone(
       "small_data",
-      `cloning ${megabytes(rejoinOptions.bytes)} is fast, and the node can still vote meanwhile`,
+      `cloning ${megabytes(rejoinOptions.bytes)} is fast, and the node keeps its data meanwhile`,
     );
   if (facts.others === "too_few" || (facts.others === "not_yet" && waitedMs >= facts.othersWithinMs))
     return clone(
@@ -163,9 +163,10 @@ function reportRewindWait(ctx: StepContext, { leader, term }: Following): void {
   ctx.logEvent("info", "rewind_awaited", text, { term: Number(term), leader });
 }
 
-/** Persists the loss of the vote first: once the rewind starts, this node has no valid WAL to vote with. */
+/** Persists the position first: once the rewind starts, this node has no valid WAL to read it from. */
 function beginRewind(ctx: StepContext, { leader, term }: Following): void {
   const old = ctx.postgres.finalPosition?.position ?? POSITION_EMPTY;
+  keepPositionOnlyVote(ctx, old);
   ctx.promise({ nonVoter: true });
   ctx.operate({ kind: "rewind", leader, term }, term);
   ctx.setPostgres({
@@ -180,22 +181,28 @@ function beginRewind(ctx: StepContext, { leader, term }: Following): void {
   const reason = describeDivergence(old);
   const work = { source: leader, attempt: 1, reason, ...initialCopyProgress("copying") };
   ctx.set({ rejoin: { term, method: "rewind", ms: 0, percent: 0, work } });
-  ctx.logEvent(
-    "info",
-    "rewinding",
-    `rewinding from ${leader}: ${reason}. This node cannot vote until it has caught up.`,
-    {
-      term: Number(term),
-      leader,
-      from: formatPosition(old),
-    },
-  );
+  ctx.logEvent("info", "rewinding", `rewinding from ${leader}: ${reason}. This node cannot become leader meanwhile.`, {
+    term: Number(term),
+    leader,
+    from: formatPosition(old),
+  });
 }
 
-/** The data is usable again, and stopping replication reports its position. `regainVote` restores the vote later. */
+/** The data is usable again, and stopping replication reports its position. */
 export function onRewound(ctx: StepContext): void {
   ctx.setPostgres({ data: "present", process: "stopped", finalPosition: null });
   ctx.logEvent("info", "rewound", "rewind complete; following the leader again", {});
+}
+
+/**
+ * Ends the position-only vote, before this node can acknowledge anything. Data that covers the old position has a full
+ * vote, like a clone (docs/development/protocol.md#h7).
+ */
+export function endPositionOnlyVote(ctx: StepContext, position: Position): void {
+  const { rewindsFrom } = ctx.durable;
+  if (rewindsFrom === undefined) return;
+  dropPositionOnlyVote(ctx);
+  ctx.promise({ nonVoter: comparePositions(position, rewindsFrom) < 0 });
 }
 
 /** The state of the data after a failed operation. Data from a failed rewind stays unusable, whatever fails later. */

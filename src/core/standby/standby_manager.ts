@@ -331,7 +331,8 @@ function cloneOrSwap(ctx: StepContext, following: Following): void {
   }
   const { ready } = postgres.clone;
   if (ready === null || following.ready === null) return;
-  const old = postgres.data !== "present" ? POSITION_EMPTY : (postgres.finalPosition?.position ?? null);
+  const { rewindsFrom = POSITION_EMPTY } = ctx.durable;
+  const old = postgres.data !== "present" ? rewindsFrom : (postgres.finalPosition?.position ?? null);
   // A clone replaces the data only if it is at or beyond the old position and contained in the leader's history
   // (docs/development/protocol.md#h7).
   const isSafe =
@@ -359,7 +360,10 @@ function cloneOrSwap(ctx: StepContext, following: Following): void {
   if (postgres.data === "wal_damaged") return swapDamaged(ctx, following);
   // After a crash between the swap and its report, the state file must account for the new data.
   if (postgres.data === "absent") ctx.promise({ joining: following.term });
-  const swap = { kind: "swap", term: following.term } as const;
+  // A forced removal may have continued without acknowledged commits that only this witness has.
+  const predatesRemoval = ctx.config.witness === true && old.timeline < (following.removalTerm ?? TERM_NONE);
+  const keep = predatesRemoval && !contains(following.ready.history, old) ? ({ keepWal: true } as const) : {};
+  const swap = { kind: "swap", term: following.term, ...keep } as const;
   const keepPrevious = mayStream(ctx, old, following.ready.history) ? null : previousDataToKeep(ctx.state());
   ctx.operate(keepPrevious === null ? swap : { ...swap, keepPrevious }, following.term);
   ctx.setPostgres({ finalPosition: null });

@@ -3,7 +3,7 @@ import type { Divergence } from "../messages/forks.js";
 import type { Attempt, Pause, PromiseRecord, Relocation } from "../messages/nodes.js";
 import { NEVER_PAUSED, SIDECAR_START_UNKNOWN } from "../messages/nodes.js";
 import type { Incarnation, NodeId } from "../ruleset/ruleset.js";
-import type { Term } from "../wal/position.js";
+import type { Position, Term } from "../wal/position.js";
 import { TERM_NONE } from "../wal/position.js";
 
 /** The contents of the state file: everything that must survive a crash. */
@@ -25,6 +25,11 @@ export interface Durable {
    * has caught up.
    */
   readonly nonVoter: boolean;
+  /**
+   * The position at which this node began a rewind as a voter. It has acknowledged nothing since, so it still votes
+   * with this position, although `nonVoter` is set (docs/development/protocol.md#votes-during-a-rewind).
+   */
+  readonly rewindsFrom?: Position | undefined;
   /** The highest term in which this node started a promotion. It starts at most one per term. */
   readonly promotionStarted: Term;
   /** The term in which this node ran initdb, until the data has a ruleset record; otherwise 0. */
@@ -122,6 +127,7 @@ export function dropImpossiblePromise(durable: Durable): Durable {
     promise: { term, attempt: null },
     promotionStarted: durable.promotionStarted <= TERM_REAL_MAX ? durable.promotionStarted : term,
     nonVoter: durable.nonVoter || last === undefined,
+    rewindsFrom: undefined,
   };
 }
 

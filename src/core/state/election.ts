@@ -1,4 +1,12 @@
-import type { Attempt, Blocked, CatchUpRequest, PromoteRequest, RecruitReply, Refusal } from "../messages/nodes.js";
+import type {
+  Attempt,
+  Blocked,
+  CatchUpRequest,
+  PromoteRequest,
+  RecruitReply,
+  Refusal,
+  WalEvidence,
+} from "../messages/nodes.js";
 import type { RegionEvidence } from "../messages/region_evidence.js";
 import type { Policy } from "../ruleset/policy.js";
 import type { Incarnation, NodeId, NodeIdentity, Ruleset, RulesetNumber, RulesetRecord } from "../ruleset/ruleset.js";
@@ -73,7 +81,7 @@ export interface Promoting {
 }
 
 /** One node's reply in a recruitment. */
-export interface NodeReply extends RegionEvidence {
+export interface NodeReply extends RegionEvidence, WalEvidence {
   readonly id: NodeId;
   readonly incarnation: Incarnation;
   readonly position: Position;
@@ -84,6 +92,8 @@ export interface NodeReply extends RegionEvidence {
   readonly walFrom?: Lsn;
   /** Set if replay has reached only this LSN. The rulesets may then be older than the position. */
   readonly replayLsn?: Lsn;
+  /** `Durable.restoreTerm`, which only a status reports. */
+  readonly restoreTerm?: Term | undefined;
   readonly initial: string;
   /**
    * The node is in no ruleset known to the coordinator. Its reply proves that data exists, but does not count
@@ -117,6 +127,8 @@ export interface ForceRemoval {
   readonly policy: Policy | null;
   /** Observers do not count toward the quorum, but one may have the newest remaining WAL. */
   readonly observers: readonly NodeId[];
+  /** The witnesses whose WAL the operator has agreed to lose, if no data node can fetch it. */
+  readonly stranded?: readonly NodeId[] | undefined;
 }
 
 /** A catch-up that failed because of the source (WAL removed, or unreachable) or the candidate. */

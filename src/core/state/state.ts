@@ -147,6 +147,8 @@ export interface PendingRecruit {
 }
 
 export interface Following {
+  /** The term of the latest forced removal in the leader's history. */
+  readonly removalTerm?: Term | undefined;
   readonly term: Term;
   readonly attempt: Attempt;
   readonly leader: NodeId;

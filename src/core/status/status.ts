@@ -32,7 +32,14 @@ import { regionEvidence } from "../view/region_evidence.js";
 import { relayStatusOf } from "../view/relays.js";
 import { isRelocating, missingConfirmations, ONLY_COPY } from "../view/relocation.js";
 import { restoredDataProblems } from "../view/restored_data.js";
-import { bootstrapText, hasLostData, hasLostRulesets, hasVote, isBootstrapDisabled } from "../view/self.js";
+import {
+  bootstrapText,
+  hasLostData,
+  hasLostRulesets,
+  hasVote,
+  isBootstrapDisabled,
+  walEvidence,
+} from "../view/self.js";
 import { withoutSqlProblems } from "../view/without_sql.js";
 import { TERM_NONE } from "../wal/position.js";
 import { configDriftProblems } from "./config_drift.js";
@@ -145,7 +152,7 @@ export function buildStatus(state: State, before?: NodeStatus): NodeStatus {
   if (postgres.unreached.length > 0) status.unreached = postgres.unreached;
   if (volatile.progress.probes.connect !== null) status.cannotConnect = true;
   if (volatile.progress.probes.flush !== null) status.cannotFlush = true;
-  return Object.assign(status, findings, relayStatusOf(state), regionEvidence(state));
+  return Object.assign(status, findings, relayStatusOf(state), regionEvidence(state), walEvidence(state));
 }
 
 function reuseIfUnchanged<T extends object | null>(before: T | undefined, now: T): T {
@@ -280,9 +287,10 @@ function describeRenamed(self: NodeId, { cluster, node }: OtherName): string {
   );
 }
 
-function describeIncompleteRewind({ volatile: { postgres, rejoin } }: State): string {
+function describeIncompleteRewind({ durable, volatile: { postgres, rejoin } }: State): string {
   const [now, percent] = [postgres.op?.what === "rewind", rejoin?.percent ?? 0];
   const what = now ? `rewind in progress (${percent}%)` : "a rewind of the data directory did not finish";
+  if (durable.rewindsFrom !== undefined) return `${what}; this node counts in elections, but cannot become leader`;
   return `${what}; this node votes again after catching up with a leader`;
 }
 

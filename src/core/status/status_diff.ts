@@ -50,6 +50,8 @@ const FIELDS: { readonly [K in Exclude<keyof NodeStatus, keyof Findings>]-?: Fie
   position: { paced: ({ lsn }) => lsn },
   rulesets: { shown: ({ length }) => length },
   voter: IMMEDIATE,
+  rewindsFrom: { acted: (position) => position?.lsn },
+  history: { paced: (history) => history?.timeline },
   whyNot: DELAYED,
   postgres: DELAYED,
   ledUntil: IMMEDIATE,

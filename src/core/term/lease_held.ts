@@ -17,7 +17,7 @@ import type { Leading } from "../state/leading.js";
 import type { AwaitedLease, LeaseState, ReceivedLease } from "../state/lease.js";
 import type { State } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
-import { isNonVoter } from "../view/peers.js";
+import { isUncounted } from "../view/peers.js";
 import { TERM_NONE } from "../wal/position.js";
 
 export interface Holder {
@@ -83,7 +83,7 @@ export function mustFenceAtMs(state: State, rulesets: readonly Ruleset[]): numbe
   const { received } = volatile.lease;
   const { incarnation } = durable;
   // A node that has lost a promise may have helped to elect another leader.
-  const doubted = Object.keys(received).filter((id) => isNonVoter(lookUp(volatile.peers, id)));
+  const doubted = Object.keys(received).filter((id) => isUncounted(lookUp(volatile.peers, id)));
   const last = fenceDeadlineCache.get(received);
   if (
     last?.config === config &&

@@ -80,3 +80,8 @@ export function reportedIncarnation(ctx: StepContext, id: NodeId): Incarnation |
   const peer = lookUp(ctx.volatile.peers, id);
   return isFresh(ctx.state(), peer) ? peer.status.incarnation : undefined;
 }
+
+/** Like `isNonVoter`, except that a position-only vote counts. */
+export function isUncounted(peer: Peer | undefined): boolean {
+  return peer?.status?.rewindsFrom === undefined ? isNonVoter(peer) : peer.lostPromise;
+}

@@ -15,8 +15,10 @@ export function regionEvidence(state: State): RegionEvidence {
 }
 
 /** Every leader's first record is a ruleset, so one of the removal's term or a later one shows the outcome. */
-export function pendingRemoval({ durable: { removal }, volatile }: State): readonly NodeId[] | undefined {
+export function pendingRemoval({ durable: { removal, rewindsFrom }, volatile }: State): readonly NodeId[] | undefined {
   if (removal === undefined) return undefined;
+  // A position-only vote has no rulesets that would show the outcome.
+  if (rewindsFrom !== undefined) return removal.nodes;
   const replayedTerm = effectiveRulesetsOf(volatile.postgres.rulesets)?.newestNumber.term ?? TERM_NONE;
   return replayedTerm < removal.term ? removal.nodes : undefined;
 }

@@ -2,10 +2,11 @@
  * What this node's state file and data allow: whether it votes, whether it bootstraps, and whose messages it rejects.
  */
 
-import type { Sender } from "../messages/nodes.js";
+import type { Sender, WalEvidence } from "../messages/nodes.js";
 import { BOOTSTRAP_DISABLED, initialRulesetText, withBootstrapHold } from "../ruleset/ruleset.js";
 import type { State } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
+import { TERM_FIRST } from "../wal/position.js";
 import { isRelocating } from "./relocation.js";
 
 /** Whether data that may have counted toward a quorum is missing. The node then neither votes nor follows. */
@@ -17,6 +18,16 @@ export function hasLostData(state: Pick<State, "durable" | "volatile">): boolean
 export function hasVote(state: State): boolean {
   const { nonVoter, givenUp: forceRemoved } = state.durable;
   return !nonVoter && forceRemoved !== true && !isRelocating(state) && !hasLostData(state) && !hasLostRulesets(state);
+}
+
+export function walEvidence(state: State): WalEvidence {
+  const { rewindsFrom, nonVoter, givenUp } = state.durable;
+  const isExcluded = givenUp === true || isRelocating(state);
+  if (rewindsFrom !== undefined && nonVoter && !isExcluded) return { rewindsFrom };
+  const { finalPosition, rejoinOptions } = state.volatile.postgres;
+  const history = rejoinOptions?.history;
+  if (history === undefined || history.timeline < TERM_FIRST) return {};
+  return history.timeline === finalPosition?.position.timeline ? { history } : {};
 }
 
 /**

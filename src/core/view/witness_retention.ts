@@ -6,17 +6,24 @@ import { isFresh } from "./peers.js";
 
 /**
  * The lowest last reported LSN of any data node. A witness retains WAL from there. Null if a data node has never
- * reported its position.
+ * reported its position, or while this witness follows no leader: a data node with a higher LSN may have diverged.
  */
 export function lowestDataNodeLsn({ config, volatile }: State): Lsn | null {
   const rules = effectiveRulesetsOf(volatile.postgres.rulesets);
+  const history = volatile.following?.ready?.history;
+  if (history === undefined || volatile.postgres.receiver === null) return null;
   let lowest: Lsn | null = null;
   for (const { cohort: members } of rules?.all ?? [])
     for (const { id, incarnation, witness } of members) {
       if (witness === true || id === config.self) continue;
       const status = lookUp(volatile.peers, id)?.status ?? null;
       if (status === null || status.incarnation !== incarnation) return null;
-      const lsn = status.flushLsn ?? status.position.lsn;
+      const reported = status.flushLsn ?? status.position.lsn;
+      // WAL of an earlier timeline is shared only up to the branch point.
+      const { timeline } = status.position;
+      const branch =
+        timeline < history.timeline ? history.ancestors.filter((a) => a.timeline <= timeline).at(-1) : undefined;
+      const lsn = branch !== undefined && branch.end < reported ? branch.end : reported;
       if (lowest === null || lsn < lowest) lowest = lsn;
     }
   return lowest;

@@ -70,6 +70,7 @@ export const forceRemoveRequest = codec(
         nodes: listOf(nodeId, WIRE_LIMITS.members),
         policy: orNull(policy),
         archivedTimeline: orAbsent(term),
+        stranded: orEmpty(listOf(nodeId, WIRE_LIMITS.members)),
         deadlineMs: requestTimeout,
         cause: text,
       },

@@ -117,6 +117,8 @@ const answer = message<RecruitReply, pb.RecruitAnswer>({
   removes: orEmpty(listOf(nodeId, WIRE_LIMITS.members)),
   position,
   rulesets: records,
+  history: orAbsent(history),
+  rewindsFrom: orAbsent(position),
   voter: flag,
   incarnation: token,
   systemIdentifier: orNull(systemIdentifier),

@@ -29,7 +29,7 @@ import {
 } from "./kinds.js";
 import { WIRE_LIMITS } from "./limits.js";
 import { allSeen, leaseAsk, leaseGrant, missingNodes, move, promises } from "./promises.js";
-import { records } from "./rulesets.js";
+import { history, records } from "./rulesets.js";
 import { arranged, type Kind, listOf, message, named, orAbsent, orEmpty, orNull } from "./table.js";
 
 const blocked = message<Blocked, pb.Blocked>({ code: name, reason: text, missing: missingNodes, nextStep: text });
@@ -83,6 +83,8 @@ export const status = message<NodeStatus, pb.NodeStatus>({
   streaming: flag,
   position,
   rulesets: records,
+  history: orAbsent(history),
+  rewindsFrom: orAbsent(position),
   voter: flag,
   whyNot: orNull(text),
   postgres: enumOf(pb.PostgresState),

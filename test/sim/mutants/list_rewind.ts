@@ -3,7 +3,7 @@ import type { Mutant } from "./mutant.js";
 const REWIND = "src/core/standby/rewind.ts";
 const DAMAGED_WAL = "src/core/standby/damaged_wal.ts";
 
-/** Guards of a rewind: the loss of the vote, the preconditions, and the data that an interrupted rewind leaves. */
+/** Guards of a rewind: the position-only vote, the preconditions, and the data that an interrupted rewind leaves. */
 export const REWIND_MUTANTS: readonly Mutant[] = [
   {
     name: "votes-during-rewind",
@@ -14,13 +14,52 @@ export const REWIND_MUTANTS: readonly Mutant[] = [
     script: "rewind_crashes.txt",
   },
   {
-    name: "votes-immediately-after-rewind",
-    file: REWIND,
-    find: '  ctx.setPostgres({ data: "present", process: "stopped", finalPosition: null });\n',
-    replace:
-      '  ctx.setPostgres({ data: "present", process: "stopped", finalPosition: null });\n  ctx.promise({ nonVoter: false });\n',
-    why: "A rewound node votes again only after flushing all WAL that its leader had reported (docs/development/protocol.md#rejoining)",
-    script: "rewound_and_votes_again_late.txt",
+    name: "rewind-loses-vote",
+    file: "src/core/standby/rewind.ts",
+    find: "keepPositionOnlyVote(ctx, old);",
+    replace: "",
+    why: "A rewinding node keeps its vote (docs/development/protocol.md#votes-during-a-rewind)",
+    script: "rewind_keeps_vote.txt",
+  },
+  {
+    name: "rewind-position-ignored",
+    file: "src/core/proposal/decide.ts",
+    find: ".filter((a) => comparePositions(a.rewindsFrom, position) <= 0)",
+    replace: "",
+    why: "A position-only vote counts only at or beyond its position (docs/development/protocol.md#votes-during-a-rewind)",
+    script: "rewind_keeps_vote.txt",
+  },
+  {
+    name: "rewind-position-outlives-rewind",
+    file: "src/core/standby/reports.ts",
+    find: "  endPositionOnlyVote(ctx, position);\n",
+    replace: "",
+    why: "A position-only vote ends before the node streams (docs/development/protocol.md#votes-during-a-rewind)",
+    script: "rewound_and_votes_again.txt",
+  },
+  {
+    name: "rewind-position-copied",
+    file: "src/core/acceptor/relocation.ts",
+    find: "dropPositionOnlyVote(ctx);",
+    replace: "",
+    why: "A copied state file has no position-only vote (docs/development/protocol.md#votes-during-a-rewind)",
+    script: "rewind_keeps_vote.txt",
+  },
+  {
+    name: "rewind-position-not-covered",
+    file: "src/core/standby/standby_manager.ts",
+    find: "? rewindsFrom :",
+    replace: "? POSITION_EMPTY :",
+    why: "A clone after a failed rewind covers the old position (docs/development/protocol.md#votes-during-a-rewind)",
+    script: "rewind_keeps_vote.txt",
+  },
+  {
+    name: "rewind-grants-ignored",
+    file: "src/core/view/peers.ts",
+    find: "isNonVoter(peer) : peer.lostPromise",
+    replace: "isNonVoter(peer) : true",
+    why: "The lease grants of a rewinding node count (docs/development/protocol.md#votes-during-a-rewind)",
+    script: "rewind_keeps_vote.txt",
   },
   {
     name: "rewinds-before-checkpoint",

@@ -31,6 +31,8 @@ export class Facts {
   private readonly sent = new Set<string>();
   private readonly received: ReceivedResponse[] = [];
   private readonly restoreTerms = new Set<Term>();
+  /** The terms of forced removals in which an operator agreed to lose the WAL of a witness. */
+  private readonly strandingTerms = new Set<Term>();
   private readonly promised = new Map<string, Term>();
 
   observe(before: State, after: State, event: Event, effects: readonly Effect[]): void {
@@ -45,6 +47,9 @@ export class Facts {
     if (leading?.stage === "established" && leading.history !== null)
       this.observeLeader(who, leading.history, leading.quorumLsn);
     if (after.durable.restoreTerm !== undefined) this.restoreTerms.add(after.durable.restoreTerm);
+    const { election, leaderTransfer } = after.volatile;
+    const isForced = election.stage === "promoting" && election.request.givenUp !== undefined;
+    if (isForced && leaderTransfer?.forceRemoval?.stranded !== undefined) this.strandingTerms.add(election.term);
     this.promised.set(who, after.durable.promise.term);
     this.observeResponses(who, after, event, effects);
   }
@@ -102,11 +107,12 @@ export class Facts {
     return [...twice(this.began, "started a promotion in"), ...twice(led, "were established in")];
   }
 
-  /** I1 and I2: every leader's history contains the WAL decided in earlier terms, unless a restore replaced it. */
+  /** I1 and I2: every leader's history contains the WAL decided in earlier terms, unless an operator discarded it. */
   private histories(): string[] {
     const all = [...this.established.values()].flat();
-    const isReplaced = ({ term }: Established, { ancestors }: History) =>
-      ancestors.some(({ timeline }) => timeline > term && this.restoreTerms.has(timeline));
+    const isReplaced = ({ term }: Established, history: History) =>
+      [history, ...history.ancestors].some(({ timeline }) => timeline > term && this.strandingTerms.has(timeline)) ||
+      history.ancestors.some(({ timeline }) => timeline > term && this.restoreTerms.has(timeline));
     return all.flatMap((later) =>
       all
         .filter((earlier) => earlier.term < later.term && !contains(later.history, earlier.decided))

@@ -322,16 +322,19 @@ export class Postgres {
     const target = byRecord ? towards(replayed, flushed, 1) : flushed;
     let us = byRecord ? this.replayUsUpTo(target) : machine.rng.between(replayUs[0], replayUs[1]);
     if (!world.network.faultsDisabled && machine.rng.chance(replayStalls)) us += machine.rng.below(detectMs * 2000);
-    us = Math.max(us, this.stalledUntilUs - world.nowUs);
-    // The per-byte rate already reflects the machine's speed.
-    this.wait(byRecord ? us : machine.slow(us), () => {
+    const finish = (): void => {
+      // A stall is polled, because a repair ends it early.
+      const stalledUs = this.stalledUntilUs - world.nowUs;
+      if (stalledUs > 0) return this.wait(Math.min(stalledUs, detectMs * 250), finish);
       this.replaying = false;
       this.replayed = target;
       this.hotStandby.replayed();
       world.standbyReads.replayed(this);
       this.operations.replayedTo();
       this.replay();
-    });
+    };
+    // The per-byte rate already reflects the machine's speed.
+    this.wait(byRecord ? us : machine.slow(us), finish);
   }
 
   /** Whether replay time is proportional to the amount of WAL. A witness replays nothing. */

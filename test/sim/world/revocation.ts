@@ -4,7 +4,6 @@ import { markCaughtUp } from "../checks/lease_coverage.js";
 import { CATCH_UP_SUFFIX, hasRemovedWal } from "./admission.js";
 import type { Range } from "./operation_queue.js";
 import { FOLLOW, OperationQueue } from "./operation_queue.js";
-import type { Postgres } from "./postgres.js";
 import { parseSyncStandbyNames } from "./postgres.js";
 import { holds, lsnOf, sameTip } from "./wal.js";
 import { walFromOf } from "./witness_wal.js";
@@ -18,11 +17,6 @@ const KILL: Range = [1_000, 20_000];
 const SESSIONS: ReadonlySet<string> = new Set(["write_record", "set_client_access", "set_names", "set_followers"]);
 
 type Revocation = Extract<PostgresAction, { kind: "revoke" }>;
-
-function rejoinOptionsOf(postgres: Postgres) {
-  const means = postgres.rewind.rejoinOptions();
-  return means === undefined ? {} : { rejoinOptions: means };
-}
 
 /** Operations that end with replication stopped or PostgreSQL terminated: revocation, catch-up and fencing. */
 export abstract class RevocationOperations extends OperationQueue {
@@ -154,8 +148,8 @@ export abstract class RevocationOperations extends OperationQueue {
       clientAccess: postgres.clientAccess,
       ...postgres.walTail.reportFields,
       ...postgres.walTail.receivedMore,
-      ...rejoinOptionsOf(postgres),
       ...postgres.hotStandby.stopped(),
+      rejoinOptions: postgres.rewind.rejoinOptions(),
       ...walFromOf(postgres),
     } as const;
   }

@@ -1,8 +1,9 @@
 import type { RejoinOptions } from "../../../src/core/messages/postgres_facts.js";
+import { historyOfTimeline } from "../../../src/core/wal/history.js";
 import type { Postgres } from "./postgres.js";
 import type { Rng } from "./prng.js";
 import type { Tip } from "./wal.js";
-import { commonAncestor, holds, positionOf, recordsBetween } from "./wal.js";
+import { commonAncestor, historyOf, holds, positionOf, recordsBetween } from "./wal.js";
 
 /**
  * Base duration of a rewind: comparing source and target, and the minimum copy
@@ -21,6 +22,8 @@ const POLL_US = 50_000;
 export class RewindJob {
   /** Whether the on-disk marker of an incomplete rewind exists. */
   isIncomplete = false;
+  /** The WAL that the last rewind overwrote. */
+  overwritten: Tip | null = null;
   /** The timeline of the newest checkpoint in the WAL. */
   checkpointTimeline = 0n;
   private readonly rng: Rng;
@@ -36,10 +39,12 @@ export class RewindJob {
     return this.postgres.machine.world;
   }
 
-  rejoinOptions(): RejoinOptions | undefined {
+  rejoinOptions(): RejoinOptions {
     const { dataBytes } = this.world.config;
-    if (dataBytes === 0) return undefined;
-    return { bytes: dataBytes, noRewind: this.installed ? null : "there is no pg_rewind" };
+    const { flushed, machine } = this.postgres;
+    const history = flushed === null ? undefined : historyOfTimeline(historyOf(flushed), positionOf(flushed).timeline);
+    if (dataBytes === 0 || machine.witness) return { bytes: null, noRewind: null, history };
+    return { bytes: dataBytes, noRewind: this.installed ? null : "there is no pg_rewind", history };
   }
 
   /** Reports the checkpoint. This costs an extra message, so only runs with rewinds do it. */
@@ -85,6 +90,7 @@ export class RewindJob {
     const records = fork === null ? 0 : recordsBetween(fork, before) + recordsBetween(fork, sourceTip);
     world.restores.discarding(postgres.machine, sourceTip);
     // From here on, the old data is being overwritten.
+    this.overwritten = before;
     postgres.flushed = null;
     const poll = (leftUs: number) => {
       step(Math.min(leftUs, POLL_US), () => {

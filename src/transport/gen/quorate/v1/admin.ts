@@ -165,6 +165,7 @@ export interface GiveUpRequest {
   deadlineMs: number;
   cause: string;
   archivedTimeline?: bigint | undefined;
+  stranded: string[];
 }
 
 export interface AdoptRequest {
@@ -2072,7 +2073,15 @@ export const HandoverRequest: MessageFns<HandoverRequest> = {
 };
 
 function createBaseGiveUpRequest(): GiveUpRequest {
-  return { envelope: undefined, nodes: [], policy: undefined, deadlineMs: 0, cause: "", archivedTimeline: undefined };
+  return {
+    envelope: undefined,
+    nodes: [],
+    policy: undefined,
+    deadlineMs: 0,
+    cause: "",
+    archivedTimeline: undefined,
+    stranded: [],
+  };
 }
 
 export const GiveUpRequest: MessageFns<GiveUpRequest> = {
@@ -2097,6 +2106,9 @@ export const GiveUpRequest: MessageFns<GiveUpRequest> = {
         throw new globalThis.Error("value provided for field message.archivedTimeline of type uint64 too large");
       }
       writer.uint32(880).uint64(message.archivedTimeline);
+    }
+    for (const v of message.stranded) {
+      writer.uint32(1442).string(v!);
     }
     return writer;
   },
@@ -2160,6 +2172,14 @@ export const GiveUpRequest: MessageFns<GiveUpRequest> = {
             }
 
             message.archivedTimeline = reader.uint64() as bigint;
+            continue;
+          }
+          case 180: {
+            if (tag !== 1442) {
+              break;
+            }
+
+            message.stranded.push(reader.string());
             continue;
           }
         }

@@ -432,6 +432,8 @@ export interface NodeStatus {
   acceptsRelay: boolean;
   restarted: boolean;
   removes: string[];
+  history: History | undefined;
+  rewindsFrom: Position | undefined;
   restoreTerm?: bigint | undefined;
   cannotConnect: boolean;
   cannotFlush: boolean;
@@ -3632,6 +3634,8 @@ function createBaseNodeStatus(): NodeStatus {
     acceptsRelay: false,
     restarted: false,
     removes: [],
+    history: undefined,
+    rewindsFrom: undefined,
     restoreTerm: undefined,
     cannotConnect: false,
     cannotFlush: false,
@@ -3845,6 +3849,12 @@ export const NodeStatus: MessageFns<NodeStatus> = {
     }
     for (const v of message.removes) {
       writer.uint32(818).string(v!);
+    }
+    if (message.history !== undefined) {
+      History.encode(message.history, writer.uint32(1442).fork()).join();
+    }
+    if (message.rewindsFrom !== undefined) {
+      Position.encode(message.rewindsFrom, writer.uint32(1450).fork()).join();
     }
     if (message.restoreTerm !== undefined) {
       if (BigInt.asUintN(64, message.restoreTerm) !== message.restoreTerm) {
@@ -4352,6 +4362,22 @@ export const NodeStatus: MessageFns<NodeStatus> = {
             }
 
             message.removes.push(reader.string());
+            continue;
+          }
+          case 180: {
+            if (tag !== 1442) {
+              break;
+            }
+
+            message.history = History.decode(reader, reader.uint32());
+            continue;
+          }
+          case 181: {
+            if (tag !== 1450) {
+              break;
+            }
+
+            message.rewindsFrom = Position.decode(reader, reader.uint32());
             continue;
           }
           case 69: {

@@ -94,6 +94,8 @@ export interface RecruitAnswer {
   restores: boolean;
   restarted: boolean;
   removes: string[];
+  history: History | undefined;
+  rewindsFrom: Position | undefined;
 }
 
 export interface RecruitResponse {
@@ -421,6 +423,8 @@ function createBaseRecruitAnswer(): RecruitAnswer {
     restores: false,
     restarted: false,
     removes: [],
+    history: undefined,
+    rewindsFrom: undefined,
   };
 }
 
@@ -479,6 +483,12 @@ export const RecruitAnswer: MessageFns<RecruitAnswer> = {
     }
     for (const v of message.removes) {
       writer.uint32(818).string(v!);
+    }
+    if (message.history !== undefined) {
+      History.encode(message.history, writer.uint32(1442).fork()).join();
+    }
+    if (message.rewindsFrom !== undefined) {
+      Position.encode(message.rewindsFrom, writer.uint32(1450).fork()).join();
     }
     return writer;
   },
@@ -622,6 +632,22 @@ export const RecruitAnswer: MessageFns<RecruitAnswer> = {
             }
 
             message.removes.push(reader.string());
+            continue;
+          }
+          case 180: {
+            if (tag !== 1442) {
+              break;
+            }
+
+            message.history = History.decode(reader, reader.uint32());
+            continue;
+          }
+          case 181: {
+            if (tag !== 1450) {
+              break;
+            }
+
+            message.rewindsFrom = Position.decode(reader, reader.uint32());
             continue;
           }
         }

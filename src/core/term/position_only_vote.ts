@@ -1,0 +1,15 @@
+/** The vote that a node keeps while it has no data to read it from (docs/development/protocol.md#votes-during-a-rewind). */
+
+import type { StepContext } from "../state/step_context.js";
+import { hasVote } from "../view/self.js";
+import type { Position } from "../wal/position.js";
+
+/** A non-voter's position does not bound what it acknowledged. */
+export function keepPositionOnlyVote(ctx: StepContext, position: Position): void {
+  if (hasVote(ctx)) ctx.promise({ rewindsFrom: position });
+}
+
+/** Must precede anything through which this node, or another instance of it, may have acknowledged later WAL. */
+export function dropPositionOnlyVote(ctx: StepContext): void {
+  if (ctx.durable.rewindsFrom !== undefined) ctx.promise({ rewindsFrom: undefined });
+}
