@@ -91,6 +91,8 @@ export class Checker {
     if (request.givenUp !== undefined) this.world.forcedPromotions.chosen(request, at);
     this.chosen.push({ term: request.term, at });
     this.world.mark("chosen");
+    if (request.recruited.some((id) => this.world.machineById(id)?.postgres.rewind.isIncomplete))
+      this.world.mark("chosen_with_position_only_vote");
     if (machine.durable().promise.term > request.term) this.world.mark("chosen_though_outbid");
     if (this.decided !== null && this.decided.branch.timeline < request.term && !this.preserves(at))
       this.world.violate(

@@ -1,13 +1,16 @@
 import type { Ruleset } from "../../../src/core/ruleset/ruleset.js";
+import { statusOf } from "../../../src/core/status/status.js";
 import type { Machine } from "../world/machine.js";
 import type { World } from "../world/world.js";
-import { canParticipate, canVote, incarnationOf, mustElectLeader } from "./sufficient_sets.js";
+import { canVote, incarnationOf, isIntact, mustElectLeader } from "./sufficient_sets.js";
 
 /**
  * A run must end with this many failure detection timeouts without an election. Slow nodes take longer to start one.
  */
 const QUIET_DETECTS = 2;
 const QUIET_DETECTS_SLOW = 10;
+/** How often a run that has not converged checks whether its machines are still sufficient. */
+const RECHECK_US = 120_000_000;
 
 /**
  * I9: waits until a leader is established, writes are acknowledged, the others follow, and elections have stopped.
@@ -36,13 +39,16 @@ export function waitForConvergence(world: World, core: readonly Machine[], bound
     world.after(detectUs / 4, poll);
   };
   poll();
-  world.run(until, () => quietUntil > 0 && world.nowUs >= quietUntil);
+  const hasConverged = () => quietUntil > 0 && world.nowUs >= quietUntil;
+  const isOutgrown = () => !isIntact(world, core) && !mustElectLeader(world, core);
+  do world.run(Math.min(until, world.nowUs + RECHECK_US), hasConverged);
+  while (world.nowUs < until && !hasConverged() && !(isOutgrown() && reportsReason(core)));
   finished = true;
-  if (quietUntil > 0 && world.nowUs >= quietUntil) return true;
+  if (hasConverged()) return true;
   // The leader may have decided a ruleset that requires frozen machines while they still appeared connected.
-  if (!mustElectLeader(world, core)) {
-    const rewound = core.some((m) => canParticipate(m) && !canVote(m));
-    world.mark(rewound ? "core_without_a_rewound_vote" : "core_outgrown");
+  if (isOutgrown()) {
+    world.mark("core_outgrown");
+    waitForVerdict(world, core, boundUs);
     return false;
   }
   const states = core.map((m) => describeMachine(m)).join("; ");
@@ -50,6 +56,30 @@ export function waitForConvergence(world: World, core: readonly Machine[], bound
     "I9",
     `${core.map((m) => m.id).join(", ")} are sufficient, but did not converge within ${(until / 1e6).toFixed(0)} ` +
       `s: ${states}`,
+  );
+}
+
+/** A blocked cluster must report that for this many failure detection timeouts, without starting a term. */
+const BLOCKED_DETECTS = 12;
+
+/** I9 for machines that need not elect a leader: unless they have one, they report why, and stop holding elections. */
+export function waitForVerdict(world: World, set: readonly Machine[], boundUs: number): void {
+  const untilUs = world.nowUs + boundUs;
+  for (let steady = 0; steady < BLOCKED_DETECTS; ) {
+    if (world.nowUs > untilUs)
+      world.violate("I9", `no leader, and no steady report of the reason: ${set.map(describeMachine).join("; ")}`);
+    const term = highestTerm(set);
+    world.run(world.nowUs + world.detectMs * 1000);
+    steady = term === highestTerm(set) && (leaderOf(set) !== undefined || reportsReason(set)) ? steady + 1 : 0;
+  }
+  if (leaderOf(set) === undefined) world.mark("blocked_and_reported");
+}
+
+/** `quorate status` shows the `blocked` of any reachable node, and why each non-voter has no vote. */
+function reportsReason(set: readonly Machine[]): boolean {
+  const statuses = set.flatMap(({ loop }) => (loop === null ? [] : [statusOf(loop.state)]));
+  return (
+    statuses.some(({ blocked }) => blocked !== null) || statuses.every(({ voter, whyNot }) => !voter && whyNot !== null)
   );
 }
 
@@ -79,7 +109,7 @@ export function leaderOf(core: readonly Machine[]): Machine | undefined {
 }
 
 function follows(machine: Machine, leader: Machine, ruleset: Ruleset): boolean {
-  if (!canParticipate(machine)) return true;
+  if (!canVote(machine)) return true;
   const isMember = ruleset.cohort.some((m) => m.id === machine.id && m.incarnation === incarnationOf(machine));
   const { admitObservers, observers } = machine.world.config;
   const invited = [...observers, ...(leader.loop?.state.volatile.leading?.invited ?? [])];

@@ -3,7 +3,7 @@
 import type { Machine } from "../world/machine.js";
 import type { World } from "../world/world.js";
 import { waitForSettings } from "./cluster_settings.js";
-import { waitForConvergence } from "./convergence.js";
+import { waitForConvergence, waitForVerdict } from "./convergence.js";
 import { assertTimelyFailover } from "./failover_time.js";
 import { assertRegionLoss } from "./region_loss.js";
 import { assertFewTerms, staySlow } from "./slow_hosts.js";
@@ -13,6 +13,10 @@ import { assertFewTerms, staySlow } from "./slow_hosts.js";
  */
 const BOUND_DETECTS = 200;
 const BOUND_US = 300_000_000;
+
+function boundUsOf({ config }: World): number {
+  return Math.max(1, config.slowAtTheEnd) * (BOUND_US + BOUND_DETECTS * config.detectMs * 1000);
+}
 
 /** Repairs these machines and permanently partitions them from the others. */
 function heal(world: World, core: readonly Machine[]): void {
@@ -49,8 +53,7 @@ function heal(world: World, core: readonly Machine[]): void {
 export function assertProgress(world: World, core: readonly Machine[]): void {
   world.log(`--- healed: ${core.map((m) => m.id).join(", ")}; the others are frozen`);
   heal(world, core);
-  const slower = Math.max(1, world.config.slowAtTheEnd);
-  const boundUs = slower * (BOUND_US + BOUND_DETECTS * world.config.detectMs * 1000);
+  const boundUs = boundUsOf(world);
   if (!waitForConvergence(world, core, boundUs)) return;
   world.mark("progress_after_healing");
   if (world.settings.enabled && !waitForSettings(world, core, boundUs)) return;
@@ -89,4 +92,12 @@ export function assertNoCommits(world: World, few: readonly Machine[]): void {
   if (writes.some((write) => world.clients.ledger[write] === "acknowledged"))
     world.violate("I9", `${few.map((m) => m.id).join(", ")} acknowledged a write without a quorum`);
   world.mark("silence_without_a_core");
+  waitForVerdict(world, few, boundUsOf(world));
+}
+
+/** Repairs machines that need not elect a leader. They must report why they do not. */
+export function assertVerdict(world: World, set: readonly Machine[]): void {
+  world.log(`--- healed without a possible candidate: ${set.map((m) => m.id).join(", ")}`);
+  heal(world, set);
+  waitForVerdict(world, set, boundUsOf(world));
 }

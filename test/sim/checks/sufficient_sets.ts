@@ -12,23 +12,29 @@ import type { World } from "../world/world.js";
 import type { Leader } from "./oracle.js";
 import { hasQuorum, isRevoked, rulesetsInEffect } from "./oracle.js";
 
-/** Whether the machine is a voter. After a rewind, it regains its vote only when it has caught up. */
+/** Only injected damage costs a machine its vote: a lost state file, lost data, or a snapshot until it has caught up. */
 export function canVote(machine: Machine): boolean {
-  return canParticipate(machine) && machine.disk?.nonVoter !== true;
-}
-
-/** Whether the machine can participate again, having lost neither its state file nor its data. */
-export function canParticipate(machine: Machine): boolean {
   if (machine.stateTorn || machine.refused !== null || !hasCaughtUp(machine)) return false;
   if (machine.disk === null) return true;
-  return machine.disk.founding !== 0n || machine.postgres.hasData || !machine.disk.hadData;
+  return (
+    !machine.damaged ||
+    isRewinding(machine) ||
+    machine.disk.founding !== 0n ||
+    machine.postgres.hasData ||
+    !machine.disk.hadData
+  );
+}
+
+/** Whether a rewind has begun and not succeeded. The machine then votes, but is neither candidate nor source. */
+function isRewinding({ postgres, loop }: Machine): boolean {
+  return postgres.rewind.isIncomplete || loop?.state.volatile.postgres.data === "rewind_incomplete";
 }
 
 /**
  * Whether these machines must be able to elect a leader once repaired and connected. Considers both their flushed WAL
  * and the WAL that they are about to flush.
  */
-export function mustElectLeader(world: World, set: readonly Machine[]): boolean {
+export function mustElectLeader(world: World, set: readonly Machine[], canFetch = canCatchUp): boolean {
   const voters = set.filter(canVote);
   // The current leader continues its ruleset change, and a decided marker is final.
   const targetRulesets = voters.flatMap((m) => {
@@ -37,8 +43,8 @@ export function mustElectLeader(world: World, set: readonly Machine[]): boolean 
   });
   return (
     targetRulesets.every((ruleset) => voters.some((candidate) => suffices(ruleset, candidate, voters, true))) &&
-    mustElectLeaderWith(world, voters, (m) => m.postgres.flushed) &&
-    mustElectLeaderWith(world, voters, (m) => m.postgres.pending)
+    mustElectLeaderWith(world, voters, (m) => m.postgres.flushed, canFetch) &&
+    mustElectLeaderWith(world, voters, (m) => m.postgres.pending, canFetch)
   );
 }
 
@@ -48,26 +54,31 @@ type WalOf = (machine: Machine) => Tip | null;
  * Whether one of the machines can lead, given the rulesets in its own WAL or in a WAL that it catches up with, and the
  * votes of machines that are not ahead of it.
  */
-function mustElectLeaderWith(world: World, voters: readonly Machine[], walOf: WalOf): boolean {
-  const withRulesets = voters.filter((m) => rulesetsOf(walOf(m)).length > 0);
+function mustElectLeaderWith(
+  world: World,
+  voters: readonly Machine[],
+  walOf: WalOf,
+  canFetch: typeof canCatchUp,
+): boolean {
+  const withRulesets = voters.filter((m) => !isRewinding(m) && rulesetsOf(walOf(m)).length > 0);
   if (withRulesets.length === 0) {
-    // No WAL contains a ruleset. Bootstrap requires all initial members, none of which may have had data before.
+    // No WAL contains a ruleset. Bootstrap requires all initial members, none of which may have had a ruleset before.
     const initialMembers = voters.filter((m) => world.initial.nodes.some((n) => n.id === m.id));
     return (
       initialMembers.length === world.initial.nodes.length &&
-      voters.every((m) => m.incarnations <= 1 && m.disk?.hadData !== true)
+      voters.every((m) => m.incarnations <= 1 && (m.disk?.hadData !== true || m.disk.adopting != null))
     );
   }
   return withRulesets.some((source) => {
     const own = positionOf(walOf(source));
-    const notNewer = voters.filter((m) => !isNewer(positionOf(walOf(m)), own));
+    const notNewer = voters.filter(
+      (m) => !isNewer(positionOf(walOf(m) ?? (isRewinding(m) ? m.postgres.rewind.overwritten : null)), own),
+    );
     // An election never uses an observer's WAL.
     const isMember = rulesetsInEffect(rulesetsOf(walOf(source))).some(({ cohort: members }) =>
       members.some(({ id }) => id === source.id),
     );
-    const candidates = notNewer.filter(
-      (m) => m === source || (isMember && canCatchUp(m, walOf(m), walOf(source)) && retainsWalFor(source, m, walOf(m))),
-    );
+    const candidates = notNewer.filter((m) => m === source || (isMember && canFetch(m, source, walOf)));
     if (needsConfirmation(rulesetsInEffect(rulesetsOf(walOf(source))), notNewer)) return false;
     return candidates.some((candidate) =>
       rulesetsInEffect(rulesetsOf(walOf(source))).every((ruleset, i, all) =>
@@ -90,16 +101,15 @@ function needsConfirmation(rulesets: readonly Ruleset[], voters: readonly Machin
   );
 }
 
-/** A candidate can catch up only if its WAL is a prefix of the source's, and not across the term of a restore. */
-function canCatchUp({ disk }: Machine, log: Tip | null, source: Tip | null): boolean {
-  const restoreTerm = disk?.restoreTerm ?? 0n;
-  if (positionOf(log).timeline < restoreTerm && restoreTerm <= positionOf(source).timeline) return false;
-  return log !== null && rulesetsOf(log).length > 0 && holds(source, log);
-}
-
-/** Whether the source still retains the WAL that the candidate is missing. */
-function retainsWalFor(source: Machine, candidate: Machine, log: Tip | null): boolean {
-  if (log === null) return false;
+/**
+ * Whether the candidate's WAL is a prefix of the source's, the source retains the rest, and no restore lies between them.
+ * A set that fails only for this reason must report it (`chooseStranded`).
+ */
+function canCatchUp(candidate: Machine, source: Machine, walOf: WalOf): boolean {
+  const [log, newest] = [walOf(candidate), walOf(source)];
+  if (log === null || isRewinding(candidate) || rulesetsOf(log).length === 0 || !holds(newest, log)) return false;
+  const restoreTerm = candidate.disk?.restoreTerm ?? 0n;
+  if (positionOf(log).timeline < restoreTerm && restoreTerm <= positionOf(newest).timeline) return false;
   const { replication, witnessWal } = source.postgres;
   return replication.slots.retainsWalFrom(candidate.id, lsnOf(log)) && witnessWal.covers(lsnOf(log));
 }
@@ -145,6 +155,14 @@ export function chooseCore(world: World): Machine[] | null {
   return core;
 }
 
+/** A set with enough votes for an election, in which no eligible machine can get the newest WAL. Null if there is none. */
+export function chooseStranded(world: World): Machine[] | null {
+  const { machines } = world;
+  const sets = Array.from({ length: 2 ** machines.length }, (_, mask) => machines.filter((m) => (mask >> m.index) & 1));
+  const stranded = sets.filter((set) => mustElectLeader(world, set, () => true) && !mustElectLeader(world, set));
+  return stranded.length === 0 ? null : world.rng("stranded").pick(stranded);
+}
+
 /** Removes random machines until the rest cannot acknowledge a commit. Null if none remain. */
 export function chooseTooFew(world: World): Machine[] | null {
   const rng = world.rng("too few");
@@ -173,4 +191,9 @@ function mayCommit(world: World, set: readonly Machine[]): boolean {
     const live = rulesetsInEffect(rulesetsOf(m.postgres.flushed));
     return live.some((ruleset) => set.some((by) => hasQuorum(ruleset, asLeader(by), inSet)));
   });
+}
+
+/** Whether these are all machines, and none has suffered permanent damage. */
+export function isIntact({ machines }: World, set: readonly Machine[]): boolean {
+  return machines.every((m) => set.includes(m) && !m.damaged);
 }

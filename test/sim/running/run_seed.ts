@@ -1,6 +1,6 @@
 import { isSettled } from "../checks/convergence.js";
-import { assertNoCommits, assertProgress } from "../checks/liveness.js";
-import { chooseCore, chooseTooFew } from "../checks/sufficient_sets.js";
+import { assertNoCommits, assertProgress, assertVerdict } from "../checks/liveness.js";
+import { chooseCore, chooseStranded, chooseTooFew, isIntact } from "../checks/sufficient_sets.js";
 import { Violation } from "../checks/violation.js";
 import type { Action } from "../schedule/action.js";
 import type { SimConfig } from "../schedule/config.js";
@@ -76,11 +76,18 @@ function play(world: World, schedule: readonly Action[]): void {
   world.adminRequests.resume();
   if (before === 0 && world.checker.established.size > 0) world.mark("bootstrapped_during_faults");
   if (ending === "too_few") {
+    const stranded = chooseStranded(world);
+    if (stranded !== null) {
+      world.mark("no_candidate_left");
+      return assertVerdict(world, stranded);
+    }
     const few = chooseTooFew(world);
     if (few !== null) assertNoCommits(world, few);
     return;
   }
-  const core = chooseCore(world);
-  if (core === null) world.mark("no_core_left");
-  else assertProgress(world, core);
+  // Without permanent damage, all machines together must recover from any state.
+  const core = chooseCore(world) ?? (isIntact(world, world.machines) ? world.machines : null);
+  if (core !== null) return assertProgress(world, core);
+  world.mark("no_core_left");
+  assertVerdict(world, world.machines);
 }

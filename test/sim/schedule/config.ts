@@ -6,7 +6,7 @@ import { type RegionLoss, withRegions } from "./regions.js";
 import { withArbitraryRulesets } from "./rulesets.js";
 
 /** Increment this when a seed generates a different run. Saved runs record the version in which they failed. */
-export const CONFIG_VERSION = 9;
+export const CONFIG_VERSION = 10;
 
 /** Probabilities are per million, times are in microseconds of virtual time, and ranges are inclusive. */
 export interface SimConfig {
@@ -336,23 +336,19 @@ function withFullDisks(config: SimConfig): SimConfig {
   return { ...config, faults: { ...config.faults, disk_full: rng.between(1, MAX_ACTIONS.disk_full) } };
 }
 
-/**
- * Half of the seeds that bootstrap under faults adopt an existing PostgreSQL. They exclude permanent damage, because
- * only one node has the newest WAL until a quorum has replicated it.
- */
+/** Half of the seeds that bootstrap under faults adopt an existing PostgreSQL, whose primary must be eligible. */
 function withAdoption(config: SimConfig): SimConfig {
   const rng = new Rng(config.seed, "before");
   if (config.founded || rng.below(2) === 0) return config;
-  const faults = { ...config.faults };
-  for (const kind of PERMANENT_KINDS) faults[kind] = 0;
   const { witnesses, neverLead, policy } = config;
+  // A generated policy has quorums only for the nodes that were eligible.
+  const wasEligible = ((witnesses | neverLead) & 1) === 0;
   return {
     ...config,
-    faults,
     adopted: true,
     witnesses: witnesses & ~1,
     neverLead: neverLead & ~1,
-    policy: typeof policy === "object" && "leaders" in policy ? "majority" : policy,
+    policy: wasEligible ? policy : "majority",
   };
 }
 
@@ -400,9 +396,10 @@ export const FEATURE_DEFAULTS = {
   leaderFaults: [],
 } as const satisfies Partial<SimConfig>;
 
+/** Most seeds use both leases and progress monitoring, as production does. */
 function withLeases(config: SimConfig): SimConfig {
   const rng = new Rng(config.seed, "leases");
-  if (rng.below(3) !== 0) return config;
+  if (rng.below(5) === 0) return config;
   // A shorter `detect` is too short for leases.
   const detectMs = rng.pick([1000, 1000, 1500, 3000]);
   const longer = detectMs / config.detectMs;
@@ -422,7 +419,7 @@ function withLeases(config: SimConfig): SimConfig {
     clocks,
     faults,
     leases: true,
-    progress: config.progress || rng.below(2) === 0,
+    progress: config.progress || rng.below(8) !== 0,
     loweredDetectMs: lowered ? 1000 : 0,
     loweredAfterUs: lowered ? rng.below(chaosUs) : 0,
     scenes: lowered ? [...scenes, "detect_lowered"] : scenes,
@@ -470,7 +467,7 @@ function withQuorumsPerLeader(config: SimConfig): SimConfig {
 function drawBase(seed: number): SimConfig {
   const rng = new Rng(seed, "config");
   const operators = new Rng(seed, "operators");
-  const founders = rng.pick([3, 3, 3, 4, 4, 5, 5, 6]);
+  const founders = rng.pick([2, 3, 3, 3, 3, 4, 4, 5, 5, 6]);
   const nodes = Math.min(MACHINES_MAX, founders + operators.pick([0, 0, 0, 1, 1, 2, 3]));
   const zoneCount = rng.between(1, 3);
   const detectMs = rng.pick([300, 300, 300, 600, 1000]);

@@ -311,7 +311,9 @@ function damage(
   kind: "data_lost" | "wiped" | "state_torn" | "restored",
   forUs: number,
 ): void {
-  if (machine.damaged || world.machines.some((m) => m.damaged)) {
+  // Adopted commits are on one disk until a quorum has replicated them.
+  const isUnreplicated = world.config.adopted && world.checker.established.size === 0;
+  if (isUnreplicated || world.machines.some((m) => m.damaged)) {
     world.mark("damage_left_out");
     return;
   }

@@ -63,7 +63,7 @@ export function withRegions(config: SimConfig): SimConfig {
     founders,
     zones: regions.map((_, i) => "abc"[i % 3] ?? NO_ZONE),
     observers: regions.length > founders && rng.below(2) === 0 ? [`n${regions.length}`] : [],
-    policy: POLICIES[manualFailover ? "two_eligible" : topology],
+    policy: hasWitness && rng.below(2) === 0 ? "majority" : POLICIES[manualFailover ? "two_eligible" : topology],
     witnesses: regionMask(members, THIRD),
     neverLead: topology === "standby_region" && !manualFailover ? regionMask(members, WEST) : 0,
     preferred: 0,

@@ -13,7 +13,9 @@ export function withArbitraryRulesets(config: SimConfig): SimConfig {
   const rng = new Rng(config.seed, "any rules");
   if (rng.below(3) !== 0) return config;
   const zones = config.zones.map((zone) => (rng.below(2) === 0 ? zone : rng.pick(["a", "b", "c", "c", NO_ZONE])));
-  const neverLead = rng.below(3) === 0 ? 1 << rng.below(config.founders) : 0;
+  const drawn = rng.below(3) === 0 ? 1 << rng.below(config.founders) : 0;
+  // Some node must be eligible.
+  const neverLead = (drawn | config.witnesses) === 2 ** config.founders - 1 ? 0 : drawn;
   const preferred = rng.below(3) === 0 ? 1 + rng.below(2 ** config.founders - 1) : 0;
   const members = zones.slice(0, config.founders).map(
     (zone, i): Member => ({

@@ -91,7 +91,7 @@ function divergedComesBack(rng: Rng, { nodes, detectMs, chaosUs }: SimConfig): A
     at: back + rng.below(600_000),
     kind,
     node: rng.pick([LEADER, rng.below(nodes)]),
-    forUs: detectUs,
+    forUs: detectUs * rng.pick([1, 8]),
   };
   return [
     ...isolation(at, forUs, 2 ** nodes - 1),
