@@ -70,3 +70,19 @@ test("superusers who take all connection slots keep their sessions, and client a
   clients.close();
   await expectSameLeader();
 });
+
+test.each(["pg_authid", "pg_class", "quorate.ruleset_history"])(
+  "a leader that dies with %s locked is replaced",
+  async (table) => {
+    const { cluster, leader, clients } = await onLeader();
+    // Waits until a follower has replayed the lock.
+    const flush = "select pg_logical_emit_message(true, 'test', '')";
+    const writer = await clients.run("set synchronous_commit = remote_apply", flush);
+    await clients.run(`begin; lock ${table}`);
+    await writer.query(flush);
+    await cluster.killNode(leader);
+    await cluster.untilLeader([leader]);
+    cluster.start(leader);
+    await cluster.untilHealthy();
+  },
+);

@@ -22,6 +22,7 @@ import { listRulesets } from "../rulesets/ruleset_table.js";
 import type { Instance } from "../server/instance.js";
 import { walsenderOptions } from "../server/timeouts.js";
 import { conninfo, TCP_KEEPALIVES } from "../session/conninfo.js";
+import { isLockTimeout } from "../session/runner.js";
 import { scramOnly } from "../session/scram_client.js";
 import { libpqTarget, type ServerAddress } from "../session/server_address.js";
 import type { Sources } from "../session/sources.js";
@@ -203,7 +204,12 @@ export class Following {
     if (fromFiles !== null)
       return { ...fromFiles, rejoinOptions: await this.rejoinCheck.optionsAt(fromFiles.position) };
     const stopped = await this.stopReplicationOnInstance(revocation);
-    const { facts, hasMoreWal, isUnread } = await this.factsOf(stopped);
+    const { facts, hasMoreWal, isUnread } = await this.factsOf(stopped).catch((error: unknown) => {
+      // After a restart, a server with a replayed lock votes from its WAL files.
+      if (isLockTimeout(error) || (error instanceof Error && isLockTimeout(error.cause)))
+        this.failedInstance = stopped.instance;
+      throw error;
+    });
     if (this.delayed.isActive) {
       backlog.recordWalEnd(stopped.position.lsn);
       return { ...facts, delayed: true };

@@ -18,6 +18,8 @@ const POLL_MS = 100;
 const POLLS_AT_END = 20;
 /** For a server that was blocked before. It searches for new WAL every 100 ms. */
 const POLLS_AT_NEW_END = 3;
+/** A start that lasts this much longer than hot standby took to begin is waiting for a replayed lock. */
+const POLLS_READY = 10;
 
 export interface WalOnDisk {
   readonly position: Position;
@@ -35,6 +37,7 @@ export class StartingServer {
   /** Whether the startup process has shown a segment in its title. */
   showsProgress = false;
   private readonly attempts = new AbortController();
+  private readyPolls = 0;
   private wasBlocked = false;
   private replayed: Lsn = 0n;
 
@@ -49,7 +52,12 @@ export class StartingServer {
     const settle = () => {
       this.isSettled = true;
     };
-    this.instance = start({ withoutListener: !hasListener, fenced: this.attempts.signal, onSpawned });
+    this.instance = start({
+      withoutListener: !hasListener,
+      fenced: this.attempts.signal,
+      onSpawned,
+      awaitsLocks: true,
+    });
     this.settled = this.instance.then(settle, settle);
   }
 
@@ -91,7 +99,9 @@ export class StartingServer {
     for (let polls = 0; polls < (this.wasBlocked ? POLLS_AT_NEW_END : POLLS_AT_END); ) {
       if (!(await this.outlasts(POLL_MS)) || isCancelled()) return false;
       const isReady = (await readPostmasterPid(this.dataDir))?.status === "ready";
-      polls = !isReady && this.seemsAtEnd(wal) ? polls + 1 : Math.max(0, polls - 4);
+      this.readyPolls = isReady ? this.readyPolls + 1 : 0;
+      const isOpeningSessions = isReady && this.readyPolls < POLLS_READY;
+      polls = !isOpeningSessions && this.seemsAtEnd(wal) ? polls + 1 : Math.max(0, polls - 4);
     }
     this.wasBlocked = this.showsProgress;
     if (this.showsProgress) return true;

@@ -13,6 +13,7 @@ import { fence, stopFast } from "./fence.js";
 import { IdentFile } from "./ident_file.js";
 import { readStartedAccess } from "./postmaster_record.js";
 import { socketsToSkip } from "./public_sockets.js";
+import { retryBlockedLogin, untilLocksReleased } from "./replayed_locks.js";
 import type { Running } from "./safe_start.js";
 import { safeStart } from "./safe_start.js";
 import type { SafeStartOptions } from "./start_options.js";
@@ -89,7 +90,11 @@ export class Instance extends EventEmitter<{ gone: [string]; reachable: [boolean
   private static async startOnce(options: InstanceOptions): Promise<Instance> {
     const running = await safeStart(options.start);
     try {
-      return new Instance(options, running, await openSessions(options, running));
+      const open = () => openSessions(options, running);
+      if (options.start.awaitsLocks !== true) return new Instance(options, running, await open());
+      const sessions = await retryBlockedLogin(open);
+      await untilLocksReleased(sessions.background);
+      return new Instance(options, running, sessions);
     } catch (error) {
       await fence({ dataDir: options.start.dataDir });
       throw error;

@@ -104,7 +104,8 @@ const DEADLINE_MS = 60_000;
 const NO_CHECKPOINT_DEADLINE_MS = 3_000;
 const COLLECTOR_EXIT_MS = 1_000;
 const POLL_MS = 5;
-const PROBE_TIMEOUT_MS = 1_000;
+/** A probe that waits for a replayed lock keeps its connection slot after the timeout. */
+const PROBE_TIMEOUT_MS = 10_000;
 
 /**
  * Normalizes the data directory and starts PostgreSQL as a standby without an upstream, with client access closed. No

@@ -45,6 +45,8 @@ export interface SafeStartOptions {
   readonly asPrimary?: boolean;
   /** Aborted by emergency fencing, which cannot kill a process that does not exist yet. The start then fails. */
   readonly fenced?: AbortSignal;
+  /** The start lasts while a replayed lock blocks the sidecar. The caller must supply WAL or promote the server. */
+  readonly awaitsLocks?: boolean;
   readonly onSpawned?: (postmasterPid: number) => void;
   /** Never empty. The default is a value that no follower satisfies. */
   readonly synchronousStandbyNames?: string;
