@@ -66,11 +66,12 @@ function powerCutOf(nodes: number): Fault {
   };
 }
 
-async function injectFaults(cluster: TestCluster, cutPower: CutPower, rng: Rng, count: number): Promise<void> {
+/** @param target the node that the first fault strikes. Default: a random one. */
+async function injectFaults(cluster: TestCluster, cutPower: CutPower, rng: Rng, count: number, target?: string) {
   for (let left = count; left > 0; left--) {
     const pauseMs = rng.between(0, rng.pick([50, 500, 3_000]));
     const [name, inject] = rng.pick(Object.entries(FAULTS));
-    const first = rng.below(cluster.ids.length);
+    const first = left === count && target !== undefined ? cluster.ids.indexOf(target) : rng.below(cluster.ids.length);
     const ids = [...cluster.ids.slice(first), ...cluster.ids.slice(0, first)];
     const durationMs = rng.between(0, rng.pick([20, 1_000, 4_000]));
     await delay(pauseMs);
@@ -114,7 +115,7 @@ describe(`random faults with seed ${SEED}`, () => {
       const sql = new AwkwardSql(cluster, new Rng(SEED + round, "awkward SQL"));
       onTestFinished(async () => void (await sql.stop()));
       for (let i = 0; i < ROUNDS_PER_CLUSTER; i++) {
-        await injectFaults(cluster, cutPower, rng, rng.between(1, 5));
+        await injectFaults(cluster, cutPower, rng, rng.between(1, 5), await cluster.untilLeader());
         await load.expectProgress();
       }
       await waitFor("each kind of SQL to complete", HEAL_MS, () => sql.hasRunAll);
