@@ -6,7 +6,7 @@ import type { SeedOutcome } from "./running/run_seed.js";
 import { runSeed } from "./running/run_seed.js";
 import type { Action } from "./schedule/action.js";
 import type { SimConfig } from "./schedule/config.js";
-import { drawConfig } from "./schedule/config.js";
+import { drawConfig, FEATURE_DEFAULTS } from "./schedule/config.js";
 import { REGION_LOSSES } from "./schedule/regions.js";
 import type { SavedRun } from "./schedule/saved_runs.js";
 import { readSavedRun, SCRIPTS, savedRuns, scriptText } from "./schedule/saved_runs.js";
@@ -91,6 +91,8 @@ describe.runIf(open.length > 0)("runs of known unfixed bugs still fail (move the
 describe("the model reproduces duplicate standby names (docs/development/postgres.md#trap-17)", () => {
   const config: SimConfig = {
     ...drawConfig(1),
+    ...FEATURE_DEFAULTS,
+    founders: 3,
     nodes: 3,
     zones: ["a", "b", "c"],
     policy: { at_least: 3 },
