@@ -59,7 +59,7 @@ describe("a diverged former leader rejoins with pg_rewind", NEEDS_REWIND, () => 
     await load.stopAndVerify();
   });
 
-  test.for(["survives", "is lost"])("is recloned after a kill during the rewind, if the leader %s", async (fate) => {
+  test.for(["survives", "dies"])("is recloned after a kill during the rewind, if the leader %s", async (fate) => {
     const cluster = shared();
     await untilCheckpointed(cluster);
     const load = await loadOn(cluster);
@@ -77,9 +77,9 @@ describe("a diverged former leader rejoins with pg_rewind", NEEDS_REWIND, () => 
     expect(existsSync(marker)).toBe(true);
     const clones = cluster.logEvents(victim, "cloning").length;
     const leader = await cluster.untilLeader([victim]);
-    if (fate === "is lost") await cluster.killNode(leader);
+    if (fate === "dies") await cluster.killNode(leader);
     cluster.start(victim);
-    if (fate === "is lost") {
+    if (fate === "dies") {
       expect(await cluster.untilLeader([leader])).not.toBe(victim);
       await load.expectProgress();
       cluster.start(leader);

@@ -70,7 +70,7 @@ test("a witness and a diverged node report the block, and give-up states the los
   await cluster.untilHealthy();
   const diverged = await diverge(cluster, await loadOn(cluster));
   const lost = await cluster.untilLeader([diverged]);
-  await cluster.queryValue(lost, "create table later as select 'only on the witness'::text");
+  await cluster.queryValue(lost, "create table later as select 'stranded_row'::text");
   await cluster.killNode(lost);
   cluster.start(diverged);
   await cluster.untilStatus(
@@ -89,7 +89,7 @@ test("a witness and a diverged node report the block, and give-up states the los
     (await readdir(dataDir, { recursive: true })).filter((name) => /\.kept\.1\/[0-9A-F]{24}/.test(name));
   await waitFor("the old WAL to be set aside", HEAL_MS, async () => (await kept()).length > 0);
   const segments = await Promise.all((await kept()).map((name) => readFile(join(dataDir, name))));
-  expect(segments.some((segment) => segment.includes("only on the witness"))).toBe(true);
+  expect(segments.some((segment) => segment.includes("stranded_row"))).toBe(true);
 });
 
 test("a witness reports a full disk, and resumes without recloning once disk space is available", async (context) => {
