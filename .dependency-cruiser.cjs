@@ -170,7 +170,7 @@ const POSTGRES_LAYERS = [
   ["binaries", "session"],
   ["server", "lost"],
   ["fencing_watchdog", "private_server", "replication", "rulesets", "validation"],
-  ["roles", "wal_stream"],
+  ["commit_guard", "roles", "wal_stream"],
   ["clone"],
   ["restore"],
   ["local_options"],

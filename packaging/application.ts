@@ -5,7 +5,7 @@ import { type Component, VERSION } from "./metadata.js";
 import { BuildError, ROOT, readJson, readText, run, writeFile } from "./tools.js";
 
 export interface Application {
-  /** Contains bin, dist and package.json, in the layout of the npm package but without node_modules. */
+  /** Contains bin, commit_guard, dist and package.json, in the layout of the npm package but without node_modules. */
   readonly dir: string;
   /** The npm packages that are bundled into dist. */
   readonly components: readonly Component[];
@@ -20,6 +20,8 @@ export function buildApplication(dir: string): Application {
   // Without the interpreter line, which would run the node in PATH.
   writeFile(join(dir, "dist/main.js"), readText(dir, "dist/main.js").replace(/^#!.*\n/, ""));
   writeFile(join(dir, "bin/quorate.js"), 'await import("../dist/no_debugger.js");\nawait import("../dist/main.js");\n');
+  for (const name of ["Makefile", "quorate_commit_guard.c"])
+    writeFile(join(dir, "commit_guard", name), readText(ROOT, "commit_guard", name));
   // The launcher starts this name, so hints in messages call the command `quorate`.
   symlinkSync("quorate.js", join(dir, "bin/quorate"));
   const quorate = (...args: string[]) => run(process.execPath, [join(dir, "bin/quorate"), ...args]);

@@ -3,6 +3,7 @@ import "./no_debugger.js";
 
 import { readFile } from "node:fs/promises";
 import { hostname, networkInterfaces } from "node:os";
+import { fileURLToPath } from "node:url";
 import { commandModule } from "./cli/command_modules.js";
 import { runCli } from "./cli/main.js";
 import { flushed, streamOutput } from "./cli/output/stream_output.js";
@@ -106,6 +107,14 @@ process.exitCode = await runCli(
           },
         }),
       );
+    }),
+    commandModule(["commit-guard"], async () => {
+      const { registerCommitGuard } = await import("./cli/commands/commit_guard.js");
+      const load = () => import("./postgres/commit_guard/install.js");
+      return registerCommitGuard({
+        install: async (binDir) => (await load()).installCommitGuard(fileURLToPath(import.meta.url), binDir),
+        test: async (binDir, file) => (await load()).testCommitGuard(binDir, file),
+      });
     }),
     commandModule(["status", "list"], async () => (await import("./cli/commands/status.js")).registerStatus),
     commandModule(["watch"], async () => {

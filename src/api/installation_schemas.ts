@@ -85,3 +85,15 @@ export const configImportShape = z.looseObject({
 });
 
 export type ConfigImportJson = z.infer<typeof configImportShape>;
+
+/** `quorate commit-guard install` and `test` with `-o json` */
+export const commitGuardShape = z.looseObject({
+  schema: z.literal("quorate.commit_guard/1"),
+  path: z.string(),
+  /** The version of PostgreSQL with which the module passed its test. */
+  postgres: z.string(),
+  /** Only for `install`. False if the same module was installed already. */
+  changed: z.boolean().optional(),
+});
+
+export type CommitGuardJson = z.infer<typeof commitGuardShape>;

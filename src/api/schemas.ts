@@ -129,6 +129,11 @@ const statusNode = z.looseObject({
   replay_bytes_per_s: count.nullable().optional(),
   /** The `recovery_min_apply_delay` of a delayed observer, which reports no replay lag. */
   apply_delay_ms: ms.optional(),
+  /**
+   * Whether the node's server is known to run with a tested commit guard. Absent if the guard is neither loaded nor
+   * enabled. Since 0.3.0.
+   */
+  commit_guard: z.boolean().optional(),
   /** The leader or relay from which the node is streaming. Null if it is not streaming. */
   upstream: z.string().nullable().optional(),
   /** Whether this is a standby whose reads no failover can undo, as `/replica?durable` reports. */

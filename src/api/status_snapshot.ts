@@ -278,6 +278,7 @@ function nodeJson(
     postgres: reachable ? (status?.postgres ?? null) : null,
     version: status?.facts.postgresVersion ?? null,
     quorate_version: status === null ? null : (status.facts.quorateVersion ?? UNREPORTED_VERSION),
+    ...(status?.facts.commitGuard === undefined ? {} : { commit_guard: reachable && status.facts.commitGuard }),
     host: status?.facts.host ?? address.host,
     port: status?.facts.postgresPort ?? address.postgresPort,
     labels: { ...reportedZone(state, member), ...(status?.facts.labels ?? address.labels) },

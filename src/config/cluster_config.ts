@@ -32,6 +32,7 @@ export interface PostgresConfig {
   readonly ident: readonly string[];
   /** Absolute paths of directories with a Unix socket for local clients. */
   readonly socket_dirs: readonly string[];
+  readonly commit_guard: boolean;
   /** The file-only parameters that cluster-wide settings may set nevertheless. */
   readonly allow_cluster_wide: readonly string[];
   readonly analyze_after_promotion: boolean;

@@ -89,6 +89,7 @@ const NODE: Allowlist = {
     hba,
     ident: "all",
     socket_dirs: "all",
+    commit_guard: "all",
     allow_cluster_wide: "all",
     analyze_after_promotion: "all",
     node_keys: "all",

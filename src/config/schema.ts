@@ -118,6 +118,11 @@ const postgres = z.strictObject(
       "Directories with a Unix socket for local clients, such as `/var/run/postgresql`. The `local` lines of `postgres.hba` apply; by default, clients need a password. Only PostgreSQL's OS user and root can log in as the superuser, without one. A change needs a restart of PostgreSQL.",
       { text: "none" },
     ),
+    commit_guard: key(
+      booleanKey("commit_guard"),
+      "Loads the commit guard, which keeps a cancelled or terminated commit waiting for its quorum. `quorate commit-guard install` installs the module. A change needs a restart of PostgreSQL.",
+      { value: false },
+    ),
     allow_cluster_wide: key(
       z.array(
         z.string({ error: invalidValue("a parameter name", "use a string") }).regex(/^[a-z_][a-z0-9_.]*$/, {

@@ -93,6 +93,11 @@ function localNodeSamples({ local }: View): readonly Sample[] {
       status.settings?.pending.length ?? 0,
     ],
     [
+      "quorate_commit_guard",
+      "1 if the local PostgreSQL server runs with a tested commit guard; absent on a witness",
+      status.witness === undefined ? flag(status.facts.commitGuard === true) : null,
+    ],
+    [
       "quorate_settings_version",
       "Version of the cluster-wide settings that this node has applied; 0 if there is none",
       status.clusterSettings?.applied ?? null,

@@ -57,6 +57,7 @@ export interface ClusterPlan {
   readonly detect?: string;
   /** `postgres.wal_segment_size`, if not the default. */
   readonly walSegment?: string;
+  readonly commitGuard?: boolean;
   /** `rejoin.max_rate`, if not the default. */
   readonly maxRate?: string;
   /** Further top-level sections, such as `backup`. */
@@ -132,6 +133,7 @@ export function configText(plan: ClusterPlan): string {
     postgres: {
       ...(plan.binDir === null ? {} : { bin_dir: plan.binDir }),
       ...(plan.walSegment === undefined ? {} : { wal_segment_size: plan.walSegment }),
+      ...(plan.commitGuard ? { commit_guard: true } : {}),
       settings: plan.settings,
       ...(plan.password === null
         ? { hba: [`host all all ${HOST}/32 trust`] }

@@ -28,6 +28,8 @@ export interface LocalPostgresOptions {
   /** Identifies the current authentication rules in the status. */
   readonly ruleDigests?: () => RuleDigests;
   readonly analyzeAfterPromotion?: boolean;
+  /** `postgres.commit_guard`. */
+  readonly commitGuard?: boolean;
   readonly walSegmentSizeMb?: number;
   /** Called when this node bootstraps a cluster. */
   readonly localeRequirement?: () => LocaleRequirements;

@@ -143,6 +143,7 @@ export function createLocalPostgres(wiring: Wiring): LocalPostgres {
     self: node.id,
     incarnation: environment.durable.incarnation,
     start: startOptionsOf(wiring, () => settings.effective),
+    commitGuard: node.postgres.commit_guard,
     ruleDigests: () => ruleDigestsOf(settings.effective ?? node.postgres),
     walSegmentSizeMb: node.postgres.wal_segment_kb / 1024,
     localeRequirement: () => localeRequirement(config, node, link.loop),

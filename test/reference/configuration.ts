@@ -88,6 +88,10 @@ const ENVIRONMENT = [
   ["`QUORATE_SUPERUSER_PASSWORD`", "Takes precedence over `postgres.superuser.password_file`."],
   ["`QUORATE_REPLICATION_PASSWORD`", "Takes precedence over `postgres.replication.password_file`."],
   [
+    "`QUORATE_COMMIT_GUARD_DIR`",
+    "Directory of the commit guard's module, for the sidecar and `quorate commit-guard install`. Default: `pg_config --pkglibdir`.",
+  ],
+  [
     "`QUORATE_REWIND_FROM_MB`",
     "Data size in MB from which a diverged node is rewound with `pg_rewind` instead of cloned. Default: 2048.",
   ],

@@ -295,6 +295,7 @@ const facts: fc.Arbitrary<NodeStatus["facts"]> = fc.oneof(
     hbaDigest: text(16),
     identDigest: text(16),
     applyDelayMs: fc.nat(),
+    commitGuard: fc.boolean(),
   }),
 );
 

@@ -72,6 +72,15 @@ function settingsFields({ nodes }: StatusJson): [string, string][] {
   return [["settings", `version ${newest}${behind.length === 0 ? "" : `, not yet applied on ${behind.join(", ")}`}`]];
 }
 
+function commitGuardFields({ nodes }: StatusJson): [string, string][] {
+  if (nodes.every(({ commit_guard }) => commit_guard === undefined)) return [];
+  const list = (label: string, isActive: boolean) => {
+    const matching = nodes.filter((node) => hasPostgres(node) && (node.commit_guard ?? false) === isActive);
+    return matching.length === 0 ? [] : [`${label} on ${matching.map(({ id }) => id).join(", ")}`];
+  };
+  return [["commit guard", [...list("active", true), ...list("not active", false)].join("; ")]];
+}
+
 function homeFields({ ruleset }: StatusJson): [string, string][] {
   const { regions } = ruleset ?? {};
   return regions === undefined
@@ -106,6 +115,7 @@ export function summaryFields(status: StatusJson): (readonly [string, string])[]
     ["leader", leader === null ? "none" : `${leader}, term ${term}${established ? "" : ", not established yet"}`],
     ...leaseField(status),
     ["policy", policy],
+    ...commitGuardFields(status),
     ...homeFields(status),
     [
       "tolerates loss of",

@@ -28,6 +28,8 @@ export interface NodeFacts extends RuleDigests {
   readonly quorateVersion?: string;
   /** The `recovery_min_apply_delay` of a delayed observer. */
   readonly applyDelayMs?: number;
+  /** Whether the running server has loaded a tested commit guard. Absent if the guard is neither loaded nor enabled. */
+  readonly commitGuard?: boolean;
 }
 
 /** A ruleset change in progress. */

@@ -84,6 +84,8 @@ export interface ObservedSettings extends RuleDigests {
   readonly postmasterPid: number;
   /** The running PostgreSQL version. */
   readonly version?: string;
+  /** As in `NodeFacts`. */
+  readonly commitGuard?: boolean;
   readonly pending: readonly PendingSetting[];
   readonly held: readonly HeldSetting[];
 }

@@ -162,7 +162,7 @@ function reuseIfUnchanged<T extends object | null>(before: T | undefined, now: T
 function factsOf(state: State): NodeFacts {
   const { config, volatile } = state;
   const { postgres, phases, rejoin } = volatile;
-  const { hbaDigest, identDigest } = postgres.settings ?? {};
+  const { hbaDigest, identDigest, commitGuard, postmasterPid } = postgres.settings ?? {};
   const facts: { -readonly [K in keyof NodeFacts]: NodeFacts[K] } = {
     postgresVersion: postgres.settings?.version ?? config.postgresVersion,
     host: config.host,
@@ -176,6 +176,7 @@ function factsOf(state: State): NodeFacts {
   };
   if (hbaDigest !== undefined) facts.hbaDigest = hbaDigest;
   if (identDigest !== undefined) facts.identDigest = identDigest;
+  if (commitGuard !== undefined) facts.commitGuard = commitGuard && postmasterPid === postgres.postmasterPid;
   const applyDelayMs = applyDelayMsOf(state);
   if (applyDelayMs > 0) facts.applyDelayMs = applyDelayMs;
   return facts;

@@ -108,9 +108,9 @@ const FIELDS: { readonly [K in Exclude<keyof NodeStatus, keyof Findings>]-?: Fie
   cannotFlush: IMMEDIATE,
   replicationTls: IMMEDIATE,
   facts: {
-    shown: ({ postmasterPid, hbaDigest, identDigest, applyDelayMs, phases, rejoin }) => [
+    shown: ({ postmasterPid, hbaDigest, identDigest, applyDelayMs, commitGuard, phases, rejoin }) => [
       ...[postmasterPid, hbaDigest, identDigest, applyDelayMs, phases?.term, phases?.recruitMs, phases?.establishMs],
-      ...[rejoin?.term, rejoin?.percent, rejoin?.work?.phase, rejoin?.work?.bytes],
+      ...[rejoin?.term, rejoin?.percent, rejoin?.work?.phase, rejoin?.work?.bytes, commitGuard],
     ],
   },
 };

@@ -2,6 +2,7 @@ import type { ObservedSettings } from "../../core/messages/postgres_facts.js";
 import { sameItems } from "../../core/shallow_equal.js";
 import { errorMessage, hasCode } from "../../platform/errors.js";
 import { signal } from "../../platform/proc_table.js";
+import { CommitGuard } from "../commit_guard/commit_guard.js";
 import { writeAutoConf } from "../data_directory/auto_conf.js";
 import { readControlData } from "../data_directory/control_data.js";
 import type { LocalPostgresOptions } from "../local_options.js";
@@ -50,6 +51,7 @@ interface Running {
 export class SettingsMonitor {
   readonly accepted: AcceptedSettings;
   readonly ident: AcceptedIdent;
+  readonly commitGuard: CommitGuard;
   private checking = false;
   /** Settles when no check is running. An overlapping one could write outdated settings. */
   private idle: Promise<unknown> = Promise.resolve();
@@ -76,6 +78,7 @@ export class SettingsMonitor {
       reportProblems: (all) => options.reportProblems("maps", all),
       warn: options.warn,
     });
+    this.commitGuard = new CommitGuard(options, running.shutdownSignal);
     const timer = setInterval(() => {
       // `check` reads the same files, and reports a failure.
       this.stopIfReplayIsPaused().catch(() => undefined);
@@ -134,12 +137,12 @@ export class SettingsMonitor {
     const { start: desired, report, reportProblems } = this.options;
     const { userSettings } = desired;
     const digests = this.options.ruleDigests?.();
-    const start = await this.accepted.validate(desired, revalidate);
+    const start = await this.commitGuard.forRunning(instance, await this.accepted.validate(desired, revalidate));
     await this.reloadTlsFiles(instance, start);
     const { loaded_at: loadedAt } = await oneRow<SettingsLoadRow>(instance.background, SETTINGS_LOAD);
     const asPrimary = this.running.isPrimary();
     const { primarySettings } = await readControlData(start.dataDir);
-    const inputs = [loadedAt, userSettings, asPrimary, ...Object.values(primarySettings)];
+    const inputs = [loadedAt, userSettings, asPrimary, start.commitGuard?.path, ...Object.values(primarySettings)];
     if (!force && this.last?.instance === instance && sameItems(this.last.inputs, inputs)) return;
     // An administrator who reloads PostgreSQL expects the data directory's current postgresql.conf to apply.
     await this.running.serialized(async () => {
@@ -148,7 +151,11 @@ export class SettingsMonitor {
       await this.ident.apply(instance, start);
     });
     reportProblems("ident", (await identFileErrors(instance)).slice(0, 1).map(identProblem));
-    const settings = { ...(await observeSettings(instance, { ...start, asPrimary })), ...digests };
+    const settings = {
+      ...(await observeSettings(instance, { ...start, asPrimary })),
+      ...(await this.commitGuard.observe(instance)),
+      ...digests,
+    };
     if (this.running.instance() !== instance) return;
     this.last = { instance, loadedAt, inputs };
     const text = JSON.stringify(settings);

@@ -107,7 +107,8 @@ export class ServerLifecycle extends EventEmitter<{ gone: [string]; over: []; re
     // A spread would evaluate the getters of settings that can change during the start.
     const base = Object.defineProperties({}, Object.getOwnPropertyDescriptors(this.options.start)) as SafeStartOptions;
     const start = Object.assign(base, overrides);
-    const instance = await startAccepted(this.settings.accepted, start, this.options.warn, this.closing.signal);
+    const { accepted, commitGuard } = this.settings;
+    const instance = await startAccepted(accepted, start, this.options.warn, this.closing.signal, commitGuard.start);
     this.over();
     this.promoted = start.asPrimary === true || this.starting?.isPromoted === true;
     this.watch(instance);

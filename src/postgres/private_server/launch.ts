@@ -127,7 +127,7 @@ export async function setSignalFile(
  * Without a sidecar, nothing would stop replay from filling the disk. The shell's input closes when the sidecar exits,
  * however it ends. If the shell cannot run, the next sidecar kills the server.
  */
-function endWithSidecar(server: PostgresChild): void {
+export function endWithSidecar(server: PostgresChild): void {
   const script = 'read -r _; kill -QUIT "$1"';
   const shell = spawn("/bin/sh", ["-c", script, "quorate-private-server", String(server.pid)], {
     detached: true,

@@ -11,7 +11,7 @@ import type { Session } from "../session/session.js";
 import { checkSocketDir, holdSocket } from "../session/socket_dir.js";
 import { fence, stopFast } from "./fence.js";
 import { IdentFile } from "./ident_file.js";
-import { readStartedAccess } from "./postmaster_record.js";
+import { readStartedWith } from "./postmaster_record.js";
 import { socketsToSkip } from "./public_sockets.js";
 import { retryBlockedLogin, untilLocksReleased } from "./replayed_locks.js";
 import type { Running } from "./safe_start.js";
@@ -105,9 +105,9 @@ export class Instance extends EventEmitter<{ gone: [string]; reachable: [boolean
   static async attach(options: InstanceOptions, process: ProcessId): Promise<Instance> {
     const { start } = options;
     const socketDir = (await holdSocket(start)) ?? (await legacySocketDir(start));
-    const { publicSockets, hasIdentFile } = await readStartedAccess(start.stateDir);
+    const { publicSockets, hasIdentFile, commitGuard } = await readStartedWith(start.stateDir);
     const access = { socketDir, publicSockets, identFile: hasIdentFile ? await IdentFile.attach(start) : null };
-    const running = { child: null, process, pid: process.pid, ...serverPaths(start.stateDir), ...access };
+    const running = { child: null, process, pid: process.pid, commitGuard, ...serverPaths(start.stateDir), ...access };
     return new Instance(options, running, await openSessions(options, running));
   }
 

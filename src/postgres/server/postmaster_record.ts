@@ -23,6 +23,8 @@ interface PostmasterRecord {
   /** Older sidecars record neither of these. */
   readonly public_sockets?: PublicSockets;
   readonly has_ident_file?: boolean;
+  /** The path of the commit guard, if the server was started with it. */
+  readonly commit_guard?: string | undefined;
 }
 
 /** What a server was started with, as far as its authentication files depend on it. */
@@ -50,6 +52,7 @@ export async function recordPostmaster(
     started_with: digest({ ...options, ...options.fromFile }, publicSockets),
     public_sockets: publicSockets,
     has_ident_file: hasIdentFile,
+    commit_guard: options.commitGuard?.path,
   };
   const content = `${JSON.stringify(record)}\n`;
   await writeFileDurably({ path: recordPath(options.stateDir), content, user: options.user, sync: "none" });
@@ -83,10 +86,16 @@ export async function findAdoptablePostmaster(options: SafeStartOptions): Promis
 }
 
 /** For a server that `findAdoptablePostmaster` has returned. */
-export async function readStartedAccess(stateDir: string): Promise<StartedAccess> {
+export async function readStartedWith(
+  stateDir: string,
+): Promise<StartedAccess & { readonly commitGuard: string | undefined }> {
   const record = await readRecord(stateDir);
   if (record === null) throw new Error(`could not read ${recordPath(stateDir)}`);
-  return { publicSockets: record.public_sockets ?? NO_PUBLIC_SOCKETS, hasIdentFile: record.has_ident_file === true };
+  return {
+    publicSockets: record.public_sockets ?? NO_PUBLIC_SOCKETS,
+    hasIdentFile: record.has_ident_file === true,
+    commitGuard: record.commit_guard,
+  };
 }
 
 /** Whether a sidecar of this node started this process. */

@@ -91,6 +91,8 @@ export interface Running {
   /** Null if the server reads the file that `ident_file` names. */
   readonly identFile: IdentFile | null;
   readonly logFile: string;
+  /** The path of the commit guard, if the server was started with it. */
+  readonly commitGuard?: string | undefined;
 }
 
 /** A server that this sidecar has just started. */
@@ -176,6 +178,7 @@ export async function safeStart(options: SafeStartOptions): Promise<Started> {
       ...paths,
       ...access,
       socketDir,
+      commitGuard: options.commitGuard?.path,
       normalized,
       startedMs: performance.now() - startedAt,
     };

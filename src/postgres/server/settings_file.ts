@@ -13,7 +13,7 @@ import { commandLine, fileSettings } from "./settings.js";
 import { minimumsAfterCrash, primaryMinimums } from "./standby_minimums.js";
 import { identFilePath, needsIdentFile, type SafeStartOptions, serverPaths } from "./start_options.js";
 
-export interface SettingsFileOptions {
+export interface SettingsFileOptions extends Pick<SafeStartOptions, "commitGuard"> {
   readonly dataDir: string;
   readonly stateDir: string;
   readonly user: OsUser;
@@ -33,10 +33,10 @@ export function settingsFilePath(stateDir: string): string {
 export async function writeSettingsFile(options: SettingsFileOptions): Promise<boolean> {
   const path = settingsFilePath(options.stateDir);
   const dataDirConf = join(resolve(options.dataDir), "postgresql.conf");
-  const content = settingsText(
-    options.dataDirConfLines ?? [`include_if_exists = ${quoted(dataDirConf)}`],
-    options.userSettings,
-  );
+  const content = settingsText(options.dataDirConfLines ?? [`include_if_exists = ${quoted(dataDirConf)}`], {
+    ...options.userSettings,
+    ...(options.commitGuard && { shared_preload_libraries: options.commitGuard.libraries }),
+  });
   const before = await readFile(path, "utf8").catch((error: unknown) => {
     if (hasCode(error, "ENOENT")) return null;
     throw error;

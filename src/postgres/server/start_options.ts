@@ -35,6 +35,8 @@ export interface SafeStartOptions {
   readonly fromFile?: Pick<SafeStartOptions, "hba" | "userSettings"> | undefined;
   /** The valid lines of the data directory's postgresql.conf. By default the file is included as is. */
   readonly dataDirConfLines?: readonly string[];
+  /** A module that has passed its test, and the value of `shared_preload_libraries` that includes it. */
+  readonly commitGuard?: { readonly path: string; readonly libraries: string };
   /** The default for `ssl_cert_file` and `ssl_key_file`. Undefined if the cluster has no `tls`. */
   readonly nodeCertificate?: { readonly certificateFile: string; readonly hasChannelBinding: boolean } | undefined;
   /** Only for the first start after a rewind: parameters with which PostgreSQL streams until it is consistent. */

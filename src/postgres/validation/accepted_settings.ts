@@ -323,12 +323,13 @@ export async function startAccepted(
   desired: SafeStartOptions,
   warn: (text: string, cause: unknown) => void,
   closing: AbortSignal,
+  startInstance = Instance.start,
 ): Promise<Instance> {
   const { superuser } = desired.hba;
   let start = await accepted.begin(desired);
   for (let attempt = 1; ; attempt++) {
     try {
-      const instance = await Instance.start({ start, superuser, warn });
+      const instance = await startInstance({ start, superuser, warn });
       await accepted.worked(desired);
       return instance;
     } catch (error) {

@@ -43,6 +43,15 @@ export function settingValue({ from, text }: Part): string {
   return from === "settings" ? text.trim() : valueIn(text);
 }
 
+/** Returns the value that a start with these options takes from the data directory's postgresql.conf. */
+export async function dataDirConfValue(start: SafeStartOptions, name: string): Promise<string | undefined> {
+  const lines =
+    start.dataDirConfLines ??
+    (await readConfigParts(start.dataDir)).flatMap(({ from, text }) => (from === "own" ? [text] : []));
+  const line = lines.findLast((each) => nameIn(each) === name);
+  return line === undefined ? undefined : valueIn(line);
+}
+
 function valueIn(line: string): string {
   const output = LINE.exec(line)?.[2] ?? "";
   return (/^'((?:[^']|'')*)'/.exec(output)?.[1] ?? output.replace(/\s*#.*$/, "")).replaceAll("''", "'");

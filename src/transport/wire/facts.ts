@@ -80,6 +80,7 @@ export const facts = message<NodeFacts, pb.NodeFacts>({
   hbaDigest: orAbsent(name),
   identDigest: orAbsent(name),
   applyDelayMs: orAbsent(count),
+  commitGuard: orAbsent(flag),
 });
 
 export const change = message<ChangeSummary, pb.ChangeShown>({

@@ -255,6 +255,7 @@ export interface NodeFacts {
   hbaDigest?: string | undefined;
   identDigest?: string | undefined;
   applyDelayMs?: number | undefined;
+  commitGuard?: boolean | undefined;
 }
 
 export interface LeaseAsk {
@@ -2006,6 +2007,7 @@ function createBaseNodeFacts(): NodeFacts {
     hbaDigest: undefined,
     identDigest: undefined,
     applyDelayMs: undefined,
+    commitGuard: undefined,
   };
 }
 
@@ -2058,6 +2060,9 @@ export const NodeFacts: MessageFns<NodeFacts> = {
     }
     if (message.applyDelayMs !== undefined) {
       writer.uint32(128).uint32(message.applyDelayMs);
+    }
+    if (message.commitGuard !== undefined) {
+      writer.uint32(1520).bool(message.commitGuard);
     }
     return writer;
   },
@@ -2201,6 +2206,14 @@ export const NodeFacts: MessageFns<NodeFacts> = {
             }
 
             message.applyDelayMs = reader.uint32();
+            continue;
+          }
+          case 190: {
+            if (tag !== 1520) {
+              break;
+            }
+
+            message.commitGuard = reader.bool();
             continue;
           }
         }

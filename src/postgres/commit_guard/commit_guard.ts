@@ -1,0 +1,115 @@
+/** Decides whether the node's server loads the commit guard: docs/development/postgres.md#commit-guard */
+import { lookUp } from "../../core/lookup.js";
+import type { Problem } from "../../core/messages/postgres_facts.js";
+import { deadlineAfter, withTimeout } from "../../platform/polling.js";
+import { readAutoConf } from "../data_directory/auto_conf.js";
+import { DamagedWal } from "../data_directory/wal_damage.js";
+import { Instance, type InstanceOptions } from "../server/instance.js";
+import { fileSettings } from "../server/settings.js";
+import type { SafeStartOptions } from "../server/start_options.js";
+import { oneRow } from "../session/runner.js";
+import { dataDirConfValue } from "../validation/parts.js";
+import { libraryEntry } from "./location.js";
+import { failedProblem, OVERRIDDEN, startFailedProblem } from "./problems.js";
+import { ModuleVerifier, type Verdict } from "./verifier.js";
+
+const PARAMETER = "shared_preload_libraries";
+/** After this time, PostgreSQL starts without a module whose test is still running. */
+const TEST_WAIT_MS = 30_000;
+const ABORT_POLL_MS = 20;
+/** A single failure, such as a killed process, must not leave the server unprotected. */
+const GUARDED_ATTEMPTS = 2;
+
+interface CommitGuardOptions {
+  /** `postgres.commit_guard`. */
+  readonly commitGuard?: boolean;
+  readonly reportProblems: (source: string, problems: readonly Problem[]) => void;
+  readonly warn: (text: string, cause: unknown) => void;
+}
+
+export class CommitGuard {
+  private readonly verifier: ModuleVerifier;
+  /** Set while a server runs that did not start with a module that passed its test. */
+  private startFailure: Problem | null = null;
+  private reported: Problem | undefined;
+
+  constructor(
+    private readonly options: CommitGuardOptions,
+    private readonly closing: AbortSignal,
+  ) {
+    this.verifier = new ModuleVerifier(closing);
+  }
+
+  /** Starts PostgreSQL with the module if possible, and otherwise without it. */
+  readonly start = async (options: InstanceOptions): Promise<Instance> => {
+    const { start } = options;
+    this.startFailure = null;
+    const path = await this.usableModule(start);
+    if (path === undefined) return Instance.start(options);
+    let failure: unknown;
+    for (let attempt = 0; attempt < GUARDED_ATTEMPTS; attempt++) {
+      try {
+        return await Instance.start({ ...options, start: await withModule(start, path) });
+      } catch (error) {
+        if (error instanceof DamagedWal || this.closing.aborted || start.fenced?.aborted === true) throw error;
+        failure = error;
+      }
+    }
+    const instance = await Instance.start(options);
+    this.startFailure = startFailedProblem(failure);
+    return instance;
+  };
+
+  /**
+   * Returns the options for the configuration file of a running server. A loaded module stays in it even if its file is
+   * gone, because a pending restart would invite the operator to end the protection.
+   */
+  async forRunning({ running }: Instance, start: SafeStartOptions): Promise<SafeStartOptions> {
+    if (this.options.commitGuard !== true) return start;
+    const path = (await this.usableModule(start)) ?? running.commitGuard;
+    return path === undefined ? start : withModule(start, path);
+  }
+
+  /** Whether the server has loaded a tested module. Absent if it has not, and the guard is disabled. */
+  async observe({ running, observer }: Instance): Promise<{ readonly commitGuard?: boolean }> {
+    if (running.commitGuard === undefined) return this.options.commitGuard === true ? { commitGuard: false } : {};
+    const { names } = await oneRow<{ names: string }>(observer, `select current_setting('${PARAMETER}') as names`);
+    return { commitGuard: names.endsWith(libraryEntry(running.commitGuard)) };
+  }
+
+  private async usableModule(start: SafeStartOptions): Promise<string | undefined> {
+    if (this.options.commitGuard !== true) return undefined;
+    const verdict = this.startFailure ?? ((await isOverridden(start)) ? OVERRIDDEN : await this.awaitVerdict(start));
+    const problem = typeof verdict === "string" ? undefined : verdict;
+    if (problem?.text !== this.reported?.text) {
+      this.reported = problem;
+      if (problem !== undefined) this.options.warn(`${problem.text}. Hint: ${problem.next}`, problem.code);
+      this.options.reportProblems("commit_guard", problem === undefined ? [] : [problem]);
+    }
+    return typeof verdict === "string" ? verdict : undefined;
+  }
+
+  /** Fencing and a shutdown wait for a start in progress, so they end this wait. */
+  private async awaitVerdict(start: SafeStartOptions): Promise<Verdict> {
+    const pending = this.verifier.verify(start);
+    for (const deadline = deadlineAfter(TEST_WAIT_MS); !deadline.hasPassed(); ) {
+      const verdict = await withTimeout(pending, ABORT_POLL_MS, () => null);
+      this.closing.throwIfAborted();
+      start.fenced?.throwIfAborted();
+      if (verdict !== null) return verdict;
+    }
+    return failedProblem(start.binaries, `no result within ${TEST_WAIT_MS / 1000} s`);
+  }
+}
+
+/** ALTER SYSTEM overrides the generated file. The sidecar removes its value only if `postgres.settings` has one. */
+async function isOverridden({ dataDir, userSettings }: SafeStartOptions): Promise<boolean> {
+  return !Object.hasOwn(fileSettings(userSettings), PARAMETER) && Object.hasOwn(await readAutoConf(dataDir), PARAMETER);
+}
+
+/** The module comes last, so that its log hook runs first and no other one can skip it. */
+async function withModule(start: SafeStartOptions, path: string): Promise<SafeStartOptions> {
+  const others = lookUp(fileSettings(start.userSettings), PARAMETER) ?? (await dataDirConfValue(start, PARAMETER));
+  const libraries = others?.trim() ? `${others}, ${libraryEntry(path)}` : libraryEntry(path);
+  return { ...start, commitGuard: { path, libraries } };
+}

@@ -1,0 +1,75 @@
+import { createHash } from "node:crypto";
+import { readFile, stat } from "node:fs/promises";
+import { join } from "node:path";
+import type { Problem } from "../../core/messages/postgres_facts.js";
+import { writeFileDurably } from "../../platform/durable_files.js";
+import { hasCode } from "../../platform/errors.js";
+import { makeServerDir, type SafeStartOptions } from "../server/start_options.js";
+import { modulePath } from "./location.js";
+import { failedProblem, missingProblem } from "./problems.js";
+import { proveCommitGuard } from "./proof.js";
+
+/** The path of a module that has passed its test, or why there is none. */
+export type Verdict = string | Problem;
+
+/** A test can also fail for a temporary reason, such as a full disk. */
+const RETRY_MS = 300_000;
+
+/** All tests use one directory, also those of the verifier that a reload of the sidecar has replaced. */
+let lastTest: Promise<unknown> = Promise.resolve();
+
+/** Tests each pair of a module and a server binary once, and stores a success across restarts. */
+export class ModuleVerifier {
+  private location: { readonly binDir: string; readonly path: string } | null = null;
+  private known: { readonly digest: string; verdict: Promise<Verdict>; testedMs: number } | null = null;
+
+  constructor(private readonly closing: AbortSignal) {}
+
+  /** Never rejects. */
+  async verify(start: SafeStartOptions): Promise<Verdict> {
+    const { binaries } = start;
+    const { binDir } = binaries;
+    try {
+      if (this.location?.binDir !== binDir) this.location = { binDir, path: await modulePath(binaries) };
+      const { path } = this.location;
+      const [module, { size, mtimeMs }] = await Promise.all([readFile(path), stat(join(binDir, "postgres"))]);
+      const digest = createHash("sha256").update(module).update(`${path} ${binDir} ${size} ${mtimeMs}`).digest("hex");
+      return await this.verdictOn(start, path, digest);
+    } catch (error) {
+      return missingProblem(binaries, error);
+    }
+  }
+
+  private async verdictOn(start: SafeStartOptions, path: string, digest: string): Promise<Verdict> {
+    if (this.known?.digest !== digest)
+      this.known = { digest, verdict: this.test(start, path, digest), testedMs: performance.now() };
+    const { known } = this;
+    const verdict = await known.verdict;
+    if (verdict !== path && performance.now() - known.testedMs > RETRY_MS) {
+      known.testedMs = performance.now();
+      // No start waits for a retry.
+      void this.test(start, path, digest).then((again) => {
+        known.verdict = Promise.resolve(again);
+      });
+    }
+    return verdict;
+  }
+
+  private test({ binaries, user, stateDir }: SafeStartOptions, path: string, digest: string): Promise<Verdict> {
+    const run = async () => {
+      const serverDir = await makeServerDir(stateDir, user);
+      const record = join(serverDir, "commit_guard.passed");
+      const passed = await readFile(record, "utf8").catch((error: unknown) => {
+        if (hasCode(error, "ENOENT")) return null;
+        throw error;
+      });
+      if (passed === digest) return path;
+      await proveCommitGuard({ binaries, user, path, dir: join(serverDir, "guard"), signal: this.closing });
+      await writeFileDurably({ path: record, content: digest, user });
+      return path;
+    };
+    const verdict = lastTest.then(run).catch((error: unknown) => failedProblem(binaries, error));
+    lastTest = verdict;
+    return verdict;
+  }
+}
