@@ -9,11 +9,13 @@ import { sendSignal } from "../../src/local_cluster/proc_files.js";
 import { Rng } from "../sim/world/prng.js";
 import { AWKWARD_SETTINGS, AwkwardSql, createAwkwardDatabase } from "./cluster/awkward_sql.js";
 import { HEAL_MS, TestCluster } from "./cluster/cluster.js";
+import { interruptCommits } from "./cluster/interrupted_commits.js";
 import { controlFilesAfterCut, powerCutUnsupportedReason, withTemporaryDisk } from "./cluster/loop_disk.js";
 import { type CutPower, onLoopDisks } from "./cluster/power.js";
 import { dedicatedCluster, loadOn } from "./cluster/scenarios.js";
 import { DEFAULT_TIMINGS } from "./cluster/timings.js";
 import { waitFor } from "./cluster/waiting.js";
+import { installModule, NEEDS_COMPILER } from "./harness/commit_guard.js";
 
 const CLUSTERS = Number(process.env.QUORATE_TEST_ROUNDS ?? 2);
 const SEED = Number(process.env.QUORATE_NEMESIS_SEED ?? 1);
@@ -80,6 +82,18 @@ async function injectFaults(cluster: TestCluster, cutPower: CutPower, rng: Rng, 
   }
 }
 
+/** Elects a leader that lacks the last commits, which random faults seldom do. */
+async function discardWaitingCommits(cluster: TestCluster, cutPower: CutPower): Promise<void> {
+  const leader = await cluster.untilLeader();
+  const followers = cluster.others(leader);
+  await cutPower(followers);
+  await delay(500);
+  await cutPower([leader]);
+  for (const id of followers) cluster.start(id);
+  await cluster.untilLeader([leader]);
+  cluster.start(leader);
+}
+
 describe(`random faults with seed ${SEED}`, () => {
   test("control: a power failure keeps a synced file and drops an unsynced one", async ({ skip }) => {
     skip(NO_POWER_CUTS !== null, NO_POWER_CUTS ?? "");
@@ -121,5 +135,25 @@ describe(`random faults with seed ${SEED}`, () => {
       await waitFor("each kind of SQL to complete", HEAL_MS, () => sql.hasRunAll);
       expect(await sql.stop()).toEqual([]);
       await load.stopAndVerify();
+    });
+
+  for (let round = 0; round < CLUSTERS; round++)
+    test(`commit guard on cluster ${round}`, { ...NEEDS_COMPILER, timeout: 4 * HEAL_MS }, async (context) => {
+      const rng = new Rng(SEED + round, "faults under interrupted commits");
+      await installModule();
+      const plan = { ...DEFAULT_TIMINGS, commitGuard: true };
+      const cluster = await dedicatedCluster(context, await TestCluster.create(3, plan));
+      const cutPower: CutPower = NO_POWER_CUTS === null ? await onLoopDisks(cluster) : (ids) => cluster.killNodes(ids);
+      cluster.startAll();
+      await injectFaults(cluster, cutPower, rng, rng.between(1, 3));
+      const stop = interruptCommits(cluster);
+      onTestFinished(async () => void (await stop()));
+      for (let i = 0; i < ROUNDS_PER_CLUSTER; i++) {
+        const load = await loadOn(cluster, "saturating");
+        await discardWaitingCommits(cluster, cutPower);
+        await injectFaults(cluster, cutPower, rng, rng.between(1, 4));
+        await load.stopAndVerify();
+      }
+      expect(Object.values(await stop())).not.toContain(0);
     });
 });
