@@ -7,7 +7,7 @@ import { parseScenario } from "./schedule/scenario_text.js";
 import { drawSchedule } from "./schedule/schedule.js";
 import { drawRestores } from "./world/restores.js";
 
-const SEEDS = Number(process.env.QUORATE_RESTORE_SEEDS ?? byDepth(40, 3_000));
+const SEEDS = Number(process.env.QUORATE_RESTORE_SEEDS ?? byDepth(55, 3_000));
 
 test(`${SEEDS} random runs with restores violate no invariant`, () => {
   const reached = new Set<string>();

@@ -529,15 +529,13 @@ export const nodeStatus: fc.Arbitrary<NodeStatus> = fc.oneof(
   fc.tuple(withoutSettings, unmanaged).map(([status, unmanaged]) => ({ ...status, unadopted: unmanaged })),
   fc.tuple(withoutSettings, settings).map(([status, waiting]) => ({ ...status, settings: waiting })),
   fc.tuple(withoutSettings, problems).map(([status, problems]) => ({ ...status, troubles: problems })),
-  fc
-    .tuple(withoutSettings, diskSpace)
-    .map(([status, left]) => ({
-      ...status,
-      room: left,
-      branchPoint: status.position,
-      rewindsFrom: status.position,
-      history: { timeline: 3n, ancestors: [{ timeline: 2n, end: 80n }] },
-    })),
+  fc.tuple(withoutSettings, diskSpace).map(([status, left]) => ({
+    ...status,
+    room: left,
+    branchPoint: status.position,
+    rewindsFrom: status.position,
+    history: { timeline: 3n, ancestors: [{ timeline: 2n, end: 80n }] },
+  })),
   withoutSettings.map((status) => ({ ...status, unreached: ["n2", "constructor"] })),
   withoutSettings.map((status) => ({ ...status, takesAnyName: true, takesAnyRules: true, knowsGivenUp: true })),
   fc.tuple(withoutSettings, settingsStatus).map(([status, clusterSettings]) => ({ ...status, clusterSettings })),
