@@ -73,6 +73,11 @@ export class SettingsLedger {
   }
 }
 
+/** A standby without hot standby streams, but cannot accept clients. */
+function isOpenIfPossible({ postgres }: Machine): boolean {
+  return postgres.clientAccess === "open" || !postgres.hotStandby.acceptsSql;
+}
+
 /**
  * Waits until the leader and its followers have applied the last version, and none is undecided or unconfirmed.
  * @returns false if these machines are no longer sufficient.
@@ -94,7 +99,7 @@ export function waitForSettings(world: World, core: readonly Machine[], boundUs:
     return (
       settings.newestRow(leader) === last &&
       last?.confirmBy == null &&
-      nodes.every((m) => settings.hasApplied(m, last) && m.postgres.clientAccess === "open")
+      nodes.every((m) => settings.hasApplied(m, last) && isOpenIfPossible(m))
     );
   };
   world.run(world.nowUs + boundUs, isConverged);
