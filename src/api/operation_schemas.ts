@@ -66,6 +66,8 @@ export const forceRemovalShape = z.looseObject({
       lost_with: z.array(z.array(id)),
       /** The remaining witnesses whose newer WAL is left out, because no data node can fetch it. Absent if none. */
       stranded: z.array(id).optional(),
+      /** The remaining nodes are known to lack committed WAL. */
+      commits_missing: z.boolean().optional(),
       /** Null if unknown, or if `lost_with` is empty. */
       missing_after: missingAfter,
       /** The most recent WAL on a remaining node. */

@@ -70,6 +70,7 @@ import { compact, effectiveRulesetsOf } from "./ruleset/effective_rulesets.js";
 import type { NodeId, RulesetRecord } from "./ruleset/ruleset.js";
 import { onDetach, watchDetach } from "./sidecar_restart/detach.js";
 import { onRunningServer } from "./sidecar_restart/reattach.js";
+import { trackKnownPositions } from "./standby/lost_wal.js";
 import { onCopySwapped, swapPromotedCopy } from "./standby/promoted_copy.js";
 import { observeRelay, serveRelayed, trackRelay } from "./standby/relay.js";
 import { onReport, resetUnservedTimeout, trackStreaming } from "./standby/reports.js";
@@ -99,6 +100,7 @@ function runPhases(ctx: StepContext, event: Event): void {
   completeRelocation(ctx);
   trackMembership(ctx);
   checkOwnWal(ctx);
+  trackKnownPositions(ctx);
   // Check whether this leader may continue, and whether an election is needed. A ruleset change is rolled back before
   // the lease is checked, because the lease may still hold under the old ruleset alone.
   rollBackChangeToKeepLease(ctx);

@@ -22,6 +22,7 @@ import { Loop } from "../runtime/loop.js";
 import type { Ports } from "../runtime/ports.js";
 import { ProblemRegistry } from "../runtime/problem_registry.js";
 import { RecordFile } from "../runtime/record_file.js";
+import { KnownPositionsFile } from "../store/known_positions_file.js";
 import { createLog, type Log } from "../telemetry/log.js";
 import { EventMetrics } from "../telemetry/prometheus.js";
 import { RecentLines } from "../telemetry/recent_lines.js";
@@ -113,7 +114,8 @@ async function startSidecar(
   const parts = { config, node, environment, link, log };
   const settings = await ReplicatedSettings.open(parts, certificates);
   const local = await createLocalNode(parts, certificates, settings, apply);
-  const onDisk = { ...local.onDisk, clusterSettings: settings.initialStatus };
+  const positions = new KnownPositionsFile(environment, (text) => log.logger.warn(text));
+  const onDisk = { ...local.onDisk, known: await positions.read(), clusterSettings: settings.initialStatus };
   const recentHistory = createRecentHistory(link, config, () => local.leadershipLog());
   const openPorts: OpenPorts = privileged?.openPorts ?? new Map();
   const membership = new AutomaticMembership(parts, certificates, failed);
@@ -166,13 +168,14 @@ async function startSidecar(
   await endpoints.start();
   membership.start(loop, transport);
   const stopProbes = startClientPathProbes(parts, loop, local);
+  const stopPositions = positions.keepCurrent(() => [loop.state.durable, loop.state.volatile.postgres.known]);
   link.backups?.start();
   const reloader = startAutomaticReload({ ...parts, loadStatus, apply, privileged, certificates, loop, problems });
   return {
     failed,
     stop: once(async (how) => {
       stopProbes();
-      await Promise.all([reloader?.close(how), membership.stop(how), link.backups?.stop(how)]);
+      await Promise.all([reloader?.close(how), membership.stop(how), link.backups?.stop(how), stopPositions()]);
       await stopAll({ ...running, local, transport, certificates, endpoints, record, settings }, how);
     }),
   };

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { type ClusterConfig, type NodeConfig, postgresDirOf } from "../config/cluster_config.js";
 import type { Durable } from "../core/state/durable.js";
 import { initialDurable } from "../core/state/durable.js";
+import { ACCEPT_LOST_WAL } from "../core/view/lost_wal.js";
 import { ONLY_COPY } from "../core/view/relocation.js";
 import { realDataDir } from "../postgres/data_directory/data_dir.js";
 import { directoryIdentity } from "../store/directory_identity.js";
@@ -55,9 +56,15 @@ export async function openState(config: ClusterConfig, node: NodeConfig, directo
   const stored = read.kind === "ok" ? read.value : initialDurable(cluster, node.id, newIdentity());
   const acceptsLocation = existsSync(onlyCopyMarker) || stored.place === undefined || !stored.hadData;
   const durable = { ...stored, cluster, ...(acceptsLocation && location !== undefined ? { place: location } : {}) };
-  if (read.kind !== "ok" || durable.place !== stored.place || stored.cluster !== cluster) await write(durable);
+  const lostWalMarker = join(directory, ACCEPT_LOST_WAL);
+  const acceptsLoss = existsSync(lostWalMarker) && stored.lostWal !== undefined;
+  if (acceptsLoss) durable.nonVoter = false;
+  if (read.kind !== "ok" || acceptsLoss || durable.place !== stored.place || stored.cluster !== cluster)
+    await write(durable);
   // An operator's marker file applies only once.
-  for (const marker of [onlyCopyMarker, join(directory, RENAMED_MARKER)].filter((path) => existsSync(path))) {
+  for (const marker of [onlyCopyMarker, lostWalMarker, join(directory, RENAMED_MARKER)].filter((path) =>
+    existsSync(path),
+  )) {
     await rm(marker, { force: true });
     await syncDirectory(directory);
   }

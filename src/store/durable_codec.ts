@@ -89,6 +89,7 @@ function isFileState(value: unknown): value is FileState {
     (value.moves === undefined || (Array.isArray(value.moves) && value.moves.every(isPeerRelocation))) &&
     (value.givenUp === undefined || typeof value.givenUp === "boolean") &&
     (value.restoreTerm === undefined || typeof value.restoreTerm === "bigint") &&
+    [value.lostWal, value.discardedCommits].every((position) => position === undefined || isPosition(position)) &&
     (value.divergence === undefined || isDivergence(value.divergence)) &&
     (value.removal === undefined || isRemoval(value.removal)) &&
     isPause(value.pause)

@@ -13,8 +13,8 @@ import { sharedCluster } from "./cluster/scenarios.js";
 
 const SEGMENT = 2n ** 24n;
 const { signal } = new AbortController();
-const soon = <T>(what: string, probe: () => T | Promise<T>) =>
-  until(probe, { what, deadlineMs: HEAL_MS, everyMs: 5, signal });
+const soon = <T>(what: string, probe: () => T | null | undefined | Promise<T | null>) =>
+  until<T>(probe, { what, deadlineMs: HEAL_MS, everyMs: 5, signal });
 const message = (megabytes: number) =>
   `pg_logical_emit_message(true, 'test', repeat(repeat('x', 1000000), ${megabytes}))`;
 

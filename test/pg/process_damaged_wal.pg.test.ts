@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
 import { readControlData } from "../../src/postgres/data_directory/control_data.js";
 import { segmentName } from "../../src/postgres/data_directory/segment_name.js";
-import { checkpointDamage, DamagedWal, recoveryRangeDamage } from "../../src/postgres/data_directory/wal_damage.js";
+import { checkpointDamage, DamagedWal, recoveryRecordDamage } from "../../src/postgres/data_directory/wal_damage.js";
 import { fence, stopFast } from "../../src/postgres/server/fence.js";
 import { binaries, Instance } from "./harness/instance.js";
 
@@ -34,12 +34,16 @@ describe("damaged WAL on PostgreSQL", () => {
     const size = BigInt(control.walSegmentBytes);
     const segmentAt = (lsn: bigint) => join(dataDir, "pg_wal", segmentName({ timeline, number: lsn / size }, size));
     expect(minRecoveryLsn - checkpointLsn).toBeGreaterThan(2n * size);
-    expect([await checkpointDamage(dataDir), await recoveryRangeDamage(dataDir)]).toEqual([null, null]);
+    expect([await checkpointDamage(dataDir), await recoveryRecordDamage(dataDir)]).toEqual([null, null]);
 
     expect(await failure({ userSettings: { shared_preload_libraries: "missing" } })).not.toBeInstanceOf(DamagedWal);
     await rename(join(dataDir, "pg_notify"), join(dataDir, "moved"));
     expect(await failure()).not.toBeInstanceOf(DamagedWal);
     await rename(join(dataDir, "moved"), join(dataDir, "pg_notify"));
+
+    const middle = await readFile(segmentAt(checkpointLsn + size));
+    await writeFile(segmentAt(checkpointLsn + size), middle.fill("y", 4000, 4016));
+    expect(await failure({ deadlineMs: 500 })).toBeInstanceOf(DamagedWal);
 
     await rm(segmentAt(checkpointLsn + size));
     expect(await checkpointDamage(dataDir)).toBeNull();

@@ -21,7 +21,7 @@ const OWNERS: Readonly<Record<string, string>> = {
     postgres.archiveTerm postgres.relay
     postgres.unadopted postgres.findings postgres.room postgres.unreached postgres.tlsOffer postgres.walDamage
     postgres.sql postgres.listener postgres.listenerChangedMs postgres.rejectsSinceMs postgres.clientPaths
-    postgres.repository postgres.cloneWait
+    postgres.repository postgres.cloneWait postgres.known durable.lostWal durable.discardedCommits
     postgres.clusterSettings`,
   leader: `volatile.progress leading.catchUpTargets leading.change leading.checkpoint leading.counted leading.establishedMs
     leading.firstRecord leading.flushLsn leading.followRefused leading.followSentMs leading.history leading.invited

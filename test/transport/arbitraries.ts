@@ -534,6 +534,7 @@ export const nodeStatus: fc.Arbitrary<NodeStatus> = fc.oneof(
     room: left,
     branchPoint: status.position,
     rewindsFrom: status.position,
+    committed: status.position,
     history: { timeline: 3n, ancestors: [{ timeline: 2n, end: 80n }] },
   })),
   withoutSettings.map((status) => ({ ...status, unreached: ["n2", "constructor"] })),

@@ -107,9 +107,7 @@ export function planForceRemoval(
   const json = {
     remaining,
     policy: policyToJson(reduced.ruleset.policy),
-    lost_with: uniqueSets(
-      [...rulesets, ...strandedRulesets].flatMap((ruleset) => quorumsWithin(ruleset, [...gone, ...stranded])),
-    ),
+    ...lossOf(statuses, [...rulesets, ...strandedRulesets], [...gone, ...stranded]),
     ...(stranded.length === 0 ? {} : { stranded }),
     newest: { node: newest.id, timeline: newest.node.timeline, flush_lsn: newest.node.flush_lsn },
     last_heard: gone.map((id) => lastKnownPosition(statuses, id, newest.node)),
@@ -118,6 +116,12 @@ export function planForceRemoval(
     (id) => nodeWithNewestWal(left, (node) => node.id === id)?.node.timeline === newest.node.timeline,
   );
   return { ok: true, plan: { gone, asked, onNewestTimeline, ruleset: reduced.ruleset, json } };
+}
+
+function lossOf(statuses: readonly StatusJson[], rulesets: readonly Ruleset[], lost: NodeId[]) {
+  if (statuses.some(({ blocked }) => blocked?.code === "commits_missing"))
+    return { lost_with: [lost], commits_missing: true };
+  return { lost_with: uniqueSets(rulesets.flatMap((ruleset) => quorumsWithin(ruleset, lost))) };
 }
 
 const ONLY_LOST_HINT = "specify only members that are permanently lost";
@@ -196,15 +200,12 @@ function lastKnownPosition(
 }
 
 export function formatForceRemovalPlan({ gone, ruleset, json }: ForceRemovalPlan): string {
-  const { remaining, lost_with, newest, last_heard, stranded = [] } = json;
+  const { remaining, newest, last_heard, stranded = [] } = json;
   const left = remaining.length === 1 ? `${remaining[0]} continues alone` : `${joinNames(remaining)} continue`;
   return [
     `${joinNames(gone)} will be removed permanently, and ${left} with the policy ${formatPolicyYaml(ruleset.policy)}: ` +
       `${describeFaultTolerance(ruleset)}`,
-    lost_with.length === 0
-      ? "no data loss: every acknowledged commit is on a remaining node"
-      : "possible data loss: acknowledged commits that the new leader cannot fetch will be lost. A commit could be " +
-        `acknowledged by ${describeSets(lost_with)} alone\n${formatMissingAfter(json.missing_after)}`,
+    formatLoss(json),
     ...stranded.map(
       (id) =>
         `witness ${id} has newer WAL that no data node can fetch. Its commits will be missing from the database; ${id} ` +
@@ -214,6 +215,16 @@ export function formatForceRemovalPlan({ gone, ruleset, json }: ForceRemovalPlan
       `${newest.flush_lsn ?? "?"}${remaining.includes(newest.node) ? "" : " (an observer: the next leader fetches the WAL from it)"}`,
     ...last_heard.map(formatLastKnownPosition),
   ].join("\n");
+}
+
+function formatLoss({ lost_with, commits_missing, missing_after }: PlanJson): string {
+  if (lost_with.length === 0) return "no data loss: every acknowledged commit is on a remaining node";
+  const loss =
+    commits_missing === true
+      ? "data loss: the remaining nodes lack WAL that a quorum had acknowledged"
+      : "possible data loss: acknowledged commits that the new leader cannot fetch will be lost. A commit could be " +
+        `acknowledged by ${describeSets(lost_with)} alone`;
+  return `${loss}\n${formatMissingAfter(missing_after)}`;
 }
 
 function formatLastKnownPosition({

@@ -126,6 +126,8 @@ export interface WalEvidence {
   readonly history?: History | undefined;
   /** A position-only vote. `voter` is false, so that older coordinators do not count the node. */
   readonly rewindsFrom?: Position | undefined;
+  /** The last quorum position that this node has received from a leader. */
+  readonly committed?: Position | undefined;
 }
 
 /**

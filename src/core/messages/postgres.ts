@@ -240,6 +240,8 @@ export type ServerReport =
       readonly partialRecord?: true;
       /** The walreceiver received some WAL beyond the position. PostgreSQL would forward it to cascading standbys. */
       readonly receivedMore?: true;
+      /** The end of that WAL, if it came from a leader and was thus acknowledged. */
+      readonly receivedTo?: Lsn;
       /** Set if replay has reached only this LSN. `rulesets` are then as of this LSN. */
       readonly replayLsn?: Lsn;
       /** PostgreSQL runs with an apply delay. `replayLsn` is then always set, and no `replay_ended` follows. */

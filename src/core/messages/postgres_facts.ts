@@ -4,6 +4,7 @@
 
 import type { NodeId, RulesetNumber } from "../ruleset/ruleset.js";
 import type { History } from "../wal/history.js";
+import type { KnownPositions } from "../wal/known_positions.js";
 import type { Term } from "../wal/position.js";
 import type { SettingsStatus } from "./cluster_settings.js";
 import type { UnmanagedPostgres } from "./unmanaged.js";
@@ -119,6 +120,7 @@ export function requiresPrimaryFirst({ name, from, to }: PendingSetting): boolea
 export interface StartupData {
   readonly present: boolean;
   readonly previousDataKept: boolean;
+  readonly known?: KnownPositions;
   /** A rewind was started, and its completion was never recorded. */
   readonly rewindIncomplete?: boolean;
   /** The state file has no record of the existing data, or no sidecar has taken it over yet. */

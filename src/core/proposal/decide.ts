@@ -26,6 +26,7 @@ import {
 import type { Decision, FailedCatchUp, NodeReply, Proposal } from "../state/election.js";
 import { comparePositions, isEmptyPosition, POSITION_EMPTY, type Position } from "../wal/position.js";
 import { blockedByCatchUp, canCatchUp } from "./catch_up.js";
+import { missingCommits } from "./committed.js";
 import { heldByRepository, refusedBootstrap } from "./refused_bootstrap.js";
 import { rulesetsAfterVoiding, writersMissing } from "./void.js";
 
@@ -67,6 +68,8 @@ export function decide(
     const recruited = voters.filter((a) => comparePositions(a.position, position) <= 0);
     const rewinding = positionOnlyVotes(answers).filter((a) => comparePositions(a.rewindsFrom, position) <= 0);
     const decision = decideAt(position, [...recruited, ...rewinding], unknownNodes, { prefer, failed, mayBeCandidate });
+    const missing = decision.ok ? missingCommits(decision.proposal, answers) : null;
+    if (missing !== null) return { ok: false, blocked: missing };
     if (decision.ok) return decision;
     first ??= decision;
   }

@@ -81,6 +81,8 @@ function sameReply(a: NodeReply, b: NodeReply | undefined): boolean {
     a.restoreTerm === b.restoreTerm &&
     a.history?.timeline === b.history?.timeline &&
     a.rewindsFrom === b.rewindsFrom &&
+    a.committed === b.committed &&
+    a.isEstimate === b.isEstimate &&
     a.voter === b.voter &&
     a.restarted === b.restarted &&
     a.removes === b.removes &&

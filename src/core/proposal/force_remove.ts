@@ -24,7 +24,12 @@ import type { Choice } from "./decide.js";
 import { chooseCandidate, isWitnessIn, positionOnlyVotes, rulesetsOfReplies } from "./decide.js";
 
 /** The codes of blocked decisions that are caused by missing members. */
-const MISSING_MEMBER_CODES: ReadonlySet<string> = new Set(["not_enough", "wiped_node", "needs_catch_up"]);
+const MISSING_MEMBER_CODES: ReadonlySet<string> = new Set([
+  "not_enough",
+  "wiped_node",
+  "needs_catch_up",
+  "commits_missing",
+]);
 
 /** @param ordinary The decision on the same replies without a forced removal. */
 export function decideForceRemoval(

@@ -54,6 +54,7 @@ export function predictReplies(state: State, reason: Suspicion): NodeReply[] {
       ...(config.witness === true && walFrom !== null && finalPosition !== null ? { walFrom } : {}),
       ...regionEvidence(state),
       ...walEvidence(state),
+      isEstimate: volatile.postgres.finalPosition === null && durable.rewindsFrom === undefined,
     });
   }
   for (const [id, peer] of Object.entries(volatile.peers)) {
@@ -79,6 +80,8 @@ export function predictReplies(state: State, reason: Suspicion): NodeReply[] {
       removes: status.removes,
       restoreTerm: status.restoreTerm,
       history: status.history,
+      committed: status.committed,
+      isEstimate: status.history === undefined && status.rewindsFrom === undefined,
       rewindsFrom: peer.lostPromise ? undefined : status.rewindsFrom,
     });
   }

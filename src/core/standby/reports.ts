@@ -12,6 +12,7 @@ import { WITHOUT_SQL } from "../view/without_sql.js";
 import { POSITION_EMPTY, TERM_NONE } from "../wal/position.js";
 import { describeCloneRetry, withFailure } from "./clone_retry.js";
 import { clearWalDamage, recordWalDamage } from "./damaged_wal.js";
+import { checkFlushedWal } from "./lost_wal.js";
 import { pauseRelaying, updateRelayState } from "./relay.js";
 import { dataAfterFailure, endPositionOnlyVote, onRewound } from "./rewind.js";
 
@@ -204,6 +205,7 @@ function onRevoked(ctx: StepContext, report: Extract<ServerReport, { position: u
     ctx.promise({ hadData: true, founding: TERM_NONE, joining: TERM_NONE, systemIdentifier: report.systemIdentifier });
   }
   if (hasRuleset && adopting != null) ctx.promise({ adopting: null });
+  checkFlushedWal(ctx, report);
 }
 
 /** Leaves a data directory untouched and unreported if its system identifier differs from the one in the state file. */
@@ -230,7 +232,10 @@ function onCloned(ctx: StepContext, report: Extract<ServerReport, { kind: "clone
 
 function onSwapped(ctx: StepContext): void {
   const ready = ctx.postgres.clone?.ready;
-  const isKept = ctx.postgres.data === "wal_damaged" || previousDataToKeep(ctx.state()) !== null;
+  const isKept =
+    ctx.postgres.data === "wal_damaged" ||
+    ctx.durable.discardedCommits !== undefined ||
+    previousDataToKeep(ctx.state()) !== null;
   const until = isKept ? "an operator removes it" : "streaming starts";
   const isRestored = ctx.postgres.walDamage?.restored === true;
   clearWalDamage(ctx);
@@ -240,6 +245,7 @@ function onSwapped(ctx: StepContext): void {
     clone: null,
     clonesFailed: [],
     previousDataKept: true,
+    known: { ...ctx.postgres.known, flushed: null },
     slotLostInTerm: TERM_NONE,
   });
   // The leader served a complete clone, so it was alive until now. It may need this node in order to become

@@ -51,7 +51,7 @@ export type RejoinMethod =
 const KEEP_DATA: RejoinMethod = {
   method: "clone",
   code: "previous_data",
-  why: "the data must be kept so that a restore can be undone",
+  why: "the data must be kept, because it may have acknowledged commits that the leader lacks",
 };
 
 export function chooseRejoinMethod(facts: RejoinChoiceFacts): RejoinMethod {
@@ -86,7 +86,8 @@ function megabytes(bytes: number): string {
 export function tryRewind(ctx: StepContext, following: Following): boolean {
   const { postgres } = ctx;
   if (postgres.clone !== null || postgres.finalPosition === null) return false;
-  const method = previousDataToKeep(ctx.state()) === null ? chooseRejoinMethod(rejoinFacts(ctx, following)) : KEEP_DATA;
+  const mustKeep = previousDataToKeep(ctx.state()) !== null || ctx.durable.discardedCommits !== undefined;
+  const method = mustKeep ? KEEP_DATA : chooseRejoinMethod(rejoinFacts(ctx, following));
   if (method.method !== "clone") {
     if (method.method === "rewind") beginRewind(ctx, following);
     else reportRewindWait(ctx, following);

@@ -112,10 +112,12 @@ function restartFromLastRecord(ctx: StepContext, reason: string): void {
 }
 
 function stopReplication(ctx: StepContext): void {
-  const { hadData, adopting, promise } = ctx.durable;
+  const { hadData, adopting, promise, lostWal } = ctx.durable;
   const restartOption = ctx.postgres.restartFirst ? ({ restartFirst: true } as const) : {};
-  // Before the first ruleset, only a complete replay shows whether the data counts at all.
-  const early = hadData && adopting == null && !ctx.postgres.restartFirst ? ({ acceptsUnreplayed: true } as const) : {};
+  // Before the first ruleset, only a complete replay shows whether the data counts at all. Likewise, it alone
+  // finds a damaged record.
+  const trustsFiles = hadData && adopting == null && lostWal === undefined;
+  const early = trustsFiles && !ctx.postgres.restartFirst ? ({ acceptsUnreplayed: true } as const) : {};
   const noRelaySlots = !ctx.postgres.relay.mayHaveSlots;
   const options = { ...promotionSettings(ctx), ...listenerOption(ctx), ...restartOption, ...early };
   ctx.operate({ kind: "revoke", noRelaySlots, ...options }, promise.term);
@@ -253,7 +255,7 @@ function connectAhead(ctx: StepContext, following: Following): void {
   const { finalPosition } = ctx.postgres;
   const { beginsAt } = following;
   if (finalPosition === null || beginsAt === null || needsInterimReceiver(finalPosition, following)) return;
-  if (ctx.postgres.sql !== "accepted") return;
+  if (lacksWalreceiver(ctx)) return;
   const local = finalPosition.position;
   if (isEmptyPosition(local)) return;
   if (local.timeline === beginsAt.timeline && local.lsn <= beginsAt.lsn) connectToLeader(ctx, following, beginsAt.lsn);
@@ -267,6 +269,11 @@ function needsInterimReceiver({ replayLsn, partialRecord, position }: FinalPosit
   return replayLsn !== null || (partialRecord && position.timeline !== term);
 }
 
+/** After a walreceiver has repaired a damaged record, replay could pass the leader's switch point in the old WAL. */
+function lacksWalreceiver({ postgres, durable }: StepContext): boolean {
+  return postgres.sql !== "accepted" || durable.lostWal !== undefined;
+}
+
 /** @param timelineStart The LSN at which the leader's timeline begins. */
 function connectToLeader(ctx: StepContext, following: Following, timelineStart: Lsn | null): void {
   if (!isServed(ctx, following) || recoverFromUnavailableWal(ctx, following)) return;
@@ -276,7 +283,7 @@ function connectToLeader(ctx: StepContext, following: Following, timelineStart: 
   const endsAtTimelineStart =
     local?.partialRecord === false && local.position.timeline < term && local.position.lsn === timelineStart;
   const withArchive = ctx.postgres.archiveTerm === term;
-  if (local !== null && (withArchive || ctx.postgres.sql !== "accepted" || needsInterimReceiver(local, following))) {
+  if (local !== null && (withArchive || lacksWalreceiver(ctx) || needsInterimReceiver(local, following))) {
     const follow = { kind: "follow", leader, term, begins: null, interimFrom: local.position } as const;
     ctx.operate(withArchive ? { ...follow, withArchive } : follow, term);
     // The report of durable reads must end before the receiver writes, which is before the next poll.
@@ -362,7 +369,8 @@ function cloneOrSwap(ctx: StepContext, following: Following): void {
   if (postgres.data === "absent") ctx.promise({ joining: following.term });
   // A forced removal may have continued without acknowledged commits that only this witness has.
   const predatesRemoval = ctx.config.witness === true && old.timeline < (following.removalTerm ?? TERM_NONE);
-  const keep = predatesRemoval && !contains(following.ready.history, old) ? ({ keepWal: true } as const) : {};
+  const mayHaveCommits = predatesRemoval || ctx.durable.discardedCommits !== undefined;
+  const keep = mayHaveCommits && !contains(following.ready.history, old) ? ({ keepWal: true } as const) : {};
   const swap = { kind: "swap", term: following.term, ...keep } as const;
   const keepPrevious = mayStream(ctx, old, following.ready.history) ? null : previousDataToKeep(ctx.state());
   ctx.operate(keepPrevious === null ? swap : { ...swap, keepPrevious }, following.term);

@@ -30,6 +30,10 @@ export interface Durable {
    * with this position, although `nonVoter` is set (docs/development/protocol.md#votes-during-a-rewind).
    */
   readonly rewindsFrom?: Position | undefined;
+  /** This node had flushed its WAL up to here, but could read less. Set until it has streamed that WAL again. */
+  readonly lostWal?: Position | undefined;
+  /** This position was committed, but the leader lacks it. Set until the data has been moved aside. */
+  readonly discardedCommits?: Position | undefined;
   /** The highest term in which this node started a promotion. It starts at most one per term. */
   readonly promotionStarted: Term;
   /** The term in which this node ran initdb, until the data has a ruleset record; otherwise 0. */

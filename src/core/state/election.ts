@@ -92,6 +92,8 @@ export interface NodeReply extends RegionEvidence, WalEvidence {
   readonly walFrom?: Lsn;
   /** Set if replay has reached only this LSN. The rulesets may then be older than the position. */
   readonly replayLsn?: Lsn;
+  /** Pre-vote only: the node may have more WAL than `position`. */
+  readonly isEstimate?: boolean;
   /** `Durable.restoreTerm`, which only a status reports. */
   readonly restoreTerm?: Term | undefined;
   readonly initial: string;

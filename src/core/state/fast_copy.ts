@@ -60,6 +60,7 @@ export function copyPostgres(p: LocalPostgres, change: Partial<LocalPostgres>): 
   const copy: Complete<LocalPostgres> = {
     data: p.data,
     walDamage: p.walDamage,
+    known: p.known,
     unadopted: p.unadopted,
     process: p.process,
     sql: p.sql,

@@ -13,6 +13,7 @@ import { type ClientPaths, NO_CLIENT_PATHS } from "../messages/probes.js";
 import type { TlsOffer } from "../messages/replication_tls.js";
 import type { UnmanagedPostgres } from "../messages/unmanaged.js";
 import type { NodeId, RepositoryState, RulesetRecord } from "../ruleset/ruleset.js";
+import { type KnownPositions, NO_KNOWN_POSITIONS } from "../wal/known_positions.js";
 import type { Lsn } from "../wal/lsn.js";
 import type { Position, Term } from "../wal/position.js";
 import { POSITION_EMPTY, TERM_NONE } from "../wal/position.js";
@@ -43,6 +44,7 @@ export interface LocalPostgres {
   readonly data: "absent" | "present" | "wrong_system_id" | "rewind_incomplete" | "unmanaged" | "wal_damaged";
   /** Set while `data` is `wal_damaged`. */
   readonly walDamage: WalDamage | null;
+  readonly known: KnownPositions;
   /** The unmanaged server. Set while `data` is `unmanaged`. */
   readonly unadopted: UnmanagedPostgres | null;
   readonly process: "stopped" | "running";
@@ -188,6 +190,7 @@ export function initialPostgresState(data: StartupData): LocalPostgres {
   return {
     data: initialDataState(data),
     walDamage: null,
+    known: data.known ?? NO_KNOWN_POSITIONS,
     unadopted: data.unmanaged ?? null,
     process: "stopped",
     sql: "accepted",

@@ -25,6 +25,7 @@ import { forkProblems, ownRemoval } from "../view/forks.js";
 import { healthProblems } from "../view/health.js";
 import { suspectedTerm } from "../view/leaders.js";
 import { knownQuorumLsn } from "../view/leadership.js";
+import { lostWalProblem, lostWalProblems } from "../view/lost_wal.js";
 import { FORCE_REMOVED_HINT, mayCoordinate } from "../view/membership.js";
 import { allPeerRecords, isFresh } from "../view/peers.js";
 import { currentPosition, pendingSettingsOf, postgresState } from "../view/postgres.js";
@@ -214,6 +215,7 @@ function collectProblems(state: State): readonly Problem[] {
     ...configDriftProblems(state),
     ...applyDelayProblems(state),
     ...restoredDataProblems(state),
+    ...lostWalProblems(state),
     ...withoutSqlProblems(state),
     ...listenerProblems(state),
   ];
@@ -237,6 +239,7 @@ function whyNot(state: State): string | null {
   if (unmanaged !== null) return describeUnmanaged(unmanaged, isBootstrapDisabled(state));
   if (hasLostData(state)) return DATA_DIRECTORY_LOST;
   if (isRelocating(state)) return describeRelocation(state);
+  if (state.durable.nonVoter && state.durable.lostWal !== undefined) return lostWalProblem(state.durable.lostWal).text;
   if (state.durable.nonVoter)
     return (
       "this node was restored from a snapshot, rewound or re-cloned, and may lack WAL that it acknowledged; it " +

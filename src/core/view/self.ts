@@ -21,6 +21,12 @@ export function hasVote(state: State): boolean {
 }
 
 export function walEvidence(state: State): WalEvidence {
+  const { committed } = state.volatile.postgres.known;
+  const own = ownWalEvidence(state);
+  return committed === null || state.durable.givenUp === true ? own : { ...own, committed };
+}
+
+function ownWalEvidence(state: State): WalEvidence {
   const { rewindsFrom, nonVoter, givenUp } = state.durable;
   const isExcluded = givenUp === true || isRelocating(state);
   if (rewindsFrom !== undefined && nonVoter && !isExcluded) return { rewindsFrom };

@@ -3,6 +3,7 @@
  * pg_wal, never the server log, so the result does not depend on lc_messages. Errors such as EACCES and EIO are not
  * evidence of damage, and are thrown.
  */
+
 import { open, readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { formatLsn, type Lsn } from "../../core/wal/lsn.js";
@@ -11,6 +12,7 @@ import { readControlData } from "./control_data.js";
 import { WAL_LINK } from "./external_dirs.js";
 import { readRestoredLabel } from "./restored_backup.js";
 import { parseSegmentName } from "./segment_name.js";
+import { WalFiles } from "./wal_end.js";
 import { endOfRecordAt, PAGE_BYTES, pageHeader } from "./wal_records.js";
 
 /** PostgreSQL failed to start, and the files show that it cannot succeed. */
@@ -80,6 +82,17 @@ export async function recoveryRangeDamage(dataDir: string): Promise<string | nul
       return `the WAL page at ${formatLsn(lsn)} is missing or invalid, and recovery must reach ${formatLsn(end)}`;
   }
   return null;
+}
+
+/** Also verifies the checksum of every record in that range, which takes as long as reading it. */
+export async function recoveryRecordDamage(dataDir: string): Promise<string | null> {
+  const [wal, missing] = await Promise.all([walOf(dataDir), recoveryRangeDamage(dataDir)]);
+  if (wal === null || missing !== null) return missing;
+  const { redoLsn, minRecoveryLsn: lsn, minRecoveryTimeline: timeline } = wal.control;
+  const files = lsn > redoLsn ? await WalFiles.of(dataDir, { timeline, lsn }) : null;
+  if (files === null) return null;
+  const end = (await files.walk(redoLsn, (lsn - 1n) / files.segmentBytes)) ?? redoLsn;
+  return end < lsn ? `the WAL record at ${formatLsn(end)} is invalid, and recovery must reach ${formatLsn(lsn)}` : null;
 }
 
 function pageOf(lsn: Lsn): Lsn {

@@ -56,6 +56,8 @@ export class Following {
   private configuredAddress: ServerAddress | null = null;
   /** The last server on which stopping replication or closing client access failed. */
   private failedInstance: Instance | null = null;
+  /** Whether the last WAL came from a catch-up, which acknowledges nothing. */
+  private hasCaughtUp = false;
 
   constructor(
     private readonly options: LocalPostgresOptions,
@@ -87,6 +89,7 @@ export class Following {
     relay,
   }: Omit<ActionOf<"follow">, "kind">): Promise<void> {
     await this.backlog.stop();
+    this.hasCaughtUp = false;
     if (this.withoutSql.isActive) return this.withoutSql.follow({ leader, term });
     if (relay !== undefined) return this.startWalreceiver({ leader: relay, term, begins, isRelayed: true });
     const startWalreceiver = () => this.startWalreceiver({ leader, term, begins });
@@ -180,6 +183,7 @@ export class Following {
   /** Returns the position reached. After a cancellation it may be short of the target, so the caller must compare. */
   async catchUp(action: ActionOf<"catch_up">, signal: AbortSignal): Promise<RevokedFacts> {
     if (this.withoutSql.isActive) return this.withoutSql.catchUp(action, signal).then(() => this.revoke());
+    this.hasCaughtUp = true;
     const { source, term, position } = action;
     const { lifecycle, sources } = this;
     const [address, credentials] = [sources.address(source), sources.credentials()];
@@ -242,6 +246,7 @@ export class Following {
       ...end,
       ...beyond,
       ...more,
+      ...(receiveLsn === null || receiveLsn <= position.lsn || this.hasCaughtUp ? {} : { receivedTo: receiveLsn }),
       rulesets,
       systemIdentifier,
       clientAccess,

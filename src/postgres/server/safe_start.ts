@@ -16,7 +16,7 @@ import { checkDisksMounted, createMissingTablespaceDir } from "../data_directory
 import { repairDataDirMode } from "../data_directory/modes.js";
 import { type NormalizeReport, normalize } from "../data_directory/normalize.js";
 import { readPostmasterPid } from "../data_directory/postmaster_pid.js";
-import { checkpointDamage, DamagedWal, recoveryRangeDamage } from "../data_directory/wal_damage.js";
+import { checkpointDamage, DamagedWal, recoveryRecordDamage } from "../data_directory/wal_damage.js";
 import { clearSockets, holdSocket, makeSocketDir, type SocketOwner } from "../session/socket_dir.js";
 import { probe } from "../session/startup_probe.js";
 import { NOT_ARCHIVING } from "./archiving.js";
@@ -186,7 +186,7 @@ export async function safeStart(options: SafeStartOptions): Promise<Started> {
     await fence({ dataDir });
     if (options.asPrimary === true) await writeStandbySignal(dataDir, options.user);
     if (!hasRun) throw error;
-    const damage = noCheckpoint ?? (await recoveryRangeDamage(dataDir).catch(undiagnosed));
+    const damage = noCheckpoint ?? (await recoveryRecordDamage(dataDir).catch(undiagnosed));
     throw damage !== null && error instanceof Error ? new DamagedWal(damage, error) : error;
   }
 }

@@ -7,6 +7,7 @@ import type { History } from "../../core/wal/history.js";
 import { formatLsn, type Lsn, parseLsn } from "../../core/wal/lsn.js";
 import type { Position, Term } from "../../core/wal/position.js";
 import { parseHistoryFile } from "../data_directory/history_file.js";
+import { PAGE_BYTES } from "../data_directory/wal_records.js";
 import { CopyBothQuery } from "./copy_both.js";
 
 /** A walsender ignores status updates until it has caught up, and closes an unresponsive connection. */
@@ -190,10 +191,12 @@ class Writer {
         [this.filling, this.spare, this.waitingBytes] = [this.spare, this.filling, 0];
         this.listeners.caughtUp();
         // Append at most one segment at a time. After a crash, a witness verifies no more than that for unacknowledged
-        // WAL.
-        const { segmentBytes } = this.log;
-        for (let at = 0; at < bytes.length; at += segmentBytes)
-          await this.log.append(this.timeline, [bytes.subarray(at, at + segmentBytes)]);
+        // WAL. Like PostgreSQL, split a record only at a page boundary (`isRecordEnd`).
+        for (let at = 0; at < bytes.length; ) {
+          const end = at + this.log.segmentBytes - Number(this.log.flushedTo % BigInt(PAGE_BYTES));
+          await this.log.append(this.timeline, [bytes.subarray(at, end)]);
+          at = end;
+        }
         this.written();
         trackBufferGarbage(bytes.length);
       }

@@ -119,6 +119,7 @@ const answer = message<RecruitReply, pb.RecruitAnswer>({
   rulesets: records,
   history: orAbsent(history),
   rewindsFrom: orAbsent(position),
+  committed: orAbsent(position),
   voter: flag,
   incarnation: token,
   systemIdentifier: orNull(systemIdentifier),

@@ -85,6 +85,7 @@ export const status = message<NodeStatus, pb.NodeStatus>({
   rulesets: records,
   history: orAbsent(history),
   rewindsFrom: orAbsent(position),
+  committed: orAbsent(position),
   voter: flag,
   whyNot: orNull(text),
   postgres: enumOf(pb.PostgresState),

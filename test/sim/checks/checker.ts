@@ -283,6 +283,11 @@ export class Checker {
     const { loop } = machine;
     if (loop === null) return;
     this.world.restores.check(machine);
+    const { lostWal, discardedCommits } = loop.state.durable;
+    const reportsLoss =
+      (lostWal ?? discardedCommits) !== undefined || loop.state.volatile.blocked?.code === "commits_missing";
+    if (reportsLoss && this.world.machines.every((m) => m.destroyedWal.length === 0))
+      this.world.violate("I9", `${machine.id} reports lost WAL, although no machine has lost any`);
     const { leading, election } = loop.state.volatile;
     this.checkCandidate(machine);
     if (election.stage !== this.electing[machine.index]) {

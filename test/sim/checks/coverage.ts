@@ -1,4 +1,4 @@
-import { LEADER_FAULTS } from "../schedule/config.js";
+import { LEADER_FAULTS, WAL_LOSSES } from "../schedule/config.js";
 import { REGION_LOSSES } from "../schedule/regions.js";
 
 /**
@@ -82,6 +82,8 @@ const WORLD = [
   ...["action suspend", "action pause_postgres", "action clock_jump", "action disk_full", "change_of demote"],
   ...["action storage_hangs", "action refuses_connections", "note probe_failed", "note probe_recovered"],
   ...LEADER_FAULTS.map((fault) => `failover_in_time ${fault}`),
+  ...WAL_LOSSES.map((loss) => `wal_loss ${loss}`),
+  ...["note wal_lost", "discarded_commits_kept"],
   ...REGION_LOSSES.map((loss) => `region_returned ${loss}`),
   ...["forced_promotion_with_loss", "forced_promotion_without_loss", "removed_region_elected"],
   ...["note blocked_region_unconfirmed", "note region_confirmed", "confirmed_region_leads"],

@@ -7,6 +7,7 @@ import { waitForConvergence, waitForVerdict } from "./convergence.js";
 import { assertTimelyFailover } from "./failover_time.js";
 import { assertRegionLoss } from "./region_loss.js";
 import { assertFewTerms, staySlow } from "./slow_hosts.js";
+import { assertWalLoss } from "./wal_loss.js";
 
 /**
  * Recovery time limit, in failure detection timeouts. Allows for a clone, initdb, or a coordinator's longest backoff.
@@ -58,6 +59,9 @@ export function assertProgress(world: World, core: readonly Machine[]): void {
   world.mark("progress_after_healing");
   if (world.settings.enabled && !waitForSettings(world, core, boundUs)) return;
   if (world.config.slowAtTheEnd > 0) assertFewTerms(world, core);
+  const [walLoss] = world.config.walLosses;
+  if (walLoss !== undefined && !world.settings.enabled && world.machines.every((m) => !m.damaged))
+    return healAll(world, core, boundUs) ? assertWalLoss(world, walLoss, boundUs) : undefined;
   const [fault] = world.config.leaderFaults;
   if (fault !== undefined && healAll(world, core, boundUs)) assertTimelyFailover(world, world.machines, fault);
   const [loss] = world.config.regionLosses;

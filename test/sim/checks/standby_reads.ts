@@ -34,6 +34,11 @@ export class StandbyReads {
     return standby;
   }
 
+  /** Exempts everything that was shown so far. */
+  reset(): void {
+    this.shown.clear();
+  }
+
   operationBegins(postgres: Postgres, action: PostgresAction): void {
     const standby = this.of(postgres);
     if (action.kind === "revoke") standby.stoppedAt = postgres.replayed;

@@ -16,6 +16,7 @@ import { hasQuorum, isRevoked, rulesetsInEffect } from "./oracle.js";
 export function canVote(machine: Machine): boolean {
   if (machine.stateTorn || machine.refused !== null || !hasCaughtUp(machine)) return false;
   if (machine.disk === null) return true;
+  if (machine.damaged && machine.disk.lostWal !== undefined && machine.disk.nonVoter) return false;
   return (
     !machine.damaged ||
     isRewinding(machine) ||

@@ -12,6 +12,7 @@ import { FORK_MUTANTS } from "./list_forks.js";
 import { HOME_MUTANTS } from "./list_home.js";
 import { LEADER_MUTANTS } from "./list_leader.js";
 import { LEASE_MUTANTS } from "./list_lease.js";
+import { LOST_WAL_MUTANTS } from "./list_lost_wal.js";
 import { QUORUM_MUTANTS } from "./list_quorum.js";
 import { REGION_CLONE_MUTANTS } from "./list_region_clone.js";
 import { RELAY_MUTANTS } from "./list_relay.js";
@@ -39,6 +40,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...COORDINATOR_MUTANTS,
   ...CATCH_UP_MUTANTS,
   ...REPLAY_LAG_MUTANTS,
+  ...LOST_WAL_MUTANTS,
   ...LEADER_MUTANTS,
   ...SYNC_STANDBY_MUTANTS,
   ...CHANGE_MUTANTS,

@@ -21,7 +21,7 @@ export const ADOPT_MUTANTS: readonly Mutant[] = [
   {
     name: "adopted-data-counts-as-empty",
     file: "src/core/standby/reports.ts",
-    find: "const position = hadData || hasRuleset ? report.position : POSITION_EMPTY;",
+    find: "const position = counts || hasRuleset ? report.position : POSITION_EMPTY;",
     replace: "const position = (hadData && adopting == null) || hasRuleset ? report.position : POSITION_EMPTY;",
     why: "Adopted data counts even though its WAL has no ruleset, or initdb would replace it (docs/development/protocol.md#bootstrap-from-existing-data)",
     script: "adopt_power_lost.txt",

@@ -7,8 +7,8 @@ export const REGION_CLONE_MUTANTS: readonly Mutant[] = [
   {
     name: "region-clone-from-witness",
     file,
-    find: "isHealthy && witness === undefined && ",
-    replace: "isHealthy && witness !== null && ",
+    find: " && witness === undefined && ",
+    replace: " && witness !== null && ",
     why: "A witness has no data to clone",
     script: "region_clone_sources.txt",
   },

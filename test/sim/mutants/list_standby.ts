@@ -96,7 +96,7 @@ export const STANDBY_MUTANTS: readonly Mutant[] = [
   {
     name: "wal-without-ruleset-counts",
     file: REPORTS,
-    find: "const position = hadData || hasRuleset ? report.position : POSITION_EMPTY;",
+    find: "const position = counts || hasRuleset ? report.position : POSITION_EMPTY;",
     replace: "const position = report.position;",
     why: "WAL without a ruleset counts as empty (docs/development/protocol.md#bootstrap)",
     script: "bootstrap_node_dies_before_first_record.txt",

@@ -98,6 +98,8 @@ export function checkContinuity(before: SessionResult, wasCut: boolean, next: Du
   if (same(before.onDisk) || same(before.inFlight)) return null;
   const { onDisk } = before;
   if (onDisk.incarnation !== next.incarnation) return null;
+  // An operator has accepted the loss with a marker file.
+  if (onDisk.lostWal !== undefined && same({ ...onDisk, nonVoter: false })) return null;
   // A truncated recording may be missing the last state file write, which never lowers the promise.
   const regressed =
     next.promise.term < onDisk.promise.term ||

@@ -103,6 +103,8 @@ export interface SimConfig {
   readonly slowAtTheEnd: number;
   /** At most one permanent leader fault, injected after convergence to time the failover (I12). */
   readonly leaderFaults: readonly LeaderFault[];
+  /** At most one loss of acknowledged WAL on a follower, after convergence. It replaces the leader fault. */
+  readonly walLosses: readonly WalLoss[];
   /** At most one loss of a region with a forced promotion, after convergence (I16). */
   readonly regionLosses: readonly RegionLoss[];
   /** Whether the last phase repairs a set of machines that can elect a leader, or one that is too small. */
@@ -279,7 +281,17 @@ export function drawConfig(seed: number): SimConfig {
     withRewinds(withRestarts(withWitnesses(withLeases(withQuorumsPerLeader(withSlowReplay(drawBase(seed))))))),
   );
   const slow = withSlowMachines(withDnsOutages(withFullDisks(withAdoption(withArbitraryRulesets(older)))));
-  return withRegions(withLeaderFault(withUnhealthyServers(withoutSql(slow))));
+  return withWalLoss(withRegions(withLeaderFault(withUnhealthyServers(withoutSql(slow)))));
+}
+
+export const WAL_LOSSES = ["damage", "snapshot", "unnoticed"] as const;
+export type WalLoss = (typeof WAL_LOSSES)[number];
+
+/** Like the failover bound, the window for a loss of WAL assumes machines of normal speed. */
+function withWalLoss(config: SimConfig): SimConfig {
+  const rng = new Rng(config.seed, "WAL losses");
+  if (config.leaderFaults.length === 0 || config.regionLosses.length > 0 || rng.below(3) !== 0) return config;
+  return { ...config, walLosses: [rng.pick(WAL_LOSSES)] };
 }
 
 /** In a third of the seeds that monitor progress, storage hangs or servers refuse new connections. */
@@ -394,6 +406,7 @@ export const FEATURE_DEFAULTS = {
   replayUsPerByte: 0,
   startsWithoutSql: 0,
   leaderFaults: [],
+  walLosses: [],
 } as const satisfies Partial<SimConfig>;
 
 /** Most seeds use both leases and progress monitoring, as production does. */

@@ -97,6 +97,7 @@ function restore(world: World, machine: Machine, forUs: number): void {
   if (machine.postgres.flushed !== null)
     machine.destroyedWal.push({ incarnation: disk.incarnation, tip: machine.postgres.flushed });
   machine.disk = snapshot.disk;
+  machine.storedPositions = snapshot.positions;
   machine.postgres.restore(snapshot.flushed);
   world.promises.resetAfterRestore(machine);
 }

@@ -5,6 +5,7 @@ import type { Durable } from "../../../src/core/state/durable.js";
 import { initialDurable } from "../../../src/core/state/durable.js";
 import { initialState } from "../../../src/core/state/state.js";
 import { timingsFrom } from "../../../src/core/timings.js";
+import { NO_KNOWN_POSITIONS } from "../../../src/core/wal/known_positions.js";
 import { Loop } from "../../../src/runtime/loop.js";
 import { markLeasesHeld } from "../checks/lease_coverage.js";
 import { markSettings } from "../checks/sync_standby_coverage.js";
@@ -41,7 +42,11 @@ export class Machine {
   refused: string | null = null;
   /** Whether the machine has suffered permanent damage. */
   damaged = false;
-  snapshot: { readonly disk: Durable; readonly flushed: Tip } | null = null;
+  /** The positions file, which is written up to a second late. */
+  storedPositions = { incarnation: "", known: NO_KNOWN_POSITIONS };
+  private isStoringPositions = false;
+  snapshot: { readonly disk: Durable; readonly flushed: Tip; readonly positions: Machine["storedPositions"] } | null =
+    null;
   /** The promise that was lost, if the machine was restored from a snapshot. */
   lostPromise: PromiseRecord | null = null;
   /** WAL destroyed by a fault that the policy does not tolerate. */
@@ -170,6 +175,18 @@ export class Machine {
     markSettings(this);
     this.world.checkerOf(this).check(this);
     this.world.settings.afterEvent(this);
+    this.storePositions();
+  }
+
+  private storePositions(): void {
+    if (this.isStoringPositions || this.loop?.state.volatile.postgres.known === this.storedPositions.known) return;
+    this.isStoringPositions = true;
+    this.world.after(1_000_000 - (this.world.nowUs % 1_000_000), () => {
+      this.isStoringPositions = false;
+      if (this.loop === null) return;
+      const { durable, volatile } = this.loop.state;
+      this.storedPositions = { incarnation: durable.incarnation, known: volatile.postgres.known };
+    });
   }
 
   /** Runs now, or when the frozen sidecar resumes and handles its whole backlog at once. */
@@ -250,6 +267,8 @@ export class Machine {
       present: postgres.hasData,
       previousDataKept: postgres.previousDataKept,
       rewindIncomplete: isIncomplete,
+      known:
+        this.storedPositions.incarnation === this.disk.incarnation ? this.storedPositions.known : NO_KNOWN_POSITIONS,
     };
     const state = initialState(config, this.disk, { ...data, ...unmanagedOn(this) }, this.nowMs());
     world.log(`${this.id} sidecar starts (promise ${this.disk.promise.term})`);
@@ -326,7 +345,8 @@ export class Machine {
   /** Takes a snapshot of both the state file and the data, as a hypervisor does. */
   takeSnapshot(): void {
     const { flushed, hasData } = this.postgres;
-    if (this.disk?.hadData === true && hasData && flushed !== null) this.snapshot = { disk: this.disk, flushed };
+    if (this.disk?.hadData === true && hasData && flushed !== null)
+      this.snapshot = { disk: this.disk, flushed, positions: this.storedPositions };
   }
 
   powerOn(): void {

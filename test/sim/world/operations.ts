@@ -214,6 +214,7 @@ export class Operations extends RevocationOperations {
       case "catch_up":
         return this.catchUp(action);
       case "swap":
+        if (action.keepWal === true) this.postgres.keptWal.push(this.postgres.flushed);
         return this.swap(action.keepPrevious ?? null);
       case "swap_copy":
         return this.swapCopy(action.keepPrevious);

@@ -51,6 +51,8 @@ export class Postgres {
   unmanagedRole: "primary" | "standby" | null = null;
   hasData = false;
   previousDataKept = false;
+  /** Replaced data that only an operator deletes. */
+  readonly keptWal: (Tip | null)[] = [];
   running = false;
   /** Whether the running server has a TCP listener. */
   listens = true;

@@ -435,6 +435,7 @@ export interface NodeStatus {
   removes: string[];
   history: History | undefined;
   rewindsFrom: Position | undefined;
+  committed: Position | undefined;
   restoreTerm?: bigint | undefined;
   cannotConnect: boolean;
   cannotFlush: boolean;
@@ -3649,6 +3650,7 @@ function createBaseNodeStatus(): NodeStatus {
     removes: [],
     history: undefined,
     rewindsFrom: undefined,
+    committed: undefined,
     restoreTerm: undefined,
     cannotConnect: false,
     cannotFlush: false,
@@ -3868,6 +3870,9 @@ export const NodeStatus: MessageFns<NodeStatus> = {
     }
     if (message.rewindsFrom !== undefined) {
       Position.encode(message.rewindsFrom, writer.uint32(1450).fork()).join();
+    }
+    if (message.committed !== undefined) {
+      Position.encode(message.committed, writer.uint32(1482).fork()).join();
     }
     if (message.restoreTerm !== undefined) {
       if (BigInt.asUintN(64, message.restoreTerm) !== message.restoreTerm) {
@@ -4391,6 +4396,14 @@ export const NodeStatus: MessageFns<NodeStatus> = {
             }
 
             message.rewindsFrom = Position.decode(reader, reader.uint32());
+            continue;
+          }
+          case 185: {
+            if (tag !== 1482) {
+              break;
+            }
+
+            message.committed = Position.decode(reader, reader.uint32());
             continue;
           }
           case 69: {

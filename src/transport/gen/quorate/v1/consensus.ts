@@ -96,6 +96,7 @@ export interface RecruitAnswer {
   removes: string[];
   history: History | undefined;
   rewindsFrom: Position | undefined;
+  committed: Position | undefined;
 }
 
 export interface RecruitResponse {
@@ -425,6 +426,7 @@ function createBaseRecruitAnswer(): RecruitAnswer {
     removes: [],
     history: undefined,
     rewindsFrom: undefined,
+    committed: undefined,
   };
 }
 
@@ -489,6 +491,9 @@ export const RecruitAnswer: MessageFns<RecruitAnswer> = {
     }
     if (message.rewindsFrom !== undefined) {
       Position.encode(message.rewindsFrom, writer.uint32(1450).fork()).join();
+    }
+    if (message.committed !== undefined) {
+      Position.encode(message.committed, writer.uint32(1482).fork()).join();
     }
     return writer;
   },
@@ -648,6 +653,14 @@ export const RecruitAnswer: MessageFns<RecruitAnswer> = {
             }
 
             message.rewindsFrom = Position.decode(reader, reader.uint32());
+            continue;
+          }
+          case 185: {
+            if (tag !== 1482) {
+              break;
+            }
+
+            message.committed = Position.decode(reader, reader.uint32());
             continue;
           }
         }

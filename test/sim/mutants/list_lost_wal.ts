@@ -1,0 +1,40 @@
+import type { Mutant } from "./mutant.js";
+
+const LOST_WAL = "src/core/standby/lost_wal.ts";
+const CITATION = "(docs/development/protocol.md#lost-wal)";
+
+/** Guards against WAL that a node has acknowledged and lost. */
+export const LOST_WAL_MUTANTS: readonly Mutant[] = [
+  {
+    name: "votes-with-lost-wal",
+    file: LOST_WAL,
+    find: "nonVoter: true, ",
+    replace: "",
+    why: `A node that has flushed more than it can read does not vote ${CITATION}`,
+    script: "lost_wal_damage.txt",
+  },
+  {
+    name: "elects-below-committed",
+    file: "src/core/proposal/committed.ts",
+    find: "isBelow(position, a.committed)",
+    replace: "isBelow(position, null)",
+    why: `No leader is elected below a position that is known to be committed ${CITATION}`,
+    script: "lost_wal_snapshot.txt",
+  },
+  {
+    name: "clone-deletes-discarded-commits",
+    file: "src/core/standby/standby_manager.ts",
+    find: " || ctx.durable.discardedCommits !== undefined",
+    replace: "",
+    why: `A node keeps committed WAL that its leader lacks ${CITATION}`,
+    script: "lost_wal_unnoticed.txt",
+  },
+  {
+    name: "rewinds-discarded-commits",
+    file: "src/core/standby/rewind.ts",
+    find: " || ctx.durable.discardedCommits !== undefined",
+    replace: "",
+    why: `A node never rewinds committed WAL that its leader lacks ${CITATION}`,
+    script: "lost_wal_unnoticed.txt",
+  },
+];
