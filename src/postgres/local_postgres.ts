@@ -40,6 +40,7 @@ import { UpstreamMonitor } from "./operations/upstream_monitor.js";
 import { LeadershipRecorder } from "./rulesets/leadership_recorder.js";
 import { fence } from "./server/fence.js";
 import { type Instance, STOP_DEADLINE_MS } from "./server/instance.js";
+import { mayBeLock } from "./server/replayed_locks.js";
 import { removeSocketDir } from "./session/socket_dir.js";
 import { Sources } from "./session/sources.js";
 
@@ -387,6 +388,7 @@ export class LocalPostgres implements PostgresPort {
       this.options.timed(kind, performance.now() - startedMs);
       this.options.report(report);
     } catch (error) {
+      this.lifecycle.expectsLock ||= mayBeLock(error);
       const data = (await hasData(this.options.start.dataDir)) ? "present" : "absent";
       const reason = await this.diskSpace.describeError(error);
       const damage = await this.rejoining.damageOf(error);

@@ -20,9 +20,9 @@ import { ensureSlots, slotName } from "../replication/slots.js";
 import { inspectTrailingWal, type StoppedReplication, stopReplication } from "../replication/stop_replication.js";
 import { listRulesets } from "../rulesets/ruleset_table.js";
 import type { Instance } from "../server/instance.js";
+import { mayBeLock } from "../server/replayed_locks.js";
 import { walsenderOptions } from "../server/timeouts.js";
 import { conninfo, TCP_KEEPALIVES } from "../session/conninfo.js";
-import { isLockTimeout } from "../session/runner.js";
 import { scramOnly } from "../session/scram_client.js";
 import { libpqTarget, type ServerAddress } from "../session/server_address.js";
 import type { Sources } from "../session/sources.js";
@@ -210,8 +210,7 @@ export class Following {
     const stopped = await this.stopReplicationOnInstance(revocation);
     const { facts, hasMoreWal, isUnread } = await this.factsOf(stopped).catch((error: unknown) => {
       // After a restart, a server with a replayed lock votes from its WAL files.
-      if (isLockTimeout(error) || (error instanceof Error && isLockTimeout(error.cause)))
-        this.failedInstance = stopped.instance;
+      if (mayBeLock(error)) this.failedInstance = stopped.instance;
       throw error;
     });
     if (this.delayed.isActive) {

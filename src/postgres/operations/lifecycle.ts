@@ -24,6 +24,8 @@ import { StartingServer } from "./starting_server.js";
 export class ServerLifecycle extends EventEmitter<{ gone: [string]; over: []; reachable: [boolean] }> {
   private running: Instance | null = null;
   private promoted = false;
+  /** Whether a lock has failed an operation since the last successful start. */
+  expectsLock = false;
   private starting: StartingServer | null = null;
   /** Ends everything else that uses the WAL files. */
   beforeStop: () => Promise<void> = () => Promise.resolve();
@@ -106,10 +108,11 @@ export class ServerLifecycle extends EventEmitter<{ gone: [string]; over: []; re
     await removeRelaySlots(dataDir);
     // A spread would evaluate the getters of settings that can change during the start.
     const base = Object.defineProperties({}, Object.getOwnPropertyDescriptors(this.options.start)) as SafeStartOptions;
-    const start = Object.assign(base, overrides);
+    const start = Object.assign(base, overrides, { expectsLock: this.expectsLock });
     const { accepted, commitGuard } = this.settings;
     const instance = await startAccepted(accepted, start, this.options.warn, this.closing.signal, commitGuard.start);
     this.over();
+    this.expectsLock = false;
     this.promoted = start.asPrimary === true || this.starting?.isPromoted === true;
     this.watch(instance);
     void this.settings.check();

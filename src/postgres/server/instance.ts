@@ -93,7 +93,7 @@ export class Instance extends EventEmitter<{ gone: [string]; reachable: [boolean
       const open = () => openSessions(options, running);
       if (options.start.awaitsLocks !== true) return new Instance(options, running, await open());
       const sessions = await retryBlockedLogin(open);
-      await untilLocksReleased(sessions.background);
+      await untilLocksReleased(sessions.background, options.start.expectsLock === true);
       return new Instance(options, running, sessions);
     } catch (error) {
       await fence({ dataDir: options.start.dataDir });

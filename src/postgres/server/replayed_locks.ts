@@ -16,7 +16,17 @@ const REPLAYED_LOCKS = `
     select from pg_lock_status()
      where mode = 'AccessExclusiveLock'
        and database in (0, (select oid from pg_database where datname = current_database()))
-       and (relation < 16384 or relation = to_regclass('quorate.ruleset_history'))) as locked`;
+       and (relation < 16384 or relation = to_regclass('quorate.ruleset_history'))) as result`;
+
+const IS_REPLAYING = `
+  select exists (select from pg_stat_get_activity(null)
+                  where backend_type = 'startup' and coalesce(wait_event, '') !~ '^Recovery(Retr|Wal|Apply|Pause)') as result`;
+
+/** Whether the error, or its cause, is a lock timeout or the driver's connect timeout. */
+export function mayBeLock(error: unknown): boolean {
+  if (!(error instanceof Error)) return false;
+  return isLockTimeout(error) || error.message === "timeout expired" || mayBeLock(error.cause);
+}
 
 /** Repeats a login that times out, since it may be waiting for such a lock. */
 export async function retryBlockedLogin<T>(login: () => Promise<T>): Promise<T> {
@@ -25,19 +35,18 @@ export async function retryBlockedLogin<T>(login: () => Promise<T>): Promise<T> 
     try {
       return await login();
     } catch (error) {
-      const cause = error instanceof Error ? error.cause : error;
-      const isBlocked = isLockTimeout(cause) || (cause instanceof Error && cause.message === "timeout expired");
-      if (!isBlocked || deadline.hasPassed()) throw error;
+      if (!mayBeLock(error) || deadline.hasPassed()) throw error;
     }
   }
 }
 
 /** @throws if the server stops. */
-export async function untilLocksReleased(session: SqlRunner): Promise<void> {
-  const isLocked = () =>
-    oneRow<{ locked: boolean }>(session, REPLAYED_LOCKS).then(
-      ({ locked }) => locked,
+export async function untilLocksReleased(session: SqlRunner, expectsLock: boolean): Promise<void> {
+  const holds = (sql: string) =>
+    oneRow<{ result: boolean }>(session, sql).then(
+      ({ result }) => result,
       (error: unknown) => isLockTimeout(error) || hasCode(error, ...RECOVERY_CONFLICTS) || Promise.reject(error),
     );
-  while (await isLocked()) await delay(POLL_MS);
+  // Hot standby can begin before replay has reached the lock.
+  while ((expectsLock && (await holds(IS_REPLAYING))) || (await holds(REPLAYED_LOCKS))) await delay(POLL_MS);
 }

@@ -49,6 +49,8 @@ export interface SafeStartOptions {
   readonly fenced?: AbortSignal;
   /** The start lasts while a replayed lock blocks the sidecar. The caller must supply WAL or promote the server. */
   readonly awaitsLocks?: boolean;
+  /** A lock has failed an operation, so `awaitsLocks` also waits for the end of replay. */
+  readonly expectsLock?: boolean;
   readonly onSpawned?: (postmasterPid: number) => void;
   /** Never empty. The default is a value that no follower satisfies. */
   readonly synchronousStandbyNames?: string;
