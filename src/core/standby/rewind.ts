@@ -70,7 +70,7 @@ export function chooseRejoinMethod(facts: RejoinChoiceFacts): RejoinMethod {
   if (facts.others === "too_few" || (facts.others === "not_yet" && waitedMs >= facts.othersWithinMs))
     return clone(
       "vote_needed",
-      "this node's vote may be needed, because the other streaming voters could not elect a leader",
+      "this node may be needed, because the other streaming voters could not elect a leader or have no second database",
     );
   if (facts.others === "suffice" && facts.checkpointed) return { method: "rewind" };
   if (waitedMs >= facts.checkpointWithinMs)
@@ -141,7 +141,11 @@ function sufficiencyWithoutSelf(
     if (id === leader || peer.status.streaming) streaming.push(id);
   }
   const rules = withLiveIncarnations(rulesets, liveIncarnations);
+  // If the leader had the only other database, its loss during the rewind would leave none.
+  const hasDatabase = (id: NodeId) => id !== leader && lookUp(ctx.volatile.peers, id)?.status?.witness === undefined;
+  const canClone = (ctx.postgres.rejoinOptions?.noClone ?? null) === null;
   const suffice = (ids: readonly NodeId[]) => {
+    if (canClone && !ids.some(hasDatabase)) return false;
     const set = new Set(ids);
     return rules.length > 0 && ids.some((candidate) => suffices(rules, set, candidate));
   };

@@ -88,6 +88,9 @@ export class RewindJob {
     this.isIncomplete = true;
     const fork = commonAncestor(before, sourceTip);
     const records = fork === null ? 0 : recordsBetween(fork, before) + recordsBetween(fork, sourceTip);
+    const hasDatabase = world.machines.filter((m) => !m.witness).length > 2;
+    if (!hasDatabase && postgres.machine.disk?.rewindsFrom !== undefined)
+      world.violate("core", `${postgres.machine.id} rewinds although its leader has the only other database`);
     world.restores.discarding(postgres.machine, sourceTip);
     // From here on, the old data is being overwritten.
     this.overwritten = before;
