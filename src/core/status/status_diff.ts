@@ -50,7 +50,7 @@ const FIELDS: { readonly [K in Exclude<keyof NodeStatus, keyof Findings>]-?: Fie
   position: { paced: ({ lsn }) => lsn },
   rulesets: { shown: ({ length }) => length },
   voter: IMMEDIATE,
-  committed: { paced: (position) => position?.lsn },
+  committed: NOT_COMPARED,
   rewindsFrom: { acted: (position) => position?.lsn },
   history: { paced: (history) => history?.timeline },
   whyNot: DELAYED,
