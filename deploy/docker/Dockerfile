@@ -5,6 +5,7 @@
 # --build-arg POSTGRES=15 selects the major version of PostgreSQL, which must match the data in existing volumes.
 # The base stays on Debian 12, because another glibc may sort text differently, which would corrupt existing indexes.
 ARG BASE=node:24-bookworm-slim
+ARG POSTGRES=18
 
 FROM ${BASE} AS package
 # Docker caches this stage. To remove it: docker image prune --filter label=quorate=build
@@ -17,10 +18,23 @@ RUN npm pack --silent --pack-destination /tmp \
  && npm install --global --prefix /program --offline --omit=optional /tmp/quorate-*.tgz \
  && find /program -regex '.*\.\([cm]?ts\|map\)' -delete
 
-FROM ${BASE}
-ARG POSTGRES=18
+FROM ${BASE} AS server
+ARG POSTGRES
 COPY deploy/docker/install_postgres.sh /usr/local/src/
 RUN sh /usr/local/src/install_postgres.sh "${POSTGRES}"
+
+FROM server AS commit_guard
+ARG POSTGRES
+WORKDIR /build
+# The headers are only unpacked, because their package depends on clang and LLVM.
+RUN apt-get update --error-on=any && apt-get install -y --no-install-recommends gcc libc6-dev make \
+ && apt-get download "postgresql-server-dev-${POSTGRES}" && dpkg --extract postgresql-server-dev-*.deb /
+COPY commit_guard .
+RUN make PG_CONFIG="/usr/lib/postgresql/${POSTGRES}/bin/pg_config" COPT=-Werror
+
+FROM server
+ARG POSTGRES
+COPY --from=commit_guard /build/quorate_commit_guard.so /usr/lib/postgresql/${POSTGRES}/lib/
 # Docker and OpenShift give an arbitrary UID the group 0.
 RUN install -d -o postgres -g 0 -m 775 /var/lib/quorate /var/lib/postgresql /var/run/postgresql \
  && install -d -o postgres -g postgres /etc/quorate/tls \

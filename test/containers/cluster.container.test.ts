@@ -172,6 +172,8 @@ describe("with a UID that has no passwd entry and a read-only root file system",
     const pooler = "postgresql://postgres:hunter2@127.0.0.1:6432/postgres";
     await expect.poll(() => containers.exec("pooler", "psql", "-Atc", "table t", pooler), PATIENTLY).toBe("42");
     await containers.exec("n1", "quorate", "config", "check");
+    const { nodes } = JSON.parse(await containers.exec("n1", "quorate", "status", "--json"));
+    expect(nodes).toMatchObject(NODES.map((id) => ({ id, commit_guard: true })));
   });
 
   restricted("the nodes restart after `fsGroup` has widened all modes, and repeat no line of the log", async () => {

@@ -31,8 +31,8 @@ export class HostCluster {
   ) {}
 
   /** Sets these PostgreSQL parameters in the inventory. */
-  configure(settings: Record<string, unknown>): void {
-    this.controller.vars.quorate_config = { timings: { detect: this.detect }, postgres: { settings } };
+  configure(settings: Record<string, unknown>, keys: Record<string, unknown> = {}): void {
+    this.controller.vars.quorate_config = { timings: { detect: this.detect }, postgres: { settings, ...keys } };
   }
 
   /** Boots a host, and adds it to the inventory as a node. */

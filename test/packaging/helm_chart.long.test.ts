@@ -66,6 +66,12 @@ describe("the Helm chart", needsPrograms("helm"), () => {
     );
   });
 
+  test("enables the commit guard only on request", async () => {
+    const guardOf = async (values: object) => (await configOf(render(values))).nodes[0]?.postgres.commit_guard;
+    expect(await guardOf({})).toBe(false);
+    expect(await guardOf({ commitGuard: true, replicas: 2, witness: { enabled: true } })).toBe(true);
+  });
+
   test("gives the settings Job the same file as the sidecars, also in a rollback", () => {
     const objects = render({ postgres: { settings: { work_mem: "8MB" }, ident: ["people alice app"] } });
     const { metadata, spec } = objects["Job/pg-settings"];

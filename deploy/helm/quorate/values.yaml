@@ -23,6 +23,10 @@ postgres:
   # Lines of pg_ident.conf.
   ident: []
 
+# Keeps a cancelled or terminated commit waiting for its quorum. A change restarts PostgreSQL node by node. See
+# docs/operations/commit-guard.md.
+commitGuard: false
+
 # Further keys of quorate.yaml, such as { timings: { detect: 3s } }. See docs/reference/configuration.md.
 config: {}
 

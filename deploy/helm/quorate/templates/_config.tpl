@@ -23,6 +23,7 @@
 }}
 {{- with .Values.backup }}{{ $_ := set $config "backup" (include "quorate.repository" (list . "backup") | fromJson) }}{{ end }}
 {{- with .Values.restoreFrom }}{{ $_ := set $config "restore_from" (include "quorate.repository" (list . "restore-from") | fromJson) }}{{ end }}
+{{- if .Values.commitGuard }}{{ $_ := set $config.postgres "commit_guard" true }}{{ end }}
 {{- if .Values.waitForRestore }}{{ $_ := set $config "founded" true }}{{ end }}
 {{- mergeOverwrite $config (dict "postgres" (deepCopy .Values.postgres)) (deepCopy .Values.config) | toYaml }}
 {{- end }}

@@ -128,6 +128,11 @@ def main():
         leader=status.get("leader") or "",
         # The first ruleset is only a proposal until the bootstrap is complete.
         members=members_of(status) if status.get("established") or (status.get("ruleset") or {}).get("decided") else [],
+        lacks_commit_guard=[
+            node["id"]
+            for node in status.get("nodes", [])
+            if any(each["code"] in ("commit_guard_missing", "commit_guard_failed") for each in node.get("troubles") or [])
+        ],
         pending_restart=[node["id"] for node in status.get("nodes", []) if node.get("pending_restart")],
         notes=notes_of(status),
     )

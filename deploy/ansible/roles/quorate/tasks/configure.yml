@@ -7,6 +7,22 @@
     quorate_wanted: "{{ quorate_postgresql_wanted if quorate_host.postgresql.outdated else [] }}"
   when: quorate_packages_pending
 
+- name: Build, test and install the commit guard
+  ansible.builtin.command:
+    argv: [/usr/bin/quorate, commit-guard, install, --bin-dir, "{{ quorate_host_query.postgresql_bin_dir }}", --json]
+  register: quorate_guard
+  changed_when: quorate_guard.rc == 0 and (quorate_guard.stdout | from_json).changed
+  when: quorate_has_commit_guard and not ansible_check_mode
+
+# Until then, the sidecar does not report that a restart is pending.
+- name: Wait until a running sidecar has tested the commit guard
+  quorate_cluster_info:
+  register: quorate_guard_tested
+  until: quorate_name not in quorate_guard_tested.lacks_commit_guard
+  retries: 30
+  delay: 2
+  when: quorate_guard is changed and quorate_host.sidecar.running
+
 # Otherwise the sidecar would run as nobody.
 - name: Create the user postgres on a witness
   ansible.builtin.user:

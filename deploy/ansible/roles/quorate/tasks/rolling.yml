@@ -17,6 +17,7 @@
   vars:
     quorate_steps:
       install packages: "{{ quorate_packages_pending }}"
+      install the commit guard: "{{ quorate_name in quorate_status.lacks_commit_guard }}"
       write quorate.yaml: "{{ quorate_host.config_sha1 != quorate_config_text | hash('sha1') }}"
       restart the sidecar: "{{ quorate_host.sidecar.stale }}"
       restart PostgreSQL: "{{ quorate_host.postgresql.stale or quorate_name in quorate_status.pending_restart }}"

@@ -19,12 +19,16 @@ quorate_platforms:
   deb:
     bin_dir: /usr/lib/postgresql/{{ quorate_major }}/bin
     packages: ["postgresql-{{ quorate_major }}", "postgresql-client-{{ quorate_major }}"]
+    headers: postgresql-server-dev-{{ quorate_major }}
+    compiler: [gcc, libc6-dev, make]
     version_suffix: "={{ quorate_postgresql_version }}-*"
     pgbouncer_user: postgres
     pgbouncer_socket_dir: /var/run/postgresql
   rpm:
     bin_dir: /usr/pgsql-{{ quorate_major }}/bin
     packages: ["postgresql{{ quorate_major }}-server", "postgresql{{ quorate_major }}-contrib"]
+    headers: postgresql{{ quorate_major }}-devel
+    compiler: [gcc, make, redhat-rpm-config]
     version_suffix: "-{{ quorate_postgresql_version }}"
     pgbouncer_user: pgbouncer
     pgbouncer_socket_dir: /run/pgbouncer
@@ -93,8 +97,10 @@ quorate_virtual_ip_sidecars: >-
   {{ members | map(attribute='host') | zip(members | map(attribute='http_port')) | map('join', ':') | list }}
 
 quorate_repositories: "{{ ['backup', 'restore_from'] | select('in', quorate_config) | map('extract', quorate_config) | list }}"
+quorate_has_commit_guard: "{{ quorate_has_postgresql and quorate_merged_config.postgres.commit_guard | default(false) | bool }}"
+quorate_versioned_packages: "{{ quorate_platform.packages + ([quorate_platform.headers] if quorate_has_commit_guard else []) }}"
 quorate_extra_packages: >-
-  {{ quorate_postgresql_extra_packages
+  {{ quorate_postgresql_extra_packages + (quorate_platform.compiler if quorate_has_commit_guard else [])
      + (['pgbackrest'] if 'pgbackrest' in quorate_repositories | map(attribute='tool', default='') else []) }}
 quorate_secrets:
   backup: "{{ quorate_backup_secrets }}"
@@ -135,7 +141,7 @@ quorate_host_query:
   postgresql_bin_dir: "{{ quorate_merged_config.postgres.bin_dir | default(quorate_platform.bin_dir) }}"
   postgresql_data_dir: "{{ quorate_merged_config.postgres.data_dir | default('') }}"
   postgresql_port: "{{ quorate_merged_config.postgres.port | default(5432) }}"
-  postgresql_packages: "{{ quorate_platform.packages + quorate_extra_packages }}"
+  postgresql_packages: "{{ quorate_versioned_packages + quorate_extra_packages }}"
   repository_paths: "{{ quorate_repositories | map(attribute='repository.path', default='') | select | list }}"
 
 # The text of quorate.yaml in the directory quorate_dir. Converting to JSON first decrypts values from Ansible Vault.
@@ -171,7 +177,7 @@ quorate_package_pending: >-
 quorate_packages_pending: >-
   {{ quorate_package_pending or quorate_host.postgresql.outdated or (quorate_host.npm.links + quorate_host.npm.units) | length > 0 }}
 quorate_postgresql_wanted: >-
-  {{ quorate_platform.packages | product([quorate_platform.version_suffix if '.' in quorate_postgresql_version | string else ''])
+  {{ quorate_versioned_packages | product([quorate_platform.version_suffix if '.' in quorate_postgresql_version | string else ''])
      | map('join') | list + quorate_extra_packages }}
 
 quorate_restart: /usr/bin/quorate restart {{ quorate_name }} --reason Ansible --config /etc/quorate/quorate.yaml --json
