@@ -33,6 +33,8 @@ const INSTANCE_SETTINGS = new Set([
   "primary_conninfo",
   "primary_slot_name",
   "cluster_name",
+  // The baseline has no commit guard.
+  "shared_preload_libraries",
   // With archiving off, this setting reads "(disabled)", which would be run as a command.
   "archive_command",
 ]);

@@ -86,6 +86,7 @@ export interface ClusterOptions {
   /** Path to the built `main.js` of another version. */
   readonly entryPoint?: string;
   readonly walSegment?: string;
+  readonly commitGuard?: boolean;
   /** The failure detection timeout. Omit it for the default. */
   readonly detect?: string;
   /** Further top-level sections of the configuration. */
@@ -112,6 +113,7 @@ export async function startCluster(
     binDir: binaries.binDir,
     password: null,
     sections: options.sections ?? {},
+    commitGuard: options.commitGuard ?? false,
     detect: options.detect ?? `${DETECT_DEFAULT_MS}ms`,
     ...(options.walSegment === undefined ? {} : { walSegment: options.walSegment }),
   };

@@ -1,13 +1,15 @@
+import { join } from "node:path";
 import type * as z from "zod";
 import { type ConnectTarget, connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../src/local_cluster/client.js";
 import type { LocalCluster } from "../src/local_cluster/cluster.js";
 import { leaderOf } from "../src/local_cluster/failover.js";
 import { HOST, parsePolicy } from "../src/local_cluster/plan.js";
+import { buildCommitGuard } from "../src/postgres/commit_guard/install.js";
 import { startBaselineCluster } from "./baseline_cluster.js";
 import { type Bench, describeMachine, runBench, startCluster } from "./bench.js";
 import { measureCommits, prepareLoad } from "./commit_load.js";
 import type { benchCommitShape } from "./json_schemas.js";
-import { flag, integerFlag, integerListFlag, millisecondsFlag, UsageError } from "./options.js";
+import { choicesFlag, flag, integerFlag, integerListFlag, millisecondsFlag, UsageError } from "./options.js";
 import { pairedRatio, rounded } from "./statistics.js";
 
 /**
@@ -33,7 +35,16 @@ async function measure(bench: Bench): Promise<Result> {
   if (millisecondsFlag(bench.flags, "delay") > 0)
     throw new UsageError("--delay is not supported: this benchmark cannot add network latency");
   const settings = { max_connections: Math.max(50, ...levels.map((clients) => clients + 20)) };
-  const cluster = await startCluster(bench, { policy, nodes: NODES, settings });
+  const commitGuard = choicesFlag(bench.flags, "commit-guard", ["on", "off"]).includes("on");
+  if (commitGuard) {
+    await buildCommitGuard(join(import.meta.dirname, "../commit_guard"), bench.binaries, bench.home.dir);
+    process.env.QUORATE_COMMIT_GUARD_DIR = bench.home.dir;
+  }
+  const cluster = await startCluster(bench, { policy, nodes: NODES, settings, commitGuard });
+  if (commitGuard)
+    await cluster.untilStatus("the commit guard", RECOVERY_TIMEOUT_MS, ({ nodes }) =>
+      nodes.every((n) => n.commit_guard),
+    );
   const { quorate, plain, needed } = await startBoth(bench, cluster);
   const pairs: Pair[] = [];
   for (let round = 0; round < count; round++) {
@@ -50,7 +61,13 @@ async function measure(bench: Bench): Promise<Result> {
     schema: "quorate.bench/1",
     bench: "commit",
     machine: describeMachine(bench.binaries),
-    settings: { nodes: NODES, policy, measure_ms: MEASURE_MS, names: `ANY ${needed} of ${NODES - 1}` },
+    settings: {
+      nodes: NODES,
+      policy,
+      commit_guard: commitGuard,
+      measure_ms: MEASURE_MS,
+      names: `ANY ${needed} of ${NODES - 1}`,
+    },
     pairs,
     summary: Object.fromEntries(levels.map((clients) => [String(clients), summarize(pairs, clients)])),
   };
@@ -104,4 +121,8 @@ function render({ summary }: Result): string {
     .join("\n");
 }
 
-await runBench({ clients: "1,8,32", pairs: "10", policy: "majority", delay: "" }, measure, render);
+await runBench(
+  { clients: "1,8,32", pairs: "10", policy: "majority", "commit-guard": "off", delay: "" },
+  measure,
+  render,
+);
