@@ -42,6 +42,10 @@ describe("runs that once violated an invariant", () => {
     expect(runSeed(300_156_625_005).violation).toBeNull();
   });
 
+  test("an adoption continues after a crash between a promise and the takeover", { timeout: DEADLINE_MS }, () => {
+    for (const seed of [660_000_394, 660_001_102]) expect(runSeed(seed).violation).toBeNull();
+  });
+
   for (const { name, kept } of savedRuns()) {
     test(
       `${name}: ${kept.note}`,

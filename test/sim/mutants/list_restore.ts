@@ -29,8 +29,8 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
   {
     name: "previous-data-rewound",
     file: "src/core/standby/rewind.ts",
-    find: "previousDataToKeep(ctx.state()) === null",
-    replace: "Boolean(1)",
+    find: "previousDataToKeep(ctx.state()) !== null",
+    replace: "Boolean(0)",
     why: "Data that a restore replaced is not rewound (docs/development/protocol.md#restores)",
     script: "restore_and_undo.txt",
   },

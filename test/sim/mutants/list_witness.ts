@@ -93,8 +93,8 @@ export const WITNESS_MUTANTS: readonly Mutant[] = [
   {
     name: "stranded-wal-deleted",
     file: "src/core/standby/standby_manager.ts",
-    find: "predatesRemoval && !contains",
-    replace: "predatesRemoval && contains",
+    find: "mayHaveCommits && !contains",
+    replace: "mayHaveCommits && contains",
     why: "A witness keeps WAL that a forced removal omitted (docs/development/protocol.md#stranded-wal)",
     script: "witness_and_diverged_node.txt",
   },

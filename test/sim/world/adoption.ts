@@ -68,9 +68,9 @@ function poll(machine: Machine): void {
   world.after(soon ? ADOPTION_POLL_US : POLL_US, () => poll(machine));
 }
 
-/** The unmanaged server that a starting sidecar reports, if there is one. */
-export function unmanagedOn({ postgres }: Machine): { readonly unmanaged?: UnmanagedPostgres } {
-  return postgres.unmanagedRole === null ? {} : { unmanaged: inspect(postgres) };
+/** The unmanaged server that a starting sidecar reports, unless the state file records its takeover. */
+export function unmanagedOn({ postgres, disk }: Machine): { readonly unmanaged?: UnmanagedPostgres } {
+  return postgres.unmanagedRole === null || disk?.hadData === true ? {} : { unmanaged: inspect(postgres) };
 }
 
 function inspect({ unmanagedRole, machine, flushed, system }: Postgres): UnmanagedPostgres {

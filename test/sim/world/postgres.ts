@@ -300,7 +300,7 @@ export class Postgres {
     const us = Math.max(machine.rng.between(flushUs[0], flushUs[1]), machine.diskHangsUntilUs - machine.world.nowUs);
     this.later(us, () => {
       this.flushing = false;
-      this.flushed = target;
+      if (this.primary === null || holds(target, this.flushed)) this.flushed = target;
       this.replication.flushed();
       if (this.primary === null) this.replay();
       const due = this.afterFlush.filter((f) => holds(target, f.tip));

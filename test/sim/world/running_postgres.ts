@@ -21,6 +21,7 @@ export function inspectRunningPostgres(machine: Machine): RunningPostgres | null
       senders,
       restartRecord: watchdog.takeRestartRecord(),
     } as const;
+    postgres.flushed = tip;
     return { ...common, history: historyOf(flushed), flushLsn: BigInt(lsnOf(tip)), rulesets: rulesetsOf(tip), as };
   }
   const streams = postgres.replication.followed();
