@@ -8,7 +8,9 @@ const MAY_IMPORT = {
   runtime: ["core"],
   // The drivers of the backup tools.
   backup: ["core/(wal|lookup|messages/(forks|postgres_facts)|ruleset/ruleset)", "platform"],
-  postgres: ["backup", "core", "runtime/ports", "platform", "no_debugger"],
+  // Swaps, keeps, lists and deletes a node's data. It starts no process.
+  datadir: ["core", "platform", "postgres/data_directory/(data_dir|external_dirs|missing_disks)"],
+  postgres: ["backup", "core", "datadir", "runtime/ports", "platform", "no_debugger"],
   // The operating system: processes, users, files, systemd.
   platform: [],
   // Certificate identities, loading and generation, shared by the configuration and the transport.
@@ -34,6 +36,7 @@ const MAY_IMPORT = {
     "backup/restore_shapes",
     "core",
     "config",
+    "datadir/deletion",
     "platform",
     "telemetry",
     "tls",
@@ -77,6 +80,7 @@ const MAY_IMPORT = {
   // The adapter for a witness, which stores recent WAL and runs no PostgreSQL server.
   witness: [
     "core",
+    "datadir",
     "runtime/ports",
     "postgres/data_directory",
     "platform",
@@ -99,6 +103,7 @@ const MAY_IMPORT = {
     "core",
     "runtime",
     "config",
+    "datadir",
     "http",
     "kubernetes",
     "no_debugger",
@@ -155,7 +160,7 @@ const CORE_LAYERS = [
   ["messages"],
   ["state"],
   ["view"],
-  ["proposal", "term"],
+  ["proposal", "retention", "term"],
   ["operations"],
   ["acceptor", "detector", "coordinator", "leader", "standby"],
   ["sidecar_restart"],

@@ -27,6 +27,13 @@ groups:
           summary: "More than one node of cluster {{ $labels.cluster }} reports that it is the primary"
           action: "Only one of them has a quorum. Writes to the other are not acknowledged, but reads from it may be stale. Check for a network partition."
 
+      - alert: QuorateCommitsDiscarded
+        expr: max by (cluster) (quorate_commits_discarded) == 1
+        labels: { severity: critical }
+        annotations:
+          summary: "Cluster {{ $labels.cluster }} has continued without commits that one of its nodes still has"
+          action: "Run `quorate status` for the node and the directory. Recover the commits before you delete anything."
+
       - alert: QuoratePolicyNotSatisfied
         expr: min by (cluster) (quorate_policy_satisfied) == 0
         for: 30s

@@ -150,23 +150,18 @@ process.exitCode = await runCli(
     commandModule(["remove"], async () => (await import("./cli/commands/membership.js")).registerRemove),
     commandModule(["policy"], async () => (await import("./cli/commands/policy.js")).registerPolicy),
     commandModule(["reinit"], async () => {
-      const [
-        { registerReinit },
-        { lockDirectory },
-        { readSystemIdentifier },
-        { findPostmaster },
-        { listExternalDirs },
-      ] = await Promise.all([
-        import("./cli/commands/reinit.js"),
-        import("./store/lock.js"),
-        import("./store/system_identifier.js"),
-        import("./postgres/data_directory/postmaster_pid.js"),
-        import("./postgres/data_directory/external_dirs.js"),
-      ]);
+      const [{ registerReinit }, { lockDirectory }, { readStoredState }, { findPostmaster }, { listExternalDirs }] =
+        await Promise.all([
+          import("./cli/commands/reinit.js"),
+          import("./store/lock.js"),
+          import("./store/stored_state.js"),
+          import("./postgres/data_directory/postmaster_pid.js"),
+          import("./postgres/data_directory/external_dirs.js"),
+        ]);
       return registerReinit({
         dropRoot,
         lock: lockDirectory,
-        storedSystemIdentifier: readSystemIdentifier,
+        storedState: readStoredState,
         findPostmaster,
         outsideParts: listExternalDirs,
       });

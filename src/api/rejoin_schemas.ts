@@ -7,12 +7,13 @@ const { id, count, ms } = parts;
 
 export const rejoinRequestShape = z.discriminatedUnion("action", [
   /** `clone_bytes` is the size of the clone that should fit beside the old data. */
-  z.object({ action: z.literal("inspect"), clone_bytes: count }),
+  z.object({ action: z.literal("inspect"), clone_bytes: count, discards: z.boolean().optional() }),
   /** The leader also reports `cluster`. */
   z.object({ action: z.literal("inspect_cluster") }),
   /** Names the old incarnation, so that a repeated request has no effect. */
   z.object({ action: z.literal("renew"), incarnation: z.string(), allow_unsaved: z.boolean().optional() }),
-  z.object({ action: z.literal("discard") }),
+  /** The node deletes no data with unsaved commits, except for that in `unsaved_data`. */
+  z.object({ action: z.literal("discard"), unsaved_data: z.array(z.string()).optional() }),
 ]);
 
 export const rejoinStateShape = z.looseObject({
@@ -25,6 +26,8 @@ export const rejoinStateShape = z.looseObject({
   reason: z.string().nullable(),
   /** The data of earlier incarnations. */
   old_data: z.array(z.string()),
+  /** Only for `discards`, since 0.3.0: the part of `old_data` whose lost commits are not all saved. */
+  unsaved_data: z.array(z.string()).optional(),
   /** Null if the clone fits on the disk. */
   space_shortage: z.string().nullable(),
   cluster: z

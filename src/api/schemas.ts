@@ -160,6 +160,8 @@ const statusNode = z.looseObject({
     .array(z.looseObject({ code: z.string(), text: z.string(), next: z.string() }))
     .nullable()
     .optional(),
+  /** Whether the node reports corrupt pages, a missing disk or a failing start. Null if unknown. Since 0.3.0. */
+  data_suspect: z.boolean().nullable().optional(),
   /**
    * For a leader, the number of non-empty unlogged tables, which its next start empties. Null if the node is
    * unreachable.
@@ -216,6 +218,8 @@ export const statusShape = z.looseObject({
   forced_removal: z
     .looseObject({ term: count, nodes: z.array(id), branch_timeline: count.nullable(), branch_lsn: lsn.nullable() })
     .optional(),
+  /** The term of the last attempt to restore, or 0. Null unless a leader reports it. Since 0.3.0. */
+  restore_term: count.nullable().optional(),
   enforced_by: z.enum(["native", "relay"]).nullable(),
   /** Sets of nodes. The cluster recovers automatically from the loss of any one set. */
   survives: z.array(z.array(id)),

@@ -93,6 +93,7 @@ export function buildSnapshot(state: State, options: SnapshotOptions, rates: Rep
     nodes: addresses.map((address) => nodeJson(state, address, observed, leader, effective, rates)),
     timeline: timelineJson(state, leader),
     ...forcedRemovalJson(leader ?? statusOf(state)),
+    restore_term: leader?.restoreTerm === undefined ? null : Number(leader.restoreTerm),
     ...backupJson(options),
     ...restoredCopiesJson(state.config.self, options),
     lease: leaseJson(state),

@@ -11,6 +11,7 @@ import { ruleDriftProblems } from "../core/status/rule_drift.js";
 import { leaseOf } from "../core/term/lease_deadlines.js";
 import { activeAdminRequests } from "../core/view/active_requests.js";
 import { pathProblems } from "../core/view/client_path.js";
+import { interlocksOf } from "../core/view/interlocks.js";
 import { formatLsn } from "../core/wal/lsn.js";
 
 /** The ruleset change in progress, or null if there is none. */
@@ -86,15 +87,18 @@ export function settingsJson(status: NodeStatus | null) {
   return { pending_restart: pending.map((s) => ({ ...s })), held_settings: held.map((s) => ({ ...s })) };
 }
 
-/** The field is null for an unreachable node. */
+/** The fields are null for an unreachable node. */
 export function problemsJson(status: NodeStatus | null, reachable: readonly NodeStatus[], leader: NodeStatus | null) {
-  if (status === null) return { troubles: null };
+  if (status === null) return { troubles: null, data_suspect: null };
   const problems = [
     ...(status.troubles ?? []),
     ...pathProblems(status.node, reachable),
     ...ruleDriftProblems(status, reachable, leader?.node ?? null),
   ];
-  return { troubles: problems.map((problem) => ({ ...problem })) };
+  return {
+    troubles: problems.map((problem) => ({ ...problem })),
+    data_suspect: interlocksOf(status).isDataSuspect ?? null,
+  };
 }
 
 /** The fields are null for an unreachable node. */

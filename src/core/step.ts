@@ -66,6 +66,7 @@ import { advanceRestart, onRestart, onRestartCheckpointed } from "./operations/r
 import { concludeRestore, onCommitRestore, onPromoteCopyReport } from "./operations/restore.js";
 import { advanceSwitchover, onSwitchover, onSwitchoverPoll, switchOverIfDiskFull } from "./operations/switchover.js";
 import { updatePolling } from "./polling.js";
+import { recordDataHistory } from "./retention/facts.js";
 import { compact, effectiveRulesetsOf } from "./ruleset/effective_rulesets.js";
 import type { NodeId, RulesetRecord } from "./ruleset/ruleset.js";
 import { onDetach, watchDetach } from "./sidecar_restart/detach.js";
@@ -101,6 +102,7 @@ function runPhases(ctx: StepContext, event: Event): void {
   trackMembership(ctx);
   checkOwnWal(ctx);
   trackKnownPositions(ctx);
+  recordDataHistory(ctx);
   // Check whether this leader may continue, and whether an election is needed. A ruleset change is rolled back before
   // the lease is checked, because the lease may still hold under the old ruleset alone.
   rollBackChangeToKeepLease(ctx);

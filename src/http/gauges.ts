@@ -5,6 +5,7 @@ import { satisfiedAll } from "../core/quorum/policy.js";
 import { effectiveRulesetsOf } from "../core/ruleset/effective_rulesets.js";
 import { isOnlyWarning } from "../core/status/cluster_state.js";
 import { rulesetFromStatus } from "../core/status/fault_tolerance_summary.js";
+import { isForkProblem } from "../core/view/forks.js";
 import { servesReads, servesWrites } from "./health.js";
 import type { View, ViewResult } from "./view.js";
 
@@ -107,6 +108,11 @@ function localNodeSamples({ local }: View): readonly Sample[] {
       "Number of detected problems that would affect the next failover, restart or backup of this node; listed " +
         "by quorate status",
       (status.troubles ?? []).filter((problem) => !isOnlyWarning(problem)).length,
+    ],
+    [
+      "quorate_commits_discarded",
+      "1 if this node keeps commits that the cluster's history lacks, or reaches a force-removed node that does",
+      flag(status.troubles?.some(isForkProblem) === true),
     ],
     [
       "quorate_free_bytes",

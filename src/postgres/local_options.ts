@@ -1,6 +1,6 @@
 import type { LogEvent } from "../core/messages/effects.js";
 import type { PostgresAction, PostgresReport, RunningPostgres, ServerReport } from "../core/messages/postgres.js";
-import type { MigrationStatus, Problem, RuleDigests, StartupData } from "../core/messages/postgres_facts.js";
+import type { MigrationStatus, ReportProblems, RuleDigests, StartupData } from "../core/messages/postgres_facts.js";
 import type { ProbeReport } from "../core/messages/probes.js";
 import type { Incarnation, NodeId } from "../core/ruleset/ruleset.js";
 import type { KeptSlot } from "../core/status/kept_slots.js";
@@ -49,7 +49,7 @@ export interface LocalPostgresOptions {
   /** Receives the duration of each operation and each promotion phase, in milliseconds. */
   readonly timed: (what: string, ms: number) => void;
   /** Replaces all problems reported by `source`. An empty list clears them. */
-  readonly reportProblems: (source: string, reportProblems: readonly Problem[]) => void;
+  readonly reportProblems: ReportProblems;
   /** Disk space reserved for when the disk is full. Absent if none is reserved. */
   readonly reserve?: {
     /** Called repeatedly while there is ample free space. */

@@ -12,11 +12,11 @@ import type { RestoreAction } from "../core/messages/restore.js";
 import type { NodeIdentity } from "../core/ruleset/members.js";
 import type { NodeId } from "../core/ruleset/ruleset.js";
 import type { LeadershipLog } from "../core/status/leaderships.js";
+import { finishSwap } from "../datadir/swap.js";
 import { errorMessage } from "../platform/errors.js";
 import { withTimeout } from "../platform/polling.js";
 import { SerialQueue } from "../platform/serial_queue.js";
 import type { PostgresPort } from "../runtime/ports.js";
-import { finishSwap } from "./clone/rejoin.js";
 import { hasData, hasDataOrIsEmpty, isRewindIncomplete } from "./data_directory/data_dir.js";
 import type { LocalPostgresOptions, StartupInspection } from "./local_options.js";
 import { DiskSpaceMonitor } from "./monitoring/disk_space_monitor.js";
@@ -166,7 +166,7 @@ export class LocalPostgres implements PostgresPort {
         this.decided = resolve;
       });
     this.measureData();
-    await this.rejoining.damagedData.check();
+    await this.rejoining.keptData.check();
     void this.restores.previous.check();
     return {
       present,

@@ -160,8 +160,8 @@ export function createLocalPostgres(wiring: Wiring): LocalPostgres {
     timed: (what, ms) =>
       log.logger.debug({ mark: "operation", what, ms: Math.round(ms * 10) / 10 }, `${what} took ${Math.round(ms)} ms`),
     warn: (text, cause) => log.logger.warn({ err: cause }, text),
-    reportProblems: (source, problems) =>
-      link.problems.report(source, settings.effective === null ? problems : problems.map(withClusterWideHint)),
+    reportProblems: (source, problems, facts) =>
+      link.problems.report(source, settings.effective === null ? problems : problems.map(withClusterWideHint), facts),
     logEvent: ({ level, mark, text, data }) => log.logger[level]({ mark, ...data }, text),
     logLine: (text) => log.logger.info({ mark: "said" }, text),
     onTlsReloaded: () =>

@@ -90,6 +90,8 @@ function isFileState(value: unknown): value is FileState {
     (value.givenUp === undefined || typeof value.givenUp === "boolean") &&
     (value.restoreTerm === undefined || typeof value.restoreTerm === "bigint") &&
     [value.lostWal, value.discardedCommits].every((position) => position === undefined || isPosition(position)) &&
+    (value.settledRestore === undefined || typeof value.settledRestore === "bigint") &&
+    (value.removedNodes === undefined || isNodeList(value.removedNodes)) &&
     (value.divergence === undefined || isDivergence(value.divergence)) &&
     (value.removal === undefined || isRemoval(value.removal)) &&
     isPause(value.pause)
@@ -97,8 +99,11 @@ function isFileState(value: unknown): value is FileState {
 }
 
 function isRemoval(value: unknown): boolean {
-  if (!isRecord(value) || !Array.isArray(value.nodes)) return false;
-  return typeof value.term === "bigint" && value.nodes.every((id) => typeof id === "string");
+  return isRecord(value) && typeof value.term === "bigint" && isNodeList(value.nodes);
+}
+
+function isNodeList(value: unknown): boolean {
+  return Array.isArray(value) && value.every((id) => typeof id === "string");
 }
 
 function isRelocation(value: unknown): value is Record<string, unknown> {

@@ -1,5 +1,5 @@
 import type { PostgresReport } from "../core/messages/postgres.js";
-import type { Problem } from "../core/messages/postgres_facts.js";
+import type { ReportProblems } from "../core/messages/postgres_facts.js";
 import type { Incarnation, NodeId } from "../core/ruleset/ruleset.js";
 import type { Lsn } from "../core/wal/lsn.js";
 import type { OsUser } from "../platform/os_user.js";
@@ -35,6 +35,6 @@ export interface WitnessOptions {
   /** Reserves disk space for the state file. Called while space is available. */
   readonly reserveDiskSpace: () => Promise<void>;
   readonly report: (report: PostgresReport) => void;
-  readonly reportProblems: (source: string, problems: readonly Problem[]) => void;
+  readonly reportProblems: ReportProblems;
   readonly warn: (text: string, cause: unknown) => void;
 }

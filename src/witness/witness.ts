@@ -4,13 +4,12 @@
  */
 
 import { existsSync } from "node:fs";
-import { mkdir, rename, rm } from "node:fs/promises";
-import { dirname, join } from "node:path";
 import type { OpId, PostgresAction, PostgresReport } from "../core/messages/postgres.js";
 import type { StartupData } from "../core/messages/postgres_facts.js";
 import type { RulesetRecord } from "../core/ruleset/ruleset.js";
 import { historyOfTimeline } from "../core/wal/history.js";
-import { syncDirectory } from "../platform/durable_files.js";
+import { KeptDataMonitor } from "../datadir/monitor.js";
+import { WitnessDirectories } from "../datadir/witness_swap.js";
 import { errorMessage } from "../platform/errors.js";
 import { SerialQueue } from "../platform/serial_queue.js";
 import { parseStoredRulesets } from "../postgres/rulesets/ruleset_tracker.js";
@@ -23,8 +22,6 @@ import { WalStore } from "./wal_store.js";
 import { Walsender } from "./walsender.js";
 
 const NO_DATABASE = "a witness has no PostgreSQL server";
-/** An entry of this name marks WAL that may be the only copy of acknowledged commits. */
-const KEEP_MARKER = "keep";
 
 interface PendingClone {
   readonly cancel: AbortController;
@@ -43,7 +40,9 @@ export class Witness implements PostgresPort {
   private readonly queue = new SerialQueue<() => Promise<void>>((run) => run());
   private readonly walsender: Walsender;
   private readonly retention: Retention;
-  private readonly directories: { readonly now: string; readonly next: string; readonly old: string };
+  private readonly directories: WitnessDirectories;
+  private readonly keptData: KeptDataMonitor;
+  private readonly closing = new AbortController();
   private observeTimer: NodeJS.Timeout | null = null;
   private isBusy = false;
   /** The last ruleset text that was logged as unreadable. */
@@ -51,7 +50,8 @@ export class Witness implements PostgresPort {
 
   constructor(private readonly options: WitnessOptions) {
     const { dir, listen, replicationUser, password, tls, warn } = options;
-    this.directories = { now: dir, next: `${dir}.new`, old: `${dir}.old` };
+    this.directories = new WitnessDirectories(dir);
+    this.keptData = new KeptDataMonitor(options, dir, this.closing.signal);
     const wal = () => (this.receiver === null && !this.isBusy ? this.wal : null);
     this.walsender = new Walsender({ ...listen, user: replicationUser, password, wal, tls, warn });
     this.retention = new Retention(options);
@@ -59,11 +59,11 @@ export class Witness implements PostgresPort {
 
   /** Runs before the first step. */
   async inspect(): Promise<StartupData> {
-    const { now, next, old } = this.directories;
-    // Complete a swap that was interrupted by a crash.
-    if (!existsSync(now) && existsSync(old) && existsSync(next)) await this.swapDirectories();
+    const { now, old } = this.directories;
+    await this.directories.finishSwap();
+    await this.keptData.check();
     this.wal = await WalStore.open(now, this.options.user);
-    await this.removeCloneDir();
+    await this.directories.discardClone();
     await this.walsender.start();
     return { present: this.wal !== null, previousDataKept: existsSync(old) };
   }
@@ -90,9 +90,14 @@ export class Witness implements PostgresPort {
         return operate(() => this.swap(op, action));
       case "discard_old":
         return this.queue.push(() =>
-          this.discardOld().catch((error: unknown) =>
-            this.options.warn("could not remove the old WAL directory of the witness; it still uses disk space", error),
-          ),
+          this.directories
+            .discardOld()
+            .catch((error: unknown) =>
+              this.options.warn(
+                "could not remove the old WAL directory of the witness; it still uses disk space",
+                error,
+              ),
+            ),
         );
       case "observe":
         return this.observe(action.everyMs, action.as !== "idle");
@@ -137,6 +142,7 @@ export class Witness implements PostgresPort {
   }
 
   async close(): Promise<void> {
+    this.closing.abort();
     if (this.observeTimer !== null) clearInterval(this.observeTimer);
     this.cancelClone();
     this.queue.clear();
@@ -229,53 +235,23 @@ export class Witness implements PostgresPort {
     this.cleanup = Promise.allSettled([this.cleanup, closed])
       // A swap in progress may still be using the clone.
       .then(() => this.queue.idle)
-      .then(() => this.removeCloneDir())
+      .then(() => this.directories.discardClone())
       .catch((error: unknown) =>
         this.options.warn("could not remove the cancelled WAL clone of the witness; it still uses disk space", error),
       );
   }
 
-  /** Removes an unused clone to free its disk space. During a swap the clone is the only WAL, and is kept. */
-  private async removeCloneDir(): Promise<void> {
-    const { now, next, old } = this.directories;
-    if (existsSync(now) || !existsSync(old)) await rm(next, { recursive: true, force: true });
-  }
-
-  private async swap(op: OpId, { keepWal }: ActionOf<"swap">): Promise<PostgresReport> {
+  private async swap(op: OpId, { keepWal, term }: ActionOf<"swap">): Promise<PostgresReport> {
     const { pendingClone } = this;
     if (pendingClone === null) throw new Error("no WAL clone is available to swap in");
     await this.stopReceiving();
-    if (keepWal === true) {
-      await mkdir(join(this.directories.now, KEEP_MARKER), { recursive: true });
-      await syncDirectory(this.directories.now);
-    }
     await (await pendingClone.log).close();
     await this.wal?.close();
     this.wal = null;
-    await this.swapDirectories();
+    await this.directories.swap(keepWal === true ? term : null).finally(() => this.keptData.check());
     this.pendingClone = null;
     this.wal = await WalStore.open(this.directories.now, this.options.user);
     return { kind: "swapped", op };
-  }
-
-  /** If this is interrupted by a crash, the next start completes it. */
-  private async swapDirectories(): Promise<void> {
-    const { now, next, old } = this.directories;
-    if (existsSync(now)) {
-      await this.discardOld();
-      await rename(now, old);
-    }
-    await rename(next, now);
-    await syncDirectory(dirname(now));
-  }
-
-  private async discardOld(): Promise<void> {
-    const { now, old } = this.directories;
-    if (!existsSync(join(old, KEEP_MARKER))) return rm(old, { recursive: true, force: true });
-    let number = 1;
-    while (existsSync(`${now}.kept.${number}`)) number++;
-    await rename(old, `${now}.kept.${number}`);
-    await syncDirectory(dirname(now));
   }
 
   private observe(intervalMs: number, isEnabled: boolean): void {

@@ -15,7 +15,7 @@ import { cli, errorCode } from "./cli_run.js";
 /** No test in this file may access node data. */
 const NO_DATA = {
   dropRoot: () => expect.fail(),
-  storedSystemIdentifier: expect.fail,
+  storedState: expect.fail,
   lock: expect.fail,
   findPostmaster: expect.fail,
   outsideParts: expect.fail,

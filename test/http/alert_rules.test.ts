@@ -23,9 +23,9 @@ const { groups } = ruleFile.parse(
 const rules = groups.flatMap((group) => group.rules);
 
 describe("deploy/quorate.rules.yml", () => {
-  test("has fifteen alerts with unique names", () => {
-    expect(rules).toHaveLength(15);
-    expect(new Set(rules.map(({ alert }) => alert)).size).toBe(15);
+  test("has sixteen alerts with unique names", () => {
+    expect(rules).toHaveLength(16);
+    expect(new Set(rules.map(({ alert }) => alert)).size).toBe(16);
   });
 
   test.each(rules)("$alert uses only metrics and labels that a sidecar exports", ({ expr }) => {

@@ -151,6 +151,7 @@ export const CLUSTER: Snapshot = {
   leader: "n1",
   established: true,
   poolers: [],
+  restore_term: 0,
   paused: false,
   pause: { number: 0, by: null },
   quorum_lsn: "0/3000300",

@@ -86,10 +86,13 @@ test("a witness and a diverged node report the block, and give-up states the los
   });
   const { dataDir } = cluster.node(WITNESS);
   const kept = async () =>
-    (await readdir(dataDir, { recursive: true })).filter((name) => /\.kept\.1\/[0-9A-F]{24}/.test(name));
+    (await readdir(dataDir, { recursive: true })).filter((name) => /\.discarded\.\d+\/[0-9A-F]{24}/.test(name));
   await waitFor("the old WAL to be set aside", HEAL_MS, async () => (await kept()).length > 0);
   const segments = await Promise.all((await kept()).map((name) => readFile(join(dataDir, name))));
   expect(segments.some((segment) => segment.includes("stranded_row"))).toBe(true);
+  await cluster.untilStatus("the witness to report the kept WAL", ({ nodes }) =>
+    nodes.some(({ id, troubles }) => id === WITNESS && troubles?.some(({ code }) => code === "commits_discarded")),
+  );
 });
 
 test("a witness reports a full disk, and resumes without recloning once disk space is available", async (context) => {

@@ -18,15 +18,10 @@ import {
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { cloneMarkerPath, markIncomplete, newTablespacesDir, readCloneMarker } from "../../src/datadir/clone_marker.js";
+import { discardOld, swap } from "../../src/datadir/swap.js";
 import { type BaseBackupOptions, baseBackup, CloneFailed, discardClone } from "../../src/postgres/clone/base_backup.js";
 import type { BackupProgress } from "../../src/postgres/clone/base_backup_protocol.js";
-import {
-  cloneMarkerPath,
-  markIncomplete,
-  newTablespacesDir,
-  readCloneMarker,
-} from "../../src/postgres/clone/clone_marker.js";
-import { discardOld, swap } from "../../src/postgres/clone/rejoin.js";
 import { CORRUPT_PAGES } from "../../src/postgres/monitoring/disk_monitor.js";
 import type { Session } from "../../src/postgres/session/session.js";
 import { Cluster } from "./replication_cluster.js";

@@ -24,6 +24,7 @@ export const LOG_EVENT_MEANINGS: Meanings = {
     restore_note: "A restore on nodes without data reports which settings it has or has not recovered.",
     configuration_stored: "The leader has added the current configuration to the newest backup.",
     backup_completed: "A base backup is complete, and a quorum has the WAL up to its end.",
+    backups_kept: "No backup was expired, because a member may still have the data that a restore replaced.",
     backup_aborted: "A backup was aborted, because the node stepped down or its sidecar stopped.",
     backup_failed: "The leader could not prepare the repository, take a backup or remove expired ones.",
     verification_started: "The node has started a test restore for `quorate backup verify`.",

@@ -23,3 +23,15 @@ it("publishes nothing while there are no problems", () => {
   registry.connect(({ problems }) => published.push(problems));
   expect(published).toEqual([]);
 });
+
+it("leaves a fact unknown until all its sources have checked it, unless one affirms it", () => {
+  const published: unknown[] = [];
+  const registry = new ProblemRegistry();
+  registry.connect(({ interlocks }) => published.push(interlocks));
+  registry.report("move", [], { isMigrating: false });
+  expect(published).toEqual([]);
+  registry.report("subscriptions", [], { isMigrating: false });
+  registry.report("subscriptions", []);
+  registry.report("move", [], { isMigrating: true });
+  expect(published).toEqual([{ isMigrating: false }, {}, { isMigrating: true }]);
+});

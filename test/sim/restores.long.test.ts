@@ -5,6 +5,7 @@ import { runSeed } from "./running/run_seed.js";
 import { drawConfig } from "./schedule/config.js";
 import { parseScenario } from "./schedule/scenario_text.js";
 import { drawSchedule } from "./schedule/schedule.js";
+import { drawDeletions } from "./world/deletions.js";
 import { drawRestores } from "./world/restores.js";
 
 const SEEDS = Number(process.env.QUORATE_RESTORE_SEEDS ?? byDepth(55, 3_000));
@@ -18,7 +19,8 @@ test(`${SEEDS} random runs with restores violate no invariant`, () => {
     const faults = drawSchedule(config).filter(
       ({ kind }, i) => kind === "write" || kind === "read" || (kind !== "restore" && i % (1 + (seed % 8)) === 0),
     );
-    const schedule = [...faults, ...drawRestores(config, 1)].sort((a, b) => a.at - b.at);
+    const restores = drawRestores(config, 1);
+    const schedule = [...faults, ...restores, ...drawDeletions(config, restores)].sort((a, b) => a.at - b.at);
     const { violation, marks } = runSeed(seed, { config, schedule });
     if (violation !== null) violations.push({ seed, ...violation });
     for (const mark of marks.keys()) reached.add(mark);

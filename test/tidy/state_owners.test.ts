@@ -18,7 +18,7 @@ const OWNERS: Readonly<Record<string, string>> = {
     postgres.failures postgres.fault postgres.finalPosition postgres.postmasterPid postgres.previousDataKept
     postgres.primaryGone postgres.process postgres.receiver postgres.rejoinOptions postgres.restartAtMs
     postgres.retryAtMs postgres.rewindTerm postgres.delay postgres.settings postgres.slotLostInTerm postgres.troubles
-    postgres.archiveTerm postgres.relay
+    postgres.archiveTerm postgres.relay postgres.interlocks
     postgres.unadopted postgres.findings postgres.room postgres.unreached postgres.tlsOffer postgres.walDamage
     postgres.sql postgres.listener postgres.listenerChangedMs postgres.rejectsSinceMs postgres.clientPaths
     postgres.repository postgres.cloneWait postgres.known durable.lostWal durable.discardedCommits
@@ -30,6 +30,7 @@ const OWNERS: Readonly<Record<string, string>> = {
     leading.ruleset leading.senders leading.served leading.serving leading.stage leading.subterm leading.sweepAtMs
     leading.syncStandbyNames leading.systemIdentifier leading.voidWritten`,
   operations: "durable.adopting durable.pause volatile.leaderTransfer volatile.restart volatile.restore",
+  retention: "durable.removedNodes durable.settledRestore",
   sidecar_restart: "volatile.backWithinMs volatile.stopping",
   state: "postgres.op volatile.postgres",
   status: "volatile.publishSoon volatile.published volatile.publishedMs",

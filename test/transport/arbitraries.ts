@@ -449,6 +449,13 @@ const findings = Object.fromEntries(Object.keys(NO_FINDINGS).map((key) => [key, 
 };
 
 const withoutSettings: fc.Arbitrary<NodeStatus> = fc.record({
+  interlocks: fc.option(
+    fc.record(
+      { keepsPreviousData: fc.boolean(), isDataSuspect: fc.boolean(), isMigrating: fc.boolean() },
+      { requiredKeys: [] },
+    ),
+    { nil: undefined },
+  ),
   ...findings,
   node: id,
   incarnation: token,

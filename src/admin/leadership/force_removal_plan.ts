@@ -209,7 +209,7 @@ export function formatForceRemovalPlan({ gone, ruleset, json }: ForceRemovalPlan
     ...stranded.map(
       (id) =>
         `witness ${id} has newer WAL that no data node can fetch. Its commits will be missing from the database; ${id} ` +
-        "keeps the files in data_dir/wal.kept.N",
+        "keeps the files in data_dir/wal.discarded.TERM",
     ),
     `most recent ${stranded.length === 0 ? "remaining" : "usable"} WAL: ${newest.node}, timeline ${newest.timeline ?? "?"}, up to ` +
       `${newest.flush_lsn ?? "?"}${remaining.includes(newest.node) ? "" : " (an observer: the next leader fetches the WAL from it)"}`,

@@ -1,10 +1,12 @@
 /** Removes the data of a local node. */
 import { existsSync, lstatSync } from "node:fs";
-import { rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Refusal } from "../../api/operation_schemas.js";
 import type { NodeConfig } from "../../config/cluster_config.js";
+import { type NodeDataDeletion, storedFactsOf } from "../../core/retention/facts.js";
+import type { Durable } from "../../core/state/durable.js";
+import { deleteNodeData, hasNodeData } from "../../datadir/deletion.js";
 import { deadlineAfter } from "../../platform/polling.js";
 import { type RequestedSource, setRequestedSource } from "../../platform/requested_source.js";
 import { CommandFailed, EXIT } from "../errors.js";
@@ -23,22 +25,13 @@ export interface NodeDataPorts {
     | { readonly kind: "locked"; readonly lock: { release(): Promise<void> } }
     | { readonly kind: "refused"; readonly ownerPid: number | null; readonly message: string }
   >;
-  /** The system identifier of the data that this node's sidecar created or adopted, or null if none is recorded. */
-  readonly storedSystemIdentifier: (stateDir: string) => Promise<bigint | null>;
+  /** Null if the state file is missing or unreadable. */
+  readonly storedState: (stateDir: string) => Promise<Durable | null>;
   readonly findPostmaster: (dataDir: string) => Promise<{ readonly pid: number } | null>;
   /** Finds tablespaces and WAL stored outside the data directory. */
   readonly outsideParts: (dataDir: string) => Promise<readonly { readonly path: string }[]>;
 }
 
-/**
- * All data directories that a sidecar manages. Those preserved for the operator, such as `pgdata.kept-…`, are not
- * removed.
- */
-const DATA_DIRS = ["pgdata", "pgdata.clone", "pgdata.old", "pgdata.swap"];
-/** The directories of a witness, which stores only WAL. */
-const WITNESS_DIRS = ["wal", "wal.new", "wal.old"];
-/** The name of `pgdata` while it is being removed. */
-const REMOVING_DIR = "pgdata.removed";
 const STATE_DIR = "state";
 /** Without a sidecar, the fencing watchdog stops PostgreSQL after four to six times `detect`. */
 const POSTGRES_EXIT_TIMEOUT_MS = 30_000;
@@ -49,6 +42,17 @@ export function hasLocalState({ data_dir }: NodeConfig): boolean {
   return existsSync(join(data_dir, STATE_DIR));
 }
 
+/** The facts that only this host has. They need no running sidecar. */
+export async function readLocalFacts({ id, data_dir, postgres, witness }: NodeConfig, ports: NodeDataPorts) {
+  const durable = await ports.storedState(join(data_dir, STATE_DIR));
+  const hasData = await hasNodeData(witness ? join(data_dir, "wal") : (postgres.data_dir ?? join(data_dir, "pgdata")));
+  return { node: id, isWitness: witness, hasData, stored: durable?.node === id ? storedFactsOf(durable) : null };
+}
+
+export type RemovalSafety =
+  | { readonly deletion: NodeDataDeletion; readonly refusal: null }
+  | { readonly refusal: Refusal };
+
 /** Returns why the data cannot be removed by deleting it from `data_dir`, or null if it can. */
 export async function dataRemovalBlocker(
   { data_dir, postgres }: NodeConfig,
@@ -56,11 +60,6 @@ export async function dataRemovalBlocker(
 ): Promise<string | null> {
   if (postgres.data_dir !== null) return `the node's data directory is ${postgres.data_dir}, set by postgres.data_dir`;
   const dataDir = join(data_dir, "pgdata");
-  if (
-    existsSync(join(dataDir, "PG_VERSION")) &&
-    (await ports.storedSystemIdentifier(join(data_dir, STATE_DIR))) === null
-  )
-    return `the state file has no record of the data in ${dataDir}, which may be the only copy`;
   if (lstatSync(dataDir, { throwIfNoEntry: false })?.isSymbolicLink()) return `${dataDir} is a symbolic link`;
   const outside = await ports.outsideParts(dataDir);
   return outside.length === 0
@@ -73,16 +72,14 @@ export type RemovalResult =
   | { readonly refusal: Refusal };
 
 /**
- * Removes the data and state while holding the lock that keeps sidecars from starting. `pgdata` is renamed first, so
- * that PostgreSQL never starts on a partial directory. The state is removed last: a sidecar that finds state without
- * data changes nothing, and the command can be repeated.
+ * Removes the data and state while holding the lock that keeps sidecars from starting.
  * @param recheckSafety repeats the safety check once all processes of the node have exited.
  * @param from the source of the next clone. By default the sidecar chooses it.
  */
 export async function removeData(
-  { data_dir, witness }: NodeConfig,
+  { data_dir }: NodeConfig,
   ports: NodeDataPorts,
-  recheckSafety: () => Promise<Refusal | null>,
+  recheckSafety: () => Promise<RemovalSafety>,
   from: RequestedSource | null = null,
 ): Promise<RemovalResult> {
   const pathOf = (name: string) => join(data_dir, name);
@@ -98,15 +95,10 @@ export async function removeData(
           "try again after it has stopped",
         ),
       };
-    const refusal = await recheckSafety();
-    if (refusal !== null) return { refusal };
-    const removed = [...DATA_DIRS, ...(witness ? WITNESS_DIRS : []), STATE_DIR]
-      .map(pathOf)
-      .filter((path) => existsSync(path));
+    const safety = await recheckSafety();
+    if (safety.refusal !== null) return safety;
     await setRequestedSource(pathOf("pgdata"), from);
-    if (existsSync(pathOf("pgdata"))) await rename(pathOf("pgdata"), pathOf(REMOVING_DIR));
-    for (const path of [pathOf(REMOVING_DIR), ...removed]) await rm(path, { recursive: true, force: true });
-    return { removed, refusal: null };
+    return { removed: await deleteNodeData(data_dir, safety.deletion), refusal: null };
   } catch (error) {
     const { message } = error as Error;
     throw new CommandFailed(

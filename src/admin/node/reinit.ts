@@ -4,6 +4,9 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Refusal, ReinitJson } from "../../api/operation_schemas.js";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
+import type { Blocked } from "../../core/messages/nodes.js";
+import { whyKeep } from "../../core/retention/rule.js";
+import { deadlineAfter } from "../../platform/polling.js";
 import type { RequestedSource } from "../../platform/requested_source.js";
 import type { TlsMaterial } from "../../tls/material.js";
 import { rejoinProgress } from "../analysis/rejoin_progress.js";
@@ -11,19 +14,29 @@ import type { AdminContext } from "../context.js";
 import { invocationCommand, type Prompter } from "../context.js";
 import { CommandFailed, EXIT } from "../errors.js";
 import { fetchAllStatuses, fetchNodeStatus } from "../sidecars/status_query.js";
-import { dataRemovalBlocker, hasLocalState, type NodeDataPorts, removeData } from "./data_removal.js";
-import { checkDataRemoval, type RemovalSafety } from "./reinit_safety.js";
+import {
+  dataRemovalBlocker,
+  hasLocalState,
+  type NodeDataPorts,
+  type RemovalSafety,
+  readLocalFacts,
+  removeData,
+} from "./data_removal.js";
+import { clusterFactsOf } from "./reinit_safety.js";
 import type { SidecarUnit } from "./systemd_unit.js";
 
 const MANUAL_REINIT_HINT =
   "reinitialize the node manually, as described in docs/operations/nodes.md#reinitialize-a-node";
 const POLL_INTERVAL_MS = 500;
+/** A member that has just started checks its disks within a few seconds. */
+const FIRST_CHECK_MS = 15_000;
 
 interface ReinitRequest {
   readonly context: AdminContext;
   readonly options: {
     readonly dryRun?: boolean;
     readonly yes?: boolean;
+    readonly discardOldData?: boolean;
     readonly wait: boolean;
     readonly from?: RequestedSource;
   };
@@ -58,21 +71,21 @@ export async function reinit(request: ReinitRequest, prompter: Prompter): Promis
     );
   const safety = await checkSafety(request);
   if (safety.refusal !== null) return refused(safety.refusal);
+  const { leader } = safety.deletion.cluster;
   const blocker = await dataRemovalBlocker(node, ports);
   if (blocker !== null)
     return refused({ code: "data_elsewhere", reason: blocker, missing: [], next_step: MANUAL_REINIT_HINT });
   const unit = await unitToStop(request);
   if (unit !== null && "reason" in unit) return refused(unit);
-  if (options.dryRun === true) return { ...DONE, leader: safety.leader };
-  if (options.yes !== true)
-    await requireConfirmation(prompter, node, describeSource(node, options.from, safety.leader));
+  if (options.dryRun === true) return { ...DONE, leader };
+  if (options.yes !== true) await requireConfirmation(prompter, node, describeSource(node, options.from, leader));
   // Ignore Ctrl-C, which would leave the node stopped.
   const ignore = () => undefined;
   process.on("SIGINT", ignore);
-  const outcome = await removeAndRestart(request, safety.leader, unit).finally(() => process.off("SIGINT", ignore));
+  const outcome = await removeAndRestart(request, leader, unit).finally(() => process.off("SIGINT", ignore));
   if (!outcome.ok || unit === null || !options.wait) return outcome;
   context.stderr.write(
-    `${node.id} is cloning from ${describeSource(node, options.from, safety.leader)}; Ctrl-C stops waiting but does not cancel the clone\n`,
+    `${node.id} is cloning from ${describeSource(node, options.from, leader)}; Ctrl-C stops waiting but does not cancel the clone\n`,
   );
   await waitUntilStreaming(request);
   return { ...outcome, streams: true, next_step: null };
@@ -87,7 +100,23 @@ export function describeSource(
   return usesBackup ? `the newest backup if possible, otherwise from ${leader}` : String(leader);
 }
 
-async function checkSafety({ config, node, tls }: ReinitRequest): Promise<RemovalSafety> {
+async function checkSafety(request: ReinitRequest): Promise<RemovalSafety> {
+  const refuse = ({ code, reason, missing, nextStep }: Blocked) => ({
+    refusal: { code, reason, missing: [...missing], next_step: nextStep },
+  });
+  const acceptsLoss = request.options.discardOldData === true;
+  for (const deadline = deadlineAfter(FIRST_CHECK_MS); ; await sleep(POLL_INTERVAL_MS)) {
+    const cluster = await fetchClusterFacts(request);
+    if ("code" in cluster) return refuse(cluster);
+    const local = await readLocalFacts(request.node, request.ports);
+    const deletion = { kind: "node_data", ...local, cluster, acceptsLoss } as const;
+    const refusal = whyKeep(deletion);
+    if (refusal === null) return { deletion, refusal };
+    if (refusal.code !== "not_checked" || deadline.hasPassed()) return refuse(refusal);
+  }
+}
+
+async function fetchClusterFacts({ config, node, tls }: ReinitRequest) {
   const responses = await fetchAllStatuses(config, tls);
   if (responses.every(({ id, status }) => id === node.id || status === null)) {
     const reasons = responses.map(
@@ -99,7 +128,7 @@ async function checkSafety({ config, node, tls }: ReinitRequest): Promise<Remova
       `could not reach the sidecar of any other node: ${reasons.join("; ")}`,
     );
   }
-  return checkDataRemoval(responses, node.id);
+  return clusterFactsOf(responses, node.id);
 }
 
 /**
@@ -140,7 +169,7 @@ async function removeAndRestart(request: ReinitRequest, leader: string, unit: Si
     context.stderr.write(`stopping ${unit.name}${node.witness ? "" : ` and PostgreSQL on ${node.id}`}\n`);
     await unit.stop();
   }
-  const result = await removeData(node, ports, async () => (await checkSafety(request)).refusal, request.options.from);
+  const result = await removeData(node, ports, () => checkSafety(request), request.options.from);
   await unit?.start();
   if (result.refusal !== null) return refused(result.refusal);
   const start = `${invocationCommand()} run -c ${config.file} --node ${node.id}`;

@@ -56,10 +56,11 @@ export async function planRejoin(
   const isNamed = ({ id }: NodeConfig) => options.nodes.includes(id);
   const isConcerned = (node: NodeConfig) =>
     removed.includes(node.id) || node.observer || options.discardOldData === true;
+  const inspect = { action: "inspect", clone_bytes, discards: options.discardOldData === true } as const;
   const replies = await Promise.all(
     cluster.config.nodes
       .filter(options.nodes.length > 0 ? isNamed : isConcerned)
-      .map(async (node) => ({ node, reply: await askNode(cluster, node, { action: "inspect", clone_bytes }) })),
+      .map(async (node) => ({ node, reply: await askNode(cluster, node, inspect) })),
   );
   const older = replies
     .filter(({ node, reply }) => reply.state === null && reply.isOlder && (isNamed(node) || removed.includes(node.id)))
@@ -132,11 +133,12 @@ function checkNode(
 }
 
 export function formatRejoinPlan({ leader, nodes, remaining, cloneBytes, change }: RejoinPlan): string {
-  const lines = nodes.map(({ node, steps }) => {
+  const lines = nodes.map(({ node, state, steps }) => {
     const copy = node.witness ? "copy the recent WAL" : `clone about ${formatBytes(cloneBytes)}`;
     const parts = [
       ...(steps.includes("renew") ? ["save the lost commits"] : []),
       steps.includes("discard") ? "DELETE the old data directory" : "keep the old data directory",
+      ...(state.unsaved_data ?? []).map((dir) => `LOSE any unsaved commits in ${dir}`),
       ...(steps.includes("renew") || steps.includes("join") ? [copy] : []),
       ...(steps.includes("join") ? ["become a member"] : []),
     ];

@@ -114,7 +114,7 @@ async function prepare(cluster: Cluster, returning: ReturningNode, allowsUnsaved
   const state = steps.includes("renew") ? await renew(cluster, returning, allowsUnsaved) : returning.state;
   if (!steps.includes("discard")) return state;
   progress(`${node.id}: deleting ${state.old_data.join(" and ")}`);
-  const reply = await askNode(cluster, node, { action: "discard" });
+  const reply = await askNode(cluster, node, { action: "discard", unsaved_data: returning.state.unsaved_data });
   if (reply.state?.old_data.length === 0) return reply.state;
   throw failure(`delete the old data of ${node.id}`, reply.state === null ? reply.reason : "it still exists");
 }

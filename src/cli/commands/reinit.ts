@@ -25,7 +25,8 @@ clones the data. If a backup cannot be used, the source is the leader. If system
 start it yourself.
 
 The command refuses if the node is the leader or its data may be needed: every other member must be streaming, and
-writes must be able to continue without the node. Tablespaces and WAL on separate disks are not deleted; see
+writes must be able to continue without the node. It also refuses data that may have commits which the leader lacks, as
+after a restore or a forced removal. Kept directories, tablespaces and WAL on separate disks are not deleted; see
 docs/operations/nodes.md#reinitialize-a-node.
 
 Exit codes: 0 success, 1 failure (see the message), 3 no sidecar responded, 4 refused with no data deleted.`;
@@ -33,6 +34,7 @@ Exit codes: 0 success, 1 failure (see the message), 3 no sidecar responded, 4 re
 interface ReinitOptions extends CommonOptions {
   readonly dryRun?: boolean;
   readonly yes?: boolean;
+  readonly discardOldData?: boolean;
   readonly wait: boolean;
   readonly from?: RequestedSource;
   readonly unit: string;
@@ -50,6 +52,7 @@ export function registerReinit(ports: NodeDataPorts, answerer: Prompter = termin
           "choose the source of the clone (default: backup if backup.replicas is on)",
         ).choices(CLONE_SOURCES),
       )
+      .option("--discard-old-data", "delete the data even if it predates a restore or a forced removal of other nodes")
       .option("--dry-run", "show the plan without making changes")
       .option("-y, --yes", "skip the confirmation prompt; required without a terminal")
       .option("--no-wait", "do not wait until the node is streaming again")

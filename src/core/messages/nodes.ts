@@ -10,6 +10,7 @@ import type { Position, Term } from "../wal/position.js";
 import type { SettingsStatus } from "./cluster_settings.js";
 import type { Removal } from "./forks.js";
 import type { ChangeSummary, EnforcedSetting, Findings, NodeFacts } from "./informational.js";
+import type { Interlocks } from "./interlocks.js";
 import type { DiskSpace, ObservedSettings, Problem } from "./postgres_facts.js";
 import type { ClientPaths } from "./probes.js";
 import type { RegionEvidence } from "./region_evidence.js";
@@ -346,6 +347,8 @@ export interface NodeStatus extends Findings, RelayStatus, RegionEvidence, WalEv
   readonly unadopted?: UnmanagedPostgres;
   /** Detected problems. Absent if there are none. */
   readonly troubles?: readonly Problem[];
+  /** Absent before 0.3.0. Read it with `interlocksOf`. */
+  readonly interlocks?: Interlocks | undefined;
   /** Free disk space. Absent before the first disk check, and from earlier versions. */
   readonly room?: DiskSpace;
   /** Nodes that this node could not follow, because it cannot log in to their servers. Absent if there are none. */

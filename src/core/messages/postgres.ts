@@ -5,6 +5,7 @@ import type { Lsn } from "../wal/lsn.js";
 import type { Position, Term } from "../wal/position.js";
 import type { SettingsStatus } from "./cluster_settings.js";
 import type { Findings } from "./informational.js";
+import type { Interlocks } from "./interlocks.js";
 import type {
   CopyProgress,
   DiskSpace,
@@ -293,7 +294,7 @@ export type ServerReport =
   /** Unsolicited, on every change: this node's version of the cluster-wide settings. */
   | { readonly kind: "cluster_settings_observed"; readonly status: SettingsStatus }
   /** Unsolicited, on every change: all problems of this node. */
-  | { readonly kind: "problems_observed"; readonly problems: readonly Problem[] }
+  | { readonly kind: "problems_observed"; readonly problems: readonly Problem[]; readonly interlocks: Interlocks }
   /** Unsolicited, on every change: the free disk space of this node. */
   | { readonly kind: "disk_space_observed"; readonly diskSpace: DiskSpace }
   /** Unsolicited, on every change: the nodes to whose servers this node cannot log in. */

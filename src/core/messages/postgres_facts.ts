@@ -7,6 +7,7 @@ import type { History } from "../wal/history.js";
 import type { KnownPositions } from "../wal/known_positions.js";
 import type { Term } from "../wal/position.js";
 import type { SettingsStatus } from "./cluster_settings.js";
+import type { Interlocks } from "./interlocks.js";
 import type { UnmanagedPostgres } from "./unmanaged.js";
 
 /** How this node rejoined, or is rejoining. For display only. */
@@ -115,6 +116,9 @@ export function requiresStandbysFirst({ name, from, to }: PendingSetting): boole
 export function requiresPrimaryFirst({ name, from, to }: PendingSetting): boolean {
   return HOT_STANDBY_SETTINGS.has(name) && Number(to) < Number(from);
 }
+
+/** Replaces the problems and facts that this source has reported. */
+export type ReportProblems = (source: string, problems: readonly Problem[], facts?: Interlocks) => void;
 
 /** What the sidecar finds in its data directory before the first step. */
 export interface StartupData {

@@ -66,7 +66,7 @@ export function onReport(ctx: StepContext, report: ServerReport): void {
     case "repository_observed":
       return ctx.setPostgres({ repository: report.repository });
     case "problems_observed":
-      return ctx.setPostgres({ troubles: report.problems });
+      return ctx.setPostgres({ troubles: report.problems, interlocks: report.interlocks });
     case "disk_space_observed":
       return ctx.setPostgres({ room: report.diskSpace });
     case "reachability_observed":

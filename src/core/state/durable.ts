@@ -73,6 +73,10 @@ export interface Durable {
    * discarded (`view/restore.ts`). Absent before the first attempt.
    */
   readonly restoreTerm?: Term;
+  /** The last `restoreTerm` after which this node's data has continued an established leader's history. */
+  readonly settledRestore?: Term;
+  /** The force-removed nodes that this node's WAL lists. */
+  readonly removedNodes?: readonly NodeId[];
   /** The last term promised to a forced removal in a cluster with regions, and the members to be removed. */
   readonly removal?: { readonly term: Term; readonly nodes: readonly NodeId[] };
   /** The latest known pause state of elections. */

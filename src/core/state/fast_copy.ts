@@ -99,6 +99,7 @@ export function copyPostgres(p: LocalPostgres, change: Partial<LocalPostgres>): 
     observing: p.observing,
     settings: p.settings,
     troubles: p.troubles,
+    interlocks: p.interlocks,
     room: p.room,
     unreached: p.unreached,
     clientPaths: p.clientPaths,

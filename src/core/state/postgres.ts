@@ -1,5 +1,6 @@
 import type { SettingsStatus } from "../messages/cluster_settings.js";
 import { type Findings, NO_FINDINGS } from "../messages/informational.js";
+import type { Interlocks } from "../messages/interlocks.js";
 import type { OpId } from "../messages/postgres.js";
 import type {
   DiskSpace,
@@ -125,6 +126,7 @@ export interface LocalPostgres {
   readonly clusterSettings: SettingsStatus | null;
   /** Detected problems. */
   readonly troubles: readonly Problem[];
+  readonly interlocks: Interlocks;
   /** Free disk space. Null until the first disk check. */
   readonly room: DiskSpace | null;
   /** Nodes that this node could not follow. */
@@ -230,6 +232,7 @@ export function initialPostgresState(data: StartupData): LocalPostgres {
     settings: null,
     clusterSettings: data.clusterSettings ?? null,
     troubles: [],
+    interlocks: {},
     room: null,
     unreached: [],
     clientPaths: NO_CLIENT_PATHS,

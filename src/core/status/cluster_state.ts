@@ -90,7 +90,7 @@ function degradedReason(input: HealthInput): string | null {
   const { paused, ruleset, nodes } = input;
   const reports = (code: string) => nodes.some(({ troubles }) => troubles?.some((problem) => problem.code === code));
   if (reports(HISTORY_FORKED)) return "the history has forked (split brain)";
-  if (reports(COMMITS_DISCARDED)) return "a forced promotion has discarded commits";
+  if (reports(COMMITS_DISCARDED)) return "a node has commits that the cluster has discarded";
   if (paused) return "elections are paused";
   const members = nodes.filter(({ id }) => ruleset === null || ruleset.cohort.includes(id));
   const unknown = ruleset?.cohort.filter((id) => !nodes.some((node) => node.id === id)) ?? [];

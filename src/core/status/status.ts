@@ -131,6 +131,7 @@ export function buildStatus(state: State, before?: NodeStatus): NodeStatus {
     lowersParameters: true,
     knowsRegions: true,
     restoreTerm: durable.restoreTerm ?? TERM_NONE,
+    interlocks: postgres.interlocks,
     receiverBusy: postgres.streaming && postgres.receiverBusy,
     facts: reuseIfUnchanged(before?.facts, factsOf(state)),
   };

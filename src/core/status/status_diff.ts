@@ -99,6 +99,7 @@ const FIELDS: { readonly [K in Exclude<keyof NodeStatus, keyof Findings>]-?: Fie
   witness: { shown: (witness) => witness?.from },
   unadopted: { acted: (unmanaged) => unmanaged && unmanagedKey(unmanaged), paced: (seen) => seen?.position.lsn },
   troubles: { shown: textOf(({ text }) => text) },
+  interlocks: { shown: (facts) => JSON.stringify(facts) },
   room: { acted: (room) => room?.lacking, shown: (room) => room?.freeBytes },
   unreached: { acted: (unreached) => unreached?.join("+") },
   clientPaths: { acted: (paths) => paths && JSON.stringify(paths) },

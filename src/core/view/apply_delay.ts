@@ -33,7 +33,7 @@ export function applyDelayProblems(state: State): readonly Problem[] {
   const rebuild =
     initial.kubernetes === true
       ? `delete the volume claim data-${self} and the pod`
-      : `run \`sudo quorate reinit ${self}\` on its host`;
+      : `run \`sudo quorate reinit ${self} --discard-old-data\` on its host`;
   return [
     { code: "delayed_data_kept", text: describeStoppedDelay(delay), next: `dump any rows you need, then ${rebuild}` },
   ];

@@ -4,6 +4,7 @@ import { mkdir, readdir, rm, symlink } from "node:fs/promises";
 import { join } from "node:path";
 import type { BaseBackup, ReadOnlyRepository } from "../../backup/repository.js";
 import { shellFetchCommand } from "../../backup/restore_command.js";
+import { POINTER, replaceLink } from "../../datadir/part_exchange.js";
 import { syncDirectory } from "../../platform/durable_files.js";
 import { chownToUser } from "../../platform/os_user.js";
 import { readAutoConf } from "../data_directory/auto_conf.js";
@@ -15,7 +16,6 @@ import { writeClone } from "./base_backup.js";
 import type { BuiltClone } from "./built_clone.js";
 import { type CloneLayout, type CloneLocation, planTablespace, planWal } from "./clone_locations.js";
 import { checkContained } from "./leader_wal.js";
-import { POINTER, replaceLink } from "./part_exchange.js";
 import { directorySize } from "./rejoin_check.js";
 import { withStallGuard } from "./stall_guard.js";
 

@@ -2,9 +2,9 @@ import { closeSync, openSync, writeSync } from "node:fs";
 import { join } from "node:path";
 import type { Connection, Submittable } from "pg";
 import { parseLsn } from "../../core/wal/lsn.js";
+import type { BackupRange } from "../../datadir/clone_marker.js";
 import { tablespaceLink, WAL_LINK } from "../data_directory/external_dirs.js";
 import type { CloneLocation } from "./clone_locations.js";
-import type { BackupRange } from "./clone_marker.js";
 import { CloneWriter } from "./clone_writer.js";
 import { TarDamaged, TarReader } from "./tar.js";
 

@@ -5,6 +5,17 @@ import { constants } from "node:fs";
 import { access, mkdir, rename, rm, symlink } from "node:fs/promises";
 import { dirname, extname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
+import {
+  type BackupRange,
+  type CloneMarkerOptions,
+  markComplete,
+  markIncomplete,
+  newTablespacesDir,
+  parseBackupRange,
+  readCloneMarker,
+  removeCloneMarker,
+} from "../../datadir/clone_marker.js";
+import { discardStaged, removeIfEmpty } from "../../datadir/part_exchange.js";
 import { childEnvironment } from "../../platform/child_environment.js";
 import { KEEP_FREE_BYTES } from "../../platform/disk_space.js";
 import { syncDirectory } from "../../platform/durable_files.js";
@@ -18,18 +29,7 @@ import { killPrivateServer } from "../private_server/launch.js";
 import { DNS_HINT } from "../session/server_address.js";
 import { isRequiredPath } from "./backup_notices.js";
 import type { BackupProgress, BackupSource, ChildMessage, StartBackup } from "./base_backup_protocol.js";
-import {
-  type BackupRange,
-  type CloneMarkerOptions,
-  markComplete,
-  markIncomplete,
-  newTablespacesDir,
-  parseBackupRange,
-  readCloneMarker,
-  removeCloneMarker,
-} from "./clone_marker.js";
 import { copySource, DATA_CORRUPTED } from "./copy_source.js";
-import { discardStaged, removeIfEmpty } from "./part_exchange.js";
 
 export interface BaseBackupOptions {
   readonly source: BackupSource;

@@ -1,6 +1,6 @@
+import type { BackupRangeText } from "../../datadir/clone_marker.js";
 import type { ServerAddress } from "../session/server_address.js";
 import type { CloneLayout } from "./clone_locations.js";
-import type { BackupRangeText } from "./clone_marker.js";
 
 /**
  * Messages between the sidecar and the child process that writes a clone. They are sent as JSON, which has no bigint.

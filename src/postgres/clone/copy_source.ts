@@ -1,6 +1,7 @@
 import { dirname } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import type { Client } from "pg";
+import { type BackupRange, formatBackupRange } from "../../datadir/clone_marker.js";
 import { checkDiskSpace } from "../../platform/disk_space.js";
 import { errorMessage, hasCode } from "../../platform/errors.js";
 import { WAL_LINK } from "../data_directory/external_dirs.js";
@@ -11,7 +12,6 @@ import { BackupNotices } from "./backup_notices.js";
 import { BackupQuery, type BackupTablespace } from "./backup_query.js";
 import type { ChildMessage, CopyResult, StartBackup } from "./base_backup_protocol.js";
 import { type CloneLocation, createCloneLocations } from "./clone_locations.js";
-import { type BackupRange, formatBackupRange } from "./clone_marker.js";
 import { CloneRefused } from "./clone_refused.js";
 import { syncAll } from "./clone_writer.js";
 

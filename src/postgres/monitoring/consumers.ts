@@ -17,7 +17,12 @@ import type { LocalPostgresOptions } from "../local_options.js";
 import { observeStandby } from "../replication/observe.js";
 import { followerSlotProblems, leaderSlotProblems, reportedSlotProblems } from "../replication/slot_problems.js";
 import { ARCHIVE_SLOT } from "../replication/slots.js";
-import { SUBSCRIPTIONS, type Subscription, subscriptionProblems } from "../replication/subscription_problems.js";
+import {
+  isOfMigration,
+  SUBSCRIPTIONS,
+  type Subscription,
+  subscriptionProblems,
+} from "../replication/subscription_problems.js";
 import { expediteSlotSync, updateSynchronizedStandbySlots } from "../replication/synchronized_slots.js";
 import { applySlotPlan, findSlotsMissingWal, planSlots } from "../replication/user_slots.js";
 import type { Instance } from "../server/instance.js";
@@ -115,7 +120,9 @@ export class Consumers {
     await this.trackSlots(slots.map(({ slot_name }) => slot_name));
     this.options.reportProblems("slots", leaderSlotProblems(slots, instance.start.binaries.major));
     const subscriptions = await session.query<Subscription>(SUBSCRIPTIONS);
-    this.options.reportProblems("subscriptions", subscriptionProblems(subscriptions));
+    this.options.reportProblems("subscriptions", subscriptionProblems(subscriptions), {
+      isMigrating: subscriptions.some(isOfMigration),
+    });
     await updateSynchronizedStandbySlots(session, this.options.start);
     await expediteSlotSync(session, this.options.start);
     if (isArchiving) await this.archive.lead(session, instance.running.logFile, history);

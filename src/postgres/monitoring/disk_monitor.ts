@@ -10,6 +10,7 @@ import type { LocalPostgresOptions } from "../local_options.js";
 import type { SqlRunner } from "../session/runner.js";
 
 const CHECK_INTERVAL_MS = 60_000;
+const RETRY_INTERVAL_MS = 5_000;
 
 /** Checksum failures found by queries or base backups. They are no longer reported after a week. */
 export const CORRUPT_PAGES = `
@@ -29,10 +30,14 @@ export class DiskMonitor {
   async check(session: SqlRunner): Promise<void> {
     const nowMs = performance.now();
     if (nowMs - this.checkedMs < CHECK_INTERVAL_MS) return;
-    this.checkedMs = nowMs;
+    // A failed check is repeated sooner, because `quorate reinit` waits for the first result.
+    this.checkedMs = nowMs - CHECK_INTERVAL_MS + RETRY_INTERVAL_MS;
     const { dataDir } = this.options.start;
     const corrupt = await session.query<CorruptPagesRow>(CORRUPT_PAGES);
-    this.options.reportProblems("disks", [...(await diskProblems(dataDir)), ...corrupt.map(corruptPages)]);
+    const problems = await diskProblems(dataDir);
+    const isDataSuspect = corrupt.length > 0 || problems.some(({ code }) => code === "disk_missing");
+    this.options.reportProblems("disks", [...problems, ...corrupt.map(corruptPages)], { isDataSuspect });
+    this.checkedMs = nowMs;
   }
 }
 

@@ -4,7 +4,7 @@
  * table row, since it has only SQL access to the source.
  */
 import { setTimeout as delay } from "node:timers/promises";
-import type { MigrationStatus, Problem } from "../../core/messages/postgres_facts.js";
+import type { MigrationStatus, Problem, ReportProblems } from "../../core/messages/postgres_facts.js";
 import type { Instance } from "../server/instance.js";
 import { oneRow } from "../session/runner.js";
 import type { Session } from "../session/session.js";
@@ -22,7 +22,7 @@ import {
 
 interface MigrationMonitorOptions {
   readonly onMigration?: (status: MigrationStatus | null) => string | null;
-  readonly reportProblems: (source: string, problems: readonly Problem[]) => void;
+  readonly reportProblems: ReportProblems;
   readonly warn: (text: string, cause: unknown) => void;
   readonly shutdownSignal: AbortSignal;
 }
@@ -71,6 +71,7 @@ export class MigrationMonitor {
       this.options.reportProblems(
         "move",
         reason === null || this.role === "follower" ? [] : [untrustedDatabaseProblem(reason)],
+        { isMigrating: false },
       );
       publish(null);
     };
@@ -121,8 +122,10 @@ export class MigrationMonitor {
     if (key === this.lastReport.key && nowMs - this.lastReport.atMs < REPORT_INTERVAL_MS) return;
     this.lastReport = { key, atMs: nowMs };
     if (this.role === "follower") return this.options.reportProblems("move", []);
+    // A cluster that is replicating is reported through its subscriptions instead.
+    const isMigrating = status.state !== "left" && status.state !== "follows";
     const [headroom] = await session.query<{ seconds: number | null }>(MIGRATION_WAL_HEADROOM);
-    this.options.reportProblems("move", migrationProblems(status, headroom?.seconds ?? null));
+    this.options.reportProblems("move", migrationProblems(status, headroom?.seconds ?? null), { isMigrating });
   }
 }
 

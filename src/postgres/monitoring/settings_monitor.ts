@@ -67,7 +67,8 @@ export class SettingsMonitor {
     private readonly running: Running,
   ) {
     this.accepted = new AcceptedSettings(options.start, {
-      reportProblems: (all) => options.reportProblems("settings", all),
+      reportProblems: (all) =>
+        options.reportProblems("settings", all, { isDataSuspect: all.some(({ code }) => code === "would_not_start") }),
       warn: options.warn,
       onLinesChanged: () => {
         const instance = running.instance();

@@ -1,6 +1,6 @@
 import { EventEmitter } from "node:events";
+import { finishSwap } from "../../datadir/swap.js";
 import { readDataMajorVersion } from "../binaries/selection.js";
-import { finishSwap } from "../clone/rejoin.js";
 import { grantRewindPrivileges } from "../clone/rewind_job.js";
 import { checkNotRestored } from "../data_directory/wal_damage.js";
 import type { LocalPostgresOptions } from "../local_options.js";

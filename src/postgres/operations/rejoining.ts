@@ -1,14 +1,8 @@
 import type { OpId } from "../../core/messages/postgres.js";
 import type { WalDamage } from "../../core/messages/postgres_facts.js";
-import type { KeepPrevious } from "../../core/messages/restore.js";
-import { exists } from "../../platform/exists.js";
-import type { OsUser } from "../../platform/os_user.js";
-import { setRequestedSource } from "../../platform/requested_source.js";
-import type { BuiltClone } from "../clone/built_clone.js";
-import { CloneJob, UNLIMITED } from "../clone/clone_job.js";
-import { DAMAGED_SUBDIR, DamagedDataMonitor, damagedDirOf, describeDamage } from "../clone/damaged_data.js";
-import { keepingOwnLogs } from "../clone/own_logs.js";
-import { markPreviousData } from "../clone/previous_data.js";
+import { DAMAGED_SUBDIR, damagedDirOf, newDiscardedPaths } from "../../datadir/kept_data.js";
+import { damagedDataBlocker, KeptDataMonitor } from "../../datadir/monitor.js";
+import { markPreviousData } from "../../datadir/previous_data.js";
 import {
   checkOldDirNotOnlyCopy,
   discardOld,
@@ -16,8 +10,15 @@ import {
   swap,
   swapDirectory,
   swapMarkerPath,
-} from "../clone/rejoin.js";
+} from "../../datadir/swap.js";
+import { exists } from "../../platform/exists.js";
+import type { OsUser } from "../../platform/os_user.js";
+import { setRequestedSource } from "../../platform/requested_source.js";
+import type { BuiltClone } from "../clone/built_clone.js";
+import { CloneJob, UNLIMITED } from "../clone/clone_job.js";
+import { keepingOwnLogs } from "../clone/own_logs.js";
 import { rewind } from "../clone/rewind_job.js";
+import { readControlData } from "../data_directory/control_data.js";
 import { hasData } from "../data_directory/data_dir.js";
 import { clearRecoveryMarker } from "../data_directory/restored_backup.js";
 import { DamagedWal } from "../data_directory/wal_damage.js";
@@ -31,6 +32,8 @@ import type { ServerLifecycle } from "./lifecycle.js";
 /** How long a node reports corrupt pages that its clone found on another node. */
 const CORRUPTION_WARNING_MS = 24 * 3_600_000;
 
+type Keep = ActionOf<"swap"> | Pick<ActionOf<"swap_copy">, "kind" | "keepPrevious">;
+
 /**
  * Resynchronizes an empty or diverged node with its leader, by swapping in a clone or by rewinding. A new clone waits
  * until any cancelled clone has been removed.
@@ -42,7 +45,7 @@ export class Rejoining {
   private clearWarningTimer: NodeJS.Timeout | undefined;
   private readonly cloneSources: CloneSources;
   readonly paths: { readonly dataDir: string; readonly cloneDir: string; readonly oldDir: string };
-  readonly damagedData: DamagedDataMonitor;
+  readonly keptData: KeptDataMonitor;
   readonly restores: RestoreCommitter;
 
   constructor(
@@ -56,14 +59,16 @@ export class Rejoining {
       instance: () => lifecycle.instance,
       closing: lifecycle.closing.signal,
       swapIn: (cloneDir, keepPrevious) =>
-        this.replaceData({ keepPrevious }, (paths) => swapDirectory({ ...paths, cloneDir })),
+        this.replaceData({ kind: "swap_copy", keepPrevious }, (paths) => swapDirectory({ ...paths, cloneDir })),
     });
     const { sources: local } = this.restores;
     this.cloneSources = new CloneSources(
       { localCopies: (history) => local.localCopies(history), ...options },
       this.paths.cloneDir,
     );
-    this.damagedData = new DamagedDataMonitor(options, dataDir, lifecycle.closing.signal);
+    this.keptData = new KeptDataMonitor(options, dataDir, lifecycle.closing.signal);
+    // A server that awaits adoption is not inspected at startup.
+    void this.keptData.check();
   }
 
   /**
@@ -73,8 +78,10 @@ export class Rejoining {
   async damageOf(error: unknown): Promise<{ readonly walDamage?: WalDamage }> {
     if (!(error instanceof DamagedWal)) return {};
     try {
-      const walDamage = { ...(await describeDamage(this.paths.dataDir, error.detail)), restored: error.restored };
-      return { walDamage };
+      const { dataDir } = this.paths;
+      const systemIdentifier = String((await readControlData(dataDir)).systemIdentifier);
+      const blocker = await damagedDataBlocker(dataDir);
+      return { walDamage: { detail: error.detail, systemIdentifier, blocker, restored: error.restored } };
     } catch (cause) {
       this.options.warn("could not inspect the data directory with damaged WAL", cause);
       return {};
@@ -124,7 +131,7 @@ export class Rejoining {
     const next =
       "if the corrupt node is the leader, switch over to another node; then rebuild the corrupt node. This warning " +
       "clears after 24 hours";
-    reportProblems("clone", [{ code: "corrupt_source", text, next }]);
+    reportProblems("clone", [{ code: "corrupt_source", text, next }], { isDataSuspect: true });
     clearTimeout(this.clearWarningTimer);
     this.clearWarningTimer = setTimeout(() => reportProblems("clone", []), CORRUPTION_WARNING_MS).unref();
   }
@@ -140,11 +147,10 @@ export class Rejoining {
     await this.replaceData(action, (paths) => install(this.job?.takeResult() ?? null, paths));
     this.job = null;
     await setRequestedSource(this.paths.dataDir, null);
-    await this.damagedData.check();
   }
 
   private async replaceData(
-    { keepDamaged, keepPrevious }: { readonly keepDamaged?: true; readonly keepPrevious?: KeepPrevious | null },
+    keep: Keep,
     replace: (paths: SwapPaths & { readonly user: OsUser }) => Promise<void>,
   ): Promise<void> {
     const { start } = this.options;
@@ -153,10 +159,19 @@ export class Rejoining {
     await Promise.all([this.lifecycle.stopCleanly(), this.restores.previous.stopArchiving()]);
     // The data that an earlier clone replaced is obsolete, since that swap installed newer data.
     if (hadData) await this.discardOld();
-    const damaged = keepDamaged === true ? { oldDir: damagedDirOf(this.paths.dataDir), oldPart: DAMAGED_SUBDIR } : {};
-    const kept = keepPrevious == null ? damaged : await markPreviousData(start, keepPrevious);
-    await keepingOwnLogs(start, () => replace({ ...this.paths, ...kept, user: start.user }));
+    const paths = { ...this.paths, ...(await this.keptPaths(keep)), user: start.user };
+    // The core must have the facts about kept data before the report of the swap.
+    await keepingOwnLogs(start, () => replace(paths)).finally(() => this.keptData.check());
     void this.restores.previous.check();
+  }
+
+  /** A restore takes precedence: it has discarded the commits on request, and its undo needs the directory. */
+  private async keptPaths(keep: Keep): Promise<Partial<SwapPaths>> {
+    const { start } = this.options;
+    if (keep.keepPrevious != null) return markPreviousData(start, keep.keepPrevious);
+    if (keep.kind === "swap_copy") return {};
+    if (keep.keepWal === true) return newDiscardedPaths(start.dataDir, keep.term);
+    return keep.keepDamaged === true ? { oldDir: damagedDirOf(start.dataDir), oldPart: DAMAGED_SUBDIR } : {};
   }
 
   discardOld(): Promise<void> {

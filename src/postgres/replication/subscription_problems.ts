@@ -24,8 +24,12 @@ const SYNCHRONOUS_VALUES: readonly string[] = ["on", "true", "yes", "1", "remote
 /** Subscriptions of `quorate move`, which prevents leader changes while they exist. */
 const MIGRATION_SUBSCRIPTION = /^quorate_move_\d+$/;
 
+export function isOfMigration({ name }: Subscription): boolean {
+  return MIGRATION_SUBSCRIPTION.test(name);
+}
+
 export function subscriptionProblems(subscriptions: readonly Subscription[]): readonly Problem[] {
-  const userSubscriptions = subscriptions.filter(({ name }) => !MIGRATION_SUBSCRIPTION.test(name));
+  const userSubscriptions = subscriptions.filter((subscription) => !isOfMigration(subscription));
   const synchronous = userSubscriptions.filter(waitsForQuorum);
   const asynchronous = userSubscriptions.filter((subscription) => !waitsForQuorum(subscription));
   const problems: Problem[] = [];

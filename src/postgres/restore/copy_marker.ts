@@ -5,11 +5,11 @@ import * as z from "zod";
 import { exactTargetShape, planShape, reachedShape } from "../../backup/restore_shapes.js";
 import { parseLsn } from "../../core/wal/lsn.js";
 import type { Position } from "../../core/wal/position.js";
+import { swapMarkerPath } from "../../datadir/swap.js";
 import { syncDirectory, writeFileDurably } from "../../platform/durable_files.js";
 import { CodedError, errorMessage, hasCode } from "../../platform/errors.js";
 import { exists } from "../../platform/exists.js";
 import type { OsUser } from "../../platform/os_user.js";
-import { swapMarkerPath } from "../clone/rejoin.js";
 import { readControlData } from "../data_directory/control_data.js";
 import { removeRestored } from "./restore_backup.js";
 

@@ -4,12 +4,12 @@ import { readdir, rm, symlink } from "node:fs/promises";
 import { basename, dirname, isAbsolute, join } from "node:path";
 import { recordOriginalCommand } from "../../backup/ownership.js";
 import type { ReadOnlyRepository, Tablespace, Transfer } from "../../backup/repository.js";
+import { isTablespacesDir, newTablespacesDir } from "../../datadir/clone_marker.js";
+import { removeIfEmpty } from "../../datadir/part_exchange.js";
 import { syncDirectory } from "../../platform/durable_files.js";
 import { CodedError } from "../../platform/errors.js";
 import { exists } from "../../platform/exists.js";
 import type { OsUser } from "../../platform/os_user.js";
-import { isTablespacesDir, newTablespacesDir } from "../clone/clone_marker.js";
-import { removeIfEmpty } from "../clone/part_exchange.js";
 import { readAutoConf, writeAutoConf } from "../data_directory/auto_conf.js";
 import {
   type ExternalDir,

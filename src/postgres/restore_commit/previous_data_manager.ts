@@ -1,16 +1,20 @@
 /** Reports this node's previous data in `quorate status`, archives its last WAL, and removes it on request. */
 import type { Problem } from "../../core/messages/postgres_facts.js";
-import { CodedError, errorMessage } from "../../platform/errors.js";
-import { formatBytes } from "../../platform/format.js";
-import { deadlineAfter, pollUntil } from "../../platform/polling.js";
+import type { PreviousDataDeletion } from "../../core/retention/facts.js";
+import { whyKeep } from "../../core/retention/rule.js";
+import { requireDeletable } from "../../datadir/deletion.js";
 import {
   finishRemovals,
   listPreviousData,
-  measurePreviousData,
   type PreviousData,
   removePreviousData,
   writePreviousMarker,
-} from "../clone/previous_data.js";
+} from "../../datadir/previous_data.js";
+import { CodedError, errorMessage } from "../../platform/errors.js";
+import { formatBytes } from "../../platform/format.js";
+import { deadlineAfter, pollUntil } from "../../platform/polling.js";
+import { directorySize } from "../clone/rejoin_check.js";
+import { listExternalDirs } from "../data_directory/external_dirs.js";
 import type { LocalPostgresOptions } from "../local_options.js";
 import { killPrivateServer } from "../private_server/launch.js";
 import { readRestores } from "../rulesets/restore_table.js";
@@ -74,19 +78,15 @@ export class PreviousDataManager {
     void this.check();
   }
 
-  async remove(id: string): Promise<void> {
-    const isSettled = () => this.options.isRestoreSettled?.() === true;
-    await pollUntil(deadlineAfter(SETTLE_DEADLINE_MS), SETTLE_POLL_MS, () => isSettled() || this.closing.aborted);
-    if (!isSettled())
-      throw new CodedError(
-        "previous_data_needed",
-        "the previous data may be the only copy of acknowledged commits, because this node does not have the data of " +
-          "an established leader. Hint: wait until quorate status shows a leader and this node is streaming.",
-      );
+  /** @param facts is called again after the archiving, which may take long. */
+  async remove(id: string, facts: () => PreviousDataDeletion): Promise<void> {
+    const isDecided = () => facts().isRestoring === true || whyKeep(facts()) === null || this.closing.aborted;
+    await pollUntil(deadlineAfter(SETTLE_DEADLINE_MS), SETTLE_POLL_MS, isDecided);
+    requireDeletable(facts());
     const previous = await this.take(id);
     try {
       if (!previous.archived) await this.archiveBeforeRemoval(previous);
-      await removePreviousData(this.options.start.dataDir, previous);
+      await removePreviousData(this.options.start.dataDir, previous, facts());
     } finally {
       this.release(id);
     }
@@ -132,7 +132,7 @@ export class PreviousDataManager {
     if (this.held.size === 0) await finishRemovals(this.options.start.dataDir);
     const all = await this.list();
     const unmeasured = all.filter(({ id }) => !this.sizes.has(id));
-    // The problem keeps backups from expiring, so it must not wait for the measurement.
+    // The measurement may take minutes.
     if (unmeasured.length > 0) this.options.reportProblems("previous_data", [this.keptProblem(all)]);
     for (const previous of unmeasured) this.sizes.set(previous.id, await measurePreviousData(previous));
     const unarchived = all.find(({ archived, replacedAt }) => !archived && replacedAt !== null);
@@ -193,6 +193,14 @@ export class PreviousDataManager {
       await archivePreviousWal({ start, repository, dir, end: record.previous, signal });
     await writePreviousMarker({ ...previous, replacedAt, archived: true }, start.user);
   }
+}
+
+/** Includes its tablespaces and linked WAL. Takes one system call per file. */
+async function measurePreviousData({ dir }: PreviousData): Promise<number> {
+  let bytes = 0;
+  for (const path of [dir, ...(await listExternalDirs(dir)).map((part) => part.path)])
+    bytes += await directorySize(path, Number.POSITIVE_INFINITY);
+  return bytes;
 }
 
 function unarchivedProblem(failure: string): Problem {

@@ -1,5 +1,6 @@
-import { mkdir, readFile, rename, rm } from "node:fs/promises";
+import { mkdir, readFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
+import { clearForBootstrap } from "../../datadir/set_aside.js";
 import { writeFileDurably } from "../../platform/durable_files.js";
 import { hasCode } from "../../platform/errors.js";
 import { readControlData } from "../data_directory/control_data.js";
@@ -30,11 +31,7 @@ export async function bootstrapDataDir(
     );
   // The shared memory of a killed postmaster is reclaimed only by a start in the same directory.
   await releaseSharedMemory(dataDir);
-  let keptPath: string | null = null;
-  if ((await hasData(dataDir)) && !(await wasBootstrappedHere(start))) {
-    keptPath = `${dataDir}.kept-${Date.now()}`;
-    await rename(dataDir, keptPath);
-  } else await rm(dataDir, { recursive: true, force: true });
+  const keptPath = await clearForBootstrap(dataDir, await wasBootstrappedHere(start));
   const firstSettings = commandLine({
     ...start,
     ...serverPaths(start.stateDir),

@@ -4,6 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { refuseIfReplaced } from "../../backup/forks.js";
 import { type BackupType, type BaseBackup, type Repository, RepositoryError } from "../../backup/repository.js";
 import { describeRepository } from "../../backup/settings.js";
+import { whyKeep } from "../../core/retention/rule.js";
 import type { Term } from "../../core/wal/position.js";
 import { CodedError, errorMessage } from "../../platform/errors.js";
 import type { Logger } from "../../telemetry/log.js";
@@ -233,9 +234,12 @@ export class BackupLeadership {
     );
     await catalog.refresh(signal);
     this.requireNotReplaced();
-    // A full backup follows every restore and undo, so a few attempts would expire all backups from before the mistake.
-    if (startsHistory || this.view().keepsPreviousData === true) return;
-    if (mayExpire(this.situation())) await this.expire(job, backup);
+    const { expiry } = this.view();
+    if (startsHistory || expiry === undefined || !mayExpire(this.situation())) return;
+    const refusal = whyKeep(expiry);
+    if (refusal === null) return this.expire(job, backup);
+    const { code, reason, nextStep, missing: nodes } = refusal;
+    logger.warn({ mark: "backups_kept", code, nodes }, `no backup was expired: ${reason}. Hint: ${nextStep}.`);
   }
 
   /** Until a quorum has its last record, a failover can make the backup useless, so no other may be removed for it. */

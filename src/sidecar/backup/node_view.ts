@@ -2,6 +2,7 @@
 
 import type { BaseBackup, RepositoryContents } from "../../backup/repository.js";
 import { lookUp } from "../../core/lookup.js";
+import { type BackupExpiry, backupExpiryOf } from "../../core/retention/facts.js";
 import type { NodeIdentity } from "../../core/ruleset/ruleset.js";
 import type { State } from "../../core/state/state.js";
 import type { History } from "../../core/wal/history.js";
@@ -17,8 +18,8 @@ export interface NodeView {
   readonly flushLsn: Lsn | null;
   /** Null unless this node is the leader. */
   readonly quorumLsn: Lsn | null;
-  /** Leader only: the operator may still undo or repeat a restore. */
-  readonly keepsPreviousData?: boolean;
+  /** Leader only. */
+  readonly expiry?: BackupExpiry;
   /** Leader only. */
   readonly members?: readonly NodeIdentity[];
 }
@@ -35,14 +36,13 @@ export function nodeViewOf(state: State): NodeView | null {
   if (leading !== null) {
     const { history, systemIdentifier, flushLsn, quorumLsn } = leading;
     if (ledTermOf(state) === null || history === null || systemIdentifier === null) return null;
-    const keepsPreviousData = state.volatile.postgres.troubles.some(({ code }) => code === "previous_data_kept");
     return {
       history,
       systemIdentifier,
       restoreTerm,
       flushLsn,
       quorumLsn,
-      keepsPreviousData,
+      expiry: backupExpiryOf(state, leading),
       members: leading.ruleset.cohort,
     };
   }

@@ -1,10 +1,11 @@
 /** The directories in which a node keeps its discarded commits: docs/development/protocol.md#lost-commits */
 import { type FileHandle, open, readdir, readFile, rename, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { type SavedReport, savedReportShape } from "../../api/lost_schemas.js";
+import { lostRowShape, type SavedReport, savedReportShape } from "../../api/lost_schemas.js";
 import { checkDiskSpace, KEEP_FREE_BYTES } from "../../platform/disk_space.js";
 import { syncDirectory } from "../../platform/durable_files.js";
 import { errorMessage, hasCode } from "../../platform/errors.js";
+import { exists } from "../../platform/exists.js";
 
 export const FILES = {
   report: "report.json",
@@ -22,6 +23,24 @@ export async function readReport(directory: string): Promise<SavedReport | null>
   } catch (cause) {
     if (hasCode(cause, "ENOENT", "ENOTDIR")) return null;
     throw new Error(`could not read ${path}: ${errorMessage(cause)}`, { cause });
+  }
+}
+
+/** Whether the directory has everything that could be recovered from the node's data. */
+export async function isLossSaved(directory: string, isWitness: boolean): Promise<boolean> {
+  const report = await readReport(directory);
+  // A witness has only WAL, which it has copied with its report.
+  if (report === null || isWitness) return report !== null;
+  if (report.problems.length > 0) return false;
+  if (report.transactions === 0) return true;
+  if (!(await exists(join(directory, FILES.rows)))) return false;
+  const rows = await open(join(directory, FILES.rows));
+  try {
+    for await (const line of rows.readLines())
+      if (line.includes('"unread"') && lostRowShape.parse(JSON.parse(line)).unread !== undefined) return false;
+    return true;
+  } finally {
+    await rows.close();
   }
 }
 

@@ -125,5 +125,5 @@ function describeBusy(state: State, { change, decidedMarker, sweepAtMs }: Leadin
   if (sweepAtMs !== null) return "the restart of the leader's sidecar";
   if (state.volatile.leaderTransfer !== null) return "a switchover";
   // A migration makes the followers ineligible, because a failover would lose rows. A new member would be eligible.
-  return state.volatile.postgres.troubles.some(({ code }) => code === "move_under_way") ? "an online migration" : null;
+  return state.volatile.postgres.interlocks.isMigrating === true ? "an online migration" : null;
 }

@@ -9,12 +9,15 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import type { NodeConfig } from "../../config/cluster_config.js";
 import { type Durable, initialDurable } from "../../core/state/durable.js";
+import { setDataAside, setWitnessWalAside } from "../../datadir/set_aside.js";
+import { finishSwap } from "../../datadir/swap.js";
 import { syncDirectory, writeFileDurably } from "../../platform/durable_files.js";
 import { errorMessage } from "../../platform/errors.js";
 import { exists } from "../../platform/exists.js";
 import type { OsUser } from "../../platform/os_user.js";
+import { discardClone } from "../../postgres/clone/base_backup.js";
+import { fence, releaseSharedMemory } from "../../postgres/server/fence.js";
 import { newIdentity, StartRefused } from "../state.js";
-import { liveDirOf, setDataAside, setWitnessWalAside } from "./old_data.js";
 
 /** Contains the incarnation to replace. */
 export const RENEWAL_MARKER = "rejoin";
@@ -25,6 +28,11 @@ interface RenewedNode {
   readonly dataDir: string;
   readonly user: OsUser;
   readonly persist: (next: Durable, done: (error: Error | null) => void) => void;
+}
+
+/** The directory that a node's incarnation owns: PostgreSQL's data directory, or the WAL of a witness. */
+export function liveDirOf(node: RenewedNode["node"], dataDir: string): string {
+  return node.witness ? join(node.data_dir, "wal") : dataDir;
 }
 
 export function requestRenewal({ stateDir, user }: Pick<RenewedNode, "stateDir" | "user">, incarnation: string) {
@@ -52,7 +60,13 @@ export async function completeRenewal(renewed: RenewedNode, stored: Durable): Pr
 
 async function renew({ node, dataDir, user, persist }: RenewedNode, old: Durable): Promise<Durable> {
   if (node.witness) await setWitnessWalAside(liveDirOf(node, dataDir), old.incarnation);
-  else await setDataAside(dataDir, old.incarnation, user);
+  else {
+    await fence({ dataDir });
+    await releaseSharedMemory(dataDir);
+    await finishSwap(dataDir, user);
+    await discardClone(`${dataDir}.clone`);
+    await setDataAside(dataDir, old.incarnation, user);
+  }
   // Without `sawCluster`, the empty nodes of a region could bootstrap a second cluster.
   const initial = initialDurable(old.cluster, old.node, newIdentity());
   const durable = { ...initial, sawCluster: true, place: old.place };

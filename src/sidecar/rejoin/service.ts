@@ -1,10 +1,12 @@
 /** The sidecar's side of `quorate rejoin`: docs/development/protocol.md#returning-nodes */
 import { access, constants } from "node:fs/promises";
-import { dirname } from "node:path";
+import { dirname, join } from "node:path";
 import { type RejoinStateJson, rejoinRequestShape } from "../../api/rejoin_schemas.js";
 import type { NodeConfig } from "../../config/cluster_config.js";
 import type { State } from "../../core/state/state.js";
 import { reasonToRenew } from "../../core/view/rejoin.js";
+import { deleteDirectory } from "../../datadir/deletion.js";
+import { forceRemovedDirOf, incarnationOfDir, listKept } from "../../datadir/kept_data.js";
 import { describeSpaceShortage, KEEP_FREE_BYTES } from "../../platform/disk_space.js";
 import { isMountPoint } from "../../postgres/data_directory/data_dir.js";
 import { listRulesets } from "../../postgres/rulesets/ruleset_table.js";
@@ -12,13 +14,12 @@ import { oneRow } from "../../postgres/session/runner.js";
 import type { Log } from "../../telemetry/log.js";
 import type { NodeEnvironment } from "../environment.js";
 import type { LocalNode } from "../local_node.js";
+import { isLossSaved } from "../lost/saved_loss.js";
 import type { Link } from "../postgres.js";
-import { listOldData, liveDirOf, oldDirOf, removeOldData } from "./old_data.js";
 import { removalHistory } from "./removal_history.js";
-import { requestRenewal } from "./renewal.js";
+import { liveDirOf, requestRenewal } from "./renewal.js";
 
 const CLONE_BYTES = "select (pg_tablespace_size('pg_default') + pg_tablespace_size('pg_global'))::text as bytes";
-const CHECK_INTERVAL_MS = 5_000;
 const RESTART_DELAY_MS = 100;
 
 interface Parts {
@@ -30,7 +31,6 @@ interface Parts {
 
 export class RejoinService {
   private readonly liveDir: string;
-  private timer: NodeJS.Timeout | undefined;
 
   /** @param restart restarts the sidecar within this process. Returns false during a reload or a shutdown. */
   constructor(
@@ -39,13 +39,12 @@ export class RejoinService {
     private readonly restart: () => boolean,
   ) {
     this.liveDir = liveDirOf(parts.node, parts.environment.dataDir);
-    void this.reportOldData();
   }
 
   readonly handle = async (json: string): Promise<string> => {
     const request = rejoinRequestShape.parse(JSON.parse(json), { jitless: true });
     const state = this.state();
-    if (request.action === "discard") await removeOldData(this.liveDir).finally(() => this.reportOldData());
+    if (request.action === "discard") await this.discard(request.unsaved_data ?? []);
     const bytes = request.action === "inspect" && !this.parts.node.witness ? request.clone_bytes : null;
     const response: RejoinStateJson = {
       kind: "state",
@@ -53,7 +52,8 @@ export class RejoinService {
       incarnation: state.durable.incarnation,
       is_force_removed: state.durable.givenUp === true,
       reason: reasonToRenew(state),
-      old_data: await listOldData(this.liveDir),
+      old_data: await listKept(this.liveDir, "force_removed"),
+      unsaved_data: request.action === "inspect" && request.discards === true ? await this.listUnsaved() : undefined,
       space_shortage: bytes === null ? null : describeSpaceShortage(dirname(this.liveDir), bytes, KEEP_FREE_BYTES),
       cluster: request.action === "inspect_cluster" ? await this.inspectCluster() : null,
     };
@@ -93,7 +93,7 @@ export class RejoinService {
     if (reasonToRenew(state) === null) throw new Error(`no reachable leader has force-removed ${node.id}`);
     const { incarnation } = state.durable;
     await requestRenewal(environment, incarnation);
-    const directory = oldDirOf(this.liveDir, incarnation);
+    const directory = forceRemovedDirOf(this.liveDir, incarnation);
     log.logger.warn(
       { mark: "rejoin_requested", directory },
       `restarting as a new incarnation for quorate rejoin; the old data is kept in ${directory}`,
@@ -102,19 +102,26 @@ export class RejoinService {
     setTimeout(this.restart, RESTART_DELAY_MS);
   }
 
-  /** Repeats while there is old data, which an operator may also move away. Never rejects. */
-  private async reportOldData(): Promise<void> {
-    const { node, link, log } = this.parts;
-    try {
-      const kept = await listOldData(this.liveDir);
-      const text = `the data of this node from before quorate rejoin is kept in ${kept.join(" and ")}`;
-      const next = `once the lost commits are no longer needed, run \`quorate rejoin ${node.id} --discard-old-data\``;
-      link.problems.report("old_data", kept.length === 0 ? [] : [{ code: "old_data_kept", text, next }]);
-      clearTimeout(this.timer);
-      if (kept.length > 0 && link.loop?.state.volatile.stopping !== true)
-        this.timer = setTimeout(() => void this.reportOldData(), CHECK_INTERVAL_MS).unref();
-    } catch (err) {
-      log.logger.warn({ err }, "could not list the data of this node's earlier incarnations");
+  /** @param accepted the directories that the operator has confirmed as unsaved. */
+  private async discard(accepted: readonly string[]): Promise<void> {
+    for (const dir of await listKept(this.liveDir, "force_removed")) {
+      const facts = { isLossSaved: await this.isSaved(dir), acceptsLoss: accepted.includes(dir) };
+      await deleteDirectory(dir, { kind: "force_removed_data", ...facts });
     }
+  }
+
+  private async listUnsaved(): Promise<string[]> {
+    const unsaved: string[] = [];
+    for (const dir of await listKept(this.liveDir, "force_removed"))
+      if ((await this.isSaved(dir)) !== true) unsaved.push(dir);
+    return unsaved;
+  }
+
+  private isSaved(dir: string): Promise<boolean | null> {
+    const { node, log } = this.parts;
+    return isLossSaved(join(node.data_dir, "lost", incarnationOfDir(dir)), node.witness).catch((err: unknown) => {
+      log.logger.warn({ err }, `could not verify that the lost commits of ${dir} are saved`);
+      return null;
+    });
   }
 }

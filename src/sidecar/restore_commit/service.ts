@@ -2,12 +2,15 @@
 import { type RestoreStateJson, restoreStateRequestShape } from "../../api/restore_commit_schemas.js";
 import type { AdminRefusal } from "../../core/messages/admin_requests.js";
 import type { CommitRestoreRequest } from "../../core/messages/restore.js";
+import { previousDataDeletionOf } from "../../core/retention/facts.js";
 import type { State } from "../../core/state/state.js";
-import { activeAdminRequests } from "../../core/view/active_requests.js";
-import { restoringPeer } from "../../core/view/restore.js";
+import { statusOf } from "../../core/status/status.js";
+import { interlocksOf } from "../../core/view/interlocks.js";
+import { isFresh } from "../../core/view/peers.js";
 import { formatLsn } from "../../core/wal/lsn.js";
 import type { Term } from "../../core/wal/position.js";
 import { errorMessage } from "../../platform/errors.js";
+import { deadlineAfter, pollUntil } from "../../platform/polling.js";
 import type { LocalPostgres } from "../../postgres/local_postgres.js";
 import { checkpoint } from "../../postgres/replication/promote.js";
 import { inspectDatabase, sharedEnd } from "../../postgres/restore_commit/inspection.js";
@@ -16,6 +19,9 @@ import { positionJson, restoreJson } from "../../runtime/history_json.js";
 import type { ClusterRecovery, RecoveryRefusal } from "../recovery/cluster_recovery.js";
 
 const LIST_DEADLINE_MS = 60_000;
+/** A new leader checks for a migration within a few seconds. */
+const MIGRATION_CHECK_MS = 15_000;
+const POLL_INTERVAL_MS = 100;
 
 export type CheckedRestore = { readonly request: CommitRestoreRequest } | { readonly refusal: AdminRefusal };
 
@@ -32,7 +38,7 @@ export class RestoreCommitService {
     const refuse = (code: AdminRefusal["code"], reason: string, nextStep: string) => ({
       refusal: { code, reason, missing: [], nextStep },
     });
-    if (isMigrating(this.state()))
+    if (await this.isMigrating())
       return refuse("migration_under_way", "an online migration is in progress", "end it with quorate move end");
     const fault = await this.postgres.restores.check(request.source);
     if (fault !== null) return refuse("source_not_ready", fault, "check quorate restore --status");
@@ -50,6 +56,15 @@ export class RestoreCommitService {
       const reason = `could not list the timelines in the WAL archive: ${errorMessage(error)}`;
       return refuse("source_not_ready", reason, "make the repository reachable, then retry");
     }
+  }
+
+  /** A leader that is too damaged to check must not prevent its own restore, which deletes nothing. */
+  private async isMigrating(): Promise<boolean> {
+    await pollUntil(deadlineAfter(MIGRATION_CHECK_MS), POLL_INTERVAL_MS, () => reportsMigration(this.state()) !== null);
+    const isReported = reportsMigration(this.state());
+    if (isReported === null)
+      this.postgres.restores.options.warn("could not determine whether an online migration is in progress", null);
+    return isReported === true;
   }
 
   /** The restore fences the leader, and then waits for its crash recovery. */
@@ -70,10 +85,8 @@ export class RestoreCommitService {
 
   /** Handles the call RestoreState. */
   readonly handle = async (json: string): Promise<string> => {
-    for (const id of restoreStateRequestShape.parse(JSON.parse(json), { jitless: true }).remove) {
-      if (isRestoring(this.requireState())) throw new Error("a restore is in progress");
-      await this.postgres.restores.previous.remove(id);
-    }
+    for (const id of restoreStateRequestShape.parse(JSON.parse(json), { jitless: true }).remove)
+      await this.postgres.restores.previous.remove(id, () => previousDataDeletionOf(this.state() ?? null));
     return JSON.stringify(await this.inspect());
   };
 
@@ -131,11 +144,14 @@ function refusalOf({ code, reason, nextStep }: RecoveryRefusal) {
   return { code, reason, missing: [], next_step: nextStep };
 }
 
-function isRestoring(state: State): boolean {
-  return activeAdminRequests(state).some(({ kind }) => kind === "restore") || restoringPeer(state) !== null;
-}
-
-function isMigrating(state: State | undefined): boolean {
-  const peers = Object.values(state?.volatile.peers ?? {}).flatMap(({ status }) => status?.troubles ?? []);
-  return [...(state?.volatile.postgres.troubles ?? []), ...peers].some(({ code }) => code === "move_under_way");
+/** Null while a reachable, established leader has not checked. */
+function reportsMigration(state: State | undefined): boolean | null {
+  if (state === undefined) return null;
+  const peers = Object.values(state.volatile.peers);
+  const all = [statusOf(state), ...peers.flatMap(({ status }) => status ?? [])];
+  if (all.some((status) => interlocksOf(status).isMigrating === true)) return true;
+  const reachable = [statusOf(state), ...peers.flatMap((peer) => (isFresh(state, peer) ? [peer.status] : []))];
+  return reachable.some((status) => status.established && interlocksOf(status).isMigrating === undefined)
+    ? null
+    : false;
 }

@@ -1,6 +1,7 @@
 /** Codec for a node's status. */
 
 import type { SettingsStamp, SettingsStatus } from "../../core/messages/cluster_settings.js";
+import type { Interlocks } from "../../core/messages/interlocks.js";
 import { type Blocked, NEVER_PAUSED, type NodeStatus, type Pause, type WitnessWal } from "../../core/messages/nodes.js";
 import type { DiskSpace } from "../../core/messages/postgres_facts.js";
 import type { ClientPaths, PathFault } from "../../core/messages/probes.js";
@@ -39,6 +40,12 @@ const diskSpace = message<DiskSpace, pb.Room>({ freeBytes: bytes, lacking: flag 
 const clusterSettings = message<SettingsStatus, pb.SettingsStatus>({
   decided: orNull(message<SettingsStamp, pb.SettingsStamp>({ term: count, version: count, unconfirmed: flag })),
   applied: count,
+});
+
+const interlocks = message<Interlocks, pb.Interlocks>({
+  keepsPreviousData: orAbsent(flag),
+  isDataSuspect: orAbsent(flag),
+  isMigrating: orAbsent(flag),
 });
 
 const relayAssignment = message<RelayAssignment, pb.RelayAssignment>({ node: nodeId, relay: nodeId });
@@ -111,6 +118,7 @@ export const status = message<NodeStatus, pb.NodeStatus>({
   checkpointed: flag,
   settings,
   troubles: problems,
+  interlocks: orAbsent(interlocks),
   unloggedTables: count,
   room: orAbsent(diskSpace),
   clientPaths: orAbsent(clientPaths),

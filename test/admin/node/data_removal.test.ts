@@ -1,18 +1,18 @@
 import { mkdir, truncate, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { dataRemovalBlocker, type NodeDataPorts } from "../../../src/admin/node/data_removal.js";
+import { dataRemovalBlocker, type NodeDataPorts, readLocalFacts } from "../../../src/admin/node/data_removal.js";
 import type { NodeConfig } from "../../../src/config/cluster_config.js";
 import { initialDurable } from "../../../src/core/state/durable.js";
 import { durableCodec } from "../../../src/store/durable_codec.js";
 import { StateFile } from "../../../src/store/state_file.js";
-import { readSystemIdentifier } from "../../../src/store/system_identifier.js";
+import { readStoredState } from "../../../src/store/stored_state.js";
 import { tempDir } from "../../temp_dir.js";
 
 const ports: NodeDataPorts = {
   dropRoot: async () => undefined,
   lock: () => Promise.reject(new Error("unexpected call of lock")),
-  storedSystemIdentifier: readSystemIdentifier,
+  storedState: readStoredState,
   findPostmaster: () => Promise.resolve(null),
   outsideParts: () => Promise.resolve([]),
 };
@@ -32,10 +32,11 @@ async function nodeWith(system: bigint | null, postgresDir: string | null = null
 
 test("no command removes data that a sidecar did not create or adopt", async () => {
   const unknown = await nodeWith(null);
-  expect(await dataRemovalBlocker(unknown, ports)).toContain(join(unknown.data_dir, "pgdata"));
+  expect(await readLocalFacts(unknown, ports)).toMatchObject({ hasData: true, stored: null });
+  expect(await readLocalFacts(await nodeWith(73n), ports)).toMatchObject({ stored: { systemIdentifier: "73" } });
   expect(await dataRemovalBlocker(await nodeWith(73n), ports)).toBeNull();
   expect(await dataRemovalBlocker(await nodeWith(73n, "/srv/main"), ports)).toContain("/srv/main");
   const torn = await nodeWith(73n);
   await truncate(join(torn.data_dir, "state", "quorate.state"), 40);
-  expect(await dataRemovalBlocker(torn, ports)).toContain(join(torn.data_dir, "pgdata"));
+  expect(await readLocalFacts(torn, ports)).toMatchObject({ hasData: true, stored: null });
 });

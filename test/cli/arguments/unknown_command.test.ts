@@ -39,7 +39,7 @@ const COMMANDS = [
   registerReinit({
     dropRoot: UNUSED,
     lock: UNUSED,
-    storedSystemIdentifier: UNUSED,
+    storedState: UNUSED,
     findPostmaster: UNUSED,
     outsideParts: UNUSED,
   }),

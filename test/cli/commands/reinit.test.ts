@@ -3,18 +3,27 @@ import { mkdir, readdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import type { NodeDataPorts } from "../../../src/admin/node/data_removal.js";
-import { checkDataRemoval } from "../../../src/admin/node/reinit_safety.js";
+import { clusterFactsOf } from "../../../src/admin/node/reinit_safety.js";
 import { reinitShape } from "../../../src/api/operation_schemas.js";
 import type { StatusJson } from "../../../src/api/schemas.js";
 import { registerReinit } from "../../../src/cli/commands/reinit.js";
+import { storedFactsOf } from "../../../src/core/retention/facts.js";
+import { whyKeep } from "../../../src/core/retention/rule.js";
+import { type Durable, initialDurable } from "../../../src/core/state/durable.js";
 import { readRequestedSource } from "../../../src/platform/requested_source.js";
 import { lockDirectory } from "../../../src/store/lock.js";
 import { cli, errorCode } from "../cli_run.js";
 import { servedCluster } from "../served_cluster.js";
 import { answersOf, type NodeJson, statusOf } from "../statuses.js";
 
-const refusalOf = (status: StatusJson, node = "n2", ids?: readonly string[]) =>
-  checkDataRemoval(answersOf(status, ids), node).refusal?.code ?? null;
+const STORED: Durable = { ...initialDurable("shop", "n2", "abc"), systemIdentifier: "73" };
+
+function refusalOf(status: StatusJson, node = "n2", ids?: readonly string[]) {
+  const cluster = clusterFactsOf(answersOf(status, ids), node);
+  if ("code" in cluster) return cluster.code;
+  const own = { node, isWitness: false, hasData: true, stored: storedFactsOf(STORED) };
+  return whyKeep({ kind: "node_data", ...own, cluster, acceptsLoss: false })?.code ?? null;
+}
 const withProblem = (code: string) => ({ troubles: [{ code, text: "it is so", next: "fix it" }] });
 
 test.each<[string, string | null, Partial<StatusJson>, Readonly<Record<string, Partial<NodeJson>>>]>([
@@ -39,13 +48,15 @@ test.each<[string, string | null, Partial<StatusJson>, Readonly<Record<string, P
   ["another member is not streaming", "others_amiss", {}, { n3: { streaming: false } }],
   ["another member is a non-voter", "others_amiss", {}, { n3: { voter: false } }],
   ["the leader has corrupt pages", "others_amiss", {}, { n1: withProblem("corrupt_pages") }],
+  ["a member reports suspect data", "others_amiss", {}, { n3: { data_suspect: true } }],
+  ["a member has not checked its disks", "not_checked", {}, { n3: { data_suspect: null } }],
+  ["a witness checks no disks", null, {}, { n3: { data_suspect: null, wal_from: "0/0" } }],
   [
-    "the node has not rejoined since a restore",
-    "previous_data_needed",
+    "an older member's problems are truncated",
+    "not_checked",
     {},
-    { n1: withProblem("previous_data_kept"), n2: { streaming: false } },
+    { n3: { troubles: Array(32).fill(withProblem("any").troubles[0]) } },
   ],
-  ["the node has rejoined since a restore", null, {}, { n1: withProblem("previous_data_kept") }],
   ["WAL archiving is behind", null, {}, { n1: withProblem("archive_behind") }],
   [
     "the policy requires every node",
@@ -60,13 +71,12 @@ test.each<[string, string | null, Partial<StatusJson>, Readonly<Record<string, P
 test("the leader itself must confirm its leadership, and the target's own status is ignored", () => {
   expect(refusalOf(statusOf(), "n2", ["n2", "n3"])).toBe("leader_silent");
   expect(refusalOf(statusOf(), "n2", ["n2"])).toBe("no_leader");
-  expect(refusalOf(statusOf({ ruleset: { ...statusOf().ruleset, cohort: ["n1", "n3"] } as never }))).toBeNull();
 });
 
 const PORTS: NodeDataPorts = {
   dropRoot: async () => undefined,
   lock: lockDirectory,
-  storedSystemIdentifier: async () => 7n,
+  storedState: async () => STORED,
   findPostmaster: async () => null,
   outsideParts: async () => [],
 };
@@ -178,4 +188,47 @@ test("asks for confirmation, and checks the cluster again before removing anythi
   });
   expect([late.code, JSON.parse(late.stdout).refusal]).toMatchObject([4, { code: "others_amiss", missing: ["n3"] }]);
   expect(existsSync(join(dataDir, "pgdata/base"))).toBe(true);
+});
+
+const WITHOUT_N2 = { ruleset: { ...statusOf().ruleset, cohort: ["n1", "n3"] } as never };
+const removalOf = (...nodes: string[]) => ({
+  forced_removal: { term: 3, nodes, branch_timeline: 2, branch_lsn: "0/50" },
+});
+
+test.each<[string, string | null, "always" | "by default", Partial<Durable>, Partial<StatusJson>]>([
+  ["a notified force-removed node", "force_removed", "always", { givenUp: true }, WITHOUT_N2],
+  ["a node that missed its removal", "force_removed", "always", {}, { ...WITHOUT_N2, ...removalOf("n2") }],
+  ["its next incarnation", null, "always", { removedNodes: ["n2"] }, { ...WITHOUT_N2, ...removalOf("n2") }],
+  ["a node that missed another's removal", "predates_removal", "by default", {}, removalOf("n4")],
+  ["a node that has removed the leader", "predates_removal", "by default", { removedNodes: ["n1"] }, {}],
+  ["a node that promised a restore", "previous_data_needed", "by default", { restoreTerm: 2n }, { restore_term: null }],
+  ["a node that missed a restore", "previous_data_needed", "by default", { settledRestore: 1n }, { restore_term: 2 }],
+  ["a node that has rejoined", null, "always", { restoreTerm: 2n, settledRestore: 2n }, { restore_term: 2 }],
+  ["an observer", null, "always", {}, WITHOUT_N2],
+  ["an observer of an older leader", "earlier_version", "by default", {}, { ...WITHOUT_N2, restore_term: undefined }],
+  ["a node of another system", "other_system", "by default", { systemIdentifier: "74" }, {}],
+  ["a node with unrecorded data", "data_elsewhere", "always", { systemIdentifier: null }, {}],
+  [
+    "a node with discarded commits",
+    "commits_discarded",
+    "always",
+    { discardedCommits: { timeline: 2n, lsn: 80n } } as Partial<Durable>,
+    {},
+  ],
+])("the refusal for %s is %s, %s", async (_, expected, when, stored, change) => {
+  const { dataDir, reinit } = await withStoppedNode(statusOf({ restore_term: 0, ...change }));
+  const kept = ["damaged", "discarded.3", "force_removed.0123456789abcdef", "previous.2"].map(
+    (name) => `pgdata.${name}`,
+  );
+  for (const name of kept) await mkdir(join(dataDir, name));
+  const run = async (...options: string[]) => {
+    const { stdout } = await reinit(["n2", "--json", ...options], {
+      storedState: async () => ({ ...STORED, ...stored }),
+    });
+    return [reinitShape.parse(JSON.parse(stdout)).refusal?.code ?? null, existsSync(join(dataDir, "pgdata/base"))];
+  };
+  expect(await run()).toEqual([expected, expected !== null]);
+  if (expected !== null)
+    expect(await run("--discard-old-data")).toEqual(when === "always" ? [expected, true] : [null, false]);
+  expect(await readdir(dataDir)).toEqual(expect.arrayContaining(kept));
 });

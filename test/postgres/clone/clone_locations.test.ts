@@ -3,8 +3,8 @@ import { mkdir, readFile, readlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { beforeEach, describe, expect, it } from "vitest";
+import { newTablespacesDir } from "../../../src/datadir/clone_marker.js";
 import { createCloneLocations } from "../../../src/postgres/clone/clone_locations.js";
-import { newTablespacesDir } from "../../../src/postgres/clone/clone_marker.js";
 import { CloneRefused } from "../../../src/postgres/clone/clone_refused.js";
 import { tempDir } from "../../temp_dir.js";
 

@@ -1,7 +1,7 @@
 import { mkdir, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, it, onTestFinished, vi } from "vitest";
-import { DAMAGED_SUBDIR, guardKeptWal, listDamagedDirs } from "../../../src/postgres/clone/damaged_data.js";
+import { DAMAGED_SUBDIR, guardKeptWal, listKeptWithParts } from "../../../src/datadir/kept_data.js";
 import { directorySize, RejoinCheck } from "../../../src/postgres/clone/rejoin_check.js";
 import type { SafeStartOptions } from "../../../src/postgres/server/start_options.js";
 import { tempDir } from "../../temp_dir.js";
@@ -59,16 +59,16 @@ it("never rewinds a node that keeps damaged WAL in its pg_wal", async () => {
   const rewind = vi.fn(async () => undefined);
   await expect(guardKeptWal(dataDir, rewind)).rejects.toThrow(DAMAGED_SUBDIR);
   expect(rewind).not.toHaveBeenCalled();
-  expect(await listDamagedDirs(dataDir)).toEqual([kept]);
+  expect(await listKeptWithParts(dataDir, "damaged")).toEqual([kept]);
 });
 
 it("removes the damaged WAL that a rewind copied from its source, even if the rewind fails", async () => {
   const { dataDir, kept } = await withLinkedWal();
   await guardKeptWal(dataDir, () => mkdir(kept));
-  expect(await listDamagedDirs(dataDir)).toEqual([]);
+  expect(await listKeptWithParts(dataDir, "damaged")).toEqual([]);
   const failure = new Error("the source is gone");
   await expect(guardKeptWal(dataDir, () => mkdir(kept).then(() => Promise.reject(failure)))).rejects.toBe(failure);
-  expect(await listDamagedDirs(dataDir)).toEqual([]);
+  expect(await listKeptWithParts(dataDir, "damaged")).toEqual([]);
 });
 
 it("waits longer after a slow size measurement", async () => {

@@ -86,7 +86,11 @@ function start(backups: BaseBackup[] | null, change: Partial<NodeBackupsOptions>
       restoreTerm: world.restoreTerm,
       flushLsn: 1n,
       quorumLsn: world.quorumLsn,
-      keepsPreviousData: world.keepsPreviousData,
+      expiry: {
+        kind: "backups",
+        restoreTerm: 1n,
+        members: [{ id: "n2", decidedTerm: 4n, keepsPreviousData: world.keepsPreviousData }],
+      },
       members: world.members,
     }),
     ledTerm: () => (world.leads ? 4n : null),

@@ -4,9 +4,10 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { type Durable, initialDurable } from "../../../src/core/state/durable.js";
+import { deleteDirectory } from "../../../src/datadir/deletion.js";
+import { forceRemovedDirOf, listKept } from "../../../src/datadir/kept_data.js";
 import type { OsUser } from "../../../src/platform/os_user.js";
 import { hasDataOrIsEmpty } from "../../../src/postgres/data_directory/data_dir.js";
-import { listOldData, oldDirOf, removeOldData } from "../../../src/sidecar/rejoin/old_data.js";
 import { completeRenewal, RENEWAL_MARKER, requestRenewal } from "../../../src/sidecar/rejoin/renewal.js";
 
 const OLD: Durable = { ...initialDurable("shop", "a1", "0123456789abcdef"), hadData: true, givenUp: true };
@@ -32,7 +33,7 @@ async function createNode(witness = false) {
   };
   const node = { node: { witness, data_dir: root }, stateDir, dataDir, user: { drop: false } as OsUser, persist };
   await requestRenewal(node, OLD.incarnation);
-  return { ...node, root, stored, oldDir: oldDirOf(dataDir, OLD.incarnation) };
+  return { ...node, root, stored, oldDir: forceRemovedDirOf(dataDir, OLD.incarnation) };
 }
 
 type Node = Awaited<ReturnType<typeof createNode>>;
@@ -59,10 +60,14 @@ test.each(Object.entries(INTERRUPTIONS))("a renewal that was interrupted %s keep
   expect(await readFile(join(node.oldDir, "pg_tblspc/16400", TABLE), "utf8")).toBe(`space/${TABLE}`);
   expect(await hasDataOrIsEmpty(node.dataDir)).toBe(false);
   expect(await readlink(join(node.dataDir, "pg_wal"))).toBe(join(node.root, "wal"));
-  expect(await listOldData(node.dataDir)).toEqual([node.oldDir]);
+  expect(await listKept(node.dataDir, "force_removed")).toEqual([node.oldDir]);
 
-  await removeOldData(node.dataDir);
-  const left = [listOldData(node.dataDir), readdir(join(node.root, "wal")), readdir(join(node.root, "space"))];
+  await deleteDirectory(node.oldDir, { kind: "force_removed_data", isLossSaved: true, acceptsLoss: false });
+  const left = [
+    listKept(node.dataDir, "force_removed"),
+    readdir(join(node.root, "wal")),
+    readdir(join(node.root, "space")),
+  ];
   expect(await Promise.all(left)).toEqual([[], [], []]);
 });
 
@@ -78,5 +83,5 @@ test("a witness keeps its old WAL", async () => {
   const node = await createNode(true);
   await completeRenewal(node, OLD);
   const walDir = join(node.root, "wal");
-  expect([existsSync(walDir), await readdir(oldDirOf(walDir, OLD.incarnation))]).toEqual([false, [SEGMENT]]);
+  expect([existsSync(walDir), await readdir(forceRemovedDirOf(walDir, OLD.incarnation))]).toEqual([false, [SEGMENT]]);
 });

@@ -87,6 +87,7 @@ const WORLD = [
   ...REGION_LOSSES.map((loss) => `region_returned ${loss}`),
   ...["forced_promotion_with_loss", "forced_promotion_without_loss", "removed_region_elected"],
   ...["note blocked_region_unconfirmed", "note region_confirmed", "confirmed_region_leads"],
+  ...["deleted node_data", "deleted backups", "reinit_refused force_removed"],
   ...["action names_lost", "request_without_an_address", "led_while_slow"],
   ...["witness_recruited", "witness_grants_a_lease", "caught_up_from_a_witness", "caught_up_from_an_ineligible"],
   ...["led_after_a_catch_up", "rewound", "rewind_interrupted", "rewind_refused", "note rewound", "note rewinding"],

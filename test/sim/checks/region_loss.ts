@@ -2,6 +2,7 @@
 
 import { effectiveRulesetsOf } from "../../../src/core/ruleset/effective_rulesets.js";
 import { EAST, type RegionLoss, WEST } from "../schedule/regions.js";
+import { tryDeletions } from "../world/deletions.js";
 import type { Machine } from "../world/machine.js";
 import type { Rng } from "../world/prng.js";
 import { rulesetsOf } from "../world/wal.js";
@@ -51,6 +52,7 @@ export function assertRegionLoss(world: World, loss: RegionLoss, boundUs: number
   if (loss !== "stays_alive") restartRegion(sides);
   writeFor(world, rng.between(4, 10));
   if (loss === "confirmed") confirm(sides);
+  tryDeletions(world);
   world.log("--- the regions are connected again");
   world.network.partition(maskOf(world.machines));
   const removed = lost.filter((m) => members.includes(m));
@@ -59,6 +61,7 @@ export function assertRegionLoss(world: World, loss: RegionLoss, boundUs: number
   if (!removed.every(isOut)) world.violate("I9", `removed nodes still participate: ${describe(removed)}`);
   if (!waitForConvergence(world, remaining, boundUs)) return;
   assertForksReported(world, removed, boundUs);
+  tryDeletions(world);
   world.mark(`region_returned ${loss}`);
 }
 

@@ -6,6 +6,7 @@ import { CHANGE_MUTANTS } from "./list_change.js";
 import { CLIENT_PATH_MUTANTS } from "./list_client_path.js";
 import { CLUSTER_SETTINGS_MUTANTS } from "./list_cluster_settings.js";
 import { COORDINATOR_MUTANTS } from "./list_coordinator.js";
+import { DELETION_MUTANTS } from "./list_deletion.js";
 import { DURABLE_READS_MUTANTS } from "./list_durable_reads.js";
 import { FORCE_REMOVE_MUTANTS } from "./list_force_remove.js";
 import { FORK_MUTANTS } from "./list_forks.js";
@@ -59,6 +60,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...ADOPT_MUTANTS,
   ...HOME_MUTANTS,
   ...RESTORE_MUTANTS,
+  ...DELETION_MUTANTS,
   ...WITNESS_MUTANTS,
   ...CLUSTER_SETTINGS_MUTANTS,
 ];

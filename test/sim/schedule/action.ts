@@ -100,6 +100,14 @@ export type Action =
       readonly back: number;
       readonly deadlineMs: number;
     }
+  /** An operator repeats a deletion until it is permitted. A reinitialized node is down for `forUs`. */
+  | {
+      readonly at: number;
+      readonly kind: "delete";
+      readonly what: "node_data" | "previous_data" | "backups";
+      readonly node: number;
+      readonly forUs: number;
+    }
   /** An operator sends `node` an administrative request. Without a `target`, the best candidate becomes leader. */
   | {
       readonly at: number;

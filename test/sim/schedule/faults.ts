@@ -3,6 +3,7 @@ import { detachStageOf } from "../../../src/core/sidecar_restart/detach.js";
 import { restartRecordOf } from "../../../src/core/sidecar_restart/restart_record.js";
 import type { State } from "../../../src/core/state/state.js";
 import { mustFenceWithinMs } from "../../../src/core/term/lease_deadlines.js";
+import { requestDeletion } from "../world/deletions.js";
 import type { Machine } from "../world/machine.js";
 import { sendFromUnknownNode } from "../world/unknown_node.js";
 import type { World } from "../world/world.js";
@@ -241,6 +242,8 @@ function applyTimed(world: World, machine: Machine, action: TimedAction): void {
     case "wiped":
     case "state_torn":
       return damage(world, machine, action.kind, forUs);
+    case "delete":
+      return requestDeletion(machine, action, () => damage(world, machine, "wiped", forUs));
     case "restored":
       return restore(world, machine, forUs);
   }

@@ -1,4 +1,5 @@
 import { drawAdminRequests, drawRestarts } from "../world/admin_requests.js";
+import { drawDeletions } from "../world/deletions.js";
 import { Rng } from "../world/prng.js";
 import { drawRestores } from "../world/restores.js";
 import type { Action } from "./action.js";
@@ -30,6 +31,7 @@ export function drawSchedule(config: SimConfig): Action[] {
     ...drawRegionFaults(config),
     ...drawRegionSwitch(config),
   );
+  actions.push(...drawDeletions(config, actions));
   return actions.sort((a, b) => a.at - b.at);
 }
 

@@ -47,7 +47,7 @@ export class Restores {
   private readonly attempts = new Map<Branch, Attempt>();
   private readonly outcomes = new Map<string, CommitRestoreResult["kind"] | "waiting">();
   /** The end of the decided WAL before each restore that took effect. */
-  private readonly abandoned: Tip[] = [];
+  readonly abandoned: Tip[] = [];
 
   constructor(private readonly world: World) {}
 

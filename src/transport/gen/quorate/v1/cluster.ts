@@ -437,6 +437,7 @@ export interface NodeStatus {
   rewindsFrom: Position | undefined;
   committed: Position | undefined;
   restoreTerm?: bigint | undefined;
+  interlocks: Interlocks | undefined;
   cannotConnect: boolean;
   cannotFlush: boolean;
   durableReads: boolean;
@@ -485,6 +486,12 @@ export interface ClientPathFailure {
   node: string;
   error: string;
   failsLogin: boolean;
+}
+
+export interface Interlocks {
+  keepsPreviousData?: boolean | undefined;
+  isDataSuspect?: boolean | undefined;
+  isMigrating?: boolean | undefined;
 }
 
 function createBaseProtocolRange(): ProtocolRange {
@@ -3652,6 +3659,7 @@ function createBaseNodeStatus(): NodeStatus {
     rewindsFrom: undefined,
     committed: undefined,
     restoreTerm: undefined,
+    interlocks: undefined,
     cannotConnect: false,
     cannotFlush: false,
     durableReads: false,
@@ -3879,6 +3887,9 @@ export const NodeStatus: MessageFns<NodeStatus> = {
         throw new globalThis.Error("value provided for field message.restoreTerm of type uint64 too large");
       }
       writer.uint32(552).uint64(message.restoreTerm);
+    }
+    if (message.interlocks !== undefined) {
+      Interlocks.encode(message.interlocks, writer.uint32(1602).fork()).join();
     }
     if (message.cannotConnect !== false) {
       writer.uint32(528).bool(message.cannotConnect);
@@ -4414,6 +4425,14 @@ export const NodeStatus: MessageFns<NodeStatus> = {
             message.restoreTerm = reader.uint64() as bigint;
             continue;
           }
+          case 200: {
+            if (tag !== 1602) {
+              break;
+            }
+
+            message.interlocks = Interlocks.decode(reader, reader.uint32());
+            continue;
+          }
           case 66: {
             if (tag !== 528) {
               break;
@@ -4930,6 +4949,74 @@ export const ClientPathFailure: MessageFns<ClientPathFailure> = {
             }
 
             message.failsLogin = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseInterlocks(): Interlocks {
+  return { keepsPreviousData: undefined, isDataSuspect: undefined, isMigrating: undefined };
+}
+
+export const Interlocks: MessageFns<Interlocks> = {
+  encode(message: Interlocks, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.keepsPreviousData !== undefined) {
+      writer.uint32(8).bool(message.keepsPreviousData);
+    }
+    if (message.isDataSuspect !== undefined) {
+      writer.uint32(16).bool(message.isDataSuspect);
+    }
+    if (message.isMigrating !== undefined) {
+      writer.uint32(24).bool(message.isMigrating);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): Interlocks {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseInterlocks();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.keepsPreviousData = reader.bool();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.isDataSuspect = reader.bool();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.isMigrating = reader.bool();
             continue;
           }
         }

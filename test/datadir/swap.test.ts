@@ -2,14 +2,13 @@ import { mkdir, mkdtemp, readFile, rename, rm, stat, symlink, writeFile } from "
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { chooseOsUser, type OsUser } from "../../../src/platform/os_user.js";
 import {
   cloneMarkerPath,
   markComplete,
   markIncomplete,
   newTablespacesDir,
   readCloneMarker,
-} from "../../../src/postgres/clone/clone_marker.js";
+} from "../../src/datadir/clone_marker.js";
 import {
   checkOldDirNotOnlyCopy,
   discardOld,
@@ -17,8 +16,9 @@ import {
   SwapRefused,
   swap,
   swapMarkerPath,
-} from "../../../src/postgres/clone/rejoin.js";
-import { isRewindIncomplete, markRewindBegun } from "../../../src/postgres/data_directory/data_dir.js";
+} from "../../src/datadir/swap.js";
+import { chooseOsUser, type OsUser } from "../../src/platform/os_user.js";
+import { isRewindIncomplete, markRewindBegun } from "../../src/postgres/data_directory/data_dir.js";
 
 const ENDS = { startLsn: 1n, startTimeline: 2n, endLsn: 3n, endTimeline: 2n };
 

@@ -3,21 +3,23 @@
  * requests it.
  */
 
-import { readdir, readFile, rename, rm } from "node:fs/promises";
+import { readFile, rename, rm } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import * as z from "zod";
-import { syncDirectory, writeFileDurably } from "../../platform/durable_files.js";
-import { hasCode } from "../../platform/errors.js";
-import { exists } from "../../platform/exists.js";
-import type { OsUser } from "../../platform/os_user.js";
-import { shellQuote } from "../../platform/shell_quote.js";
-import { clearRewindMarker } from "../data_directory/data_dir.js";
-import { type ExternalDir, isInside, linkTarget, listExternalDirs } from "../data_directory/external_dirs.js";
+import { syncDirectory, writeFileDurably } from "../platform/durable_files.js";
+import { hasCode } from "../platform/errors.js";
+import { exists } from "../platform/exists.js";
+import type { OsUser } from "../platform/os_user.js";
+import { shellQuote } from "../platform/shell_quote.js";
+import { clearRewindMarker } from "../postgres/data_directory/data_dir.js";
+import { type ExternalDir, isInside, linkTarget, listExternalDirs } from "../postgres/data_directory/external_dirs.js";
 import { isTablespacesDir, readCloneMarker, removeCloneMarker } from "./clone_marker.js";
 import {
   checkNoForeignData,
+  DISCARDED_SUBDIR_PREFIX,
   discardOldExternalDirs,
   exchangeContents,
+  listDirectory,
   listStagedDirs,
   listSubdirectories,
   moveAside,
@@ -94,8 +96,9 @@ async function beginSwap(
   const { dataDir, cloneDir, oldDir, oldPart = OLD_SUBDIR, user } = resolvePaths(paths);
   if (await exists(oldDir)) throw oldDirExistsError({ dataDir, oldDir });
   const hadData = await isNonEmpty(dataDir);
-  // Previous data also vacates the tablespaces that the new data lacks, so that they can be created again.
-  const vacated = (oldPart.startsWith(PREVIOUS_SUBDIR_PREFIX) ? await listExternalDirs(dataDir) : []).filter(
+  // Data of another history also vacates the tablespaces that the new data lacks, so that they can be created again.
+  const isOtherHistory = [PREVIOUS_SUBDIR_PREFIX, DISCARDED_SUBDIR_PREFIX].some((prefix) => oldPart.startsWith(prefix));
+  const vacated = (isOtherHistory ? await listExternalDirs(dataDir) : []).filter(
     ({ path }) =>
       !isTablespacesDir(dirname(path)) && !isInside(path, dataDir) && !parts.some((part) => part.path === path),
   );
@@ -233,13 +236,8 @@ export async function renameDurably(from: string, to: string): Promise<void> {
  * Also false for a missing directory. Before the first clone, the data directory is missing or was created empty by an
  * operator.
  */
-async function isNonEmpty(path: string): Promise<boolean> {
-  try {
-    return (await readdir(path)).length > 0;
-  } catch (error) {
-    if (hasCode(error, "ENOENT")) return false;
-    throw error;
-  }
+export async function isNonEmpty(path: string): Promise<boolean> {
+  return (await listDirectory(path)).length > 0;
 }
 
 function resolvePaths<T extends SwapPaths>(paths: T): T {

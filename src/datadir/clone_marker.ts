@@ -3,12 +3,12 @@ import { randomBytes } from "node:crypto";
 import { readFile, rm } from "node:fs/promises";
 import { dirname, isAbsolute } from "node:path";
 import * as z from "zod";
-import type { Lsn } from "../../core/wal/lsn.js";
-import { formatLsn, parseLsn } from "../../core/wal/lsn.js";
-import type { Term } from "../../core/wal/position.js";
-import { syncDirectory, writeFileDurably } from "../../platform/durable_files.js";
-import { hasCode } from "../../platform/errors.js";
-import type { OsUser } from "../../platform/os_user.js";
+import type { Lsn } from "../core/wal/lsn.js";
+import { formatLsn, parseLsn } from "../core/wal/lsn.js";
+import type { Term } from "../core/wal/position.js";
+import { syncDirectory, writeFileDurably } from "../platform/durable_files.js";
+import { hasCode } from "../platform/errors.js";
+import type { OsUser } from "../platform/os_user.js";
 
 /** The start and end positions of a base backup. The data is consistent once replay reaches the end. */
 export interface BackupRange {

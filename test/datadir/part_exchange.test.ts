@@ -1,18 +1,18 @@
 import * as fs from "node:fs/promises";
 import { join } from "node:path";
 import { beforeEach, describe, expect, it, vi } from "vitest";
-import { chooseOsUser, type OsUser } from "../../../src/platform/os_user.js";
-import { markComplete, newTablespacesDir } from "../../../src/postgres/clone/clone_marker.js";
-import { DAMAGED_SUBDIR, damagedDirOf, listDamagedDirs } from "../../../src/postgres/clone/damaged_data.js";
-import { stagedName } from "../../../src/postgres/clone/part_exchange.js";
+import { markComplete, newTablespacesDir } from "../../src/datadir/clone_marker.js";
+import { DAMAGED_SUBDIR, damagedDirOf, listKeptWithParts, newDiscardedPaths } from "../../src/datadir/kept_data.js";
+import { stagedName } from "../../src/datadir/part_exchange.js";
 import {
   listPreviousData,
   markPreviousData,
   removePreviousData,
   writePreviousMarker,
-} from "../../../src/postgres/clone/previous_data.js";
-import { discardOld, finishSwap, swap, swapDirectory } from "../../../src/postgres/clone/rejoin.js";
-import { tempDir } from "../../temp_dir.js";
+} from "../../src/datadir/previous_data.js";
+import { discardOld, finishSwap, swap, swapDirectory } from "../../src/datadir/swap.js";
+import { chooseOsUser, type OsUser } from "../../src/platform/os_user.js";
+import { tempDir } from "../temp_dir.js";
 
 /** The number of file system changes that succeed before the simulated crash. */
 const crashBudget = vi.hoisted(() => ({ left: Number.POSITIVE_INFINITY }));
@@ -103,27 +103,31 @@ describe("swapping a data directory with external WAL and tablespace directories
     expect(await fs.readdir(join(rootDir, "wal_disk"))).not.toContain("quorate_old");
   });
 
-  it("keeps data with damaged WAL on all disks through a crash, a later clone and its cleanup", async () => {
-    const { dataDir, cloneDir } = paths();
-    const oldDir = damagedDirOf(dataDir);
-    const parts = ["wal_disk", "fast_disk"].map((disk) => join(rootDir, disk, DAMAGED_SUBDIR));
-    expect(await listDamagedDirs(dataDir)).toEqual([]);
-    crashBudget.left = 4;
-    await expect(swap({ ...paths(), oldDir, oldPart: DAMAGED_SUBDIR, user })).rejects.toThrow();
-    crashBudget.left = Number.POSITIVE_INFINITY;
-    expect(await finishSwap(dataDir, user)).toBe("finished");
-    await discardOld(paths());
-    const tablespacesDir = newTablespacesDir(cloneDir);
-    await createDataDir(cloneDir, "newer", stagedName(tablespacesDir));
-    await markComplete({ cloneDir, tablespacesDir, user }, ENDS);
-    await swap({ ...paths(), user });
-    await discardOld(paths());
-    expect(await readThrough(dataDir)).toEqual(["newer", "newer", "newer"]);
-    expect(await readThrough(oldDir)).toEqual(["old", "old", "old"]);
-    expect(await listDamagedDirs(dataDir)).toEqual([oldDir, ...parts]);
-    await fs.rm(oldDir, { recursive: true });
-    expect(await listDamagedDirs(dataDir)).toEqual(parts);
-  });
+  it.each(["damaged", "discarded"] as const)(
+    "keeps %s data on all disks through a crash and a later clone",
+    async (kind) => {
+      const { dataDir, cloneDir } = paths();
+      const damaged = { oldDir: damagedDirOf(dataDir), oldPart: DAMAGED_SUBDIR };
+      const { oldDir, oldPart } = kind === "damaged" ? damaged : await newDiscardedPaths(dataDir, 7n);
+      const parts = ["wal_disk", "fast_disk"].map((disk) => join(rootDir, disk, oldPart));
+      expect(await listKeptWithParts(dataDir, kind)).toEqual([]);
+      crashBudget.left = 4;
+      await expect(swap({ ...paths(), oldDir, oldPart, user })).rejects.toThrow();
+      crashBudget.left = Number.POSITIVE_INFINITY;
+      expect(await finishSwap(dataDir, user)).toBe("finished");
+      await discardOld(paths());
+      const tablespacesDir = newTablespacesDir(cloneDir);
+      await createDataDir(cloneDir, "newer", stagedName(tablespacesDir));
+      await markComplete({ cloneDir, tablespacesDir, user }, ENDS);
+      await swap({ ...paths(), user });
+      await discardOld(paths());
+      expect(await readThrough(dataDir)).toEqual(["newer", "newer", "newer"]);
+      expect(await readThrough(oldDir)).toEqual(["old", "old", "old"]);
+      expect(await listKeptWithParts(dataDir, kind)).toEqual([oldDir, ...parts]);
+      await fs.rm(oldDir, { recursive: true });
+      expect(await listKeptWithParts(dataDir, kind)).toEqual(parts);
+    },
+  );
 
   it("leaves either the old or the new data intact after a crash at any step", async () => {
     let killed = 0;
@@ -208,7 +212,15 @@ describe("swapping in a restored copy or previous data", () => {
     const { dataDir } = paths();
     await swapIn(`${dataDir}.previous.5`, 7n);
     expect(await readThrough(`${dataDir}.previous.7`)).toEqual(["copy", "copy", null]);
-    await removePreviousData(dataDir, { dir: `${dataDir}.previous.7` });
+    const remove = (isRestoreSettled: boolean | null) =>
+      removePreviousData(
+        dataDir,
+        { dir: `${dataDir}.previous.7` },
+        { kind: "previous_data", isRestoring: false, isRestoreSettled },
+      );
+    await expect(remove(null)).rejects.toMatchObject({ code: "previous_data_needed" });
+    expect(await readThrough(`${dataDir}.previous.7`)).toEqual(["copy", "copy", null]);
+    await remove(true);
     expect(await readThrough(dataDir)).toEqual(OLD);
     expect(await fs.readlink(join(dataDir, "pg_tblspc/16384"))).toBe(join(rootDir, "fast_disk"));
     expect((await fs.readdir(rootDir, { recursive: true })).filter((name) => name.includes("previous"))).toEqual([]);

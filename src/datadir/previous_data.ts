@@ -2,18 +2,19 @@
  * Previous data: a data directory that `quorate restore` replaced, and that `--undo` returns to. It is next to the data
  * directory, with a marker, and only an operator removes it: docs/development/postgres.md#committing-a-restore
  */
-import { readdir, readFile, rename, rm } from "node:fs/promises";
-import { basename, dirname } from "node:path";
+import { readFile, rm } from "node:fs/promises";
+import { dirname } from "node:path";
 import * as z from "zod";
-import { formatLsn, parseLsn } from "../../core/wal/lsn.js";
-import type { Position, Term } from "../../core/wal/position.js";
-import { syncDirectory, writeFileDurably } from "../../platform/durable_files.js";
-import { hasCode } from "../../platform/errors.js";
-import { exists } from "../../platform/exists.js";
-import type { OsUser } from "../../platform/os_user.js";
-import { listExternalDirs } from "../data_directory/external_dirs.js";
-import { discardOldExternalDirs, PREVIOUS_SUBDIR_PREFIX } from "./part_exchange.js";
-import { directorySize } from "./rejoin_check.js";
+import type { PreviousDataDeletion } from "../core/retention/facts.js";
+import { formatLsn, parseLsn } from "../core/wal/lsn.js";
+import type { Position, Term } from "../core/wal/position.js";
+import { syncDirectory, writeFileDurably } from "../platform/durable_files.js";
+import { hasCode } from "../platform/errors.js";
+import { exists } from "../platform/exists.js";
+import type { OsUser } from "../platform/os_user.js";
+import { deleteDirectory, finishDeletion, REMOVING } from "./deletion.js";
+import { listSuffixes } from "./kept_data.js";
+import { PREVIOUS_SUBDIR_PREFIX } from "./part_exchange.js";
 
 export interface PreviousData {
   /** The end of the directory's name: the term, with a suffix such as `-2` if that name was taken. */
@@ -37,7 +38,6 @@ interface Node {
 }
 
 const NAME = /^((\d{1,10})(?:-\d+)?)(?:\.json)?$/;
-const REMOVING = ".removing";
 const TIMELINE = z.int().nonnegative().transform(BigInt);
 const MARKER = z.object({
   timeline: TIMELINE,
@@ -62,7 +62,7 @@ export async function listPreviousData(dataDir: string): Promise<PreviousData[]>
 /** Includes markers without a directory: before a swap, or after the directory has become the node's data again. */
 async function listMarked(dataDir: string): Promise<PreviousData[]> {
   const found = new Map<string, Term>();
-  for (const suffix of await listSuffixes(dataDir)) {
+  for (const suffix of await listSuffixes(prefixOf(dataDir))) {
     // The marker is written first, so a directory without one belongs to an operator.
     if (!suffix.endsWith(".json")) continue;
     const [, id, term] = NAME.exec(suffix) ?? [];
@@ -70,15 +70,6 @@ async function listMarked(dataDir: string): Promise<PreviousData[]> {
   }
   const all = await Promise.all([...found].map(([id, term]) => read(id, term, `${prefixOf(dataDir)}${id}`)));
   return all.sort((a, b) => Number(b.term - a.term) || a.id.localeCompare(b.id));
-}
-
-async function listSuffixes(dataDir: string): Promise<string[]> {
-  const prefix = basename(prefixOf(dataDir));
-  const names = await readdir(dirname(dataDir)).catch((error: unknown) => {
-    if (hasCode(error, "ENOENT")) return [];
-    throw error;
-  });
-  return names.filter((name) => name.startsWith(prefix)).map((name) => name.slice(prefix.length));
 }
 
 /** A directory with a damaged marker is still listed, so that it is not overlooked. */
@@ -124,30 +115,22 @@ export async function markPreviousData(
   return paths;
 }
 
-/** Includes its tablespaces and linked WAL. Takes one system call per file. */
-export async function measurePreviousData({ dir }: Pick<PreviousData, "dir">): Promise<number> {
-  let bytes = 0;
-  for (const path of [dir, ...(await listExternalDirs(dir)).map((part) => part.path)])
-    bytes += await directorySize(path, Number.POSITIVE_INFINITY);
-  return bytes;
-}
-
-/** The directory is renamed first, so that an undo never finds a partly removed one. */
-export async function removePreviousData(dataDir: string, { dir }: Pick<PreviousData, "dir">): Promise<void> {
-  await finishRemovals(dataDir);
-  await rename(dir, `${dir}${REMOVING}`);
-  for (const marked of await listMarked(dataDir))
-    if (!(await exists(marked.dir))) await rm(markerPath(marked.dir), { force: true });
+export async function removePreviousData(
+  dataDir: string,
+  { dir }: Pick<PreviousData, "dir">,
+  deletion: PreviousDataDeletion,
+): Promise<void> {
+  // Listed first, because a swap may write a marker during the deletion.
+  const obsolete = [dir];
+  for (const marked of await listMarked(dataDir)) if (!(await exists(marked.dir))) obsolete.push(marked.dir);
+  await deleteDirectory(dir, deletion);
+  for (const each of obsolete) if (!(await exists(each))) await rm(markerPath(each), { force: true });
   await syncDirectory(dirname(dir));
-  await finishRemovals(dataDir);
 }
 
-/** Also completes removals that a crash interrupted. */
+/** Completes removals that a crash interrupted. */
 export async function finishRemovals(dataDir: string): Promise<void> {
-  for (const suffix of await listSuffixes(dataDir)) {
-    if (!suffix.endsWith(REMOVING) || !NAME.test(suffix.slice(0, -REMOVING.length))) continue;
-    const dir = `${prefixOf(dataDir)}${suffix}`;
-    await discardOldExternalDirs(dir);
-    await rm(dir, { recursive: true, force: true });
-  }
+  for (const suffix of await listSuffixes(prefixOf(dataDir)))
+    if (suffix.endsWith(REMOVING) && NAME.test(suffix.slice(0, -REMOVING.length)))
+      await finishDeletion(`${prefixOf(dataDir)}${suffix}`);
 }

@@ -5,21 +5,23 @@
  * - `quorate_clone.*` holds the new contents while they are being copied.
  * - `quorate_incoming` holds the new contents after the old ones have been moved away.
  * - `quorate_old` holds the old contents, or `quorate_previous.*` if they are kept for `quorate restore --undo`.
+ * - `quorate_damaged` and `quorate_discarded.*` hold old contents that only an operator deletes.
  * - `quorate_restored.*` holds the contents of a restored copy.
  */
 import { mkdir, readdir, rename, rm, rmdir, symlink } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
-import { syncDirectory } from "../../platform/durable_files.js";
-import { CodedError, hasCode } from "../../platform/errors.js";
-import { chownToUser, type OsUser } from "../../platform/os_user.js";
-import { type ExternalDir, linkTarget, listExternalDirs, WAL_LINK } from "../data_directory/external_dirs.js";
-import { isTablespaceVersionDir } from "../data_directory/missing_disks.js";
+import { syncDirectory } from "../platform/durable_files.js";
+import { CodedError, hasCode } from "../platform/errors.js";
+import { chownToUser, type OsUser } from "../platform/os_user.js";
+import { type ExternalDir, linkTarget, listExternalDirs, WAL_LINK } from "../postgres/data_directory/external_dirs.js";
+import { isTablespaceVersionDir } from "../postgres/data_directory/missing_disks.js";
 import { isTablespacesDir } from "./clone_marker.js";
 
 const STAGED = "quorate_clone.";
 const INCOMING = "quorate_incoming";
 export const OLD_SUBDIR = "quorate_old";
 export const PREVIOUS_SUBDIR_PREFIX = "quorate_previous.";
+export const DISCARDED_SUBDIR_PREFIX = "quorate_discarded.";
 /** The subdirectories that belong to a data directory other than the node's, and are removed with it. */
 const OWN_SUBDIR = /^quorate_(old$|previous\.|restored\.)/;
 
@@ -180,7 +182,8 @@ async function makeDirectory(path: string, user: OsUser): Promise<void> {
   }
 }
 
-async function listDirectory(directory: string): Promise<string[]> {
+/** Empty if the directory does not exist. */
+export async function listDirectory(directory: string): Promise<string[]> {
   try {
     return await readdir(directory);
   } catch (error) {

@@ -1,0 +1,174 @@
+/** Decides whether a copy of the data or a backup may be deleted (docs/development/protocol.md#deleting-data). */
+
+import type { Blocked } from "../messages/nodes.js";
+import { satisfiedAll } from "../quorum/policy.js";
+import { memberOf, type NodeId } from "../ruleset/ruleset.js";
+import { sameItems } from "../shallow_equal.js";
+import { COMMITS_DISCARDED } from "../view/forks.js";
+import { FORCE_REMOVED_HINT } from "../view/membership.js";
+import { TERM_NONE } from "../wal/position.js";
+import type {
+  BackupExpiry,
+  Deletion,
+  ForceRemovedDataDeletion,
+  NodeDataDeletion,
+  PreviousDataDeletion,
+  StoredFacts,
+} from "./facts.js";
+
+const ACCEPT_LOSS = "To delete the data regardless, add --discard-old-data";
+
+/** Returns null if the data may be deleted. An unknown fact never permits that. */
+export function whyKeep(deletion: Deletion): Blocked | null {
+  switch (deletion.kind) {
+    case "node_data":
+      return whyClusterNeedsNode(deletion) ?? whyOnlyCopy(deletion);
+    case "previous_data":
+      return whyKeepPreviousData(deletion);
+    case "force_removed_data":
+      return whyKeepForceRemovedData(deletion);
+    case "backups":
+      return whyKeepBackups(deletion);
+  }
+}
+
+function keep(code: string, reason: string, nextStep: string, missing: readonly NodeId[] = []): Blocked {
+  return { code, reason, missing, nextStep };
+}
+
+/** If every other member streams from the leader and they are a quorum, they have all commits of its history. */
+function whyClusterNeedsNode({ node, cluster }: NodeDataDeletion): Blocked | null {
+  const { leader, ruleset } = cluster;
+  if (leader === node) return keep("leads", `${node} is the leader`, "run quorate switchover first");
+  if (ruleset === null)
+    return keep(
+      "rules_change",
+      "a membership or policy change is in progress",
+      "wait until the change is complete (see quorate status), then try again",
+    );
+  if (cluster.isPaused) return keep("paused", "automatic failover is paused", "run quorate resume, then try again");
+  const others = ruleset.cohort.filter(({ id }) => id !== node);
+  for (const { id, witness } of others) {
+    const peer = cluster.nodes.find((each) => each.id === id) ?? { defect: "is unreachable", isDataSuspect: null };
+    const needed = `so the data on ${node} may be needed`;
+    const defect =
+      peer.defect || (peer.isDataSuspect === true && "reports corruption, a missing disk or a failing start");
+    if (defect !== false)
+      return keep("others_amiss", `${id} ${defect}, ${needed}`, `repair ${id} first; see quorate status`, [id]);
+    if (witness !== true && peer.isDataSuspect === null)
+      return keep("not_checked", `${id} has not checked its disks yet, ${needed}`, "try again in a minute", [id]);
+  }
+  if (satisfiedAll([ruleset], leader, new Set(others.map(({ id }) => id)))) return null;
+  return keep(
+    "needed",
+    `${node} is needed for the quorum of leader ${leader}`,
+    "add another node first, or change the durability policy",
+  );
+}
+
+/**
+ * Whether the data may have commits from outside the leader's history.
+ *
+ * Example: n1 is force-removed while it is down, so its state file looks like that of any member. The leader lists n1
+ * as removed, but the state file lists no node: the data predates the removal.
+ */
+function whyOnlyCopy(deletion: NodeDataDeletion): Blocked | null {
+  const { node, stored, cluster } = deletion;
+  if (!deletion.hasData) return null;
+  if (stored === null)
+    return keep(
+      "data_elsewhere",
+      `the state file of ${node} is unreadable or has no record of its data, which may be the only copy`,
+      "stop the sidecar, move data_dir aside and keep it, then start the sidecar",
+    );
+  const isListed = cluster.removedNodes?.includes(node) === true && !isMember(deletion);
+  if (stored.isForceRemoved || (isListed && differsInRemovals(deletion, stored)))
+    return keep(
+      "force_removed",
+      `${node}, or the leader that it followed, was force-removed, so its data may be the only copy of lost commits`,
+      `with the sidecar of ${node} running, ${FORCE_REMOVED_HINT}`,
+    );
+  if (stored.hasDiscardedCommits)
+    return keep(
+      COMMITS_DISCARDED,
+      `${node} has committed WAL that leader ${cluster.leader} lacks`,
+      `let the sidecar of ${node} run: it sets this data aside and clones the leader`,
+    );
+  return deletion.acceptsLoss ? null : whyOutsideHistory(deletion, stored);
+}
+
+function whyOutsideHistory(deletion: NodeDataDeletion, stored: StoredFacts): Blocked | null {
+  const { node, isWitness, cluster } = deletion;
+  const rejoin = `let the sidecar of ${node} run until it is streaming. ${ACCEPT_LOSS}`;
+  if (stored.systemIdentifier !== cluster.systemIdentifier)
+    return keep(
+      "other_system",
+      `the data of ${node} has system identifier ${stored.systemIdentifier}, which is not that of leader ${cluster.leader}`,
+      `check which data is correct. ${ACCEPT_LOSS}`,
+    );
+  // A member has taken part in every restore and forced removal, so its state file suffices.
+  if ((cluster.restoreTerm === null || cluster.removedNodes === null) && !isMember(deletion))
+    return keep(
+      "earlier_version",
+      `leader ${cluster.leader} does not report whether ${node} has missed a restore or a forced removal`,
+      `upgrade Quorate on ${cluster.leader}. ${ACCEPT_LOSS}`,
+    );
+  if (differsInRemovals(deletion, stored))
+    return keep(
+      "predates_removal",
+      `${node} has not rejoined since a forced removal, so its data may be the only copy of lost commits`,
+      rejoin,
+    );
+  const restores = [stored.restoreTerm, cluster.restoreTerm ?? TERM_NONE];
+  if (!isWitness && restores.some((term) => term > stored.settledRestore))
+    return keep(
+      "previous_data_needed",
+      `${node} has not rejoined since the last restore, so quorate restore --undo may need its data`,
+      rejoin,
+    );
+  return null;
+}
+
+function isMember({ node, cluster: { ruleset } }: NodeDataDeletion): boolean {
+  return ruleset !== null && memberOf(ruleset, node) !== undefined;
+}
+
+/** Terms prove nothing here, because both sides of a fork may have used them. */
+function differsInRemovals({ cluster: { removedNodes } }: NodeDataDeletion, stored: StoredFacts): boolean {
+  return removedNodes !== null && !sameItems([...removedNodes].sort(), [...stored.removedNodes].sort());
+}
+
+function whyKeepPreviousData({ isRestoring, isRestoreSettled }: PreviousDataDeletion): Blocked | null {
+  if (isRestoring === false && isRestoreSettled === true) return null;
+  const cause = isRestoring ? "a restore is in progress" : "this node does not have the data of an established leader";
+  return keep(
+    "previous_data_needed",
+    `the previous data may be the only copy of acknowledged commits, because ${cause}`,
+    "wait until quorate status shows a leader and this node is streaming",
+  );
+}
+
+function whyKeepForceRemovedData({ isLossSaved, acceptsLoss }: ForceRemovedDataDeletion): Blocked | null {
+  if (isLossSaved === true || acceptsLoss) return null;
+  return keep(
+    "loss_not_saved",
+    "the old data may hold the only copy of commits that were not saved",
+    "run quorate lost and copy what is needed, then repeat the command with Quorate 0.3.0 or later",
+  );
+}
+
+/** A full backup follows every restore and undo, so a few attempts would expire all backups from before a mistake. */
+function whyKeepBackups({ restoreTerm, members }: BackupExpiry): Blocked | null {
+  if (restoreTerm === TERM_NONE) return null;
+  // Until a member has rejoined, its data directory is the previous data.
+  const holders = members
+    .filter((member) => member.keepsPreviousData !== false || (member.decidedTerm ?? TERM_NONE) <= restoreTerm)
+    .map(({ id }) => id);
+  if (holders.length === 0) return null;
+  return keep(
+    "previous_data_needed",
+    `the data that a restore replaced may still exist on ${holders.join(" and ")}`,
+    "once all members are streaming, run quorate restore --remove-previous",
+    holders,
+  );
+}
