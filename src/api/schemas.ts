@@ -290,7 +290,16 @@ export const statusShape = z.looseObject({
     .nullable()
     .optional(),
   /** The timeline to specify for point-in-time recovery. Null without an established leader. */
-  timeline: z.looseObject({ id: count, parent: count.nullable(), switch_lsn: lsn.nullable() }).nullable().optional(),
+  timeline: z
+    .looseObject({
+      id: count,
+      parent: count.nullable(),
+      switch_lsn: lsn.nullable(),
+      /** The earlier timelines, oldest first and at most the last 100. Since 0.3.0. */
+      ancestors: z.array(z.looseObject({ id: count, end_lsn: lsn })).optional(),
+    })
+    .nullable()
+    .optional(),
   /** Absent without the configuration section `backup`. */
   backup: backupStatusShape.optional(),
   /** Absent if there is none. A sidecar reports its own, and `quorate status` those of all nodes. */

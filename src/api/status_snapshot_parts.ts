@@ -14,6 +14,8 @@ import { pathProblems } from "../core/view/client_path.js";
 import { interlocksOf } from "../core/view/interlocks.js";
 import { formatLsn } from "../core/wal/lsn.js";
 
+const ANCESTORS_MAX = 100;
+
 /** The ruleset change in progress, or null if there is none. */
 export function changeJson(leader: NodeStatus | null) {
   if (leader?.change == null) return null;
@@ -126,6 +128,9 @@ export function timelineJson({ volatile }: State, leader: NodeStatus | null) {
     id: Number(history.timeline),
     parent: parent === undefined ? null : Number(parent.timeline),
     switch_lsn: parent === undefined ? null : formatLsn(parent.end),
+    ancestors: history.ancestors
+      .slice(-ANCESTORS_MAX)
+      .map(({ timeline, end }) => ({ id: Number(timeline), end_lsn: formatLsn(end) })),
   };
 }
 

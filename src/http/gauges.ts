@@ -1,5 +1,6 @@
 /** Prometheus gauges, computed on each scrape from the same view as the health checks. */
 import { Counter, Gauge, Registry } from "prom-client";
+import type { Problem } from "../core/messages/postgres_facts.js";
 import { toleratedFailures } from "../core/quorum/fault_tolerance.js";
 import { satisfiedAll } from "../core/quorum/policy.js";
 import { effectiveRulesetsOf } from "../core/ruleset/effective_rulesets.js";
@@ -103,17 +104,7 @@ function localNodeSamples({ local }: View): readonly Sample[] {
       "Version of the cluster-wide settings that this node has applied; 0 if there is none",
       status.clusterSettings?.applied ?? null,
     ],
-    [
-      "quorate_troubles",
-      "Number of detected problems that would affect the next failover, restart or backup of this node; listed " +
-        "by quorate status",
-      (status.troubles ?? []).filter((problem) => !isOnlyWarning(problem)).length,
-    ],
-    [
-      "quorate_commits_discarded",
-      "1 if this node keeps commits that the cluster's history lacks, or reaches a force-removed node that does",
-      flag(status.troubles?.some(isForkProblem) === true),
-    ],
+    ...problemSamples(status.troubles ?? []),
     [
       "quorate_free_bytes",
       "Lowest free disk space in bytes among the file systems of this node's data, WAL, tablespaces and state file",
@@ -147,6 +138,22 @@ function localNodeSamples({ local }: View): readonly Sample[] {
       "quorate_lease_seconds",
       "Remaining lease time in seconds (leader only)",
       local.leaseLeftMs === null ? null : local.leaseLeftMs / 1000,
+    ],
+  ];
+}
+
+function problemSamples(problems: readonly Problem[]): readonly Sample[] {
+  return [
+    [
+      "quorate_troubles",
+      "Number of detected problems that would affect the next failover, restart or backup of this node; listed " +
+        "by quorate status",
+      problems.filter((problem) => !isOnlyWarning(problem)).length,
+    ],
+    [
+      "quorate_commits_discarded",
+      "1 if this node keeps commits that the cluster's history lacks, or reaches a force-removed node that does",
+      flag(problems.some(isForkProblem)),
     ],
   ];
 }

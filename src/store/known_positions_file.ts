@@ -25,6 +25,19 @@ const SCHEMA = z.object({
 
 type Owner = Pick<Durable, "incarnation" | "systemIdentifier">;
 
+/** Versions before 0.3.0 wrote no such file, so a node starts without it. */
+export async function readKnownPositions(stateDir: string, owner: Owner): Promise<KnownPositions> {
+  try {
+    const text = await readFile(join(stateDir, KNOWN_POSITIONS_FILE), "utf8");
+    const { flushed, committed, ...file } = SCHEMA.parse(decodeBigintJson(text));
+    if (file.incarnation === owner.incarnation && file.systemIdentifier === owner.systemIdentifier)
+      return { flushed, committed };
+  } catch (error) {
+    if (!hasCode(error, "ENOENT")) throw error;
+  }
+  return NO_KNOWN_POSITIONS;
+}
+
 export class KnownPositionsFile {
   private readonly path: string;
   private stored = NO_KNOWN_POSITIONS;
@@ -38,16 +51,11 @@ export class KnownPositionsFile {
     this.path = join(node.stateDir, KNOWN_POSITIONS_FILE);
   }
 
-  /** Versions before 0.3.0 wrote no such file, so a node starts without it. */
   async read(): Promise<KnownPositions> {
-    const { durable: owner } = this.node;
     try {
-      const { flushed, committed, ...file } = SCHEMA.parse(decodeBigintJson(await readFile(this.path, "utf8")));
-      if (file.incarnation === owner.incarnation && file.systemIdentifier === owner.systemIdentifier)
-        this.stored = { flushed, committed };
+      this.stored = await readKnownPositions(this.node.stateDir, this.node.durable);
     } catch (error) {
-      if (!hasCode(error, "ENOENT"))
-        this.warn(`could not read ${this.path}: ${errorMessage(error)}. This node cannot check for lost WAL.`);
+      this.warn(`could not read ${this.path}: ${errorMessage(error)}. This node cannot check for lost WAL.`);
     }
     return this.stored;
   }

@@ -177,7 +177,7 @@ export const CLUSTER: Snapshot = {
   change: null,
   orders: [],
   spare: [["n2"], ["n3"]],
-  timeline: { id: 3, parent: 2, switch_lsn: "0/3000100" },
+  timeline: { id: 3, parent: 2, switch_lsn: "0/3000100", ancestors: [{ id: 2, end_lsn: "0/3000100" }] },
   lease: null,
   blocked: null,
   uri: null,

@@ -11,8 +11,10 @@ import type { KnownPositions } from "../../src/core/wal/known_positions.js";
 import { parseLsn } from "../../src/core/wal/lsn.js";
 import { withLastAsWitness } from "../../src/local_cluster/plan.js";
 import { KNOWN_POSITIONS_FILE } from "../../src/store/known_positions_file.js";
+import { readStoredState } from "../../src/store/stored_state.js";
 import { HEAL_MS, TestCluster } from "./cluster/cluster.js";
 import { quorate } from "./cluster/command.js";
+import { reinitRefusal } from "./cluster/reinit.js";
 import { dedicatedCluster, sharedCluster } from "./cluster/scenarios.js";
 import { waitFor } from "./cluster/waiting.js";
 
@@ -138,8 +140,15 @@ test("if no survivor can detect a revert, the former leader keeps the commits", 
   await revert();
   for (const id of [victim, lagging]) cluster.start(id);
   await cluster.untilLeader([leader]);
+  expect(await reinitRefusal(cluster, leader)).toBe("commits_unverified");
   cluster.start(leader);
   await cluster.untilStatus("the clone", ({ nodes }) => nodes.some(({ id, streaming }) => id === leader && streaming));
+  await untilReports(cluster, leader, "commits_discarded");
+  const stored = () => readStoredState(pathOf(cluster, leader, "state"), leader);
+  await waitFor("the end of the rejoin", HEAL_MS, async () => (await stored())?.hasDiscardedCommits === false);
+  await cluster.stopSidecar(leader, "SIGHUP");
+  expect(await reinitRefusal(cluster, leader, "--discard-old-data")).toBeUndefined();
+  cluster.start(leader);
   await untilReports(cluster, leader, "commits_discarded");
   expect(readdirSync(pathOf(cluster, leader)).filter((name) => name.startsWith("pgdata.discarded."))).toHaveLength(1);
 });

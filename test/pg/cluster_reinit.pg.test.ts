@@ -4,11 +4,11 @@ import { mkdir, rmdir } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { lostShape } from "../../src/api/lost_schemas.js";
-import { reinitShape } from "../../src/api/operation_schemas.js";
 import { rejoinShape } from "../../src/api/rejoin_schemas.js";
 import { restoreCommitShape } from "../../src/api/restore_commit_schemas.js";
 import { needsRepository } from "./cluster/backup_repository.js";
 import { HEAL_MS, TestCluster } from "./cluster/cluster.js";
+import { reinitRefusal } from "./cluster/reinit.js";
 import {
   directoriesOf,
   expectEverywhere,
@@ -29,21 +29,6 @@ async function succeed(cluster: TestCluster, ...args: string[]): Promise<unknown
   return JSON.parse(stdout);
 }
 
-/** Repeats the command while it refuses because the other nodes are still settling. */
-async function refusalOf(cluster: TestCluster, id: string, ...options: string[]) {
-  let code: string | undefined;
-  await waitFor(
-    () => `a verdict on the data of ${id}, not ${code}`,
-    HEAL_MS,
-    async () => {
-      const { stdout } = await runJson(cluster, "reinit", id, "--yes", ...options);
-      code = reinitShape.parse(JSON.parse(stdout)).refusal?.code;
-      return !["no_leader", "rules_change", "others_amiss"].includes(code ?? "");
-    },
-  );
-  return code;
-}
-
 test("a force-removed node keeps the lost commits, whether or not it was notified", LONG, async (context) => {
   const cluster = await dedicatedCluster(context, await TestCluster.bootstrap());
   cluster.losesCommits = true;
@@ -57,12 +42,12 @@ test("a force-removed node keeps the lost commits, whether or not it was notifie
   await cluster.untilStatus("the missing quorum", ({ blocked }) => blocked?.code === "not_enough");
   await succeed(cluster, "give-up", removed, other, "--yes");
 
-  expect(await refusalOf(cluster, removed)).toBe("force_removed");
-  expect(await refusalOf(cluster, removed, "--discard-old-data")).toBe("force_removed");
+  expect(await reinitRefusal(cluster, removed)).toBe("force_removed");
+  expect(await reinitRefusal(cluster, removed, "--discard-old-data")).toBe("force_removed");
   cluster.start(removed);
   await waitFor(`${removed} to be notified`, HEAL_MS, () => cluster.logEvents(removed, "given_up").length > 0);
   await cluster.stopSidecar(removed, "SIGHUP");
-  expect(await refusalOf(cluster, removed)).toBe("force_removed");
+  expect(await reinitRefusal(cluster, removed)).toBe("force_removed");
 
   for (const id of [removed, other]) cluster.start(id);
   await waitFor(`${other} to be notified`, HEAL_MS, () => cluster.logEvents(other, "given_up").length > 0);
@@ -75,7 +60,7 @@ test("a force-removed node keeps the lost commits, whether or not it was notifie
   await cluster.queryValue(survivor, "create table orders as select 'later'::text as name");
   await expectEverywhere(cluster, "select count(*) from pg_class where relname = 'orders'", "1");
   await cluster.stopSidecar(removed, "SIGHUP");
-  expect(await refusalOf(cluster, removed)).toBeUndefined();
+  expect(await reinitRefusal(cluster, removed)).toBeUndefined();
   cluster.start(removed);
   await expectEverywhere(cluster, ROWS, "later");
   expect(oldData.map((dir) => existsSync(join(dir, "global", "pg_control")))).toEqual([true, true]);
@@ -84,8 +69,8 @@ test("a force-removed node keeps the lost commits, whether or not it was notifie
   expect(oldData.filter((dir) => existsSync(dir))).toEqual([]);
 });
 
-describe("after a restore", await needsRepository("directory"), () => {
-  const shared = sharedBackedUpCluster("directory");
+describe("after a restore", await needsRepository("commands"), () => {
+  const shared = sharedBackedUpCluster("commands");
 
   test("a node keeps the replaced data, and no backup expires while any member has it", LONG, async () => {
     const { cluster } = shared();
@@ -104,14 +89,14 @@ describe("after a restore", await needsRepository("directory"), () => {
     await cluster.killNode(late);
     await rmdir(obstacle);
     expect(directoriesOf(cluster, late, "previous")).toEqual([]);
-    expect(await refusalOf(cluster, late)).toBe("previous_data_needed");
-    expect(await refusalOf(cluster, late, "--discard-old-data", "--dry-run")).toBeUndefined();
+    expect(await reinitRefusal(cluster, late)).toBe("previous_data_needed");
+    expect(await reinitRefusal(cluster, late, "--discard-old-data", "--dry-run")).toBeUndefined();
 
     cluster.start(late);
     expect(restoreCommitShape.parse(JSON.parse((await restoring).stdout))).toMatchObject({ changed: true });
     await expectEverywhere(cluster, ROWS, "a");
     await cluster.stopSidecar(late, "SIGHUP");
-    expect(await refusalOf(cluster, late)).toBeUndefined();
+    expect(await reinitRefusal(cluster, late)).toBeUndefined();
     cluster.start(late);
     await expectEverywhere(cluster, ROWS, "a");
     expect(directoriesOf(cluster, late, "previous")).toHaveLength(1);

@@ -4,8 +4,7 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Refusal } from "../../api/operation_schemas.js";
 import type { NodeConfig } from "../../config/cluster_config.js";
-import { type NodeDataDeletion, storedFactsOf } from "../../core/retention/facts.js";
-import type { Durable } from "../../core/state/durable.js";
+import type { NodeDataDeletion, StoredFacts } from "../../core/retention/facts.js";
 import { deleteNodeData, hasNodeData } from "../../datadir/deletion.js";
 import { deadlineAfter } from "../../platform/polling.js";
 import { type RequestedSource, setRequestedSource } from "../../platform/requested_source.js";
@@ -25,8 +24,8 @@ export interface NodeDataPorts {
     | { readonly kind: "locked"; readonly lock: { release(): Promise<void> } }
     | { readonly kind: "refused"; readonly ownerPid: number | null; readonly message: string }
   >;
-  /** Null if the state file is missing or unreadable. */
-  readonly storedState: (stateDir: string) => Promise<Durable | null>;
+  /** Null unless the state file is readable and records data of this node. */
+  readonly storedState: (stateDir: string, node: string) => Promise<StoredFacts | null>;
   readonly findPostmaster: (dataDir: string) => Promise<{ readonly pid: number } | null>;
   /** Finds tablespaces and WAL stored outside the data directory. */
   readonly outsideParts: (dataDir: string) => Promise<readonly { readonly path: string }[]>;
@@ -44,9 +43,9 @@ export function hasLocalState({ data_dir }: NodeConfig): boolean {
 
 /** The facts that only this host has. They need no running sidecar. */
 export async function readLocalFacts({ id, data_dir, postgres, witness }: NodeConfig, ports: NodeDataPorts) {
-  const durable = await ports.storedState(join(data_dir, STATE_DIR));
+  const stored = await ports.storedState(join(data_dir, STATE_DIR), id);
   const hasData = await hasNodeData(witness ? join(data_dir, "wal") : (postgres.data_dir ?? join(data_dir, "pgdata")));
-  return { node: id, isWitness: witness, hasData, stored: durable?.node === id ? storedFactsOf(durable) : null };
+  return { node: id, isWitness: witness, hasData, stored };
 }
 
 export type RemovalSafety =

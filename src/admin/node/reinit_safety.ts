@@ -4,6 +4,8 @@ import type { StatusJson } from "../../api/schemas.js";
 import type { Blocked } from "../../core/messages/nodes.js";
 import type { ClusterFacts } from "../../core/retention/facts.js";
 import { interlocksOf } from "../../core/view/interlocks.js";
+import type { History } from "../../core/wal/history.js";
+import { parseLsn } from "../../core/wal/lsn.js";
 import { rulesetsFromStatus } from "../analysis/what_if.js";
 import type { StatusResponse } from "../sidecars/status_query.js";
 import { mostCurrentStatus } from "../sidecars/status_query.js";
@@ -27,12 +29,24 @@ export function clusterFactsOf(responses: readonly StatusResponse[], node: strin
   return {
     leader,
     systemIdentifier: status.system_identifier,
+    history: historyOf(status),
     restoreTerm: status.restore_term == null ? null : BigInt(status.restore_term),
     // A sidecar that reports restores also reports forced removals.
     removedNodes: status.forced_removal?.nodes ?? (status.restore_term == null ? null : []),
     ruleset: isDecided ? (rulesetsFromStatus(status)?.[0] ?? null) : null,
     isPaused: status.paused,
     nodes: status.nodes.map((row) => ({ id: row.id, defect: defectOf(status, row), isDataSuspect: isSuspect(row) })),
+  };
+}
+
+/** Before 0.3.0, a status has only the parent timeline. */
+function historyOf({ term, timeline }: StatusJson): History {
+  const { parent = null, switch_lsn = null } = timeline ?? {};
+  const listed =
+    timeline?.ancestors ?? (parent === null || switch_lsn === null ? [] : [{ id: parent, end_lsn: switch_lsn }]);
+  return {
+    timeline: BigInt(term ?? 0),
+    ancestors: listed.map(({ id, end_lsn }) => ({ timeline: BigInt(id), end: parseLsn(end_lsn) })),
   };
 }
 

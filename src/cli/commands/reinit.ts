@@ -52,7 +52,7 @@ export function registerReinit(ports: NodeDataPorts, answerer: Prompter = termin
           "choose the source of the clone (default: backup if backup.replicas is on)",
         ).choices(CLONE_SOURCES),
       )
-      .option("--discard-old-data", "delete the data even if it predates a restore or a forced removal of other nodes")
+      .option("--discard-old-data", "delete the data even if it is not provably part of the leader's history")
       .option("--dry-run", "show the plan without making changes")
       .option("-y, --yes", "skip the confirmation prompt; required without a terminal")
       .option("--no-wait", "do not wait until the node is streaming again")

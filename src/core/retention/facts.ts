@@ -11,7 +11,9 @@ import type { StepContext } from "../state/step_context.js";
 import { activeAdminRequests } from "../view/active_requests.js";
 import { interlocksOf } from "../view/interlocks.js";
 import { isRestoreSettled, restoringPeer } from "../view/restore.js";
-import { TERM_NONE, type Term } from "../wal/position.js";
+import type { History } from "../wal/history.js";
+import type { KnownPositions } from "../wal/known_positions.js";
+import { POSITION_EMPTY, type Position, TERM_NONE, type Term } from "../wal/position.js";
 
 export type Deletion = NodeDataDeletion | PreviousDataDeletion | ForceRemovedDataDeletion | BackupExpiry;
 
@@ -27,12 +29,14 @@ export interface NodeDataDeletion {
   readonly acceptsLoss: boolean;
 }
 
-/** From the node's state file, so they are available while its sidecar is stopped. */
+/** From the node's state directory, so they are available while its sidecar is stopped. */
 export interface StoredFacts {
   readonly systemIdentifier: string;
   readonly isForceRemoved: boolean;
   /** The data has committed WAL that the leader lacks, and has not been set aside yet. */
   readonly hasDiscardedCommits: boolean;
+  /** The last position that a leader reported as committed. Empty if the node has recorded none. */
+  readonly committed: Position | null;
   readonly restoreTerm: Term;
   readonly settledRestore: Term;
   readonly removedNodes: readonly NodeId[];
@@ -42,6 +46,8 @@ export interface StoredFacts {
 export interface ClusterFacts {
   readonly leader: NodeId;
   readonly systemIdentifier: string | null;
+  /** It may omit early timelines, whose positions then count as outside it. */
+  readonly history: History;
   readonly restoreTerm: Term | null;
   /** All nodes ever force-removed. */
   readonly removedNodes: readonly NodeId[] | null;
@@ -86,13 +92,14 @@ export interface BackupExpiry {
 }
 
 /** Null if the state file has no record of any data. */
-export function storedFactsOf(durable: Durable): StoredFacts | null {
+export function storedFactsOf(durable: Durable, known: KnownPositions | null): StoredFacts | null {
   const { systemIdentifier, restoreTerm = TERM_NONE, settledRestore = TERM_NONE, removedNodes = [] } = durable;
   if (systemIdentifier === null) return null;
   return {
     systemIdentifier,
     isForceRemoved: durable.givenUp === true,
-    hasDiscardedCommits: "discardedCommits" in durable && durable.discardedCommits !== undefined,
+    hasDiscardedCommits: durable.discardedCommits !== undefined,
+    committed: known && (known.committed ?? POSITION_EMPTY),
     restoreTerm,
     settledRestore,
     removedNodes,

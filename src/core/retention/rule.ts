@@ -6,6 +6,7 @@ import { memberOf, type NodeId } from "../ruleset/ruleset.js";
 import { sameItems } from "../shallow_equal.js";
 import { COMMITS_DISCARDED } from "../view/forks.js";
 import { FORCE_REMOVED_HINT } from "../view/membership.js";
+import { contains } from "../wal/history.js";
 import { TERM_NONE } from "../wal/position.js";
 import type {
   BackupExpiry,
@@ -126,7 +127,8 @@ function whyOutsideHistory(deletion: NodeDataDeletion, stored: StoredFacts): Blo
       `${node} has not rejoined since the last restore, so quorate restore --undo may need its data`,
       rejoin,
     );
-  return null;
+  if (stored.committed !== null && contains(cluster.history, stored.committed)) return null;
+  return keep("commits_unverified", `leader ${cluster.leader} may lack commits that ${node} has`, rejoin);
 }
 
 function isMember({ node, cluster: { ruleset } }: NodeDataDeletion): boolean {

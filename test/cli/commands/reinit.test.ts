@@ -10,6 +10,7 @@ import { registerReinit } from "../../../src/cli/commands/reinit.js";
 import { storedFactsOf } from "../../../src/core/retention/facts.js";
 import { whyKeep } from "../../../src/core/retention/rule.js";
 import { type Durable, initialDurable } from "../../../src/core/state/durable.js";
+import { NO_KNOWN_POSITIONS } from "../../../src/core/wal/known_positions.js";
 import { readRequestedSource } from "../../../src/platform/requested_source.js";
 import { lockDirectory } from "../../../src/store/lock.js";
 import { cli, errorCode } from "../cli_run.js";
@@ -21,7 +22,7 @@ const STORED: Durable = { ...initialDurable("shop", "n2", "abc"), systemIdentifi
 function refusalOf(status: StatusJson, node = "n2", ids?: readonly string[]) {
   const cluster = clusterFactsOf(answersOf(status, ids), node);
   if ("code" in cluster) return cluster.code;
-  const own = { node, isWitness: false, hasData: true, stored: storedFactsOf(STORED) };
+  const own = { node, isWitness: false, hasData: true, stored: storedFactsOf(STORED, NO_KNOWN_POSITIONS) };
   return whyKeep({ kind: "node_data", ...own, cluster, acceptsLoss: false })?.code ?? null;
 }
 const withProblem = (code: string) => ({ troubles: [{ code, text: "it is so", next: "fix it" }] });
@@ -76,7 +77,7 @@ test("the leader itself must confirm its leadership, and the target's own status
 const PORTS: NodeDataPorts = {
   dropRoot: async () => undefined,
   lock: lockDirectory,
-  storedState: async () => STORED,
+  storedState: async () => storedFactsOf(STORED, NO_KNOWN_POSITIONS),
   findPostmaster: async () => null,
   outsideParts: async () => [],
 };
@@ -212,7 +213,7 @@ test.each<[string, string | null, "always" | "by default", Partial<Durable>, Par
     "a node with discarded commits",
     "commits_discarded",
     "always",
-    { discardedCommits: { timeline: 2n, lsn: 80n } } as Partial<Durable>,
+    { discardedCommits: { timeline: 2n, lsn: 80n } },
     {},
   ],
 ])("the refusal for %s is %s, %s", async (_, expected, when, stored, change) => {
@@ -223,7 +224,7 @@ test.each<[string, string | null, "always" | "by default", Partial<Durable>, Par
   for (const name of kept) await mkdir(join(dataDir, name));
   const run = async (...options: string[]) => {
     const { stdout } = await reinit(["n2", "--json", ...options], {
-      storedState: async () => ({ ...STORED, ...stored }),
+      storedState: async () => storedFactsOf({ ...STORED, ...stored }, NO_KNOWN_POSITIONS),
     });
     return [reinitShape.parse(JSON.parse(stdout)).refusal?.code ?? null, existsSync(join(dataDir, "pgdata/base"))];
   };
@@ -231,4 +232,17 @@ test.each<[string, string | null, "always" | "by default", Partial<Durable>, Par
   if (expected !== null)
     expect(await run("--discard-old-data")).toEqual(when === "always" ? [expected, true] : [null, false]);
   expect(await readdir(dataDir)).toEqual(expect.arrayContaining(kept));
+});
+
+test("the leader's history must contain the node's last committed position, which must be readable", async () => {
+  const { reinit } = await withStoppedNode(statusOf({ timeline: { id: 3, parent: 2, switch_lsn: "0/50" } }));
+  const codes = [];
+  for (const lsn of [0x50n, 0x51n, null]) {
+    const known = lsn === null ? null : { flushed: null, committed: { timeline: 2n, lsn } };
+    const { stdout } = await reinit(["n2", "--json", "--dry-run"], {
+      storedState: async () => storedFactsOf(STORED, known),
+    });
+    codes.push(reinitShape.parse(JSON.parse(stdout)).refusal?.code);
+  }
+  expect(codes).toEqual([undefined, "commits_unverified", "commits_unverified"]);
 });

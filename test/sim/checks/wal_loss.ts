@@ -2,6 +2,7 @@
 
 import { isRecordEnd } from "../../../src/core/wal/known_positions.js";
 import type { WalLoss } from "../schedule/config.js";
+import { tryDeletingCommits } from "../world/deletions.js";
 import type { Machine } from "../world/machine.js";
 import { commonAncestor, formatTip, holds } from "../world/wal.js";
 import type { World } from "../world/world.js";
@@ -55,6 +56,7 @@ export function assertWalLoss(world: World, loss: WalLoss, boundUs: number): voi
   world.standbyReads.reset();
   // WAL in flight is lost with the leader.
   for (const { postgres } of lagging) postgres.replication.timeOut((other) => other === leader);
+  tryDeletingCommits(leader, decided, world.nowUs + boundUs);
   world.run(world.nowUs + Math.max(downUs, 6_000_000));
   cut(-1);
   victim.damaged = true;

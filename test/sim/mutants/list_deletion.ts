@@ -106,4 +106,20 @@ export const DELETION_MUTANTS: readonly Mutant[] = [
     why: "No backup expires until every member has rejoined (docs/development/protocol.md#deleting-data)",
     script: "delete_previous_data.txt",
   },
+  {
+    name: "deletion-discarded-commits",
+    file: "src/core/retention/rule.ts",
+    find: "if (stored.hasDiscardedCommits)",
+    replace: "if (Boolean(0))",
+    why: "Data with discarded commits is never deleted (docs/development/protocol.md#deleting-data)",
+    script: "lost_wal_unnoticed.txt",
+  },
+  {
+    name: "deletion-committed-position",
+    file: "src/core/retention/rule.ts",
+    find: "contains(cluster.history, stored.committed)",
+    replace: "Boolean(1)",
+    why: "A stopped node keeps committed WAL that the leader's history lacks (docs/development/protocol.md#deleting-data)",
+    script: "lost_wal_unnoticed.txt",
+  },
 ];

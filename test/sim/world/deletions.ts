@@ -12,6 +12,7 @@ import { effectiveRulesetsOf } from "../../../src/core/ruleset/effective_ruleset
 import type { State } from "../../../src/core/state/state.js";
 import { statusOf } from "../../../src/core/status/status.js";
 import { isFresh } from "../../../src/core/view/peers.js";
+import { NO_KNOWN_POSITIONS } from "../../../src/core/wal/known_positions.js";
 import type { Action } from "../schedule/action.js";
 import type { SimConfig } from "../schedule/config.js";
 import type { Machine } from "./machine.js";
@@ -65,6 +66,27 @@ export function tryDeletions(world: World): void {
   }
 }
 
+/** Keeps checking `reinit` on the machine that has the last copy of these commits, until a swap or a leader has them. */
+export function tryDeletingCommits(machine: Machine, commits: Tip, untilUs: number): void {
+  const { world, id, disk, postgres } = machine;
+  if (
+    world.nowUs > untilUs ||
+    disk === null ||
+    !holds(postgres.flushed, commits) ||
+    holds(world.checker.decided, commits)
+  )
+    return;
+  const leader = leaderStateOf(world);
+  const own = { kind: "node_data", node: id, isWitness: false, hasData: true } as const;
+  const [stored, acceptsLoss] = [
+    storedFactsOf(disk, machine.storedPositions.known),
+    disk.discardedCommits !== undefined,
+  ];
+  if (leader !== undefined && whyKeep({ ...own, stored, cluster: clusterFactsOf(leader), acceptsLoss }) === null)
+    world.violate("I17", `reinit is permitted while only ${id} has ${formatTip(commits)}`);
+  world.after((world.detectMs * 1000) / ATTEMPTS_PER_DETECT, () => tryDeletingCommits(machine, commits, untilUs));
+}
+
 function reinit(machine: Machine, wipe: () => void): boolean {
   if (!mayReinit(machine)) return false;
   const { restoreJob } = machine.postgres;
@@ -79,7 +101,8 @@ function mayReinit(machine: Machine): boolean {
   const { world, id, disk, postgres } = machine;
   const leader = leaderStateOf(world);
   if (leader === undefined || disk === null) return false;
-  const stored = machine.stateTorn ? null : storedFactsOf(disk);
+  // These checks must not depend on the positions file, which lags.
+  const stored = machine.stateTorn ? null : storedFactsOf(disk, NO_KNOWN_POSITIONS);
   const own = { kind: "node_data", node: id, isWitness: machine.witness, hasData: postgres.hasData, stored } as const;
   const current = clusterFactsOf(leader);
   const older = { ...current, restoreTerm: null, removedNodes: null };
@@ -178,6 +201,7 @@ function clusterFactsOf(state: State): ClusterFacts {
   return {
     leader: own.node,
     systemIdentifier: own.systemIdentifier,
+    history: state.volatile.leading?.history ?? { timeline: own.term, ancestors: [] },
     restoreTerm: own.restoreTerm ?? null,
     removedNodes: removedNodesIn(rules),
     ruleset: rules?.newestDecided === true && own.change === null ? rules.newest : null,
