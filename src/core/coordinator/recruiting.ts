@@ -3,6 +3,7 @@
 import { lookUp } from "../lookup.js";
 import type { Unreachable } from "../messages/events.js";
 import { type RecruitRequest, type RecruitResult, type Refusal, sameAttempt } from "../messages/nodes.js";
+import { findAdoptionBlocker } from "../operations/adopt.js";
 import { canElectWithoutSelf } from "../operations/failover.js";
 import { isReplayed } from "../proposal/decide.js";
 import { isUp } from "../proposal/pre_vote.js";
@@ -173,6 +174,7 @@ function concludeRecruitment(ctx: StepContext, election: Recruiting): void {
   if (!decision.ok) {
     // Without any reply, the decision would wrongly report that no cluster exists.
     if (Object.keys(election.replies).length > 0) ctx.set({ blocked: decision.blocked });
+    else if (ctx.postgres.unadopted !== null) ctx.set({ blocked: findAdoptionBlocker(ctx) });
     const isOutbid = Object.entries(election.refusals).some(([id, refusal]) => isOutbidBy(ctx, election, id, refusal));
     if (isOutbid) abandonElection(ctx, election, "outbid", "superseded by another election attempt", true);
     return;

@@ -12,9 +12,10 @@ import type { Blocked } from "../messages/nodes.js";
 import type { AdoptionBlocker, UnmanagedPostgres } from "../messages/unmanaged.js";
 import { UNLOGGED } from "../messages/unmanaged.js";
 import { buildInitialRuleset } from "../proposal/decide.js";
+import { enforcementFor } from "../quorum/enforcement.js";
 import { satisfied } from "../quorum/policy.js";
 import type { NodeId } from "../ruleset/ruleset.js";
-import { initialRulesetText, withoutBootstrapHold } from "../ruleset/ruleset.js";
+import { initialRulesetText, memberOf, withoutBootstrapHold } from "../ruleset/ruleset.js";
 import type { State } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
 import { unmanagedNodes, unmanagedPostgresOf } from "../view/adoption.js";
@@ -155,6 +156,7 @@ function findBlockers(
   return [
     ...unreachableNodes(state, ids),
     ...configurationMismatches(state, ids),
+    ...primaryCannotLead(state),
     ...(primaries.length > 1 ? [severalPrimaries(primaries)] : []),
     ...others.flatMap(({ id, unadopted: unmanaged }) => compareWithPrimary(local, id, unmanaged)),
     ...(waitForClones
@@ -224,6 +226,14 @@ function configurationMismatches(state: State, ids: readonly NodeId[]): readonly
         : "install the same configuration file on every host and restart the sidecars",
     ),
   ];
+}
+
+/** Only the primary has all WAL once it is stopped, so no other node could lead in its place. */
+function primaryCannotLead({ config: { initial, self } }: State): readonly Blocker[] {
+  const ruleset = buildInitialRuleset(initial);
+  if (memberOf(ruleset, self)?.eligible === true && enforcementFor([ruleset], self).ok) return [];
+  const reason = `the primary is on ${self}, which the configuration or the policy does not allow to lead`;
+  return [blocker("not_adoptable", [self], reason, `let ${self} lead for the adoption, and change that afterwards`)];
 }
 
 /** Without enough standbys, the leader is not established and rejects clients until a clone has finished. */

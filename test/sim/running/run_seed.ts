@@ -7,7 +7,7 @@ import type { SimConfig } from "../schedule/config.js";
 import { drawConfig } from "../schedule/config.js";
 import { plan } from "../schedule/faults.js";
 import { drawSchedule } from "../schedule/schedule.js";
-import { startUnmanagedCluster } from "../world/adoption.js";
+import { assertNotAdopted, mayPrimaryLead, startUnmanagedCluster } from "../world/adoption.js";
 import { withoutAmbientClocks } from "../world/determinism_guard.js";
 import { World } from "../world/world.js";
 
@@ -75,6 +75,7 @@ function play(world: World, schedule: readonly Action[]): void {
   chaos = false;
   world.adminRequests.resume();
   if (before === 0 && world.checker.established.size > 0) world.mark("bootstrapped_during_faults");
+  if (adopted && !mayPrimaryLead(world)) return assertNotAdopted(world);
   if (ending === "too_few") {
     const stranded = chooseStranded(world);
     if (stranded !== null) {

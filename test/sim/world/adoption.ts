@@ -3,7 +3,10 @@
  * (docs/development/protocol.md#bootstrap-from-existing-data). n1 runs the primary, which accepts writes until its
  * sidecar takes over.
  */
+
 import type { UnmanagedPostgres } from "../../../src/core/messages/unmanaged.js";
+import { buildInitialRuleset } from "../../../src/core/proposal/decide.js";
+import { hasQuorum } from "../checks/oracle.js";
 import type { Machine } from "./machine.js";
 import type { Postgres } from "./postgres.js";
 import type { Rng } from "./prng.js";
@@ -47,6 +50,18 @@ function write(world: World, primary: Machine, others: readonly Machine[], rng: 
     if (other.postgres.unmanagedRole !== null && other.powered && rng.below(2) === 0)
       other.postgres.restore(postgres.flushed);
   world.after(WRITE_US, () => write(world, primary, others, rng));
+}
+
+/** Whether the initial ruleset has a quorum with n1 as its leader. */
+export function mayPrimaryLead({ initial }: World): boolean {
+  const ruleset = buildInitialRuleset(initial);
+  const primary = ruleset.cohort.find(({ id }) => id === "n1");
+  return primary?.eligible === true && hasQuorum(ruleset, primary, () => true);
+}
+
+/** An adoption that cannot succeed must be refused before it stops any server. */
+export function assertNotAdopted(world: World): void {
+  if (world.marks.has("taken_over")) world.violate("I9", "a server was taken over although the primary may not lead");
 }
 
 /** The operator repeats the request until some WAL contains a ruleset. */
