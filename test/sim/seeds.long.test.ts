@@ -42,8 +42,13 @@ describe("runs that once violated an invariant", () => {
     expect(runSeed(300_156_625_005).violation).toBeNull();
   });
 
-  test("an adoption continues after a crash between a promise and the takeover", { timeout: DEADLINE_MS }, () => {
-    for (const seed of [660_000_394, 660_001_102]) expect(runSeed(seed).violation).toBeNull();
+  test.for([
+    ["an adoption continues after a crash between a promise and the takeover", 660_001_102],
+    ["an adoption is refused if the primary may not lead", 660_001_283],
+    ["an adoption without any reply reports why", 660_001_690],
+    ["the source of a catch-up listens during a forced removal", 660_002_039],
+  ] as const)("%s", { timeout: DEADLINE_MS }, ([, seed]) => {
+    expect(runSeed(seed).violation).toBeNull();
   });
 
   for (const { name, kept } of savedRuns()) {

@@ -93,9 +93,10 @@ function reasonToStopListening(ctx: StepContext): LocalPostgres["listener"] {
   const { rejectsSinceMs } = ctx.postgres;
   if (rejectsSinceMs === null || isReadyToOpen(ctx, 0)) return "on";
   const state = ctx.state();
-  if (!reachesLeader(state) && isCutOff(state)) return "cut_off";
-  if (ctx.durable.givenUp === true) return "not_streaming";
-  return hasPassed(ctx, rejectsSinceMs, ctx.config.timings.rejectMs) ? "not_streaming" : "on";
+  const isDue = ctx.durable.givenUp === true || hasPassed(ctx, rejectsSinceMs, ctx.config.timings.rejectMs);
+  // An election is also blocked until its last reply has arrived.
+  if (!reachesLeader(state) && isCutOff(state)) return isDue || electionOf(state) === null ? "cut_off" : "on";
+  return isDue ? "not_streaming" : "on";
 }
 
 function needsListener(ctx: StepContext): boolean {
@@ -120,7 +121,19 @@ function isReadyToOpen(ctx: StepContext, streamingForMs: number): boolean {
 }
 
 function mayBeServedElsewhere(state: State): boolean {
-  return state.durable.givenUp === true || reachesLeader(state) || isCutOff(state);
+  return (
+    state.durable.givenUp === true || reachesLeader(state) || (isCutOff(state) && electionOf(state) !== "advancing")
+  );
+}
+
+/** The election to which this node has promised its term. Nodes that are cut off complete one only by a forced removal. */
+function electionOf(state: State): "advancing" | "blocked" | null {
+  const { election, blocked } = state.volatile;
+  const { term } = state.durable.promise;
+  const own = election.stage === "idle" ? [] : [{ electing: election.term, blocked }];
+  const coordinator = [...own, ...reachableMembers(state)].find(({ electing }) => electing === term);
+  if (coordinator === undefined || term === TERM_NONE) return null;
+  return coordinator.blocked === null ? "advancing" : "blocked";
 }
 
 function reachableMembers(state: State) {

@@ -8,8 +8,8 @@ export const CLIENT_PATH_MUTANTS: readonly Mutant[] = [
   {
     name: "listener-stays-while-cut-off",
     file: LISTENER,
-    find: " || isCutOff(state);",
-    replace: ";",
+    find: "(isCutOff(state) && electionOf",
+    replace: "(Boolean(0) && electionOf",
     why: "A node that is cut off stops listening (docs/development/protocol.md#tcp-listener)",
     script: "listener_cut_off.txt",
   },
