@@ -82,6 +82,7 @@ test.each(["pg_authid", "pg_class", "quorate.ruleset_history"])(
     await writer.query(flush);
     await cluster.killNode(leader);
     await cluster.untilLeader([leader]);
+    expect(cluster.logs().filter(({ data }) => data?.code === "promotion_failed")).toEqual([]);
     cluster.start(leader);
     await cluster.untilHealthy();
   },

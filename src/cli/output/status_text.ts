@@ -78,7 +78,7 @@ function commitGuardFields({ nodes }: StatusJson): [string, string][] {
     const matching = nodes.filter((node) => hasPostgres(node) && (node.commit_guard ?? false) === isActive);
     return matching.length === 0 ? [] : [`${label} on ${matching.map(({ id }) => id).join(", ")}`];
   };
-  return [["commit guard", [...list("active", true), ...list("not active", false)].join("; ")]];
+  return [["commit guard", [...list("active", true), ...list("not confirmed", false)].join("; ")]];
 }
 
 function homeFields({ ruleset }: StatusJson): [string, string][] {

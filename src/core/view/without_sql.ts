@@ -10,15 +10,15 @@ import { isFresh } from "./peers.js";
 export const WITHOUT_SQL = {
   recovering: {
     code: "crash_recovery",
-    text: "PostgreSQL accepts no connections until it has replayed its WAL; this node votes and acknowledges commits",
+    text: "PostgreSQL accepts no connections until it has replayed its WAL; that affects neither elections nor commits",
     next: "wait for recovery, and for the end of any transaction with more than 64 subtransactions",
   },
   blocked: {
     code: "hot_standby_blocked",
     text:
-      "hot standby has not begun, as during a transaction with more than 64 subtransactions; this node serves no " +
-      "reads, but votes and acknowledges commits",
-    next: "wait for that transaction to end on the leader, or terminate its session",
+      "this node serves no reads, because of a transaction with more than 64 subtransactions or a lock on a system " +
+      "catalog; that affects neither elections nor commits",
+    next: "wait for the oldest transaction on the leader, or end it (see pg_stat_activity and pg_prepared_xacts)",
   },
 } as const satisfies Record<string, Problem>;
 

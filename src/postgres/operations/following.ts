@@ -20,7 +20,7 @@ import { ensureSlots, slotName } from "../replication/slots.js";
 import { inspectTrailingWal, type StoppedReplication, stopReplication } from "../replication/stop_replication.js";
 import { listRulesets } from "../rulesets/ruleset_table.js";
 import type { Instance } from "../server/instance.js";
-import { mayBeLock } from "../server/replayed_locks.js";
+import { hasReplayedLock, mayBeLock } from "../server/replayed_locks.js";
 import { walsenderOptions } from "../server/timeouts.js";
 import { conninfo, TCP_KEEPALIVES } from "../session/conninfo.js";
 import { scramOnly } from "../session/scram_client.js";
@@ -208,6 +208,12 @@ export class Following {
     if (fromFiles !== null)
       return { ...fromFiles, rejoinOptions: await this.rejoinCheck.optionsAt(fromFiles.position) };
     const stopped = await this.stopReplicationOnInstance(revocation);
+    const mayBePromoted = revocation.syncStandbyNames !== null && stopped.replayLsn === undefined;
+    // A promotion would wait for the lock and fail, which costs a term on each standby.
+    if (mayRestart && mayBePromoted && (await hasReplayedLock(stopped.instance.observer))) {
+      [this.failedInstance, lifecycle.expectsLock] = [stopped.instance, true];
+      return this.revoke(revocation, false);
+    }
     const { facts, hasMoreWal, isUnread } = await this.factsOf(stopped).catch((error: unknown) => {
       // After a restart, a server with a replayed lock votes from its WAL files.
       if (mayBeLock(error)) this.failedInstance = stopped.instance;

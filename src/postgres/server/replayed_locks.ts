@@ -40,13 +40,21 @@ export async function retryBlockedLogin<T>(login: () => Promise<T>): Promise<T> 
   }
 }
 
+function holds(session: SqlRunner, sql: string): Promise<boolean> {
+  return oneRow<{ result: boolean }>(session, sql).then(
+    ({ result }) => result,
+    (error: unknown) => isLockTimeout(error) || hasCode(error, ...RECOVERY_CONFLICTS) || Promise.reject(error),
+  );
+}
+
+/** @param session has a short lock timeout. */
+export function hasReplayedLock(session: SqlRunner): Promise<boolean> {
+  return holds(session, REPLAYED_LOCKS);
+}
+
 /** @throws if the server stops. */
 export async function untilLocksReleased(session: SqlRunner, expectsLock: boolean): Promise<void> {
-  const holds = (sql: string) =>
-    oneRow<{ result: boolean }>(session, sql).then(
-      ({ result }) => result,
-      (error: unknown) => isLockTimeout(error) || hasCode(error, ...RECOVERY_CONFLICTS) || Promise.reject(error),
-    );
   // Hot standby can begin before replay has reached the lock.
-  while ((expectsLock && (await holds(IS_REPLAYING))) || (await holds(REPLAYED_LOCKS))) await delay(POLL_MS);
+  while ((expectsLock && (await holds(session, IS_REPLAYING))) || (await hasReplayedLock(session)))
+    await delay(POLL_MS);
 }
