@@ -186,12 +186,10 @@ const answer: fc.Arbitrary<RecruitReply> = fc.record({
 });
 export const recruited: fc.Arbitrary<RecruitResult> = fc.oneof(
   fc.record({ ok: fc.constant(true as const), answer }),
-  fc
-    .tuple(answer, history, position)
-    .map(([given, history, rewindsFrom]) => ({
-      ok: true as const,
-      answer: { ...given, history, rewindsFrom, committed: rewindsFrom },
-    })),
+  fc.tuple(answer, history, position).map(([given, history, rewindsFrom]) => ({
+    ok: true as const,
+    answer: { ...given, history, rewindsFrom, committed: rewindsFrom },
+  })),
   fc.tuple(answer, lsn).map(([given, walFrom]) => ({ ok: true as const, answer: { ...given, walFrom } })),
   fc.tuple(answer, lsn).map(([given, replayLsn]) => ({
     ok: true as const,
