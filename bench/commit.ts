@@ -34,7 +34,8 @@ async function measure(bench: Bench): Promise<Result> {
     );
   if (millisecondsFlag(bench.flags, "delay") > 0)
     throw new UsageError("--delay is not supported: this benchmark cannot add network latency");
-  const settings = { max_connections: Math.max(50, ...levels.map((clients) => clients + 20)) };
+  // The baseline standbys do not start with less than the value of initdb.
+  const settings = { max_connections: Math.max(100, ...levels.map((clients) => clients + 20)) };
   const commitGuard = choicesFlag(bench.flags, "commit-guard", ["on", "off"]).includes("on");
   if (commitGuard) {
     await buildCommitGuard(join(import.meta.dirname, "../commit_guard"), bench.binaries, bench.home.dir);
