@@ -91,7 +91,7 @@ export async function recoveryRecordDamage(dataDir: string): Promise<string | nu
   const { redoLsn, minRecoveryLsn: lsn, minRecoveryTimeline: timeline } = wal.control;
   const files = lsn > redoLsn ? await WalFiles.of(dataDir, { timeline, lsn }) : null;
   if (files === null) return null;
-  const end = (await files.walk(redoLsn, (lsn - 1n) / files.segmentBytes)) ?? redoLsn;
+  const end = (await files.walk(redoLsn, (lsn - 1n) / files.segmentBytes, { chained: false })) ?? redoLsn;
   return end < lsn ? `the WAL record at ${formatLsn(end)} is invalid, and recovery must reach ${formatLsn(lsn)}` : null;
 }
 
