@@ -87,6 +87,7 @@ import { stepDown } from "./term/leadership.js";
 import { exchangeLease } from "./term/lease_deadlines.js";
 import { isProvenMember } from "./view/membership.js";
 import { currentPosition } from "./view/postgres.js";
+import { flushedRulesets } from "./view/without_sql.js";
 
 export interface Output {
   /** Must be on disk before anything in `after` runs, and before the next event. */
@@ -263,7 +264,7 @@ function onPostgres(ctx: StepContext, report: PostgresReport | ProbeReport): voi
     });
     // Keep an estimate while WAL arrives, so that the status shows the approximate position if PostgreSQL crashes.
     if (!replicationStopped) ctx.setPostgres({ position: currentPosition(ctx.state()) });
-    updateReplayedRulesets(ctx, observation.rulesets);
+    updateReplayedRulesets(ctx, observation.rulesets ?? flushedRulesets(ctx));
     recordRejoin(ctx);
     onPollAnswered(ctx);
     onObserved(ctx, observation);

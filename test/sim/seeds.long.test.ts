@@ -47,6 +47,7 @@ describe("runs that once violated an invariant", () => {
     ["an adoption is refused if the primary may not lead", 660_001_283],
     ["an adoption without any reply reports why", 660_001_690],
     ["the source of a catch-up listens during a forced removal", 660_002_039],
+    ["a node without SQL reports a later ruleset for the pre-vote", 660_004_110],
   ] as const)("%s", { timeout: DEADLINE_MS }, ([, seed]) => {
     expect(runSeed(seed).violation).toBeNull();
   });

@@ -1,5 +1,6 @@
 /** A node whose PostgreSQL runs but accepts no SQL (docs/development/protocol.md#nodes-without-sql). */
 
+import { lookUp } from "../lookup.js";
 import type { NodeStatus } from "../messages/nodes.js";
 import type { Problem } from "../messages/postgres_facts.js";
 import type { State } from "../state/state.js";
@@ -40,4 +41,16 @@ export function isRecoveringAhead(state: State): boolean {
   return !membersWithStatus(state).some(
     ([, peer]) => isFresh(state, peer) && peer.status.voter && comparePositions(peer.status.position, position) >= 0,
   );
+}
+
+/**
+ * The leader's rulesets, if this node has flushed the leader's WAL but cannot read them by SQL. Outdated ones could block
+ * every pre-vote. Like a position in a status, they are an estimate: a vote reads them from the WAL.
+ */
+export function flushedRulesets({ volatile: { postgres, following, peers } }: State): NodeStatus["rulesets"] | null {
+  if (postgres.sql === "accepted" || !postgres.streaming || following === null || postgres.flushLsn === null)
+    return null;
+  const leader = lookUp(peers, following.leader)?.status;
+  if (leader?.established !== true || leader.term !== postgres.receiver?.term || leader.flushLsn === null) return null;
+  return postgres.flushLsn >= leader.flushLsn ? leader.rulesets : null;
 }
