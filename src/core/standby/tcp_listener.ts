@@ -128,9 +128,10 @@ function mayBeServedElsewhere(state: State): boolean {
 
 /** The election to which this node has promised its term. Nodes that are cut off complete one only by a forced removal. */
 function electionOf(state: State): "advancing" | "blocked" | null {
-  const { election, blocked } = state.volatile;
+  const { election, blocked, leaderTransfer } = state.volatile;
   const { term } = state.durable.promise;
-  const own = election.stage === "idle" ? [] : [{ electing: election.term, blocked }];
+  const isForcing = election.stage !== "idle" && leaderTransfer?.forceRemoval != null;
+  const own = isForcing ? [{ electing: election.term, blocked }] : [];
   const coordinator = [...own, ...reachableMembers(state)].find(({ electing }) => electing === term);
   if (coordinator === undefined || term === TERM_NONE) return null;
   return coordinator.blocked === null ? "advancing" : "blocked";
