@@ -4,6 +4,7 @@ import { followersToServe } from "../../src/core/leader/followers.js";
 import { decide } from "../../src/core/proposal/decide.js";
 import { anyNode, decideCached } from "../../src/core/proposal/decision_cache.js";
 import { byRank, predictReplies } from "../../src/core/proposal/pre_vote.js";
+import { guardRestartedRegion } from "../../src/core/proposal/restarted_region.js";
 import { enforcementFor } from "../../src/core/quorum/enforcement.js";
 import { compact } from "../../src/core/ruleset/effective_rulesets.js";
 import type { State } from "../../src/core/state/state.js";
@@ -31,7 +32,8 @@ function memoizedPairs(state: State): Record<string, readonly [unknown, unknown]
   if (suspicion !== null) {
     const answers = predictReplies(state, suspicion);
     const rule = { mayBeCandidate: anyNode, prefer: byRank(state), forceRemoval: null };
-    pairs.decision = [decideCached(state.config, answers, rule), decide(answers, initial, byRank(state))];
+    const decision = guardRestartedRegion(decide(answers, initial, byRank(state)), answers);
+    pairs.decision = [decideCached(state.config, answers, rule), decision];
   }
   if (leading === null) return pairs;
   // The caches are keyed by object identity, so copies bypass them.
