@@ -16,7 +16,7 @@ const MAY_IMPORT = {
   // Certificate identities, loading and generation, shared by the configuration and the transport.
   tls: ["platform"],
   transport: ["core", "platform/deployment", "runtime/ports", "tls"],
-  store: ["core", "runtime/ports"],
+  store: ["core", "platform/(durable_files|os_user)", "runtime/ports"],
   telemetry: ["core", "runtime/ports"],
   config: [
     "backup/settings",
