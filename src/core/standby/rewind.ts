@@ -141,9 +141,11 @@ function sufficiencyWithoutSelf(
     if (id === leader || peer.status.streaming) streaming.push(id);
   }
   const rules = withLiveIncarnations(rulesets, liveIncarnations);
-  // If the leader had the only other database, its loss during the rewind would leave none.
+  // If the leader had the only other database, its loss during the rewind would leave none. An operator's own
+  // threshold takes precedence.
   const hasDatabase = (id: NodeId) => id !== leader && lookUp(ctx.volatile.peers, id)?.status?.witness === undefined;
-  const canClone = (ctx.postgres.rejoinOptions?.noClone ?? null) === null;
+  const { rewindFromBytes = REWIND_FROM_BYTES } = ctx.config;
+  const canClone = (ctx.postgres.rejoinOptions?.noClone ?? null) === null && rewindFromBytes === REWIND_FROM_BYTES;
   const suffice = (ids: readonly NodeId[]) => {
     if (canClone && !ids.some(hasDatabase)) return false;
     const set = new Set(ids);
