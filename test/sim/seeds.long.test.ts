@@ -48,6 +48,7 @@ describe("runs that once violated an invariant", () => {
     ["an adoption without any reply reports why", 660_001_690],
     ["the source of a catch-up listens during a forced removal", 660_002_039],
     ["a node without SQL reports a later ruleset for the pre-vote", 660_004_110],
+    ["backups are kept after a restore attempt that the leader missed", 660_006_142],
   ] as const)("%s", { timeout: DEADLINE_MS }, ([, seed]) => {
     expect(runSeed(seed).violation).toBeNull();
   });

@@ -140,5 +140,9 @@ export function backupExpiryOf({ config, durable, volatile }: State, { ruleset }
       const decidedTerm = effectiveRulesetsOf(reported.rulesets)?.decidedNumber.term ?? null;
       return { id, decidedTerm, keepsPreviousData: interlocksOf(reported).keepsPreviousData ?? null };
     });
-  return { kind: "backups", restoreTerm: durable.restoreTerm ?? TERM_NONE, members };
+  // The leader may have missed an attempt that was abandoned.
+  const restoreTerm = ruleset.cohort
+    .map(({ id }) => lookUp(volatile.peers, id)?.status?.restoreTerm ?? TERM_NONE)
+    .reduce((a, b) => (a > b ? a : b), durable.restoreTerm ?? TERM_NONE);
+  return { kind: "backups", restoreTerm, members };
 }
