@@ -12,6 +12,8 @@ export interface Credentials {
   readonly user: string;
   /** Null if not configured. The bootstrap node then generates one and distributes it with `Follow`. */
   readonly password: string | null;
+  /** The file that the password was read from. Not enumerable either, because not every command reads it. */
+  readonly file?: string;
 }
 
 export interface PostgresConfig {
@@ -105,6 +107,7 @@ export interface AutomaticConfig {
 
 /** Names of objects in the pod's namespace. Each node's name is the name of its pod. */
 export interface KubernetesConfig {
+  /** Empty if the sidecars maintain no EndpointSlice. */
   readonly service: string;
   readonly config_map: string;
   readonly bootstrap_config_map: string;
@@ -154,8 +157,8 @@ export function membersOf(nodes: readonly NodeConfig[]): readonly NodeConfig[] {
   return nodes.filter(({ observer }) => !observer);
 }
 
-export function credentials(user: string, password: string | null): Credentials {
+export function credentials(user: string, password: string | null, file?: string): Credentials {
   const role = { user };
-  Object.defineProperty(role, "password", { value: password, enumerable: false });
+  Object.defineProperties(role, { password: { value: password }, file: { value: file } });
   return Object.freeze(role) as Credentials;
 }

@@ -36,7 +36,7 @@ export async function readPasswords(
   ids: readonly string[],
   env: Environment,
 ): Promise<PasswordsResult> {
-  const passwords = new Map<string, string>();
+  const passwords = new Map<string, { password: string; file?: string }>();
   const problems: Problem[] = [];
   const warnings: Problem[] = [];
   for (const id of ids) {
@@ -52,10 +52,11 @@ export async function readPasswords(
               `ignored because ${VARIABLES[role]} is set and takes precedence; remove one of the two`,
             ),
           );
-        passwords.set(passwordKey(id, role), fromEnv);
+        passwords.set(passwordKey(id, role), { password: fromEnv });
       } else if (path !== undefined) {
-        const read = await readPasswordFile(resolvePath(source.file, path));
-        if (read.kind === "read") passwords.set(passwordKey(id, role), read.password);
+        const absolute = resolvePath(source.file, path);
+        const read = await readPasswordFile(absolute);
+        if (read.kind === "read") passwords.set(passwordKey(id, role), { password: read.password, file: absolute });
         else problems.push(source.problem(keyPath, read.message));
       }
     }
@@ -72,7 +73,7 @@ type FileRead =
   | { readonly kind: "read"; readonly password: string }
   | { readonly kind: "refused"; readonly message: string };
 
-async function readPasswordFile(path: string): Promise<FileRead> {
+export async function readPasswordFile(path: string): Promise<FileRead> {
   const refused = (message: string): FileRead => ({ kind: "refused", message });
   try {
     const { mode, uid } = await stat(path);

@@ -28,7 +28,7 @@ const DATA_ROOT = "/var/lib/quorate";
 
 export type RoleName = "superuser" | "replication";
 /** Passwords by node and role. */
-export type Passwords = ReadonlyMap<string, string>;
+export type Passwords = ReadonlyMap<string, { readonly password: string; readonly file?: string }>;
 
 export function passwordKey(id: string, role: RoleName): string {
   return `${id}/${role}`;
@@ -71,7 +71,8 @@ export function resolveNode(file: string, top: FileConfig, id: string, passwords
   const node = lookUp(top.nodes, id) ?? {};
   const role = (name: RoleName, fallback: string) => {
     const user = node.postgres?.[name]?.user ?? top.postgres?.[name]?.user ?? fallback;
-    return credentials(user, passwords.get(passwordKey(id, name)) ?? null);
+    const read = passwords.get(passwordKey(id, name));
+    return credentials(user, read?.password ?? null, read?.file);
   };
   const postgresDataDir = node.postgres?.data_dir ?? top.postgres?.data_dir;
   const { backup, restore_from, cluster = "" }: FileConfig = node.witness === true ? {} : top;

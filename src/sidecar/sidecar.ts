@@ -42,6 +42,7 @@ import { LatencyMonitor, timedPorts } from "./latency_monitor.js";
 import type { LocalNode, ShutdownMode, Sidecar } from "./local_node.js";
 import { AutomaticMembership } from "./membership/automatic_membership.js";
 import { buildNodeReport } from "./node_report.js";
+import { watchPasswordFiles } from "./password_watcher.js";
 import { type Link, rewindFromBytes } from "./postgres.js";
 import { dropPrivileges, type PrivilegedResources, resourcesAfterReload } from "./privileges/drop_privileges.js";
 import type { OpenPorts } from "./privileges/privileged_ports.js";
@@ -153,11 +154,10 @@ async function startSidecar(
   problems.connect((report) => loop.deliver({ kind: "postgres", report }));
   await local.begin(loop);
   settings.start(loop, local, (event) => logCoreEvent(event, metrics, log));
-  const running = { ...parts, loop, clock, kubernetes };
+  const running = { ...parts, loop, clock, kubernetes, metrics };
   const endpoints = new Endpoints({
     ...running,
     version: options.version,
-    metrics,
     logger: log.logger,
     observedMs: () => link.observedMs,
     postgres: local,
@@ -169,12 +169,13 @@ async function startSidecar(
   membership.start(loop, transport);
   const stopProbes = startClientPathProbes(parts, loop, local);
   const stopPositions = positions.keepCurrent(() => [loop.state.durable, loop.state.volatile.postgres.known]);
+  const stopPasswords = watchPasswordFiles(node, environment.credentials, problems.report, privileged !== null);
   link.backups?.start();
   const reloader = startAutomaticReload({ ...parts, loadStatus, apply, privileged, certificates, loop, problems });
   return {
     failed,
     stop: once(async (how) => {
-      stopProbes();
+      await Promise.all([stopProbes(), stopPasswords()]);
       await Promise.all([reloader?.close(how), membership.stop(how), link.backups?.stop(how), stopPositions()]);
       await stopAll({ ...running, local, transport, certificates, endpoints, record, settings }, how);
     }),

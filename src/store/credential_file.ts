@@ -29,7 +29,7 @@ interface StoredCredentials {
  */
 export class CredentialFile {
   private readonly path: string;
-  private readonly configured: Partial<Credentials>;
+  private configured: Partial<Credentials>;
   private stored: StoredCredentials;
   private writing: Promise<void> = Promise.resolve();
   private listener: () => void = () => undefined;
@@ -101,12 +101,28 @@ export class CredentialFile {
     this.listener = listener;
   }
 
-  /**
-   * Stores passwords, which take effect once they are durable. Writes are serialized because they share a temporary
-   * file.
-   */
+  /** Stores passwords, which take effect once they are durable. */
   learn(credentials: Credentials): Promise<void> {
-    const written = this.writing.then(() => this.replace(credentials));
+    return this.serialized(() => this.replace(credentials));
+  }
+
+  /** Replaces a configured password, with the same effect as a restart of the sidecar. A failure can be retried. */
+  configure(role: keyof Credentials, password: string): Promise<void> {
+    return this.serialized(async () => {
+      const before = this.configured;
+      if (before[role] === password) return;
+      this.configured = { ...before, [role]: password };
+      await this.rememberConfigured().catch((error: unknown) => {
+        this.configured = before;
+        throw error;
+      });
+      this.changed = this.pendingChanges();
+    });
+  }
+
+  /** Writes share a temporary file. */
+  private serialized(write: () => Promise<void>): Promise<void> {
+    const written = this.writing.then(write);
     this.writing = written.catch(() => undefined);
     return written;
   }

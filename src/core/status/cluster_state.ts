@@ -23,6 +23,8 @@ const WARNING_CODES: readonly unknown[] = [
   "backup_needs_restart",
   // Any local user can cause it in /tmp, and it affects no failover.
   "socket_dir_unusable",
+  // Password files reach the nodes at different times, and all nodes use the leader's passwords meanwhile.
+  "password_not_applied",
   // Any role with CREATEDB can cause it.
   "move_database_untrusted",
   ...["settings_behind", "settings_ahead", "settings_unconfirmed"],

@@ -103,8 +103,7 @@ export function rotateSuperuser(name: string, password: string, expired: boolean
 }
 
 const PASSWORD_MISMATCH =
-  "the password differed from the cluster's (to change it, update postgres.replication.password_file on every " +
-  "node and restart the sidecars one at a time)";
+  "the password differed from the cluster's (to change it, update postgres.replication.password_file on every node)";
 
 function describeFaults({ login, connection_limit, expires, has_settings }: RoleFactsRow): string[] {
   return [

@@ -104,27 +104,22 @@ export class RoleManager {
 
   /** Warns when the configuration contains a password that is not in effect, which would mislead an administrator. */
   private warnAboutOutdatedPasswords(): void {
-    const { passwords, leading, warn } = this.options;
+    const { passwords, leading, warn, reportProblems } = this.options;
     const waiting = leading() === null ? (Object.keys(passwords.changed) as (keyof Credentials)[]) : [];
-    const formatSettings = (roles: readonly (keyof Credentials)[]) =>
-      roles.map((role) => PASSWORD_SETTINGS[role]).join(", ");
-    const outdated = passwords.outdated();
-    const texts = [
-      ...(outdated.length === 0
-        ? []
-        : [
-            `the password configured on this node is no longer in effect: update ${formatSettings(outdated)} to the ` +
-              "current password",
-          ]),
-      ...(waiting.length === 0
-        ? []
-        : [
-            "a new password is configured on this node, but only the leader can apply it: set it in " +
-              `${formatSettings(waiting)} on the leader too, and restart the leader's sidecar`,
-          ]),
-    ];
-    const text = texts.join("; ");
-    if (text !== this.outdated && text !== "") warn(text, text);
+    const problems = [
+      ...passwords.outdated().map((role) => ({
+        text: `the password in ${PASSWORD_SETTINGS[role]} is no longer in effect`,
+        next: "set the current password on this node",
+      })),
+      ...waiting.map((role) => ({
+        text: `the new password in ${PASSWORD_SETTINGS[role]} is not in effect, because only the leader can apply it`,
+        next: "set the same password on the leader",
+      })),
+    ].map((problem) => ({ code: "password_not_applied", ...problem }));
+    const text = problems.map((problem) => `${problem.text}. Hint: ${problem.next}.`).join(" ");
+    if (text === this.outdated) return;
+    if (text !== "") warn(text, text);
+    reportProblems("passwords", problems);
     this.outdated = text;
   }
 

@@ -143,5 +143,6 @@ describe("role and password management", () => {
     await roles.check();
     await roles.check();
     expect(recorded.warned).toEqual([expect.stringContaining("postgres.replication.password_file")]);
+    expect(recorded.problems).toMatchObject([[{ code: "password_not_applied" }]]);
   });
 });
