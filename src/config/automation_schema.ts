@@ -31,8 +31,7 @@ export const kubernetes = z.strictObject(
   {
     service: key(
       objectName("Service"),
-      "Service without a selector. The leader keeps its EndpointSlice pointed at the primary.",
-      "required",
+      "Service without a selector. The leader keeps its EndpointSlice pointed at the primary. Omit it if the Service selects the pod label `quorate/role: primary`.",
     ),
     config_map: key(
       objectName("ConfigMap"),

@@ -37,7 +37,7 @@ export function crossCheck(input: CheckInput): readonly Problem[] {
   ].flatMap((check) => check(input));
 }
 
-const KUBERNETES_KEYS = ["service", "config_map", "bootstrap_config_map"] as const;
+const KUBERNETES_KEYS = ["config_map", "bootstrap_config_map"] as const;
 
 function checkRequired(input: CheckInput): readonly Problem[] {
   const { source, file } = input;
@@ -56,7 +56,7 @@ function checkRequired(input: CheckInput): readonly Problem[] {
     ...(file.kubernetes === undefined ? [] : KUBERNETES_KEYS).map((name): [Path, unknown, string] => [
       ["kubernetes", name],
       file.kubernetes?.[name],
-      `required key is missing; set the name of the ${name === "service" ? "Service" : "ConfigMap"}`,
+      "required key is missing; set the name of the ConfigMap",
     ]),
     ...Object.entries(file.nodes ?? {}).map(([id, { host }]): [Path, unknown, string] => [
       ["nodes", id, "host"],

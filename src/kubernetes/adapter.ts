@@ -124,6 +124,7 @@ export class KubernetesAdapter {
     const { api, node } = this.options;
     // A witness may not patch its pod, because labels could add it to a Service.
     if (this.state.role === null || node.witness) return null;
+    if (this.state.role === "primary" && this.options.objects.service === "") await this.recordFirst();
     const { labels, resourceVersion } = (await api.get("pods", node.id)).metadata;
     const { role } = this.state;
     if (role !== null && labels?.[ROLE_LABEL] !== role)

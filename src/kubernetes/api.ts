@@ -1,12 +1,14 @@
 /** A client for the few Kubernetes API calls that Quorate needs. It authenticates as the pod's service account. */
 
 import { readFile } from "node:fs/promises";
+import type { IncomingMessage } from "node:http";
 import { Agent, request } from "node:https";
 import { join } from "node:path";
 import { CodedError, connectionErrorMessage, errorMessage } from "../platform/errors.js";
 
 const SERVICE_ACCOUNT_DIR = "/var/run/secrets/kubernetes.io/serviceaccount";
 const DEFAULT_TIMEOUT_MS = 5_000;
+const RETRY_AFTER_MAX_S = 60;
 const FIELD_MANAGER = "quorate";
 
 const RESOURCES = {
@@ -65,6 +67,8 @@ export class ApiError extends Error {
     /** The HTTP status, or null if there was no valid response. */
     readonly status: number | null,
     message: string,
+    /** How long an overloaded server has asked its client to wait. */
+    readonly retryAfterMs: number | null = null,
   ) {
     super(message);
   }
@@ -155,14 +159,19 @@ export class KubernetesApi {
   }
 
   private async call(call: Call): Promise<ApiObject> {
-    const failure = (status: number | null, detail: string) =>
-      new ApiError(status, `could not ${call.verb} ${RESOURCES[call.resource].kind} "${call.name}": ${detail}`);
-    const { status, text } = await this.send(call).catch((error: unknown) => {
+    const failure = (status: number | null, detail: string, waitMs: number | null = null) =>
+      new ApiError(status, `could not ${call.verb} ${RESOURCES[call.resource].kind} "${call.name}": ${detail}`, waitMs);
+    const { response, text } = await this.send(call).catch((error: unknown) => {
       throw failure(null, connectionErrorMessage(error));
     });
+    const status = response.statusCode ?? 0;
     const body = parseJson(text);
     if (status < 200 || status > 299)
-      throw failure(status, `HTTP status ${status}: ${body?.message ?? text.trim().slice(0, 200)}`);
+      throw failure(
+        status,
+        `HTTP status ${status}: ${body?.message ?? text.trim().slice(0, 200)}`,
+        retryAfterMs(response),
+      );
     if (typeof body?.metadata?.resourceVersion !== "string") throw failure(null, "the response is not an API object");
     return body as ApiObject;
   }
@@ -181,12 +190,12 @@ export class KubernetesApi {
     const query = verb === "get" ? "" : `?fieldManager=${FIELD_MANAGER}${verb === "apply" ? "&force=true" : ""}`;
     const path = `${this.pathOf(resource, name)}${query}`;
     const method = verb === "get" ? "GET" : "PATCH";
-    return new Promise<{ readonly status: number; readonly text: string }>((resolve, reject) => {
+    return new Promise<{ readonly response: IncomingMessage; readonly text: string }>((resolve, reject) => {
       const sent = request({ ...this.server, agent: this.agent, ca, method, path, headers, signal }, (response) => {
         const chunks: Buffer[] = [];
         response.on("data", (chunk: Buffer) => chunks.push(chunk));
         response.on("error", reject);
-        response.on("end", () => resolve({ status: response.statusCode ?? 0, text: Buffer.concat(chunks).toString() }));
+        response.on("end", () => resolve({ response, text: Buffer.concat(chunks).toString() }));
       });
       const timer = setTimeout(
         () => sent.destroy(new Error(`the API server did not respond within ${timeoutMs} ms`)),
@@ -203,6 +212,12 @@ export class KubernetesApi {
     const scope = resource === "nodes" ? "" : `/namespaces/${encodeURIComponent(this.namespace)}`;
     return `/${apiVersion === "v1" ? "api" : "apis"}/${apiVersion}${scope}/${resource}/${encodeURIComponent(name)}`;
   }
+}
+
+function retryAfterMs({ statusCode, headers }: IncomingMessage): number | null {
+  if (statusCode !== 429) return null;
+  const seconds = Number(headers["retry-after"]);
+  return (seconds > 0 ? Math.min(seconds, RETRY_AFTER_MAX_S) : 1) * 1000;
 }
 
 /** A proxy in front of the API server may respond with plain text. */

@@ -28,8 +28,8 @@ export class EndpointSlice {
 
   /** The state is read again after every request, because the role may change during one. */
   async reconcile(): Promise<number | null> {
-    if (this.state().role === null) return null;
     const { api, objects } = this.context;
+    if (this.state().role === null || objects.service === "") return null;
     const slice = await readPromptly((signal) => api.find("endpointslices", objects.service, { signal }));
     const { role } = this.state();
     if (role === "primary") await this.publish(slice);

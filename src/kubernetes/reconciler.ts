@@ -74,10 +74,11 @@ export class Reconciler {
   private onFailure(error: unknown): number {
     // The first conflict after an outage is with a write that was delayed by it.
     const attempts = hasStatus(error, 409) ? this.refusals : this.failures;
-    if (attempts < IMMEDIATE_RETRIES) this.isDue = true;
+    const requestedMs = error instanceof ApiError ? error.retryAfterMs : null;
+    if (attempts < IMMEDIATE_RETRIES && requestedMs === null) this.isDue = true;
     this.failures += 1;
     this.refusals = isOutage(error) ? 0 : this.refusals + 1;
     if (!this.isClosed) this.options.onResult(error);
-    return this.refusals > REFUSALS_BEFORE_BACKOFF ? BACKOFF_MS : this.options.retryMs;
+    return requestedMs ?? (this.refusals > REFUSALS_BEFORE_BACKOFF ? BACKOFF_MS : this.options.retryMs);
   }
 }

@@ -1,6 +1,7 @@
 import { networkInterfaces } from "node:os";
 import { expect, test } from "vitest";
 import { KubernetesApi } from "../../src/kubernetes/api.js";
+import { Reconciler } from "../../src/kubernetes/reconciler.js";
 import { readZone } from "../../src/kubernetes/zone.js";
 import { tempDir } from "../temp_dir.js";
 import { MockApi } from "./mock_api.js";
@@ -37,6 +38,18 @@ test("a refusal has its status; a timeout, an abort and a refused connection hav
   await expect(aborted).rejects.toMatchObject({ status: null });
   await mock.stop();
   await expect(api.find("pods", "pg-0")).rejects.toMatchObject({ status: null });
+});
+
+test("a throttled request is not repeated at once", async () => {
+  const mock = await MockApi.start();
+  const api = await mock.client();
+  mock.fail(429);
+  const errors: unknown[] = [];
+  const pass = () => api.get("pods", "pg-0").then(() => null);
+  const reconciler = new Reconciler({ pass, retryMs: 0, onResult: (error) => errors.push(error) });
+  await reconciler.trigger();
+  reconciler.close();
+  expect(errors).toMatchObject([{ status: 429, retryAfterMs: 30_000 }]);
 });
 
 test("sends nothing to a server whose certificate is from another CA", async () => {

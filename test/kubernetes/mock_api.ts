@@ -147,6 +147,7 @@ export class MockApi {
 
   private async handle(incoming: IncomingMessage, response: ServerResponse): Promise<void> {
     const [status, body] = await this.reply(incoming);
+    if (status === 429) response.setHeader("retry-after", 30);
     response.writeHead(status, { "content-type": "application/json" }).end(JSON.stringify(body));
   }
 
