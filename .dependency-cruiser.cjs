@@ -72,7 +72,7 @@ const MAY_IMPORT = {
     "config",
     "core/lookup",
     "platform",
-    "postgres/(ident_lines|managed_settings|server/settings)",
+    "postgres/(binaries/binaries|ident_lines|managed_settings|server/settings)",
     "telemetry/redact",
   ],
   // `quorate pooler`, which controls a PgBouncer.

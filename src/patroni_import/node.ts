@@ -1,7 +1,9 @@
 /** Translates the configuration of one Patroni node to keys of quorate.yaml. */
+import { isAbsolute } from "node:path";
 import { APPLY_DELAY } from "../config/apply_delay.js";
 import { isLoopback, readHost } from "../config/hosts.js";
 import { DEFAULT_HTTP_PORT, DEFAULT_POSTGRES_PORT } from "../config/resolve.js";
+import { MAJOR_MIN } from "../postgres/binaries/binaries.js";
 import type { AccessKind, AccessRules } from "./access.js";
 import { displayName, type EffectiveConfig, type Key } from "./effective.js";
 import { isExcluded, translateKey } from "./keys.js";
@@ -43,7 +45,7 @@ export function translateNode(node: NodeContext, access: Readonly<Record<AccessK
   shared.set(pathKey("postgres", "hba"), access.hba.lines);
   if (access.ident.lines.length > 0) shared.set(pathKey("postgres", "ident"), access.ident.lines);
 
-  const warnings = [...access.hba.warnings, ...access.ident.warnings];
+  const warnings = [...access.hba.warnings, ...access.ident.warnings, ...pathWarnings(node)];
   const name = config.text("name") ?? config.text("postgresql.name");
   if (name === undefined) throw config.invalid("name", "is missing", FROM_ENVIRONMENT);
   const id = nodeName(name);
@@ -59,6 +61,23 @@ export function translateNode(node: NodeContext, access: Readonly<Record<AccessK
       });
   const ignored = config.ignored.map(({ key, reason }) => ({ key, verdict: notNeeded(reason) }));
   return { id, host, own, shared, verdicts: [...verdicts, ...ignored], warnings };
+}
+
+/** The binaries may be on another host, so their version is taken from the usual directory names. */
+function pathWarnings({ config, dataDir }: NodeContext): Warning[] {
+  const warnings: Warning[] = [];
+  const major = /(?:postgres(?:ql)?|pgsql|\bpg)[-/@_]?(9|\d\d)/.exec(config.text("postgresql.bin_dir") ?? "")?.[1];
+  if (Number(major) < MAJOR_MIN)
+    warnings.push({
+      code: "postgres_too_old",
+      text: `postgresql.bin_dir appears to contain PostgreSQL ${major}, but Quorate needs ${MAJOR_MIN} or later. Upgrade PostgreSQL first.`,
+    });
+  if (!isAbsolute(config.text("postgresql.data_dir") ?? "/"))
+    warnings.push({
+      code: "relative_data_dir",
+      text: `postgresql.data_dir is relative, and becomes ${dataDir}. Correct postgres.data_dir if Patroni runs in another directory.`,
+    });
+  return warnings;
 }
 
 /** Returns the name unchanged if it is valid. */

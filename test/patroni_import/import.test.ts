@@ -201,6 +201,14 @@ describe("hba rules never become wider", () => {
     expect(yaml.postgres.hba).toEqual(REJECT_ALL);
   });
 
+  test("warns about an unsupported version and a relative data directory", async () => {
+    const { warnings } = await run(patroni(1, { bin_dir: "/usr/pgsql-14/bin", data_dir: "data/pg" }));
+    expect(warnings).toEqual(expect.arrayContaining(["postgres_too_old", "relative_data_dir"]));
+    expect((await run(patroni(1, { bin_dir: "/usr/lib/postgresql/15/bin" }))).warnings).not.toContain(
+      "postgres_too_old",
+    );
+  });
+
   test("warns that PostgreSQL no longer listens on only one address", async () => {
     expect((await run(patroni(1, { listen: "127.0.0.1,10.0.0.1:5432" }))).warnings).toContain("listens_everywhere");
   });
