@@ -75,13 +75,16 @@ it.each([
   expect(await newest()).toEqual(v2);
 });
 
-it("lets a member of pg_write_all_data neither add nor change a row", async () => {
+it("lets a member of pg_write_all_data neither add, change nor delete a row", async () => {
   await append(v1, null);
   for (const sql of [
     "update quorate.settings_history set author = 'app'",
+    "delete from quorate.settings_history",
     "insert into quorate.settings_history select 2, system_identifier, 2, 2, document, '', '', now() from quorate.settings_history",
   ])
-    await expect(admin(`set session authorization app; ${sql}`)).rejects.toMatchObject({ code: "23514" });
+    await expect(
+      admin(`set session_replication_role = origin; set session authorization app; ${sql}`),
+    ).rejects.toMatchObject({ code: "23514" });
 });
 
 it.each([
@@ -102,4 +105,20 @@ it("does not wait for a user's lock", async () => {
     await expect(newest()).rejects.toMatchObject({ code: "55P03" });
     expect(await append(v2, v1)).toEqual(REJECTED);
   });
+});
+
+it("protects an older table against deletes, at the first change during which no one reads it", async () => {
+  await append(v1, null);
+  await admin("drop rule deleted_by_superuser on quorate.settings_history");
+  await postgres.withSession(async (session) => {
+    await session.query("begin; table quorate.settings_history");
+    expect(await append(v2, v1)).toEqual(WRITTEN);
+    await session.query("rollback");
+  });
+  await append(settingsVersion(3), v2);
+  const erase =
+    "set session_replication_role = origin; set session authorization %s; delete from quorate.settings_history";
+  await expect(admin(erase.replace("%s", "app"))).rejects.toMatchObject({ code: "23514" });
+  await admin(erase.replace("%s", "default"));
+  expect(await newest()).toBeNull();
 });

@@ -7,7 +7,7 @@ import type { SettingsStamp, SettingsVersion } from "../../core/messages/cluster
 import { sameStamp, stampOf } from "../../core/view/cluster_settings.js";
 import { type Lsn, parseLsn } from "../../core/wal/lsn.js";
 import { errorMessage } from "../../platform/errors.js";
-import { oneRow, type SqlRunner } from "../session/runner.js";
+import { isLockTimeout, oneRow, type SqlRunner } from "../session/runner.js";
 import { FLUSH_LSN, type FlushLsnRow } from "../sql/replication.js";
 import { localTransaction } from "./ruleset_table.js";
 import { mayReadSchema } from "./schema_owner.js";
@@ -55,6 +55,13 @@ export function fromStored(value: unknown): SettingsVersion | null {
   return previous === null ? entry : { ...entry, previous };
 }
 
+/** Subjects a DELETE to the table's constraint. Unlike a trigger, this needs no function. */
+const DELETE_GUARD = `
+  create or replace rule deleted_by_superuser as on delete to quorate.settings_history
+    do also update quorate.settings_history as kept set seq = kept.seq where kept.seq = old.seq`;
+const HAS_DELETE_GUARD = `
+  select from pg_rewrite where ev_class = 'quorate.settings_history'::regclass and rulename = 'deleted_by_superuser'`;
+
 /**
  * A confirmation repeats the version without `confirm_by`. The constraint stops members of pg_write_all_data, who could
  * otherwise add a `trust` line. Row-level security would make their pg_dump fail.
@@ -72,7 +79,7 @@ export const SETTINGS_CREATE = `
     confirm_by timestamptz,
     previous jsonb,
     constraint written_by_superuser check (current_setting('is_superuser') = 'on')
-  )`;
+  ); ${DELETE_GUARD}`;
 
 const PRESENT = "select to_regclass('quorate.settings_history') is not null as present";
 const SYSTEM = "(select system_identifier from pg_control_system())";
@@ -143,6 +150,7 @@ export async function appendSettings(
       await session.query(INSERT, [seq, JSON.stringify(toStored(entry))]);
       if (!sameStamp(stampOf((await selectNewest(session, term)).newest), stampOf(entry)))
         throw new Error(`the settings are invalid or exceed ${VERSION_BYTES_MAX} bytes`);
+      await addDeleteGuard(session);
       committing = true;
     });
     return { lsn };
@@ -150,6 +158,17 @@ export async function appendSettings(
     if (committing) throw error;
     return { rejected: errorMessage(error) };
   }
+}
+
+/** For a table that 0.2.0 created. A running pg_dump must not prevent a change, so the next one tries again. */
+async function addDeleteGuard(session: SqlRunner): Promise<void> {
+  if ((await session.query(HAS_DELETE_GUARD)).length > 0) return;
+  await session
+    .query(`savepoint guard; lock table quorate.settings_history nowait; ${DELETE_GUARD}`)
+    .catch((error: unknown) => {
+      if (!isLockTimeout(error)) throw error;
+      return session.query("rollback to guard");
+    });
 }
 
 /** Returns the last row of each version up to `upTo`, newest first. */
