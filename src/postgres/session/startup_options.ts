@@ -43,6 +43,8 @@ const STATEMENT_PARAMETERS: Readonly<Record<string, string>> = {
   log_statement: "none",
   log_duration: "off",
   log_min_duration_statement: "-1",
+  // Without the extension, PostgreSQL accepts this as a placeholder.
+  "pgaudit.log": "none",
 };
 
 /** Returns `options` for a superuser's SQL connection. */
