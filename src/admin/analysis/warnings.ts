@@ -113,8 +113,11 @@ function replicationTlsWarnings({ nodes }: StatusJson): string[] {
   const warnings: string[] = [];
   if (off.length > 0)
     warnings.push(
-      `replication from ${joinIds(off)} is not encrypted, because PostgreSQL does not offer TLS. Hint: set \`ssl: on\` ` +
-        "in postgres.settings, and use a PostgreSQL build with SSL support.",
+      `replication from ${joinIds(off)} is not encrypted, because PostgreSQL does not offer TLS. Hint: ` +
+        (off.some(({ settings_version = 0 }) => settings_version > 0)
+          ? "run quorate config set ssl=on"
+          : "set `ssl: on` in postgres.settings") +
+        ", and use a PostgreSQL build with SSL support.",
     );
   if (unverified.length > 0)
     warnings.push(

@@ -18,7 +18,7 @@ export async function requireClientTls(
   node: string | undefined,
   hint = inKubernetes()
     ? "Hint: commands need a client certificate. Run this one in a database pod, with kubectl exec."
-    : "Hint: commands need a client certificate. Run this one as the sidecar's user on a node, or use the `admin` directory that `quorate tls init` creates.",
+    : "Hint: commands need a client certificate. Run this one as root on a node, with sudo, or use the `admin` directory that `quorate tls init` creates.",
 ): Promise<TlsMaterial | null> {
   // A witness certificate cannot run administrative commands, so prefer any other.
   const preferredNode = config.nodes.find(({ id, witness }) => id === node && !witness)?.id;

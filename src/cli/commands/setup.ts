@@ -1,3 +1,4 @@
+import { resolve } from "node:path";
 import { type Command, Option } from "commander";
 import { writeLines } from "../../admin/context.js";
 import type { SetupHost } from "../../admin/installation/host.js";
@@ -48,7 +49,7 @@ export function registerSetup(host: SetupHost): RegisterCommand {
           waitMs: options.wait ?? null,
         });
         if (options.output === "json") writeJson(context.stdout, result);
-        else writeLines(context.stdout, render(result, bundle));
+        else writeLines(context.stdout, render(result, resolve(bundle)));
       });
   };
 }
@@ -67,6 +68,6 @@ function render(
       ["founded: true", founded ? "set" : missing],
     ]),
     "",
-    `next: check the cluster with \`quorate status\`${founded ? `, and delete ${bundle}, which contains a private key` : ""}`,
+    `next: check the cluster with \`quorate status\`${founded ? `, and delete the bundle directory ${bundle}, which contains a private key` : ""}`,
   ].join("\n");
 }

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import type { Lsn } from "../../core/wal/lsn.js";
 import type { Term } from "../../core/wal/position.js";
-import { CodedError, errorMessage } from "../../platform/errors.js";
+import { CodedError, errorMessage, hasCode } from "../../platform/errors.js";
 import { crc32c } from "./crc32c.js";
 
 const STATES = [
@@ -75,7 +75,12 @@ const RETRY_PAUSE_MS = 5;
 export async function readControlData(dataDir: string): Promise<ControlData> {
   const path = join(dataDir, "global", "pg_control");
   for (let attempt = 1; ; attempt++) {
-    const bytes = await readFile(path);
+    const bytes = await readFile(path).catch((cause: unknown) => {
+      if (!hasCode(cause, "ENOENT")) throw cause;
+      const hint =
+        "Hint: check that the disk is mounted. If a node has lost this file, clone it again with quorate reinit.";
+      throw new CodedError("ENOENT", `could not read ${path}: the file does not exist. ${hint}`, { cause });
+    });
     try {
       return parseControlData(bytes);
     } catch (cause) {
