@@ -3,7 +3,7 @@ import { MEMBERS_MAX } from "../core/limits.js";
 import { lookUp } from "../core/lookup.js";
 import { findConflictingName, isNodeName, NAME_CONFLICT_HINT, NODE_NAME_HINT } from "../core/ruleset/node_names.js";
 import { inKubernetes } from "../platform/deployment.js";
-import { checkSetting, rejectionMessage } from "../postgres/managed_settings.js";
+import { checkSetting, hasSeveralDots, rejectionMessage, type SettingRejection } from "../postgres/managed_settings.js";
 import { APPLY_DELAY, applyDelayError } from "./apply_delay.js";
 import { checkBackup } from "./backup_checks.js";
 import { LEASES_DISABLED_WARNING } from "./bounds.js";
@@ -11,10 +11,12 @@ import { type CheckInput, isNodeKeyRejected, isRejected } from "./check_input.js
 import { membersOf, type NodeConfig } from "./cluster_config.js";
 import { walSendersNeeded } from "./derive.js";
 import { isLoopback, sameAddress, sameMachine } from "./hosts.js";
+import { implausibleSettings } from "./implausible_settings.js";
 import type { Problem } from "./problems.js";
 import { checkRegions } from "./region_checks.js";
 import { DEFAULT_HTTP_PORT, settingText } from "./resolve.js";
 import type { FileConfig } from "./schema.js";
+import { isSecretSetting } from "./secrets.js";
 import { type ConfigSource, nodeKeyPath, type Path } from "./source.js";
 import { checkTls, configuresTls } from "./tls_checks.js";
 import { checkWitnesses, witnessWarnings } from "./witness_checks.js";
@@ -205,7 +207,9 @@ function checkSettings({ source, file, nodes }: CheckInput): readonly Problem[] 
   ];
   return blocks.flatMap(([path, postgres]) =>
     Object.entries(postgres?.settings ?? {}).flatMap(([name, value]) => {
-      const refusal = checkSetting(name, settingText(value), walSendersNeeded(nodes.length));
+      const refusal =
+        checkSetting(name, settingText(value), walSendersNeeded(nodes.length)) ??
+        checkCommandLineSecret(name, settingText(value));
       const isObserver = path[0] === "nodes" && nodes.some(({ id, observer }) => observer && id === path[1]);
       const message =
         name === APPLY_DELAY && isObserver ? applyDelayError(settingText(value)) : refusal && rejectionMessage(refusal);
@@ -270,5 +274,16 @@ export function findWarnings({ source, nodes }: CheckInput): readonly Problem[] 
       "nodes can reach";
     warnings.push(source.problem(["nodes", local.id, "host"], message));
   }
+  for (const { id, postgres } of nodes)
+    for (const { name, message } of implausibleSettings(postgres.settings))
+      warnings.push(source.problem(nodeKeyPath(source, id, ["postgres", "settings", name]), message));
   return [...warnings, ...witnessWarnings({ source, nodes })];
+}
+
+function checkCommandLineSecret(name: string, value: string): SettingRejection | undefined {
+  if (!hasSeveralDots(name) || !isSecretSetting(name, value)) return undefined;
+  const reason =
+    "PostgreSQL accepts a name with several dots only on its command line, where every local user could read the " +
+    "secret; use ALTER DATABASE ... SET, or a name with one dot";
+  return { kind: "correct", reason };
 }

@@ -87,6 +87,10 @@ const RESTRICTED: Readonly<Record<string, (value: string, needed: number) => Set
     /^0[67][0-7]{2}$/.test(value)
       ? undefined
       : correct("the sidecar connects as the owner of the sockets; use an octal mode from 0600 to 0777"),
+  db_user_namespace: (value) =>
+    ["off", "false", "no", "0"].includes(value)
+      ? undefined
+      : { kind: "remove", reason: "it changes every user name at login, so that no existing role could log in" },
   max_wal_senders: atLeast,
   max_replication_slots: atLeast,
 };
@@ -108,7 +112,7 @@ function atLeast(value: string, needed: number): SettingRejection | undefined {
 export function checkSetting(name: string, value: string, walSendersNeeded: number): SettingRejection | undefined {
   if (name !== name.toLowerCase())
     return correct(`PostgreSQL parameter names must be lower case; use ${name.toLowerCase()}`);
-  if (!/^[a-z_][a-z0-9_]*([.][a-z_][a-z0-9_]*)?$/.test(name))
+  if (!/^[a-z_][a-z0-9_]*([.][a-z_][a-z0-9_]*)*$/.test(name))
     return correct("not a valid PostgreSQL parameter name; correct it");
   const reason = lookUp(MANAGED, name);
   if (reason !== undefined) return { kind: "managed", reason };
@@ -119,6 +123,11 @@ export function checkSetting(name: string, value: string, walSendersNeeded: numb
     };
   if (/[\r\n\0]/.test(value)) return correct("the value must be a single line; remove the line break");
   return lookUp(RESTRICTED, name)?.(value.trim().toLowerCase(), walSendersNeeded);
+}
+
+/** PostgreSQL accepts a name such as app.settings.jwt_exp on its command line, but not in a configuration file. */
+export function hasSeveralDots(name: string): boolean {
+  return name.indexOf(".") !== name.lastIndexOf(".");
 }
 
 /** Returns the reason for the rejection, without the hint to remove the parameter. */

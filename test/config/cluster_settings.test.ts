@@ -166,3 +166,9 @@ test("the digest of the rules ignores spacing, comments and secrets, and is abse
   expect(await digests([SCRAM, REJECT])).not.toEqual(await digests([REJECT, SCRAM]));
   expect(Object.keys(await digests([SCRAM], { hba: [REJECT] }))).toEqual(["identDigest"]);
 });
+
+test("a name may have several dots, unless that would put a secret on PostgreSQL's command line", async () => {
+  const settings = { "app.settings.jwt_exp": "3600" };
+  expect((await withBlocks({ settings })).node.postgres.settings).toEqual(settings);
+  await expect(withBlocks({ settings: { "app.settings.jwt_secret": "x" } })).rejects.toThrow("app.settings.jwt_secret");
+});

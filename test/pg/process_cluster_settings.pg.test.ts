@@ -6,6 +6,7 @@ import type { SettingsDocument, SettingsVersion } from "../../src/core/messages/
 import type { PostgresAction, PostgresReport } from "../../src/core/messages/postgres.js";
 import type { Problem } from "../../src/core/messages/postgres_facts.js";
 import { POSITION_EMPTY } from "../../src/core/wal/position.js";
+import { writeAutoConf } from "../../src/postgres/data_directory/auto_conf.js";
 import { LocalPostgres } from "../../src/postgres/local_postgres.js";
 import { findAdoptablePostmaster } from "../../src/postgres/server/postmaster_record.js";
 import { type SafeStartOptions, serverPaths } from "../../src/postgres/server/start_options.js";
@@ -44,6 +45,7 @@ describe("cluster-wide settings on one node", () => {
   const refusalsOf = async (parts: Partial<SettingsDocument>) => (await validate(parts)).refusals;
   const pending = () =>
     reports.findLast((report) => report.kind === "settings_observed")?.settings.pending.map(({ name }) => name);
+  const held = () => reports.findLast((report) => report.kind === "settings_observed")?.settings.held;
   const problemCodes = () => [...problems.values()].flat().map(({ code }) => code);
 
   function apply(parts: Partial<SettingsDocument>): Promise<void> {
@@ -154,18 +156,20 @@ describe("cluster-wide settings on one node", () => {
     shared_buffers: "20MB",
     max_connections: "120",
     log_line_prefix: "%m ",
+    "app.settings.jwt_exp": "3600",
     synchronous_commit: "remote_apply",
   };
 
   it("applies by a reload, and reports the pending restart that it predicted", async () => {
     const postmaster = await findAdoptablePostmaster(start);
-    const needsRestart = ["log_line_prefix", "max_connections", "shared_buffers", "synchronous_commit"];
+    const needsRestart = ["app.settings.jwt_exp", "max_connections", "shared_buffers", "synchronous_commit"];
     const overridden = ["temp_buffers", "max_wal_senders"];
     expect(await validate({ settings: CHANGED })).toMatchObject({ refusals: [], needsRestart, overridden });
     await apply({ settings: CHANGED });
     expect(pending()).toEqual(needsRestart);
     const values = await Promise.all(["work_mem", "archive_command", "temp_buffers"].map((name) => show(name)));
     expect(values).toEqual(["8MB", "true 2", "9MB"]);
+    expect(await show("log_line_prefix")).toBe("%m ");
     // The next sidecar would keep this server.
     expect(postmaster).toHaveProperty("pid");
     expect(await findAdoptablePostmaster(start)).toEqual(postmaster);
@@ -186,13 +190,71 @@ describe("cluster-wide settings on one node", () => {
     expect(problemCodes()).toEqual([]);
   });
 
+  /** As ALTER SYSTEM and a reload, which PostgreSQL 17 and later do not allow. */
+  async function alterSystem(name: string, value: string | null): Promise<void> {
+    const admin = await instance.client(ADMIN);
+    await writeAutoConf(instance.dataDir, { [name]: value }, testUser);
+    await admin.query("select pg_reload_conf()");
+    await admin.end();
+  }
+
+  it("reports a value that ALTER SYSTEM overrides, until it is reset", async () => {
+    await alterSystem("work_mem", "99MB");
+    await until("the difference to be reported", () => held()?.length === 1);
+    expect(held()).toMatchObject([{ name: "work_mem", wanted: "4MB", runs: await show("work_mem") }]);
+    await alterSystem("work_mem", null);
+    await until("the report to end", () => held()?.length === 0);
+  });
+
+  it("returns to the previous values if it cannot log in after a reload, and accepts a correction", async () => {
+    const postmaster = await findAdoptablePostmaster(start);
+    await apply({ settings: { work_mem: "5MB" } });
+    await apply({ settings: { work_mem: "6MB", pre_auth_delay: "8" } });
+    expect([await show("work_mem"), await show("pre_auth_delay"), problemCodes()]).toEqual([
+      "5MB",
+      "0",
+      ["setting_refused"],
+    ]);
+    expect(held()).toMatchObject([{ name: "pre_auth_delay" }, { name: "work_mem", wanted: "6MB", runs: "5MB" }]);
+    expect(await refusalsOf({})).toEqual([]);
+    await apply({});
+    expect([await show("work_mem"), held(), problemCodes()]).toEqual(["4MB", [], []]);
+    expect(await findAdoptablePostmaster(start)).toEqual(postmaster);
+  });
+
+  it("refuses db_user_namespace, and undoes it after ALTER SYSTEM", async () => {
+    expect(await refusalsOf({ settings: { db_user_namespace: "on" } })).toMatchObject([{ code: "invalid" }]);
+    await alterSystem("db_user_namespace", "on");
+    await until("the refusal", () => problemCodes().includes("setting_refused"));
+    await until("a login", () => show("work_mem").then(Boolean, () => false));
+    await alterSystem("db_user_namespace", null);
+    await until("the report to end", () => problemCodes().length === 0);
+  });
+
+  it.each([
+    ["session_preload_libraries", "auto_explain, auto_explian"],
+    ["local_preload_libraries", "auto_explain"],
+    ["pg_stat_statements.track", "everything"],
+    ["pg_stat_statements.trak", "all"],
+    ["auto_explain.sample_rate", "2"],
+  ])("refuses only %s = %s, with which PostgreSQL would start", async (name, value) => {
+    const valid = {
+      "pg_stat_statements.max": "200",
+      shared_preload_libraries: "pg_stat_statements",
+      session_preload_libraries: "auto_explain",
+    };
+    const userSettings = { ...BASE, ...valid, [name]: value };
+    const { refusals } = await postgres.reconfiguration.validate({ ...start, userSettings }, () => true);
+    expect(refusals).toMatchObject([{ key: ["settings", name] }]);
+  });
+
   it("validates without a running server, and starts with the version that arrived meanwhile", async () => {
     await perform({ kind: "fence" });
     expect(await refusalsOf({ hba: ["host all all all nonsense"] })).toMatchObject([{ setting: "hba[0]" }]);
     await apply({ settings: CHANGED, hba: [ADMIN_LINE] });
     await perform({ kind: "revoke", syncStandbyNames: null, followers: [] });
     await perform({ kind: "set_client_access", open: true });
-    expect([await show("shared_buffers"), await show("log_line_prefix")]).toEqual(["20MB", "%m "]);
+    expect([await show("shared_buffers"), await show("app.settings.jwt_exp")]).toEqual(["20MB", "3600"]);
     await expect(instance.client()).rejects.toMatchObject({ code: "28000" });
   });
 });

@@ -129,7 +129,11 @@ function nodesAwaitingReplay({ nodes }: StatusJson, lowered: readonly PendingJso
 
 /** A held value becomes pending shortly after a promotion or a restart of the primary, as in an interrupted run. */
 function mayBecomePending({ nodes }: StatusJson): boolean {
-  const isHeld = nodes.some((node) => node.held_settings?.some(({ name }) => HOT_STANDBY_SETTINGS.has(name)));
+  const isHeld = nodes.some((node) =>
+    node.held_settings?.some(
+      ({ name, wanted, runs }) => HOT_STANDBY_SETTINGS.has(name) && Number(wanted) < Number(runs),
+    ),
+  );
   return isHeld && nodes.every((node) => pendingSettings(node).length === 0);
 }
 

@@ -60,6 +60,9 @@ export interface PendingSetting {
   readonly to: string;
 }
 
+/** Replaces a value that may be a secret. */
+export const HIDDEN_VALUE = "(hidden)";
+
 /** A setting that a user has configured, but that even a restart would not apply. */
 export interface HeldSetting {
   readonly name: string;

@@ -5,6 +5,7 @@ import { CodedError, errorMessage, hasCode } from "../../platform/errors.js";
 import { withTimeout } from "../../platform/polling.js";
 import type { Instance } from "../server/instance.js";
 import { oneRow } from "../session/runner.js";
+import { libraryNames } from "../validation/libraries.js";
 import type { PathResult } from "./client_path_monitor.js";
 import { syncProbeFile } from "./flush_probe.js";
 
@@ -84,11 +85,6 @@ async function checkTablespace(location: string, major: number): Promise<void> {
   await syncProbeFile(location).catch((error: unknown) => {
     if (!hasCode(error, "EACCES")) throw error;
   });
-}
-
-function libraryNames(list: string): readonly string[] {
-  const items = [...list.matchAll(/\s*(?:"((?:[^"]|"")*)"|([^,]+))/g)];
-  return items.map(([, quoted, plain = ""]) => quoted?.replaceAll('""', '"') ?? plain.trim()).filter(Boolean);
 }
 
 /** Searches as PostgreSQL does. Loading the library would run its code in a superuser's session. */

@@ -3,12 +3,12 @@ import { sameItems } from "../../core/shallow_equal.js";
 import { errorMessage, hasCode } from "../../platform/errors.js";
 import { signal } from "../../platform/proc_table.js";
 import { CommitGuard } from "../commit_guard/commit_guard.js";
-import { writeAutoConf } from "../data_directory/auto_conf.js";
+import { readAutoConf, writeAutoConf } from "../data_directory/auto_conf.js";
 import { readControlData } from "../data_directory/control_data.js";
 import type { LocalPostgresOptions } from "../local_options.js";
 import { updateArchiveCommand } from "../server/archiving.js";
 import type { Instance } from "../server/instance.js";
-import { changedParameterNames, pendingAndHeld } from "../server/pending_settings.js";
+import { parametersToQuery, pendingAndHeld } from "../server/pending_settings.js";
 import { fileSettings } from "../server/settings.js";
 import { nextStartParameters, readStartParameters, writeSettingsFile } from "../server/settings_file.js";
 import { insufficientParameters } from "../server/standby_minimums.js";
@@ -138,7 +138,7 @@ export class SettingsMonitor {
     const { start: desired, report, reportProblems } = this.options;
     const { userSettings } = desired;
     const digests = this.options.ruleDigests?.();
-    const start = await this.commitGuard.forRunning(instance, await this.accepted.validate(desired, revalidate));
+    let start = await this.commitGuard.forRunning(instance, await this.accepted.validate(desired, revalidate));
     await this.reloadTlsFiles(instance, start);
     const { loaded_at: loadedAt } = await oneRow<SettingsLoadRow>(instance.background, SETTINGS_LOAD);
     const asPrimary = this.running.isPrimary();
@@ -151,9 +151,13 @@ export class SettingsMonitor {
       await applySettings(instance, start);
       await this.ident.apply(instance, start);
     });
+    await this.accepted.verifyLogin(desired, async (settings) => {
+      start = await this.commitGuard.forRunning(instance, settings);
+      return this.reloadAndLogIn(instance, start);
+    });
     reportProblems("ident", (await identFileErrors(instance)).slice(0, 1).map(identProblem));
     const settings = {
-      ...(await observeSettings(instance, { ...start, asPrimary })),
+      ...(await observeSettings(instance, { ...start, asPrimary }, userSettings)),
       ...(await this.commitGuard.observe(instance)),
       ...digests,
     };
@@ -162,6 +166,23 @@ export class SettingsMonitor {
     const text = JSON.stringify(settings);
     if (text !== this.lastReported) report({ kind: "settings_observed", settings });
     this.lastReported = text;
+  }
+
+  /**
+   * Returns why a new session cannot be opened, or null. The reload needs no session, and the postmaster performs it
+   * before it accepts the next connection.
+   */
+  private async reloadAndLogIn(instance: Instance, start: SafeStartOptions): Promise<string | null> {
+    await this.running.serialized(async () => {
+      if (this.running.instance() !== instance) return;
+      await writeSettingsFile(start);
+      signal(instance.running.process, "SIGHUP");
+    });
+    const logIn = () => instance.withSession(async () => null);
+    // One timeout may be due to load.
+    const error = await logIn().catch(logIn).catch(errorMessage);
+    if (this.running.instance() !== instance) throw new Error("PostgreSQL stopped during the reload");
+    return error;
   }
 
   /**
@@ -207,7 +228,11 @@ async function identFileErrors({ running, background }: Instance): Promise<reado
   });
 }
 
-async function observeSettings(instance: Instance, start: SafeStartOptions): Promise<ObservedSettings> {
+async function observeSettings(
+  instance: Instance,
+  start: SafeStartOptions,
+  configured: SafeStartOptions["userSettings"] = {},
+): Promise<ObservedSettings> {
   // A restart might skip these directories again, so they are reported as a problem, and never as pending.
   const { skipped } = instance.running.publicSockets;
   const socketDirs = [...new Set(start.socketDirs)].filter((dir) => !skipped.some((each) => each.dir === dir));
@@ -216,8 +241,11 @@ async function observeSettings(instance: Instance, start: SafeStartOptions): Pro
     wanted: await nextStartParameters({ ...start, socketDirs }),
     filed: fileSettings(start.userSettings),
     userSettings: start.userSettings ?? {},
+    configured,
+    altered: await readAutoConf(start.dataDir),
+    isPrimary: start.asPrimary === true,
   };
-  const rows = await instance.background.query<PendingSettingRow>(PENDING_SETTINGS, [changedParameterNames(settings)]);
+  const rows = await instance.background.query<PendingSettingRow>(PENDING_SETTINGS, [parametersToQuery(settings)]);
   return { postmasterPid: instance.running.pid, version: start.binaries.version, ...pendingAndHeld(settings, rows) };
 }
 

@@ -9,6 +9,7 @@ import type { LocalPostgresOptions } from "../local_options.js";
 import type { Serializer } from "../monitoring/settings_monitor.js";
 import type { Instance } from "../server/instance.js";
 import type { SafeStartOptions } from "../server/start_options.js";
+import { MAIN_DATABASE } from "../session/local_connector.js";
 import { oneRow } from "../session/runner.js";
 import { SETTINGS_LOAD, type SettingsLoadRow } from "../sql/configuration.js";
 import { validateLines } from "../validation/accepted_hba.js";
@@ -42,6 +43,8 @@ export class Reconfiguration {
   async validate(candidate: SafeStartOptions, isCandidate: (name: string) => boolean): Promise<CandidateValidation> {
     const { instance, settings } = this.lifecycle;
     if (instance === null) return { ...NO_EFFECTS, refusals: await validateConfiguration(candidate) };
+    // The command compares the status with its settings next.
+    await this.untilClosed(settings.check());
     const current = { ...this.options.start };
     const { parts: all, rejected } = await settings.accepted.partsOf(candidate);
     const ignored = rejected.filter(({ from, name }) => from !== "settings" || !isCandidate(name));
@@ -54,7 +57,12 @@ export class Reconfiguration {
     return instance.withSession(async (session) => {
       await session.query(`SET statement_timeout = ${QUERY_TIMEOUT_MS}`);
       const change = { ...rules, ssl: isSslOn(parts), mapsShrink: maps.shrink };
-      const lockedOut = await readLockedOut(session, candidate.binaries.major, change);
+      const clients = await readLockedOut(session, candidate.binaries.major, change);
+      // Quorate's own rules admit this role, and the nodes stop using TLS when the server does.
+      const lockedOut = clients.filter(
+        ({ user, database }) =>
+          user !== candidate.hba.replicationUser || !["replication", MAIN_DATABASE].includes(database),
+      );
       return { ...(await predictEffects(session, current, candidate)), refusals: [], lockedOut };
     });
   }

@@ -6,6 +6,9 @@ type Settings = Readonly<Record<string, string>>;
 /** These override the data directory's files, unless `postgres.settings` contains the parameter. */
 const DEFAULTS: Settings = { logging_collector: "off", log_destination: "stderr", lc_messages: "C" };
 
+/** Likewise, but in the generated postgresql.conf, so that a reload can change it. */
+export const LOG_FILE_DEFAULTS: Settings = { log_line_prefix: "%m [%p] %e %q%u@%d " };
+
 /** Returns the log parameters for the command line, given those of the generated postgresql.conf. */
 export function logCommandLine(filed: Settings): Record<string, string> {
   return Object.fromEntries(Object.entries(DEFAULTS).filter(([name]) => !Object.hasOwn(filed, name)));

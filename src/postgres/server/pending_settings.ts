@@ -3,8 +3,14 @@
  * (`held`). The inputs come from `settings_monitor.ts`.
  */
 import { lookUp } from "../../core/lookup.js";
-import { type HeldSetting, HOT_STANDBY_SETTINGS, type PendingSetting } from "../../core/messages/postgres_facts.js";
-import { checkSetting } from "../managed_settings.js";
+import {
+  type HeldSetting,
+  HIDDEN_VALUE,
+  HOT_STANDBY_SETTINGS,
+  type PendingSetting,
+} from "../../core/messages/postgres_facts.js";
+import { MANAGED_AUTO_CONF_PARAMETERS } from "../data_directory/auto_conf.js";
+import { checkSetting, hasSeveralDots } from "../managed_settings.js";
 import type { PendingSettingRow } from "../sql/configuration.js";
 import { minimumOf, SLOT_TIMEOUT } from "./settings.js";
 import { LEADER_TIMEOUTS } from "./timeouts.js";
@@ -15,7 +21,12 @@ export interface Settings {
   /** Command line of the next start. `filed` is its generated postgresql.conf. */
   readonly wanted: ReadonlyMap<string, string>;
   readonly filed: Readonly<Record<string, string>>;
+  /** What the node has accepted of `configured`, with earlier values for the rest. */
   readonly userSettings: Readonly<Record<string, string>>;
+  readonly configured: Readonly<Record<string, string>>;
+  /** The content of postgresql.auto.conf. */
+  readonly altered: Readonly<Record<string, string>>;
+  readonly isPrimary: boolean;
 }
 
 const SLOT_TIMEOUT_REASON =
@@ -23,6 +34,7 @@ const SLOT_TIMEOUT_REASON =
   "the WAL that a slot retains";
 /** Displayed for an unset parameter, since PostgreSQL's default may be a number in a different unit. */
 export const THE_DEFAULT = "the default";
+const NOT_SET = "not set";
 
 /**
  * Returns the parameters that differ between the running server and the next start. The caller queries their values.
@@ -44,13 +56,25 @@ export function changedParameterNames({ running, wanted, filed }: Settings): str
   );
 }
 
+/** The parameters whose rows `pendingAndHeld` needs. */
+export function parametersToQuery(settings: Settings): string[] {
+  return [...changedParameterNames(settings), ...HOT_STANDBY_SETTINGS, ...Object.keys(settings.configured)];
+}
+
 export function pendingAndHeld(
   settings: Settings,
   rows: readonly PendingSettingRow[],
 ): { readonly pending: readonly PendingSetting[]; readonly held: readonly HeldSetting[] } {
   const changed = new Set(changedParameterNames(settings));
-  const pending: PendingSetting[] = [];
-  const held = overriddenSettings(settings);
+  // pg_settings omits parameters that no library defines.
+  const pending: PendingSetting[] = [...changed]
+    .filter((name) => hasSeveralDots(name) && !rows.some((row) => row.name === name))
+    .map((name) => ({ name, from: settings.running.get(name) ?? NOT_SET, to: settings.wanted.get(name) ?? NOT_SET }));
+  const held = [
+    ...overriddenSettings(settings),
+    ...unusedSettings(settings, rows),
+    ...retainedSettings(settings, rows),
+  ];
   for (const row of rows) {
     if (row.error !== null && row.filed !== null) {
       held.push({ name: row.name, wanted: row.filed, runs: row.shown, why: `rejected by PostgreSQL: ${row.error}` });
@@ -109,5 +133,35 @@ function overriddenSettings({ wanted, userSettings }: Settings): HeldSetting[] {
         ? `Quorate requires at least ${used}`
         : `a standby requires at least ${used} until the primary has restarted with a lower value`;
     return [{ name, wanted: value, runs: used, why }];
+  });
+}
+
+/** Returns configured parameters that the node has rejected, or that ALTER SYSTEM overrides. */
+function unusedSettings(settings: Settings, rows: readonly PendingSettingRow[]): HeldSetting[] {
+  return Object.entries(settings.configured).flatMap(([name, wanted]) => {
+    const row = rows.find((each) => each.name === name);
+    const shown = (value: string) => (/\.|_command$/.test(name) ? HIDDEN_VALUE : value);
+    const held = (runs: string, why: string) => [{ name, wanted: shown(wanted), runs: shown(runs), why }];
+    const [accepted, altered] = [lookUp(settings.userSettings, name), lookUp(settings.altered, name)];
+    if (accepted !== wanted) return held(accepted ?? row?.shown ?? NOT_SET, "this node has not accepted the value");
+    const isFromFile = Object.hasOwn(settings.filed, name) && !settings.wanted.has(name);
+    if (!isFromFile || altered === undefined || altered === wanted || MANAGED_AUTO_CONF_PARAMETERS.has(name)) return [];
+    return held(
+      row?.pending === true ? row.shown : altered,
+      `postgresql.auto.conf overrides it on this node; run ALTER SYSTEM RESET ${name} or delete the line, then reload PostgreSQL`,
+    );
+  });
+}
+
+/** Returns the parameters that `primaryMinimums` keeps from returning to their default. */
+function retainedSettings(
+  { configured, wanted, isPrimary }: Settings,
+  rows: readonly PendingSettingRow[],
+): HeldSetting[] {
+  return rows.flatMap(({ name, raw, boot }) => {
+    const isRetained = isPrimary && HOT_STANDBY_SETTINGS.has(name) && !Object.hasOwn(configured, name);
+    if (!isRetained || boot === null || raw === boot || wanted.get(name) !== raw) return [];
+    const why = `this parameter keeps its last value while it is not set; set it to ${raw} or ${boot} explicitly`;
+    return [{ name, wanted: `default ${boot}`, runs: raw, why }];
   });
 }

@@ -6,7 +6,7 @@
 import { release } from "node:os";
 import { lookUp } from "../../core/lookup.js";
 import { HOT_STANDBY_SETTINGS } from "../../core/messages/postgres_facts.js";
-import { checkSetting } from "../managed_settings.js";
+import { checkSetting, hasSeveralDots } from "../managed_settings.js";
 import { archiveCommandOf } from "./archiving.js";
 import { logCommandLine, withLogDestination } from "./log_settings.js";
 
@@ -57,6 +57,8 @@ const ON_COMMAND_LINE: ReadonlySet<string> = new Set([
   ...["superuser_reserved_connections", ...HOT_STANDBY_SETTINGS, ...SOCKET_PARAMETERS],
 ]);
 
+const isOnCommandLine = (name: string) => ON_COMMAND_LINE.has(name) || hasSeveralDots(name);
+
 /**
  * Returns the user's parameters that belong in the generated postgresql.conf. `archiving.ts` sets `archive_command`.
  */
@@ -64,7 +66,7 @@ export function fileSettings(userSettings: CommandLineOptions["userSettings"]): 
   const entries = Object.entries(userSettings ?? {}).map(([name, value]) => [name.toLowerCase(), value] as const);
   const allowed = entries.filter(
     ([name, value]) =>
-      name !== "archive_command" && !ON_COMMAND_LINE.has(name) && checkSetting(name, value, 0) === undefined,
+      name !== "archive_command" && !isOnCommandLine(name) && checkSetting(name, value, 0) === undefined,
   );
   return withLogDestination(Object.fromEntries(allowed));
 }
@@ -85,7 +87,7 @@ export function commandLine(options: CommandLineOptions): string[] {
     const key = name.toLowerCase();
     if (SOCKET_PARAMETERS.includes(key) && (options.socketDirs ?? []).length === 0) continue;
     // The next loop raises values that are below the minimum.
-    if (ON_COMMAND_LINE.has(key) && checkSetting(key, value, 0) === undefined) chosen[key] = value;
+    if (isOnCommandLine(key) && checkSetting(key, value, 0) === undefined) chosen[key] = value;
   }
   for (const [name, floor] of [...Object.entries(MINIMUMS), ...Object.entries(options.floors ?? {})]) {
     chosen[name] = atLeast(lookUp(chosen, name), floor);
@@ -111,7 +113,6 @@ function overridable(options: CommandLineOptions): Record<string, string> {
     max_replication_slots: "20",
     // PostgreSQL retains this much even if no slot needs it, so it must not exceed the slot limit.
     wal_keep_size: slotWalKeepKb < GB_KB ? `${slotWalKeepKb}kB` : "1GB",
-    log_line_prefix: "%m [%p] %e %q%u@%d ",
     // Without this limit, a follower that is down would fill the leader's disk.
     max_slot_wal_keep_size: options.slotWalKeepKb === undefined ? "4GB" : `${options.slotWalKeepKb}kB`,
     // Slot synchronization needs standby feedback, so that the primary does not remove rows too early.

@@ -9,6 +9,7 @@ import { writeFileDurably } from "../../platform/durable_files.js";
 import { hasCode } from "../../platform/errors.js";
 import type { OsUser } from "../../platform/os_user.js";
 import { readControlData } from "../data_directory/control_data.js";
+import { LOG_FILE_DEFAULTS } from "./log_settings.js";
 import { commandLine, fileSettings } from "./settings.js";
 import { minimumsAfterCrash, primaryMinimums } from "./standby_minimums.js";
 import { identFilePath, needsIdentFile, type SafeStartOptions, serverPaths } from "./start_options.js";
@@ -52,7 +53,9 @@ export function settingsText(
   dataDirConfLines: readonly string[],
   userSettings: SettingsFileOptions["userSettings"],
 ): string {
-  const lines = Object.entries(fileSettings(userSettings)).map(([name, value]) => `${name} = ${quoted(value)}`);
+  const lines = Object.entries({ ...LOG_FILE_DEFAULTS, ...fileSettings(userSettings) }).map(
+    ([name, value]) => `${name} = ${quoted(value)}`,
+  );
   return [
     "# Written by Quorate: the directory's own postgresql.conf, then postgres.settings of the configuration.",
     ...dataDirConfLines,

@@ -1,4 +1,5 @@
 /** Generates the contents of the configuration files for running PostgreSQL without Quorate. Performs no I/O. */
+import { hasSeveralDots } from "../managed_settings.js";
 
 const BEGIN_MARKER = "# What was in force under Quorate, written by quorate leave. It is yours from now on.";
 const END_MARKER = "# End of what quorate leave wrote.";
@@ -8,7 +9,10 @@ export function withSettings(text: string, settings: Readonly<Record<string, str
   const from = text.indexOf(BEGIN_MARKER);
   const to = text.indexOf(END_MARKER, from);
   const before = from < 0 || to < 0 ? text : text.slice(0, from) + text.slice(to + END_MARKER.length);
-  const lines = Object.entries(settings).map(([name, value]) => `${name} = ${quoted(value)}`);
+  const lines = Object.entries(settings).map(
+    ([name, value]) =>
+      `${hasSeveralDots(name) ? "# Not valid in this file; use ALTER ROLE ALL SET " : ""}${name} = ${quoted(value)}`,
+  );
   return [...(before.trim() === "" ? [] : [before.trimEnd(), ""]), BEGIN_MARKER, ...lines, END_MARKER, ""].join("\n");
 }
 

@@ -50,6 +50,10 @@ export class AcceptedSettings {
   private starting: StoredValidation | null = null;
   /** Digest of the last inconclusive validation, which is not repeated immediately. */
   private inconclusiveDigest = "";
+  /** The parts with which the sidecar last logged in. */
+  private loggedIn: readonly Part[] | undefined;
+  /** Digest of inputs with which a login failed for another reason. They are not tried again. */
+  private unverifiedDigest = "";
   private validatedOnce = false;
   private lastReported = "";
   /** Cached result of the last check. */
@@ -104,6 +108,7 @@ export class AcceptedSettings {
     await this.serialized(async () => {
       const { starting } = this;
       if (starting === null) return;
+      this.loggedIn = starting.accepted;
       await this.applyOutcome(desired, { ...starting, worked: starting.accepted });
       await saveTlsFiles(desired, starting.accepted);
     });
@@ -130,6 +135,35 @@ export class AcceptedSettings {
       await disableRejectedLines(desired, refused);
       return withParts(desired, worked);
     });
+  }
+
+  /**
+   * If the settings have changed and prevent the sidecar's login, returns to the previous ones until an input changes.
+   *
+   * @param tryLogin reloads the server with these settings, and returns the error of a new session, or null.
+   */
+  async verifyLogin(
+    desired: SafeStartOptions,
+    tryLogin: (settings: SafeStartOptions) => Promise<string | null>,
+  ): Promise<void> {
+    const [stored, previous] = [await this.file.read(), this.loggedIn];
+    if (stored === null || previous === undefined || sameParts(stored.accepted, previous)) return;
+    if (stored.lockedOut === true || stored.digest === this.unverifiedDigest) return;
+    const error = await tryLogin(withParts(desired, withLoadedValues(stored)));
+    if (error === null) {
+      this.loggedIn = stored.accepted;
+      return;
+    }
+    // A start waits for this queue and holds the one that `tryLogin` needs. Its outcome supersedes this one.
+    const use = async (outcome: StoredValidation) => {
+      const settings = await this.serialized(async () =>
+        this.loggedIn === previous ? this.applyOutcome(desired, outcome) : null,
+      );
+      return settings && tryLogin(settings);
+    };
+    if ((await use(revertedTo(previous, stored, error))) === null) return;
+    this.unverifiedDigest = stored.digest;
+    await use(stored);
   }
 
   private serialized<T>(run: () => Promise<T>): Promise<T> {
@@ -198,11 +232,14 @@ export class AcceptedSettings {
     force: boolean,
   ): Promise<SafeStartOptions> {
     const stored = await this.file.read();
+    // A sidecar that reattaches to a server has just logged in.
+    this.loggedIn ??= stored?.accepted;
     // Revalidate after a sidecar restart, since the operator may have fixed the cause.
     const mayBeFixed = !this.validatedOnce && (stored?.refused ?? []).length > 0;
     this.validatedOnce = true;
     if (this.inconclusiveDigest !== digest) this.inconclusiveDigest = "";
-    if (!force && !mayBeFixed && stored?.digest === digest) return this.applyOutcome(desired, stored);
+    if (!mayBeFixed && stored?.digest === digest && (!force || stored.lockedOut === true))
+      return this.applyOutcome(desired, stored);
     const known = stored === null ? desired : withParts(desired, stored.accepted);
     if (!force && this.inconclusiveDigest === digest) return known;
     await removeValidationDirs(this.dir);
@@ -265,8 +302,9 @@ function withParts(desired: SafeStartOptions, parts: readonly Part[]): SafeStart
  * Includes values that the running server has loaded but could not start with again. A certificate keeps working after
  * its file is damaged, and a reload without it would reject all TLS clients.
  */
-function withLoadedValues({ accepted, refused, worked }: StoredValidation): readonly Part[] {
-  const rejected = refused.flatMap(({ parts }) => parts);
+function withLoadedValues({ accepted, refused, worked, lockedOut }: StoredValidation): readonly Part[] {
+  // The last entry is then the reverted change, whose previous values `accepted` has exactly.
+  const rejected = refused.slice(0, lockedOut === true ? -1 : undefined).flatMap(({ parts }) => parts);
   const kept = (worked ?? []).filter(
     (part) =>
       part.from !== "altered" &&
@@ -289,8 +327,7 @@ async function withLastWorkingValues(
     const before = worked.filter(
       (part) => rejected.some((other) => isRelated(part, other)) && !parts.some((other) => other.name === part.name),
     );
-    // The sidecar does not add user values to postgresql.auto.conf, so the value goes into postgresql.conf.
-    const restored = before.map((part) => (part.from === "altered" ? { ...part, from: "own" as const } : part));
+    const restored = before.map(asRestored);
     const unchanged = before.every((part) => rejected.some((other) => isSame(part, other)));
     const files = rejected.some(({ name }) => familyOf(name) === "ssl") ? await keptFiles() : [];
     for (const more of [unchanged ? [] : restored, files]) {
@@ -300,6 +337,20 @@ async function withLastWorkingValues(
     }
   }
   return parts;
+}
+
+/** The sidecar does not add user values to postgresql.auto.conf, so the value goes into postgresql.conf. */
+function asRestored(part: Part): Part {
+  return part.from === "altered" ? { ...part, from: "own" } : part;
+}
+
+/** Rejects the whole change, since a search for its cause would lock out clients again with each attempt. */
+function revertedTo(previous: readonly Part[], stored: StoredValidation, error: string): StoredValidation {
+  const added = stored.accepted.filter((part) => !previous.some((other) => isSame(part, other)));
+  const removed = previous.filter((part) => !stored.accepted.some((other) => isSame(part, other)));
+  const change = { parts: added.length > 0 ? added : removed, said: `logins failed after the reload (${error})` };
+  const accepted = previous.map((part) => (removed.includes(part) ? asRestored(part) : part));
+  return { ...stored, accepted, refused: [...stored.refused, change], lockedOut: true };
 }
 
 function isRelated(part: Part, other: Part): boolean {

@@ -16,6 +16,7 @@ import { chownToUser, spawnIdentity } from "../../platform/os_user.js";
 import { usesCollector } from "../server/log_settings.js";
 import { settingsText, startArguments } from "../server/settings_file.js";
 import type { SafeStartOptions } from "../server/start_options.js";
+import { checkLibraries } from "./libraries.js";
 import { CHECK_DIRECTORY, logLocationOf } from "./log_location.js";
 import type { Part } from "./parts.js";
 
@@ -59,7 +60,8 @@ export async function dryStart(options: SafeStartOptions, parts: readonly Part[]
     // A standby's minimums would hide a value that is too low for PostgreSQL.
     const refused =
       (await run(["-C", "shared_memory_size"])) ??
-      (lowered.join() === args.join() ? null : await run(["-C", "shared_memory_size"], lowered));
+      (lowered.join() === args.join() ? null : await run(["-C", "shared_memory_size"], lowered)) ??
+      (await checkLibraries(parts, (more) => run(["--single"], [...args, ...more])));
     if (refused !== null) return formatErrors(refused, directory, parts);
     const unusable = await checkLogLocation(options, parts, directory);
     if (unusable !== null) return unusable;

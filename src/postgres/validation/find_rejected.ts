@@ -74,6 +74,10 @@ export function familyOf(name: string): string | null {
 
 /** Puts the units that the error does not mention first, since they are probably valid. Otherwise splits in half. */
 function split(units: readonly Unit[], output: string): readonly [readonly Unit[], readonly Unit[]] {
+  // An extension's parameter is checked only once its library is loaded. In the other order, the library would be blamed.
+  const ofExtensions = units.filter((unit) => unit.some(({ name }) => name.includes(".")));
+  if (ofExtensions.length > 0 && ofExtensions.length < units.length)
+    return [units.filter((unit) => !ofExtensions.includes(unit)), ofExtensions];
   const mentioned = units.filter((unit) => unit.some((part) => mentions(output, part)));
   if (mentioned.length > 0 && mentioned.length < units.length)
     return [units.filter((unit) => !mentioned.includes(unit)), mentioned];

@@ -13,6 +13,8 @@ export interface StoredValidation {
   readonly refused: readonly Refused[];
   /** The parts of the last successful start, or null if there has been none. */
   readonly worked: readonly Part[] | null;
+  /** With these inputs the sidecar could not log in, which no test start would show. Older sidecars ignore this. */
+  readonly lockedOut?: true | undefined;
 }
 
 const FORMAT = 1;
@@ -47,8 +49,8 @@ export class AcceptedFile {
         | (StoredValidation & { readonly format: number })
         | null;
       if (value?.format !== FORMAT || !Array.isArray(value.accepted) || !Array.isArray(value.refused)) return null;
-      const { digest, accepted, refused, worked } = value;
-      return { digest, accepted, refused, worked };
+      const { digest, accepted, refused, worked, lockedOut } = value;
+      return { digest, accepted, refused, worked, lockedOut };
     } catch (error) {
       if (error instanceof SyntaxError || hasCode(error, "ENOENT")) return null;
       throw error;

@@ -25,7 +25,16 @@ function settings(overrides: Partial<Settings> = {}): Settings {
     ["config_file", "/s/postgresql.conf"],
     ["max_connections", "100"],
   ]);
-  return { running, wanted: new Map(running), filed: {}, userSettings: {}, ...overrides };
+  return {
+    running,
+    wanted: new Map(running),
+    filed: {},
+    userSettings: {},
+    configured: {},
+    altered: {},
+    isPrimary: false,
+    ...overrides,
+  };
 }
 
 function wanted(name: string, value: string): Settings["wanted"] {
@@ -137,6 +146,35 @@ describe("startup settings", () => {
   it("come after the lines of the data directory's postgresql.conf", () => {
     expect(
       settingsText(["work_mem = 5MB"], { search_path: `"$user", public`, a: "it's" }).split("\n").slice(1),
-    ).toEqual(["work_mem = 5MB", `search_path = '"$user", public'`, "a = 'it''s'", ""]);
+    ).toEqual([
+      "work_mem = 5MB",
+      expect.stringMatching(/^log_line_prefix = /),
+      `search_path = '"$user", public'`,
+      "a = 'it''s'",
+      "",
+    ]);
   });
+});
+
+it("reports a value that the primary retains although it is not configured", () => {
+  const raised = {
+    running: wanted("max_connections", "200"),
+    wanted: wanted("max_connections", "200"),
+    isPrimary: true,
+  };
+  const rows = [{ ...ROW, raw: "200", shown: "200" }];
+  expect(pendingAndHeld(settings(raised), rows).held).toMatchObject([{ name: "max_connections", runs: "200" }]);
+  const configured = { max_connections: "200" };
+  expect(pendingAndHeld(settings({ ...raised, configured, userSettings: configured }), rows).held).toEqual([]);
+  expect(pendingAndHeld(settings({ isPrimary: true }), [ROW]).held).toEqual([]);
+});
+
+it("does not publish the values of an overridden parameter that may be a secret", () => {
+  const filed = { "app.salt": "pepper1" };
+  const { held } = pendingAndHeld(
+    settings({ filed, configured: filed, userSettings: filed, altered: { "app.salt": "pepper2" } }),
+    [],
+  );
+  expect(held).toMatchObject([{ name: "app.salt" }]);
+  expect(JSON.stringify(held)).not.toContain("pepper");
 });
