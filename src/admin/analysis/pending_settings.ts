@@ -6,6 +6,11 @@ import { isOnlyWarning, misroutesClients } from "../../core/status/cluster_state
 
 type NodeJson = StatusJson["nodes"][number];
 export type PendingJson = NonNullable<NodeJson["pending_restart"]>[number];
+export type HeldJson = NonNullable<NodeJson["held_settings"]>[number];
+
+export function formatHeld(node: string, { name, wanted, runs, why }: HeldJson): string {
+  return `${node} is running with ${name} = ${runs} instead of the configured ${wanted}: ${why}`;
+}
 
 export function pendingSettings(node: NodeJson | undefined): readonly PendingJson[] {
   return node?.pending_restart ?? [];
@@ -20,10 +25,7 @@ export function settingLines(status: StatusJson): string[] {
   return status.nodes.flatMap((node) => {
     const pending = pendingSettings(node);
     const pendingLines = pending.length === 0 ? [] : [`${node.id} pending restart: ${formatPendingSettings(pending)}`];
-    const held = (node.held_settings ?? []).map(
-      ({ name, wanted, runs, why }) =>
-        `${node.id} is running with ${name} = ${runs} instead of the configured ${wanted}: ${why}`,
-    );
+    const held = (node.held_settings ?? []).map((each) => formatHeld(node.id, each));
     return [...pendingLines, ...held];
   });
 }

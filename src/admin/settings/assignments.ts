@@ -27,7 +27,9 @@ function parseAssignment(text: string): readonly [string, string] {
     throw invalid(`ambiguous value null for ${name}`, `use --unset ${name}, or "${name}='null'" for the word itself`);
   // Accept the quoting of postgresql.conf.
   const quoted = /^'((?:[^']|'')*)'$/.exec(value)?.[1];
-  return [name, quoted?.replaceAll("''", "'") ?? value];
+  // The trailing space of a prefix separates it from the message.
+  const plain = name.trim().toLowerCase() === "log_line_prefix" ? text.slice(at + 1).trimStart() : value;
+  return [name, quoted?.replaceAll("''", "'") ?? plain];
 }
 
 /** PostgreSQL accepts any name with a dot as the parameter of an extension, so the mistake would go unnoticed. */

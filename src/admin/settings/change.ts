@@ -126,7 +126,7 @@ function rebase({ session, base, document }: Change, current: Base, { merges, st
 
 async function keep({ session, options, outcome, base }: Change): Promise<"done"> {
   outcome.validations = [];
-  if (!options.dryRun) await requireApplied(session, outcome, base.version);
+  if (!options.dryRun) await requireApplied(session, outcome, base.version, base.document);
   return "done";
 }
 
@@ -171,7 +171,7 @@ async function validateAndStore(change: Change): Promise<"done" | "outdated"> {
   outcome.confirm_by = null;
   if (options.confirmWithinMs !== null)
     outcome.confirm_by = await readConfirmBy(session, version, options.confirmWithinMs);
-  await requireApplied(session, outcome, version);
+  await requireApplied(session, outcome, version, change.document);
   return "done";
 }
 

@@ -27,7 +27,7 @@ export async function confirmSettings(
     outcome.changed = true;
     outcome.confirm_by = null;
   }
-  await requireApplied(session, outcome, current.version);
+  await requireApplied(session, outcome, current.version, current.document);
 }
 
 function nothingToConfirm(requested: number | null, current: SettingsVersion | null): SettingsRefused {

@@ -2,6 +2,7 @@
 
 import type { SettingsChangeJson } from "../../api/settings_schemas.js";
 import type { ClusterConfig } from "../../config/cluster_config.js";
+import { implausibleSettings } from "../../config/implausible_settings.js";
 import { remoteApplyWarning } from "../../config/witness_checks.js";
 import type { SettingsDocument } from "../../core/messages/cluster_settings.js";
 import type { Session } from "./session.js";
@@ -14,6 +15,7 @@ export function announceConsequences(
   const { nodes, automatic } = session.config;
   const blocksCommits = remoteApplyWarning(nodes, () => document.settings);
   if (blocksCommits !== null) session.warn(blocksCommits);
+  for (const { name, message } of implausibleSettings(document.settings)) session.warn(`${name}: ${message}`);
   if (automatic?.reload === true && validations.some(({ needs_restart }) => needs_restart.length > 0))
     session.report("automatic.reload is enabled, so this change starts a rolling restart even without --restart");
 }

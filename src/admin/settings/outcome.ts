@@ -1,9 +1,10 @@
 /** Collects the result of a command that changes the cluster-wide settings. */
 
 import type { SettingsChangeJson } from "../../api/settings_schemas.js";
-import type { SettingsValidation } from "../../core/messages/cluster_settings.js";
+import type { SettingsDocument, SettingsValidation } from "../../core/messages/cluster_settings.js";
 import { CommandFailed, EXIT, type ExitCode } from "../errors.js";
 import { pendingRestarts, untilApplied } from "./propagation.js";
+import { retainedSettings, unusedSettings } from "./running_values.js";
 import { type Session, SettingsRefused } from "./session.js";
 import { OutcomeUnknown, type Refused } from "./submit.js";
 
@@ -74,15 +75,26 @@ export function leaderRefusal({ code, reason, nextStep, nodes }: Refused) {
   return new SettingsRefused(code, reason, nextStep, nodes);
 }
 
-/** Fails unless every reachable data node applies the version in time. */
-export async function requireApplied(session: Session, outcome: SettingsChangeJson, version: number): Promise<void> {
+/** Fails unless every reachable data node loads the version in time, and uses its values or awaits a restart. */
+export async function requireApplied(
+  session: Session,
+  outcome: SettingsChangeJson,
+  version: number,
+  document: SettingsDocument,
+): Promise<void> {
   const { applied, behind, unreachable } = await untilApplied(session, version);
-  outcome.applied = applied.map(({ id }) => id);
-  outcome.not_applied = behind.map(({ id }) => id);
+  // A node may already have a later version.
+  const current = applied.filter(({ settings_version }) => version > 0 && settings_version === version);
+  const differing = current.filter((node) => unusedSettings(node, document).length > 0);
+  outcome.applied = applied.filter((node) => !differing.includes(node)).map(({ id }) => id);
+  outcome.not_applied = [...behind, ...differing].map(({ id }) => id);
   outcome.unreachable = unreachable.map(({ id }) => id);
-  if (behind.length > 0 || applied.length === 0) {
+  for (const text of current.flatMap((node) => retainedSettings(node, document))) session.warn(text);
+  if (outcome.not_applied.length > 0 || applied.length === 0) {
     const problems = behind.flatMap(({ id, troubles }) => (troubles ?? []).map(({ text }) => `; ${id}: ${text}`));
-    const cause = behind.length === 0 ? "no data node responds" : `not applied on ${outcome.not_applied.join(", ")}`;
+    problems.push(...differing.flatMap((node) => unusedSettings(node, document).map((text) => `; ${text}`)));
+    const cause =
+      outcome.not_applied.length === 0 ? "no data node responds" : `not applied on ${outcome.not_applied.join(", ")}`;
     const message = `version ${version} is stored, but ${cause}${problems.join("")}. Hint: run quorate status.`;
     throw new CommandFailed(EXIT.failed, "settings_not_applied", message);
   }

@@ -1,13 +1,16 @@
 /** How `config set`, `config apply` and `config rollback` derive the new document. */
 
+import { walSendersNeeded } from "../../config/derive.js";
 import { lookUp } from "../../core/lookup.js";
 import type { SettingsDocument } from "../../core/messages/cluster_settings.js";
+import { pendingSettings } from "../analysis/pending_settings.js";
 import type { Proposer } from "./change.js";
 import { withSettings } from "./changes.js";
+import { dataNodesIn } from "./propagation.js";
 import { readVersion, type Session, SettingsRefused } from "./session.js";
 
 /** @param values null removes a parameter. */
-export function setParameters({ warn }: Session, values: ReadonlyMap<string, string | null>): Proposer {
+export function setParameters(session: Session, values: ReadonlyMap<string, string | null>): Proposer {
   return {
     merges: true,
     states: (name) => values.has(name),
@@ -16,8 +19,10 @@ export function setParameters({ warn }: Session, values: ReadonlyMap<string, str
         lookUp(document.settings, name) !== undefined || files?.differences.some((each) => each.name === name);
       const absent = [...values.keys()].filter((name) => values.get(name) === null && !isSet(name));
       for (const name of absent)
-        warn(`${name} is not a cluster-wide setting; a value from a file or from ALTER SYSTEM stays in effect`);
-      return absent.length === values.size ? null : { document: withSettings(document, values) };
+        session.warn(`${name} is not a cluster-wide setting; a value from a file or from ALTER SYSTEM stays in effect`);
+      return absent.length === values.size
+        ? null
+        : { document: await withDefaults(session, document, withSettings(document, values)) };
     },
   };
 }
@@ -31,7 +36,7 @@ export function restoreVersion(session: Session, requested: number | null): Prop
   return {
     merges: false,
     states: () => true,
-    propose: async ({ version: current, stored }) => {
+    propose: async ({ version: current, stored, document }) => {
       const target = requested ?? current - 1;
       const reason = `rollback to version ${target}`;
       if (target === current - 1 && stored?.previous !== undefined) return { document: stored.previous, reason };
@@ -44,9 +49,38 @@ export function restoreVersion(session: Session, requested: number | null): Prop
           `version ${target} was never confirmed, and version ${current} has already rolled it back`,
           `to restore it nevertheless, run quorate config rollback ${target}`,
         );
-      return { document: found.document, reason };
+      return { document: await withDefaults(session, document, found.document), reason };
     },
   };
+}
+
+/**
+ * These parameters keep their last value while they are not set, because a converted or restored cluster may depend on
+ * it. To return to the default, the document must contain it.
+ */
+async function withDefaults(
+  session: Session,
+  before: SettingsDocument,
+  after: SettingsDocument,
+): Promise<SettingsDocument> {
+  const nodes = dataNodesIn(session.config, await session.sidecars.statuses());
+  const defaults = Object.entries({
+    max_connections: "100",
+    max_worker_processes: "8",
+    max_wal_senders: String(Math.max(10, walSendersNeeded(session.config.nodes.length))),
+    max_prepared_transactions: "0",
+    max_locks_per_transaction: nodes.some(({ version }) => Number.parseInt(version ?? "", 10) >= 19) ? "128" : "64",
+  });
+  const isPending = (name: string) =>
+    nodes.length > 0 && nodes.every((node) => pendingSettings(node).some((each) => each.name === name));
+  const removed = defaults.filter(
+    // A value that no node has used yet leaves nothing behind.
+    ([name, value]) =>
+      (lookUp(before.settings, name) ?? value) !== value && !Object.hasOwn(after.settings, name) && !isPending(name),
+  );
+  for (const [name, value] of removed)
+    session.warn(`${name} is set to its default of ${value}, because it would otherwise keep its last value`);
+  return withSettings(after, new Map(removed));
 }
 
 export function unknownVersion(requested: number | null, current: number): SettingsRefused {

@@ -271,3 +271,40 @@ test("history lists the changes of each version across several responses", async
     expect([run.code, errorCode(run)]).toEqual([78, "unknown_version"]);
   }
 });
+
+test("a version is not applied on a node that runs with another value, even if nothing changes", async () => {
+  const cluster = await optedIn();
+  const held = (name: string, wanted: string, runs: string) => ({ held_settings: [{ name, wanted, runs, why: "" }] });
+  cluster.nodes = {
+    n1: held("jit", "off", "on"),
+    n2: held("work_mem", "8MB", "99MB"),
+    n3: held("max_connections", "50", "100"),
+  };
+  for (const changed of [true, false])
+    expect(await cluster.change([...SET, "max_connections=50"])).toMatchObject({
+      code: 1,
+      json: { changed, applied: ["n1", "n3"], not_applied: ["n2"] },
+    });
+});
+
+test.each([["rollback"], ["set", "--unset", "max_connections"]])(
+  "%s returns max_connections to its default",
+  async (...args) => {
+    const cluster = await optedIn();
+    cluster.add({ ...FIRST, max_connections: "200" });
+    expect((await cluster.change(args)).code).toBe(0);
+    expect(cluster.settings.at(-1)).toEqual({ ...FIRST, max_connections: "100" });
+  },
+);
+
+test("set keeps the space after a log prefix, and warns about a timeout without a unit", async () => {
+  const cluster = await optedIn();
+  const { json } = await cluster.change([
+    "set",
+    "log_line_prefix=%m ",
+    "wal_receiver_timeout=60",
+    "wal_sender_timeout=60s",
+  ]);
+  expect(json.warnings).toEqual([expect.stringContaining("wal_receiver_timeout")]);
+  expect(cluster.settings.at(-1)).toMatchObject({ log_line_prefix: "%m " });
+});
