@@ -5,6 +5,9 @@ all:
     quorate_cluster: shop
     quorate_package: "{{ inventory_dir }}/quorate_0.3.0-dev_amd64.deb"
     quorate_postgresql_version: "15"
+    # Stops the empty cluster that Debian's package starts on port 5432.
+    quorate_disable_postgresql: true
+    # quorate_passwords: { superuser: "{{ vault_postgres_password }}" }
     # Further keys of quorate.yaml.
     quorate_config:
       postgres:

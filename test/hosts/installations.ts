@@ -74,8 +74,13 @@ export async function installWithWitness(cluster: HostCluster): Promise<void> {
   await occupied.run("pg_isready && systemctl stop postgresql@15-main");
   // The stopped cluster would take the port at the next boot.
   await controller.expectRefusal("port_in_use");
-  await occupied.run("systemctl disable --now postgresql");
+  controller.vars.quorate_disable_postgresql = true;
+  await occupied.run("systemctl start postgresql@15-main && runuser -u postgres -- createdb mine");
+  await controller.expectRefusal("port_in_use");
+  await occupied.run("runuser -u postgres -- dropdb mine");
+  controller.vars.quorate_passwords = { replication: `${PASSWORD}-first` };
   await controller.playbook();
+  await occupied.run("[[ $(systemctl is-enabled postgresql@15-main) = masked ]]");
   await occupied.run("test -f /var/lib/postgresql/15/main/PG_VERSION");
   await expectNoProgram([witness], "psql pg_ctlcluster");
   await cluster.installCommand();

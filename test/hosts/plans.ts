@@ -33,7 +33,12 @@ export const PLANS: readonly Plan[] = [
   {
     name: "two data nodes and a witness",
     install: installWithWitness,
-    parts: { witness: [playbook.secondRun, leaderLosesPower], "commit-guard": [playbook.guarded] },
+    parts: {
+      package: [playbook.packageUpgraded],
+      passwords: [playbook.rotated],
+      witness: [playbook.secondRun, leaderLosesPower],
+      "commit-guard": [playbook.guarded],
+    },
   },
   {
     name: "two data nodes and a witness, with a shared directory",

@@ -1,7 +1,7 @@
 /** Operations with the Ansible role on a running cluster. */
 import assert from "node:assert/strict";
 import type { HostCluster } from "./cluster.js";
-import { ANSIBLE_DIR } from "./controller.js";
+import { ANSIBLE_DIR, PASSWORD } from "./controller.js";
 import type { Host } from "./engine.js";
 import { postgresReleases } from "./installations.js";
 import { NPM_RELEASE } from "./packages.js";
@@ -51,6 +51,8 @@ export const refusals: Scenario = {
     const invalid = { quorate_config: { postgres: { settings: { work_mem: "plenty" } } } };
     assert.notEqual((await controller.tryPlaybook(`--limit quorate_nodes -e '${JSON.stringify(invalid)}'`)).code, 0);
     for (const host of cluster.nodes.values()) await host.run("! grep plenty /etc/quorate/quorate.yaml");
+    assert.notEqual((await controller.tryPlaybook(`-e '{"quorate_config": {"policy": "plenty"}}'`)).code, 0);
+    for (const host of cluster.hosts) await host.run("! grep plenty /etc/quorate/quorate.yaml");
     assert.deepEqual(await pids(cluster), before);
   },
 };
@@ -95,6 +97,57 @@ export const restarted: Scenario = {
     await cluster.expectNoClientErrors(() => cluster.controller.playbook());
     const query = "select current_setting('max_connections'), current_setting('archive_mode')";
     for (const id of cluster.nodes.keys()) assert.equal(await cluster.sql(id, query), "150,on");
+  },
+};
+
+export const rotated: Scenario = {
+  name: "the playbook sets and rotates the passwords, and refuses an invalid one",
+  async run(cluster) {
+    const { controller } = cluster;
+    const { postmasters } = await pids(cluster);
+    await controller.expectRefusal("invalid_inventory", `-e '{"quorate_passwords": {"superuser": "two\\nlines"}}'`);
+    const host = cluster.host("n1");
+    const logsIn = async (user: string, password: string) =>
+      (await host.tryRun(`PGPASSWORD='${password}' psql -wh ${host.ip} -U ${user} -c '' postgres`)).code === 0;
+    for (const round of [1, 2]) {
+      const [before, previous = ""] = [await pids(cluster), process.env.PGPASSWORD];
+      const [superuser, replication] = [`${PASSWORD} "ü" ${round}`, `${PASSWORD}-${round}`];
+      controller.vars.quorate_passwords = { superuser, replication };
+      await cluster.expectNoClientErrors(() => controller.playbook());
+      process.env.PGPASSWORD = superuser;
+      const logins = [
+        logsIn("postgres", superuser),
+        logsIn("quorate_replication", replication),
+        logsIn("postgres", previous),
+      ];
+      assert.deepEqual(await Promise.all(logins), [true, true, false]);
+      // The first round also adds a path to quorate.yaml.
+      if (round === 2) assert.deepEqual(await pids(cluster), { ...before, postmasters });
+    }
+    await cluster.host("n3").run("test ! -e /etc/quorate/secrets/postgres.superuser");
+  },
+};
+
+export const packageUpgraded: Scenario = {
+  name: "upgrading the package, by hand on a standby and then with the playbook, restarts no PostgreSQL",
+  async run(cluster) {
+    const [before, { term, followers }] = [await pids(cluster), await cluster.leader()];
+    const startTimes = () =>
+      Promise.all(["n1", "n2"].map((id) => cluster.sql(id, "select pg_postmaster_start_time()::text")));
+    const started = await startTimes();
+    const standby = cluster.host(followers[0] ?? "");
+    await standby.upload(await cluster.packages.second(), "/root/new.deb");
+    await standby.run("apt-get install -y /root/new.deb && systemctl restart quorate");
+    await cluster.healthy();
+    assert.deepEqual([await runsInstalledPackage(standby), await startTimes()], [true, started]);
+    await cluster.controller.usePackage(await cluster.packages.second());
+    await cluster.controller.playbook();
+    for (const host of cluster.nodes.values())
+      assert.deepEqual([await packageRevision(host), await runsInstalledPackage(host)], ["2", true]);
+    assert.deepEqual(
+      [await startTimes(), (await pids(cluster)).postmasters, (await cluster.leader()).term],
+      [started, before.postmasters, term],
+    );
   },
 };
 

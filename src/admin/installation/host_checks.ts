@@ -100,7 +100,7 @@ export async function checkPorts(
 }
 
 /** Returns the postmaster's PID, and whether the cluster is as initdb left it. 16384 is FirstNormalObjectId. */
-const INSPECT_SQL = `SELECT split_part(pg_read_file('postmaster.pid'), chr(10), 1), NOT (pg_is_in_recovery()
+export const INSPECT_SQL = `SELECT split_part(pg_read_file('postmaster.pid'), chr(10), 1), NOT (pg_is_in_recovery()
   OR EXISTS (SELECT FROM pg_database WHERE oid >= 16384) OR EXISTS (SELECT FROM pg_roles WHERE oid >= 16384)
   OR EXISTS (SELECT FROM pg_class WHERE oid >= 16384) OR EXISTS (SELECT FROM pg_proc WHERE oid >= 16384)
   OR EXISTS (SELECT FROM pg_largeobject_metadata) OR EXISTS (SELECT FROM pg_replication_slots)

@@ -6,6 +6,8 @@ quorate_package_checksum: ""
 quorate_postgresql_extra_packages: []
 quorate_config: {}
 quorate_node_config: {}
+quorate_disable_postgresql: false
+quorate_passwords: {}
 quorate_backup_secrets: {}
 quorate_restore_from_secrets: {}
 quorate_restore_to: ""

@@ -89,6 +89,8 @@ def notes_of(status):
             notes.append("%s: %s" % (name, each["why_not"]))
         if each.get("pending_restart"):
             notes.append("%s: a restart is pending. Hint: run the playbook again" % name)
+        for held in each.get("held_settings") or []:
+            notes.append("{0} is running with {name} = {runs} instead of the configured {wanted}: {why}".format(name, **held))
         for problem in each.get("troubles") or each.get("problems") or []:
             notes.append("%s: %s. Hint: %s" % (name, problem["text"], problem["next"]))
     return notes

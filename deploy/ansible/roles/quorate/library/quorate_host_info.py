@@ -34,6 +34,8 @@ options:
       postgresql_data_dir: {description: The node's postgres.data_dir. Empty for the default., required: true}
       postgresql_port: {description: The node's postgres.port., type: int, required: true}
       postgresql_packages: {description: Packages of a data node., type: list, elements: str, required: true}
+      disable_postgresql: {description: Accept an empty PostgreSQL service on the port., type: bool, required: true}
+      managed_roles: {description: The keys of quorate_passwords., type: list, elements: str, required: true}
       repository_paths: {description: Directories of backup repositories., type: list, elements: str, required: true}
   require_current: {description: Fail if a package is outdated or a process is stale., type: bool, default: false}
 """
@@ -46,6 +48,12 @@ CERTIFICATE = r"-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----"
 PROXY_CONFIGS = ("/etc/haproxy/haproxy.cfg", "/etc/keepalived/keepalived.conf")
 NPM_PREFIXES = ("/usr", "/usr/local")
 SIDECAR, AGENT, PGBOUNCER = "quorate.service", "quorate-pooler.service", "pgbouncer.service"
+# As in quorate setup, which is not installed yet: the postmaster's PID, and whether the cluster is as initdb left it.
+INSPECT_SQL = """SELECT split_part(pg_read_file('postmaster.pid'), chr(10), 1), NOT (pg_is_in_recovery()
+  OR EXISTS (SELECT FROM pg_database WHERE oid >= 16384) OR EXISTS (SELECT FROM pg_roles WHERE oid >= 16384)
+  OR EXISTS (SELECT FROM pg_class WHERE oid >= 16384) OR EXISTS (SELECT FROM pg_proc WHERE oid >= 16384)
+  OR EXISTS (SELECT FROM pg_largeobject_metadata) OR EXISTS (SELECT FROM pg_replication_slots)
+  OR EXISTS (SELECT FROM pg_stat_activity WHERE client_port IS NOT NULL AND pid <> pg_backend_pid()))"""
 
 
 def read(path):
@@ -101,6 +109,7 @@ class Host:
         self.port = self.params["postgresql_port"]
         self.bin_dir = self.path(self.params["postgresql_bin_dir"])
         self.units = {name: self.unit(name) for name in self.unit_names()}
+        self.service_to_disable = ""
 
     @staticmethod
     def path(value):
@@ -189,7 +198,9 @@ class Host:
         quorate = self.module.get_bin_path("quorate")
         if quorate is None:
             self.refuse("unknown_installation", "%s exists, but quorate is not in PATH. Hint: install the package." % CONFIG)
-        code, out, err = self.module.run_command([quorate, "config", "check", CONFIG, "--json"])
+        # These replace the password files, of which a witness has only one.
+        unused = {"QUORATE_SUPERUSER_PASSWORD": "unused", "QUORATE_REPLICATION_PASSWORD": "unused"}
+        code, out, err = self.module.run_command([quorate, "config", "check", CONFIG, "--json"], environ_update=unused)
         installed = json.loads(out) if out.strip() else {}
         paths = [problem["path"] for problem in installed.get("problems", [])]
         # An expired or missing certificate must not prevent its own replacement. The state confirms the directory.
@@ -217,17 +228,38 @@ class Host:
             "tls": True,
         }
 
+    def empty_service(self):
+        """The unit of the server on the port, if that has no databases, tables, roles or clients."""
+        psql = self.module.get_bin_path("psql", opt_dirs=[self.bin_dir])
+        # Only the distribution's socket directory: any user could have created a socket in /tmp.
+        server = "host=/var/run/postgresql port=%d dbname=postgres connect_timeout=10 options=-csearch_path=" % self.port
+        row = psql and self.output("runuser", "-u", "postgres", "--", psql, "-XAtw", "-c", INSPECT_SQL, server)
+        listed = self.output("systemctl", "list-units", "--type=service", "--state=running", "--plain", "--no-legend", "postgresql*")
+        units = re.findall(r"(?m)^postgresql\S*", listed or "")
+        return next((unit for unit in units if row == self.unit(unit)["MainPID"] + "|t"), "")
+
     def check_port(self):
         hint = (
             "Hint: to keep its data, convert it (docs/installation/existing-cluster.md). Otherwise run "
             "systemctl disable --now postgresql, or set postgres.port in quorate_config."
         )
         if is_listening(self.port):
-            self.refuse("port_in_use", "another server is listening on port %d. %s" % (self.port, hint))
+            self.service_to_disable = self.empty_service()
+            if not self.service_to_disable:
+                self.refuse("port_in_use", "another server is listening on port %d. %s" % (self.port, hint))
+            if not self.params["disable_postgresql"]:
+                self.refuse(
+                    "port_in_use",
+                    "port %d is already in use by %s, an empty PostgreSQL cluster. Hint: set quorate_disable_postgresql to "
+                    "stop and mask that service; its files are kept." % (self.port, self.service_to_disable),
+                )
         if not self.module.get_bin_path("pg_lsclusters") or self.unit("postgresql.service")["UnitFileState"] != "enabled":
             return
         for line in self.module.run_command(["pg_lsclusters", "--no-header"], check_rc=True)[1].splitlines():
             version, name, port = line.split()[:3]
+            unit = "postgresql@%s-%s.service" % (version, name)
+            if unit == self.service_to_disable or self.unit(unit)["UnitFileState"] == "masked":
+                continue
             start = read("/etc/postgresql/%s/%s/start.conf" % (version, name))
             if port == str(self.port) and not re.search(r"^\s*(manual|disabled)", start, re.M):
                 self.refuse("port_in_use", "PostgreSQL cluster %s/%s starts on port %s at boot. %s" % (version, name, port, hint))
@@ -287,6 +319,12 @@ class Host:
                 "(docs/connecting/pgbouncer.md#existing-database-entries).",
             )
 
+    def pending_passwords(self):
+        """The roles whose file differs from the password in effect, which the sidecar stores once the leader has set it."""
+        roles = self.params["managed_roles"] if self.name and not self.is_witness else []
+        stored = json.loads(roles and extract(self.data_dir + "/state/credentials.json", r"(?s)\A.+") or "{}")
+        return [role for role in roles if stored.get(role + "Password") != read("/etc/quorate/secrets/postgres." + role)]
+
     def describe(self):
         config = read(CONFIG)
         directories = {"/etc/quorate", self.params["pooler_dir"] or "/etc/quorate"}
@@ -308,15 +346,18 @@ class Host:
             "foreign_proxy_configs": [path for path in PROXY_CONFIGS if is_foreign_proxy_config(path)],
             "disabled_units": [name for name, unit in self.units.items() if unit["UnitFileState"] == "disabled"],
             "npm": self.npm(),
+            "service_to_disable": self.service_to_disable,
+            "pending_passwords": self.pending_passwords(),
         }
 
 
 def main():
     strings = "cluster node data_dir pooler_dir staged_package postgresql_version postgresql_bin_dir postgresql_data_dir"
     spec = {name: {"required": True} for name in strings.split()}
-    spec["witness"] = {"type": "bool", "required": True}
+    for name in ("witness", "disable_postgresql"):
+        spec[name] = {"type": "bool", "required": True}
     spec["postgresql_port"] = {"type": "int", "required": True}
-    for name in ("postgresql_packages", "repository_paths"):
+    for name in ("postgresql_packages", "repository_paths", "managed_roles"):
         spec[name] = {"type": "list", "elements": "str", "required": True}
     module = AnsibleModule(
         argument_spec={

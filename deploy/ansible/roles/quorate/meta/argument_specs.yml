@@ -42,6 +42,18 @@ argument_specs:
           - C(host) defaults to C(ansible_host), or else to the inventory name.
         type: dict
         default: {}
+      quorate_disable_postgresql:
+        description:
+          - Stop and mask an empty PostgreSQL service on a new node's port, such as Debian's cluster C(main). Its files are kept.
+          - A server that has databases, tables, roles or clients is refused.
+        type: bool
+        default: false
+      quorate_passwords:
+        description:
+          - Passwords under the keys C(superuser) and C(replication). Encrypt them with Ansible Vault.
+          - A changed password is applied without restarting PostgreSQL. An omitted one is generated at bootstrap, or stays as it is.
+        type: dict
+        default: {}
       quorate_backup_secrets:
         description:
           - Contents of the files that C(backup) in I(quorate_config) needs. Encrypt them with Ansible Vault.

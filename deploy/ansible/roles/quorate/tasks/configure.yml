@@ -36,9 +36,9 @@
   ansible.builtin.include_tasks: certificate.yml
   when: not quorate_host.sidecar.running and not quorate_started | default(false)
 
-- name: Install the secrets of a new node's repositories
-  ansible.builtin.include_tasks: backup_files.yml
-  when: quorate_has_postgresql and quorate_secret_files | length > 0 and not quorate_host.sidecar.running
+- name: Install the secrets of a new node
+  ansible.builtin.include_tasks: secrets.yml
+  when: quorate_host_secret_files | length > 0 and not quorate_host.sidecar.running
 
 - name: Validate and write quorate.yaml
   ansible.builtin.copy:

@@ -21,6 +21,10 @@
       - (quorate_backup_secrets | list + quorate_restore_from_secrets | list) | reject('in', quorate_secret_keys) | list | length == 0
       - quorate_backup_secrets | length == 0 or 'backup' in quorate_config
       - quorate_restore_from_secrets | length == 0 or 'restore_from' in quorate_config
+      - quorate_passwords | reject('in', quorate_password_keys) | list | length == 0
+      # Each password is one line of text. Converting to JSON decrypts values from Ansible Vault.
+      - (quorate_passwords | to_json | from_json).values() | select('string') | select | map('urlencode')
+        | reject('search', '%0[0AD]') | list | length == quorate_passwords | length
       - quorate_restore_to == '' or quorate_repositories | length > 0
       - quorate_tls_days | int > quorate_tls_renew_days | int
       - quorate_pooler_options | select('search', '[ "]') | list | length == 0

@@ -9,6 +9,14 @@
       ansible.builtin.include_tasks: proxy_checks.yml
       when: quorate_is_haproxy or quorate_has_virtual_ip
 
+    # Directly after the inspection, which has found it empty.
+    - name: Stop and mask the empty PostgreSQL service on the node's port
+      ansible.builtin.systemd:
+        name: "{{ quorate_host.service_to_disable }}"
+        state: stopped
+        masked: true
+      when: quorate_host.service_to_disable != ''
+
     - name: Prepare the certificates and the package
       ansible.builtin.import_tasks: prepare.yml
 

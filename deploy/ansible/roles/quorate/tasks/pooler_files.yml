@@ -18,6 +18,8 @@
     group: "{{ quorate_user }}"
     mode: "0640"
     backup: "{{ not quorate_host.managed }}"
+    # This only loads the file. `config check` would also need a node's certificate and passwords.
+    validate: /usr/bin/quorate uri --driver libpq --pgbouncer localhost:6432 --user any --config %s
   diff: "{{ ansible_diff_mode and quorate_config_diff }}"
 
 - name: Set the agent's options

@@ -35,6 +35,6 @@
   ansible.builtin.include_tasks: certificate.yml
   when: quorate_is_node and quorate_host.sidecar.running
 
-- name: Update the secrets of a running node's repositories
-  ansible.builtin.include_tasks: backup_files.yml
-  when: quorate_has_postgresql and quorate_secret_files | length > 0 and quorate_host.sidecar.running
+- name: Update the secrets of a running node
+  ansible.builtin.include_tasks: secrets.yml
+  when: quorate_host_secret_files | length > 0 and quorate_host.sidecar.running

@@ -50,6 +50,16 @@
   run_once: true # noqa: run-once[task]
   when: quorate_cluster_settings and quorate_play_nodes == quorate_node_hosts and not ansible_check_mode
 
+# Only the leader applies a password, so this fails if --limit excludes it from a change.
+- name: Wait until the passwords are in effect
+  quorate_host_info:
+    inventory: "{{ quorate_host_query }}"
+  register: quorate_rotated
+  until: quorate_rotated is failed or quorate_rotated.pending_passwords | length == 0
+  retries: "{{ quorate_health_timeout | int // 3 + 1 }}"
+  delay: 2
+  when: quorate_has_postgresql and quorate_passwords | length > 0 and not ansible_check_mode
+
 - name: Enable the services
   ansible.builtin.systemd:
     name: "{{ item }}"

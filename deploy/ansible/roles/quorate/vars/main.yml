@@ -105,6 +105,10 @@ quorate_extra_packages: >-
 quorate_secrets:
   backup: "{{ quorate_backup_secrets }}"
   restore_from: "{{ quorate_restore_from_secrets }}"
+  postgres: "{{ quorate_passwords }}"
+quorate_password_keys:
+  superuser: superuser.password_file
+  replication: replication.password_file
 # The key in a repository's section that names the file of each secret.
 quorate_secret_keys:
   s3_key: repository.s3.key_file
@@ -114,14 +118,17 @@ quorate_secret_keys:
   config: config_file
 # File names such as backup.passphrase.
 quorate_secret_files: >-
-  {{ (['backup'] | product(quorate_backup_secrets) | list + ['restore_from'] | product(quorate_restore_from_secrets) | list)
-     | map('join', '.') | list }}
+  {{ (['backup'] | product(quorate_backup_secrets) | list + ['restore_from'] | product(quorate_restore_from_secrets) | list
+      + ['postgres'] | product(quorate_passwords) | list) | map('join', '.') | list }}
+quorate_host_secret_files: >-
+  {{ quorate_secret_files if quorate_has_postgresql
+     else quorate_secret_files | select('eq', 'postgres.replication') | list if quorate_is_node else [] }}
 quorate_secret_paths: >-
   {%- set sections = {} -%}
   {%- for file in quorate_secret_files -%}
   {%- set section, name = file.split('.') -%}
   {%- set entry = namespace(value='/etc/quorate/secrets/' ~ file) -%}
-  {%- for key in (section ~ '.' ~ quorate_secret_keys[name]).split('.') | reverse -%}
+  {%- for key in (section ~ '.' ~ (quorate_secret_keys | combine(quorate_password_keys))[name]).split('.') | reverse -%}
   {%- set entry.value = {key: entry.value} -%}
   {%- endfor -%}
   {%- set _ = sections.update(sections | combine(entry.value, recursive=true)) -%}
@@ -142,6 +149,8 @@ quorate_host_query:
   postgresql_data_dir: "{{ quorate_merged_config.postgres.data_dir | default('') }}"
   postgresql_port: "{{ quorate_merged_config.postgres.port | default(5432) }}"
   postgresql_packages: "{{ quorate_versioned_packages + quorate_extra_packages }}"
+  disable_postgresql: "{{ quorate_disable_postgresql }}"
+  managed_roles: "{{ quorate_passwords | list }}"
   repository_paths: "{{ quorate_repositories | map(attribute='repository.path', default='') | select | list }}"
 
 # The text of quorate.yaml in the directory quorate_dir. Converting to JSON first decrypts values from Ansible Vault.

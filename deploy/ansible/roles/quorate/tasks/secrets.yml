@@ -1,13 +1,13 @@
 ---
 # The sidecar reads these files as postgres, and notices a change without a reload.
-- name: Create the directory for the secrets of the repositories
+- name: Create the directory for the secrets
   ansible.builtin.file:
     path: /etc/quorate/secrets
     state: directory
     group: postgres
     mode: "0750"
 
-- name: Write the secrets of the repositories
+- name: Write the secrets
   ansible.builtin.copy:
     content: "{{ quorate_secrets[item.partition('.')[0]][item.partition('.')[2]] | string }}"
     dest: /etc/quorate/secrets/{{ item }}
@@ -15,6 +15,6 @@
     mode: "0640"
     # Without the previous passphrase, the existing backups cannot be read.
     backup: "{{ item.endswith(('.passphrase', '.config')) }}"
-  loop: "{{ quorate_secret_files }}"
+  loop: "{{ quorate_host_secret_files }}"
   no_log: true
   diff: false
