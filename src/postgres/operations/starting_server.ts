@@ -80,6 +80,18 @@ export class StartingServer {
     return this.replayed;
   }
 
+  /** Whether about this much WAL follows the redo point. The start itself reports an unreadable file. */
+  async mustReplay(bytes: bigint): Promise<boolean> {
+    try {
+      const { redoLsn, checkpointTimeline } = await readControlData(this.dataDir);
+      const files = await WalFiles.of(this.dataDir, { timeline: checkpointTimeline, lsn: redoLsn });
+      const end = redoLsn + bytes;
+      return files !== null && (await files.header(end - (end % files.segmentBytes) + files.segmentBytes)) !== null;
+    } catch {
+      return false;
+    }
+  }
+
   /** Returns null unless the files show that PostgreSQL can become consistent with this WAL. */
   async readWal(): Promise<WalOnDisk | null> {
     const { dataDir } = this;

@@ -8,6 +8,9 @@ import { RMGR, splitRecord } from "../lost/record_formats.js";
 import { applyWalRecord, messageText, NO_RULESETS, parseStoredRulesets } from "./ruleset_tracker.js";
 import { TABLE_PREFIX } from "./wal_message.js";
 
+const SEARCH_BYTES = 2 ** 22;
+const SEARCH_LIMIT_BYTES = 2n ** 27n;
+
 /** Returns null unless the WAL proves them: it has a ruleset message, and the table has not changed since. */
 export async function readRulesetsInWal(
   files: WalFiles,
@@ -15,7 +18,7 @@ export async function readRulesetsInWal(
   major: number,
 ): Promise<readonly RulesetRecord[] | null> {
   const last = (end - 1n) / files.segmentBytes;
-  for (let count = 1n; ; count *= 4n) {
+  for (let count = await segmentsToPrefix(files, last); ; count *= 4n) {
     const first = await files.firstOfLast(count, last);
     const message = await lastMessage(files, first, end);
     if (message === null) return null;
@@ -26,6 +29,20 @@ export async function readRulesetsInWal(
     }
     if (last - first + 1n < count) return null;
   }
+}
+
+/**
+ * Guesses how many of the last segments include a message, by a text search, which is far cheaper than verifying
+ * records. A wrong guess only costs time.
+ */
+async function segmentsToPrefix(files: WalFiles, last: bigint): Promise<bigint> {
+  const part = Buffer.allocUnsafeSlow(SEARCH_BYTES);
+  for (let count = 1n; count <= last && count * files.segmentBytes <= SEARCH_LIMIT_BYTES; count++) {
+    const start = (last - count + 1n) * files.segmentBytes;
+    for (let at = start; at < start + files.segmentBytes; at += BigInt(SEARCH_BYTES))
+      if ((await files.read(at, part)).includes(TABLE_PREFIX)) return count;
+  }
+  return 1n;
 }
 
 /** Returns null if the WAL from this segment to `end` is damaged. */
