@@ -22,6 +22,7 @@ import {
   type Sender,
   sameAttempt,
 } from "../messages/nodes.js";
+import { mustServeWal } from "../proposal/wal_source.js";
 import { effectiveRulesetsOf } from "../ruleset/effective_rulesets.js";
 import type { StepContext } from "../state/step_context.js";
 import { becomeLeader, stepDown } from "../term/leadership.js";
@@ -165,7 +166,7 @@ export function replyToPendingRecruits(ctx: StepContext): void {
   const pending = ctx.volatile.pending;
   if (pending === null || pending.calls.length === 0) return;
   const local = pending.acceptsUnreplayed === true ? flushedPositionOf(ctx) : finalPositionOf(ctx);
-  if (local === null || isRecoveringAhead(ctx.state())) return;
+  if (local === null || isRecoveringAhead(ctx.state()) || mustServeWal(ctx.state())) return;
   const evidence = walEvidence(ctx.state());
   const position = formatPosition(evidence.rewindsFrom ?? local.position);
   for (const call of pending.calls) {

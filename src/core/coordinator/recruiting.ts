@@ -86,9 +86,10 @@ export function advanceRecruiting(ctx: StepContext, previous: Recruiting): void 
   if (!election.restores) concludeRecruitment(ctx, election);
 }
 
-/** A node that is replaying or rewinding may be able to lead when it has finished. */
+/** A node that is replaying or rewinding may be able to lead when it has finished, and one that offers no WAL may offer it. */
 function hasFinalReply(election: Recruiting, id: NodeId): boolean {
-  return hasReplayed(election, id) && lookUp(election.replies, id)?.rewindsFrom === undefined;
+  const reply = lookUp(election.replies, id);
+  return hasReplayed(election, id) && reply?.rewindsFrom === undefined && reply?.walFrom !== reply?.position.lsn;
 }
 
 /**

@@ -48,6 +48,8 @@ export type PostgresAction =
       readonly restartFirst?: true;
       /** With large replay lag, report the position immediately, with a `replayLsn`. `replay_ended` follows later. */
       readonly acceptsUnreplayed?: true;
+      /** If hot standby is blocked, stop PostgreSQL and send its WAL to a candidate. */
+      readonly servesWal?: true;
       /** Run without a TCP listener. A server that was started otherwise is restarted. */
       readonly withoutListener?: true;
       /** Delayed observer only: first discard the WAL outside this history, unless some of it has been replayed. */

@@ -9,6 +9,7 @@
 import { lookUp } from "../lookup.js";
 import type { PostgresAction } from "../messages/postgres.js";
 import { buildInitialRuleset } from "../proposal/decide.js";
+import { mustServeWal } from "../proposal/wal_source.js";
 import { enforcementFor } from "../quorum/enforcement.js";
 import { formatSyncStandbyNames } from "../quorum/sync_standby_names.js";
 import { effectiveRulesetsOf } from "../ruleset/effective_rulesets.js";
@@ -89,6 +90,10 @@ export function manageStandby(ctx: StepContext): void {
   if (changesUpstream(ctx)) return stopReplication(ctx);
   const restartReason = restartReasonForRecruitment(ctx);
   if (restartReason !== null) return restartFromLastRecord(ctx, restartReason);
+  if (mustServeWal(ctx.state())) {
+    ctx.setPostgres({ finalPosition: null });
+    return stopReplication(ctx, { servesWal: true });
+  }
   if (ctx.durable.givenUp === true && postgres.clientAccess === "open") {
     ctx.operate({ kind: "set_client_access", open: false }, ctx.durable.promise.term);
     return;
@@ -111,7 +116,7 @@ function restartFromLastRecord(ctx: StepContext, reason: string): void {
   stopReplication(ctx);
 }
 
-function stopReplication(ctx: StepContext): void {
+function stopReplication(ctx: StepContext, serving: { servesWal?: true } = {}): void {
   const { hadData, adopting, promise, lostWal } = ctx.durable;
   const restartOption = ctx.postgres.restartFirst ? ({ restartFirst: true } as const) : {};
   // Before the first ruleset, only a complete replay shows whether the data counts at all. Likewise, it alone
@@ -119,7 +124,7 @@ function stopReplication(ctx: StepContext): void {
   const trustsFiles = hadData && adopting == null && lostWal === undefined;
   const early = trustsFiles && !ctx.postgres.restartFirst ? ({ acceptsUnreplayed: true } as const) : {};
   const noRelaySlots = !ctx.postgres.relay.mayHaveSlots;
-  const options = { ...promotionSettings(ctx), ...listenerOption(ctx), ...restartOption, ...early };
+  const options = { ...promotionSettings(ctx), ...listenerOption(ctx), ...restartOption, ...early, ...serving };
   ctx.operate({ kind: "revoke", noRelaySlots, ...options }, promise.term);
   ctx.setPostgres({ receiver: null, streaming: false });
 }

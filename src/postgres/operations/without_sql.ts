@@ -4,8 +4,7 @@
  */
 import { setTimeout as delay } from "node:timers/promises";
 import { followerName } from "../../core/quorum/sync_standby_names.js";
-import { effectiveRulesetsOf } from "../../core/ruleset/effective_rulesets.js";
-import { memberOf, type NodeId, type RulesetRecord } from "../../core/ruleset/ruleset.js";
+import type { NodeId, RulesetRecord } from "../../core/ruleset/ruleset.js";
 import { comparePositions, formatPosition, type Position, type Term } from "../../core/wal/position.js";
 import { errorMessage } from "../../platform/errors.js";
 import { readControlData } from "../data_directory/control_data.js";
@@ -22,6 +21,7 @@ import type { StartingServer, WalOnDisk } from "./starting_server.js";
 
 /** Most starts finish within this time, and never read the WAL files. */
 const QUICK_START_MS = 400;
+const SPAWN_POLL_MS = 10;
 const RETRY_MS = 1_000;
 /** Less WAL is replayed about as fast as the files can be read. */
 const LONG_RECOVERY_BYTES = 64n * 2n ** 20n;
@@ -99,7 +99,10 @@ export class WithoutSql {
       ...(isReplayed ? {} : { replayLsn: replayLsn < position.lsn ? replayLsn : position.lsn }),
       ...(this.isDelayed ? { delayed: true } : {}),
     };
-    if (isReplayed && !this.mayLead(stopped) && (await this.serve(stopped))) return facts;
+    if (isReplayed && revocation.servesWal === true) {
+      await this.serve(stopped);
+      return facts;
+    }
     this.watch(server);
     if (!isReplayed && !this.isDelayed) this.guard(server, this.awaitReplay(server, stopped));
     // PostgreSQL accepts no replication connection either.
@@ -114,7 +117,9 @@ export class WithoutSql {
   private async readStopped(server: StartingServer, revocation: Revocation): Promise<Stopped | null> {
     if (this.stopped?.isReplayed === true && !server.isSettled) return this.stopped;
     this.stopped = null;
-    for (let ms = server === this.server ? 0 : QUICK_START_MS; await server.outlasts(ms); ms = RETRY_MS) {
+    const isSlow = server === this.server || (await server.mustReplay(LONG_RECOVERY_BYTES));
+    while (isSlow && server.pid === null && (await server.outlasts(SPAWN_POLL_MS)));
+    for (let ms = isSlow ? 0 : QUICK_START_MS; await server.outlasts(ms); ms = RETRY_MS) {
       const { pid } = server;
       // The start reports an unreadable file, with a better diagnosis.
       const wal = await server.readWal().catch(() => null);
@@ -147,15 +152,10 @@ export class WithoutSql {
     this.options.report({ kind: "replay_ended" });
   }
 
-  private mayLead({ rulesets }: Stopped): boolean {
-    const newest = effectiveRulesetsOf(rulesets ?? [])?.newest;
-    return newest === undefined || memberOf(newest, this.options.self)?.eligible === true;
-  }
-
-  /** A node that cannot lead may have the newest WAL. It stops PostgreSQL, and serves a candidate as a witness does. */
-  private async serve(stopped: Stopped): Promise<boolean> {
+  /** Stops PostgreSQL, and serves a candidate as a witness does. */
+  private async serve(stopped: Stopped): Promise<void> {
     const { serveWal, start } = this.options;
-    if (serveWal === undefined) return false;
+    if (serveWal === undefined) throw new Error("could not serve WAL: this node has no WAL sender");
     const { files, position } = stopped;
     await this.lifecycle.stopCleanly();
     const last = (position.lsn - 1n) / files.segmentBytes;
@@ -168,7 +168,6 @@ export class WithoutSql {
       read: (lsn, length) => files.read(lsn, Buffer.allocUnsafe(length)),
     });
     this.stopped = stopped;
-    return true;
   }
 
   /** Returns the server, after starting it again if `serve` has stopped it, and the end of its WAL. */

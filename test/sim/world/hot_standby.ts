@@ -1,5 +1,3 @@
-import { effectiveRulesetsOf } from "../../../src/core/ruleset/effective_rulesets.js";
-import { memberOf } from "../../../src/core/ruleset/ruleset.js";
 import type { Postgres } from "./postgres.js";
 import type { Rng } from "./prng.js";
 import { lsnOf, positionOf, rulesetsOf } from "./wal.js";
@@ -58,15 +56,14 @@ export class HotStandby {
   }
 
   /** Called when replication has stopped. Returns the fields of the report that differ without SQL. */
-  stopped() {
+  stopped(servesWal = false) {
     const { postgres } = this;
     const { flushed, machine } = postgres;
     if (!this.isWithoutSql && !this.acceptsSql) this.reportSql(machine.boot);
     this.isWithoutSql = !this.acceptsSql;
     if (this.acceptsSql || flushed === null) return null;
     const rulesets = rulesetsOf(flushed);
-    const newest = effectiveRulesetsOf(rulesets)?.newest;
-    this.servesWal = postgres.replayedAll && newest !== undefined && memberOf(newest, machine.id)?.eligible !== true;
+    this.servesWal = postgres.replayedAll && servesWal;
     return { withoutSql: true, rulesets, walFrom: BigInt(this.servesWal ? 0 : lsnOf(flushed)) } as const;
   }
 

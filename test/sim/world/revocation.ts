@@ -126,19 +126,23 @@ export abstract class RevocationOperations extends OperationQueue {
     });
   }
 
-  private stopReplication({ syncStandbyNames: names, acceptsUnreplayed, noRelaySlots }: Revocation): void {
+  private stopReplication({ syncStandbyNames: names, acceptsUnreplayed, noRelaySlots, servesWal }: Revocation): void {
     const { postgres } = this;
     postgres.replication.stopReceiving();
     if (noRelaySlots !== true) postgres.replication.relay([]);
     this.stopAwaitingReplay();
     if (names !== null) postgres.syncStandbyNames = parseSyncStandbyNames(names);
-    if (acceptsUnreplayed === true && (postgres.replaysSlowly || postgres.hotStandby.isRecovering))
+    if (
+      servesWal !== true &&
+      acceptsUnreplayed === true &&
+      (postgres.replaysSlowly || postgres.hotStandby.isRecovering)
+    )
       this.reportUnreplayed();
-    else this.whenReplayed(() => this.finish(this.revoked()));
+    else this.whenReplayed(() => this.finish(this.revoked(servesWal)));
   }
 
   /** Reports the flush position, but only the rulesets replayed so far (docs/development/protocol.md#h6). */
-  private revoked() {
+  private revoked(servesWal = false) {
     const { postgres } = this;
     return {
       kind: "revoked",
@@ -148,7 +152,7 @@ export abstract class RevocationOperations extends OperationQueue {
       clientAccess: postgres.clientAccess,
       ...postgres.walTail.reportFields,
       ...postgres.walTail.receivedMore,
-      ...postgres.hotStandby.stopped(),
+      ...postgres.hotStandby.stopped(servesWal),
       rejoinOptions: postgres.rewind.rejoinOptions(),
       ...walFromOf(postgres),
     } as const;
