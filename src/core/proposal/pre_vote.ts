@@ -23,7 +23,7 @@ import { postgresState } from "../view/postgres.js";
 import { regionEvidence } from "../view/region_evidence.js";
 import { bootstrapText, hasVote, walEvidence } from "../view/self.js";
 import { electionDelayFactor } from "../view/timeout_scaling.js";
-import { reportsNoSql } from "../view/without_sql.js";
+import { reportsNoSql, reportsRecovery } from "../view/without_sql.js";
 import { TERM_NONE } from "../wal/position.js";
 
 /**
@@ -95,28 +95,31 @@ function hasLaterLeader({ role, term, suspects }: NodeStatus, reason: Suspicion)
 
 /**
  * The ranking of coordinators, and of candidates with equal positions. Nodes rank first if they pass their health
- * probes, have free disk space and can be followed by all others. Next come readiness, the home region, priority and
- * name. All nodes use the same statuses, so they agree.
+ * probes, have free disk space and can be followed by all others. Next come readiness, the home region, hot standby,
+ * priority and name. All nodes use the same statuses, so they agree.
  */
 export const byRank = memoizeByState((state: State): ((a: NodeId, b: NodeId) => number) => {
   const { config, durable, volatile } = state;
   const local = { systemIdentifier: durable.systemIdentifier, postgres: postgresState(state) };
   const unreached = [...unreachedByMembers(state), ...pathFailures(state).map(({ node }) => node)];
   const unreachablePenalty = (id: NodeId) => FAULT_WEIGHT * unreached.filter((other) => other === id).length;
-  const ownHealth = healthScore(isProbeFailing(state) || volatile.postgres.sql !== "accepted");
+  const ownHealth = healthScore(isProbeFailing(state) || volatile.postgres.sql === "recovering");
+  const withoutSql = new Set(volatile.postgres.sql === "accepted" ? [] : [config.self]);
   // Computed now rather than in the comparator, which may be called after the state has changed.
   const readiness = new Map([
     [config.self, readinessOf(local) + diskSpaceScore(volatile.postgres) + ownHealth - unreachablePenalty(config.self)],
   ]);
   for (const [id, peer] of Object.entries(volatile.peers))
-    if (id !== config.self && isFresh(state, peer))
+    if (id !== config.self && isFresh(state, peer)) {
+      if (reportsNoSql(peer.status)) withoutSql.add(id);
       readiness.set(
         id,
         readinessOf(peer.status) +
           diskSpaceScore(peer.status) +
-          healthScore(reportsFailingProbe(peer.status) || reportsNoSql(peer.status)) -
+          healthScore(reportsFailingProbe(peer.status) || reportsRecovery(peer.status)) -
           unreachablePenalty(id),
       );
+    }
   const ready = (id: NodeId) => readiness.get(id) ?? 0;
   const newest = effectiveRulesetsOf(volatile.postgres.rulesets)?.newest;
   const rules = newest?.cohort ?? config.initial.nodes;
@@ -124,7 +127,11 @@ export const byRank = memoizeByState((state: State): ((a: NodeId, b: NodeId) => 
   const atHome = (id: NodeId) => Number(home !== undefined && regionOf(rules.find((node) => node.id === id)) === home);
   const priority = (id: NodeId) => priorityOf(rules.find((node) => node.id === id) ?? {});
   return (a, b) =>
-    ready(b) - ready(a) || atHome(b) - atHome(a) || priority(b) - priority(a) || (a < b ? -1 : a > b ? 1 : 0);
+    ready(b) - ready(a) ||
+    atHome(b) - atHome(a) ||
+    Number(withoutSql.has(a)) - Number(withoutSql.has(b)) ||
+    priority(b) - priority(a) ||
+    (a < b ? -1 : a > b ? 1 : 0);
 });
 
 /** Outweighs any difference in readiness. */

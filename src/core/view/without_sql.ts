@@ -31,6 +31,10 @@ export function reportsNoSql({ troubles = [] }: Pick<NodeStatus, "troubles">): b
   return troubles.some(({ code }) => code === WITHOUT_SQL.recovering.code || code === WITHOUT_SQL.blocked.code);
 }
 
+export function reportsRecovery({ troubles = [] }: Pick<NodeStatus, "troubles">): boolean {
+  return troubles.some(({ code }) => code === WITHOUT_SQL.recovering.code);
+}
+
 /**
  * Whether this node's vote would make the election wait for its recovery. No candidate can fetch its WAL before then, so
  * it replies after replay, and nodes that are sufficient without it elect a leader meanwhile.
