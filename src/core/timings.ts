@@ -26,7 +26,7 @@ export interface Timings extends LeaseTimings {
   readonly graceMs: number;
   /** Delay before recruiting a node whose PostgreSQL is down. Starting it takes CPU time from the other nodes. */
   readonly recruitDelayMs: number;
-  /** The same delay while a running node has replay lag, and therefore needs longer to reply. */
+  /** The same delay in a switchover, or while a running node needs longer to reply because of replay lag. */
   readonly recruitDelayWithLagMs: number;
   /** Delay between coordinators of adjacent rank, so that they do not compete. */
   readonly rankDelayMs: number;

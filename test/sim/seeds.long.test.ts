@@ -49,6 +49,8 @@ describe("runs that once violated an invariant", () => {
     ["the source of a catch-up listens during a forced removal", 660_002_039],
     ["a node without SQL reports a later ruleset for the pre-vote", 660_004_110],
     ["backups are kept after a restore attempt that the leader missed", 660_006_142],
+    ["a blocked standby without a quorum of its own serves its WAL", 660_003_995],
+    ["a blocked standby in the home region is preferred", 660_008_134],
   ] as const)("%s", { timeout: DEADLINE_MS }, ([, seed]) => {
     expect(runSeed(seed).violation).toBeNull();
   });

@@ -30,6 +30,7 @@ export function startElection(ctx: StepContext, reason: Suspicion, failedAttempt
   // The sidecar's start ID and the operation number make the attempt unique, even across restarts.
   const attempt = { node: ctx.self, nonce: `${ctx.config.sidecarStart}-${ctx.volatile.nextOp}` };
   const started = reason.term === TERM_NONE ? ctx.volatile.startedMs : ctx.nowMs;
+  const mayWait = anyNodeHasReplayLag(ctx) || canElectWithoutSelf(ctx);
   const election: Recruiting = {
     stage: "recruiting",
     term,
@@ -41,7 +42,7 @@ export function startElection(ctx: StepContext, reason: Suspicion, failedAttempt
     startedMs: ctx.nowMs,
     resendAtMs: ctx.nowMs + timings.resendIntervalMs,
     graceUntilMs: ctx.nowMs + timings.graceMs,
-    recruitLateAtMs: ctx.nowMs + (anyNodeHasReplayLag(ctx) ? timings.recruitDelayWithLagMs : timings.recruitDelayMs),
+    recruitLateAtMs: ctx.nowMs + (mayWait ? timings.recruitDelayWithLagMs : timings.recruitDelayMs),
     awaitAllUntilMs: reason.term === TERM_NONE ? started + 2 * timings.detectMs : ctx.nowMs,
     contacted: [],
     widened: false,
