@@ -1,5 +1,6 @@
 import { access, readFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
+import { deadlineAfter, pollUntil } from "../../platform/polling.js";
 import type { LocalPostgresOptions } from "../local_options.js";
 import {
   type ClientAccessOptions,
@@ -10,7 +11,9 @@ import {
 } from "../server/client_access.js";
 import { clientAccessOptions } from "../server/client_access_options.js";
 import type { Instance } from "../server/instance.js";
+import type { SqlRunner } from "../session/runner.js";
 import { socketFile } from "../session/socket_dir.js";
+import { WRITE_WAL_RECORD } from "../sql/replication.js";
 import { AcceptedHba } from "../validation/accepted_hba.js";
 import type { ServerLifecycle } from "./lifecycle.js";
 
@@ -121,4 +124,18 @@ export async function drain(options: Omit<CloseClientAccessOptions, "waitingForQ
     return new Set(rows.map(({ pid }) => pid));
   };
   await closeClientAccess({ ...options, waitingForQuorum, walsenders: "keep" });
+  await flushRemainingWal(options.session, Math.min(options.deadlineMs, AUTOVACUUM_EXIT_MS));
+}
+
+const AUTOVACUUM_EXIT_MS = 500;
+const END_AUTOVACUUM = `
+  select pg_terminate_backend(pid) from pg_stat_get_activity(null) where backend_type = 'autovacuum worker'`;
+
+/**
+ * WAL that reaches the disk after the target has caught up makes this node diverge, and costs it a rewind. It would
+ * come from autovacuum, and from the terminated transactions, since an abort does not flush.
+ */
+async function flushRemainingWal(session: SqlRunner, waitMs: number): Promise<void> {
+  await pollUntil(deadlineAfter(waitMs), 2, async () => (await session.query(END_AUTOVACUUM)).length === 0);
+  await session.query(`${WRITE_WAL_RECORD} where pg_current_wal_insert_lsn() > pg_current_wal_flush_lsn()`);
 }
