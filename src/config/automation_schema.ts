@@ -16,6 +16,11 @@ export const automatic = z.strictObject(
       "Makes the leader add and remove members, and change the policy and labels, to match this file.",
       { value: false },
     ),
+    shrink_to_single_node: key(
+      booleanKey("shrink_to_single_node"),
+      "Allows `automatic.membership` to remove all members but one.",
+      { value: false },
+    ),
     zone: key(
       booleanKey("zone"),
       "Makes each node report its own label `zone`, from `QUORATE_ZONE` or from its Kubernetes node. Requires `automatic.membership`.",

@@ -103,6 +103,7 @@ export interface AutomaticConfig {
   readonly reload: boolean;
   readonly membership: boolean;
   readonly zone: boolean;
+  readonly shrink_to_single_node?: boolean | undefined;
 }
 
 /** Names of objects in the pod's namespace. Each node's name is the name of its pod. */

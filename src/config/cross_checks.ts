@@ -93,10 +93,13 @@ function checkNodes({ source, file, nodes }: CheckInput): readonly Problem[] {
     ];
   });
   const members = membersOf(nodes).length;
-  if (members < 2) {
-    const message = `too few members for failover (${members}); list at least 2, preferably 3 or more`;
+  // A file that has lost its other nodes by mistake must not bootstrap a cluster of its own.
+  if (members < (file.single_node === true ? 1 : 2)) {
+    const message = `too few members for failover (${members}); list 3 or more, or list one and set \`single_node: true\``;
     problems.push(source.problem(["nodes"], message));
   }
+  if (members > 1 && file.single_node === true)
+    problems.push(source.problem(["single_node"], `the file lists ${members} members; remove this key`));
   return [...problems, ...tooManyNodes(source, nodes.length)];
 }
 

@@ -12,13 +12,14 @@ export interface DesiredRuleset {
   readonly members: readonly MemberSettings[];
   /** Members without the label `zone` report it themselves. */
   readonly automaticZone: boolean;
+  readonly mayShrinkToOne?: boolean | undefined;
 }
 
 /** Null without `automatic.membership`. */
 export function desiredRuleset({ automatic, policy, regions, nodes }: ClusterConfig): DesiredRuleset | null {
   if (automatic?.membership !== true) return null;
   const members = membersOf(nodes).map(({ id, labels, lead, priority }) => ({ id, labels, lead, priority }));
-  return { policy, regions, members, automaticZone: automatic.zone };
+  return { policy, regions, members, automaticZone: automatic.zone, mayShrinkToOne: automatic.shrink_to_single_node };
 }
 
 /** The canonical text. Sidecars of different versions compare it, so it must not change. */

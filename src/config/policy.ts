@@ -30,7 +30,7 @@ export function checkPolicy(input: CheckInput): PolicyCheckResult {
   // requires.
   const members = membersOf(nodes);
   const hasRejectedKeys = nodes.some(({ id }) => RULESET_KEYS.some((key) => isRejected(input, ["nodes", id, key])));
-  if (members.length < 2 || hasRejectedKeys) return { ok: false, problem: null };
+  if (members.length < (file.single_node === true ? 1 : 2) || hasRejectedKeys) return { ok: false, problem: null };
   const { policy } = read;
   const refuse = (path: Path, message: string): PolicyCheckResult => ({
     ok: false,
@@ -70,7 +70,7 @@ export function expectedRuleset(config: RulesetConfig, automaticZone = false): R
 export function policyWarnings({ source, file, nodes }: CheckInput, policy: Policy): readonly Problem[] {
   const ruleset = expectedRuleset({ policy, nodes, regions: resolveRegions(file.regions) }, file.automatic?.zone);
   // Nothing is known about this policy until the zones are.
-  if (ruleset.policy !== policy) return [];
+  if (ruleset.policy !== policy || file.single_node === true) return [];
   const { cohort: members } = ruleset;
   const warn = (message: string) => source.problem(["policy"], message);
   const policies = typeof policy === "object" && "leaders" in policy ? Object.values(policy.leaders) : [policy];

@@ -138,8 +138,13 @@ function httpPort(top: FileConfig, id: string): number | null {
   return colocated.some(({ http }) => http?.port === undefined) ? null : DEFAULT_HTTP_PORT;
 }
 
-function resolveAutomatic({ reload = false, membership = false, zone = false }: FileConfig["automatic"] = {}) {
-  return reload || membership || zone ? { reload, membership, zone } : undefined;
+function resolveAutomatic({
+  reload = false,
+  membership = false,
+  zone = false,
+  shrink_to_single_node,
+}: FileConfig["automatic"] = {}) {
+  return reload || membership || zone ? { reload, membership, zone, shrink_to_single_node } : undefined;
 }
 
 export function resolveRegions({

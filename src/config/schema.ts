@@ -323,7 +323,7 @@ export const fileSchema = z.strictObject(
       z.record(z.string(), withForm({ kind: "node" }, z.preprocess(expandHostShorthand, node)), {
         error: invalidValue("a map of nodes", "use the form { n1: { host: 10.0.0.1 }, ... }"),
       }),
-      "The nodes by name: 2 to 25, and at least three for automatic failover. A name is a letter, then letters, digits, `-`, `_` and `.`, at most 40 characters. Names must differ in more than case, `-`, `_` and `.`.",
+      "The nodes by name: 1 to 25, and at least three for automatic failover. A name is a letter, then letters, digits, `-`, `_` and `.`, at most 40 characters. Names must differ in more than case, `-`, `_` and `.`.",
       "required",
     ),
     // Validated in policy.ts, because a policy can be a string or a map, each with its own error messages.
@@ -339,6 +339,11 @@ export const fileSchema = z.strictObject(
     insecure: key(
       booleanKey("insecure"),
       "Allows sidecars to communicate without TLS, on a trusted network. Not needed if all hosts are loopback addresses.",
+      { value: false },
+    ),
+    single_node: key(
+      booleanKey("single_node"),
+      "Confirms that `nodes` has only one member, which tolerates no failure. Required for such a file, and not allowed in any other.",
       { value: false },
     ),
     founded: key(

@@ -126,6 +126,7 @@ export function configText(plan: ClusterPlan): string {
     cluster: plan.cluster,
     nodes: Object.fromEntries(nodes),
     policy: plan.policy,
+    ...(plan.nodes.length === 1 ? { single_node: true } : {}),
     ...(plan.declaredNew ? { founded: false } : {}),
     ...(plan.detect === undefined ? {} : { timings: { detect: plan.detect } }),
     ...(plan.maxRate === undefined ? {} : { rejoin: { max_rate: plan.maxRate } }),

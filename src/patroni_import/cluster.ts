@@ -130,7 +130,7 @@ function clusterWarnings(config: EffectiveConfig, { source }: DynamicSource, mem
     [
       members < 2,
       "too_few_nodes",
-      "The file is not valid until it lists the other nodes. Specify their Patroni files too, or --member NAME=HOST.",
+      "The file is not valid until it lists the other nodes. Specify their Patroni files too, or --member NAME=HOST. If there is no other node, add `single_node: true`.",
     ],
     [
       members === 2,

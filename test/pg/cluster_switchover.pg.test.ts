@@ -45,16 +45,25 @@ describe("administrative requests", () => {
   }) => {
     const cluster = shared();
     const { leader } = await cluster.untilHealthy();
-    const walWriter = await cluster.queryValue(leader, "select pid from pg_stat_activity where backend_type = 'walwriter'");
+    const walWriter = await cluster.queryValue(
+      leader,
+      "select pid from pg_stat_activity where backend_type = 'walwriter'",
+    );
     await cluster.queryValue(leader, "create table aborted (n integer)");
-    await waitFor("the WAL to be flushed", HEAL_MS, async () => (await cluster.queryValue(leader, "select pg_current_wal_insert_lsn() <= pg_current_wal_flush_lsn() + 40")) === "true");
+    await waitFor(
+      "the WAL to be flushed",
+      HEAL_MS,
+      async () =>
+        (await cluster.queryValue(leader, "select pg_current_wal_insert_lsn() <= pg_current_wal_flush_lsn() + 40")) ===
+        "true",
+    );
     process.kill(Number(walWriter), "SIGSTOP");
     const insert = "insert into aborted select generate_series(1, 1000); rollback";
     await cluster.queryValue(leader, `do $$ begin ${insert}; end $$`);
     const inserted = await cluster.queryValue(leader, "select pg_current_wal_insert_lsn()");
     const { json } = await runCommand("switchover");
     const vote = cluster.logEvents(json.leader ?? "", "recruited").at(-1);
-    const received = String(vote?.position).split(":")[1];
+    const received = String(vote?.data.position).split(":")[1];
     const after = await cluster.untilHealthy();
     expect(await cluster.queryValue(after.leader, `select '${received}'::pg_lsn >= '${inserted}'`)).toBe("true");
   });

@@ -11,6 +11,7 @@ export interface NewCluster {
 }
 
 const FOUNDED = "founded: true";
+const SINGLE_NODE = "single_node: true  # no failure is tolerated; remove this line when you add a node\n";
 
 export function configText({ cluster, nodes, dataRoot }: NewCluster): string {
   return `# Quorate configuration, the same on every host. All keys: docs/reference/configuration.md
@@ -20,7 +21,7 @@ cluster: ${scalar(cluster)}
 # After bootstrap, change the members with \`quorate join\` and \`quorate remove\`.
 nodes:
 ${nodes.map((node) => nodeLine(node, dataRoot)).join("\n")}
-
+${nodes.length === 1 ? SINGLE_NODE : ""}
 # The nodes that must have flushed a commit before it is acknowledged: majority, { at_least: 2 } or { zones: 2 }.
 # After bootstrap, change it with \`quorate policy set\`.
 policy: majority

@@ -24,10 +24,10 @@ const usage = (code: string, message: string) => new CommandFailed(EXIT.usage, c
 
 export function readNodeList({ hosts, witnesses, zones }: NodeArguments): readonly NewNode[] {
   const all = [...hosts, ...witnesses];
-  if (hosts.length < 2)
+  if (hosts.length < (witnesses.length > 0 ? 2 : 1))
     throw usage(
       "too_few_hosts",
-      `too few hosts for PostgreSQL (${hosts.length}). Hint: specify three hosts, or two and a --witness.`,
+      `too few hosts for PostgreSQL (${hosts.length}). Hint: specify three hosts, two and a --witness, or a single host.`,
     );
   if (zones.length > 0 && (zones.length !== all.length || !zones.every((zone) => ZONE.test(zone))))
     throw usage(

@@ -45,7 +45,9 @@ export async function restartNode(restartOptions: NodeRestartOptions, node: Node
   const isLeader = mostCurrentStatus(responses)?.leader === node.id;
   const pendingNote = pending.length === 0 ? "" : ` (pending: ${formatPendingSettings(pending)})`;
   context.stderr.write(`requesting a restart of PostgreSQL on ${node.id}${pendingNote}\n`);
-  if (isLeader && pending.some(requiresPrimaryFirst))
+  if (isLeader && nodeResponse.status.ruleset?.cohort.length === 1)
+    context.stderr.write(`${node.id} is the only member: the database is unavailable during the restart\n`);
+  else if (isLeader && pending.some(requiresPrimaryFirst))
     context.stderr.write(`${node.id} is the leader: to lower a parameter, it restarts without a switchover\n`);
   else if (isLeader) {
     context.stderr.write(

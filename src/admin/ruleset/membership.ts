@@ -78,6 +78,7 @@ export type MembershipAction = "join" | "remove";
 export interface MembershipChange extends Cluster {
   readonly verb: MembershipAction;
   readonly node: string;
+  readonly singleNode?: boolean | undefined;
   readonly waitMs: number;
   readonly cause: string;
 }
@@ -120,8 +121,8 @@ async function requestMembershipChange(
   change: MembershipChange,
   interrupts: Interrupts,
 ): Promise<MembershipOutcome | null> {
-  const { verb, node, waitMs, cause } = change;
-  const request = { join: [], remove: [], [verb]: [node], waitMs, cause };
+  const { verb, node, singleNode, waitMs, cause } = change;
+  const request = { join: [], remove: [], [verb]: [node], singleNode, waitMs, cause };
   const changeResponse = await requestRulesetChange(
     context,
     {
@@ -145,5 +146,6 @@ async function configUpdateHint({ config, tls }: MembershipChange): Promise<stri
     const node = status?.nodes.find((entry) => entry.id === id);
     return node === undefined ? id : `${id} (${node.host}${hasPostgres(node) ? "" : ", witness: true"})`;
   });
+  if (entries.length === 1) entries.push("with `single_node: true`");
   return `${bootstrappedHint()}${entries.length === 0 ? "" : `: ${entries.join(", ")}`}`;
 }

@@ -67,7 +67,7 @@ function shown(path: string): string {
 
 function resultJson({ dir, config, warnings, created }: InitResult): InitJson {
   const nodes = config.nodes.map(({ id, host, witness }) => ({ id, host, witness, bundle: bundleDir(dir, id) }));
-  const hasTwoMembers = config.nodes.filter(({ observer }) => !observer).length === 2;
+  const members = config.nodes.filter(({ observer }) => !observer).length;
   return {
     schema: "quorate.init/1",
     cluster: config.cluster,
@@ -77,7 +77,10 @@ function resultJson({ dir, config, warnings, created }: InitResult): InitJson {
     created: [...created],
     warnings: [
       ...warnings.map(formatProblem),
-      ...(hasTwoMembers ? ["two nodes tolerate no failure. Hint: add a third host or a witness."] : []),
+      ...(members === 1
+        ? ["a single node tolerates no failure. Hint: configure backups, and add two hosts before production use."]
+        : []),
+      ...(members === 2 ? ["two nodes tolerate no failure. Hint: add a third host or a witness."] : []),
     ],
     next_steps: nextSteps(config.file, nodes),
   };

@@ -45,6 +45,7 @@ const REMOVE = {
 Examples:
   quorate remove n3 -c quorate.yaml           remove n3, whether or not it is running; its data is not deleted
   quorate remove n3 --yes -c quorate.yaml     skip the confirmation prompt
+  quorate remove n2 --single-node             remove the last other member; no failure is tolerated afterwards
 
 A removed node no longer receives WAL; stop its sidecar. A removed leader steps down, and another member is elected.`,
   wait: "10s",
@@ -54,6 +55,7 @@ interface MembershipOptions extends CommonOptions {
   readonly wait: string;
   readonly reason: string;
   readonly yes?: boolean;
+  readonly singleNode?: boolean;
 }
 
 export function registerJoin(program: Command, context: CliContext, person = TERMINAL_OPERATOR): void {
@@ -78,7 +80,10 @@ function register(
     .option("--wait <duration>", "time to wait for the nodes that the change requires", help.wait)
     .option("--reason <text>", "reason to record in the history", DEFAULT_REASON)
     .addHelpText("after", `${help.text}${EXIT_CODES_HELP}`);
-  if (verb === "remove") command.option("-y, --yes", "skip the confirmation prompt, which appears only on a terminal");
+  if (verb === "remove")
+    command
+      .option("-y, --yes", "skip the confirmation prompt, which appears only on a terminal")
+      .option("--single-node", "accept that only one member remains, which tolerates no failure");
   // For `remove`, --node never names the node to remove: `quorate remove $EMPTY --node n1` must not remove n1.
   const nodeHelp =
     verb === "join" ? NODE_OR_CERTIFICATE_HELP : "node whose certificate to use; the request goes to the leader";
@@ -101,7 +106,7 @@ function register(
     const config = await requireConfig(context, { config: options.config, secrets: "skip" });
     const tls = await requireClientTlsForNode(context, config, options.node === node ? undefined : options.node);
     const cause = `${verb} ${node}: ${requestCause(context, options.reason)}`;
-    const request = { config, tls, verb, node, waitMs, cause };
+    const request = { config, tls, verb, node, waitMs, cause, singleNode: options.singleNode };
     const outcome = await changeMembership(context, request, options.yes === true, person);
     if (outcome === null) return context.exitWith(EXIT.interrupted);
     report(context, options, request, outcome);

@@ -215,6 +215,8 @@ export interface MemberUpdate {
 export interface MembershipRequest {
   readonly join: readonly string[];
   readonly remove: readonly string[];
+  /** The operator accepts that only one member remains. */
+  readonly singleNode?: boolean | undefined;
   /** How long to wait for the new quorum to connect and catch up, in ms. With 0 the request is refused instead. */
   readonly waitMs: number;
   /** The reason, recorded in the history. */

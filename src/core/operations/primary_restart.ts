@@ -1,6 +1,6 @@
 /**
  * Restarts the leader's PostgreSQL as a primary, in the same term, to lower `max_connections` or a related parameter
- * (docs/development/protocol.md#lowering-parameters).
+ * (docs/development/protocol.md#lowering-parameters), or because there is no other member.
  *
  * The leader keeps its lease meanwhile. Any failure after clients were rejected ends the term, and the next start is a
  * standby start with whatever values pg_control has by then.
@@ -57,7 +57,7 @@ function checkMemberVersions({ self, volatile }: StepContext, { ruleset }: Leadi
 export function beginPrimaryRestart(ctx: StepContext, restart: RestartOperation, leading: Leading): void {
   const { term, syncStandbyNames } = leading;
   const deadlineMs = Math.floor(ctx.config.timings.unservedMs * TIME_LIMIT_FRACTION);
-  ctx.logEvent("info", "restarting", "stopping the primary to restart it with lower parameters", {});
+  ctx.logEvent("info", "restarting", "stopping the primary to restart it without a switchover", {});
   const op = ctx.operate({ kind: "restart_primary", syncStandbyNames, deadlineMs }, term);
   ctx.set({ restart: { ...restart, stage: "restarting", op, untilMs: ctx.nowMs + deadlineMs } });
 }

@@ -3,7 +3,8 @@
  *
  * A follower shuts PostgreSQL down cleanly. The standby manager then treats it like any stopped server: it starts it
  * safely with the current settings and follows the leader again. The restart is refused if commits would have to wait
- * for this node. A leader switches over first, unless a parameter is to be lowered (`primary_restart.ts`).
+ * for this node. A leader switches over first, unless it is the only member or a parameter is to be lowered
+ * (`primary_restart.ts`).
  */
 
 import { RESTART_SWITCHOVER_TIMEOUT_MS } from "../limits.js";
@@ -39,11 +40,11 @@ export function onRestart(ctx: StepContext, call: string, request: RestartReques
   }
   const { force, deadlineMs, cause } = request;
   const unchecked = request.pendingOnly && !areSettingsChecked ? settingsNotChecked() : null;
-  const lowers = leading !== null && pending.some(requiresPrimaryFirst);
+  const inPlace = leading !== null && (leading.ruleset.cohort.length === 1 || pending.some(requiresPrimaryFirst));
   const refusal =
     checkPreconditions(ctx) ??
     unchecked ??
-    (lowers ? checkLowering(ctx, leading, force) : force ? null : checkAvailability(ctx));
+    (inPlace ? checkLowering(ctx, leading, force) : force ? null : checkAvailability(ctx));
   if (refusal !== null) return refuseRestart(ctx, call, refusal);
   ctx.logEvent("info", "restart_asked", `PostgreSQL restart requested: ${cause}`, { force });
   const restartRequest = {
@@ -53,7 +54,7 @@ export function onRestart(ctx: StepContext, call: string, request: RestartReques
     untilMs: ctx.nowMs + deadlineMs,
     cause,
   };
-  if (leading === null || lowers) {
+  if (leading === null || inPlace) {
     const op = ctx.background({ kind: "checkpoint" });
     return ctx.set({ restart: { ...restartRequest, stage: "flushing", led: leading?.term ?? null, op } });
   }
@@ -206,7 +207,7 @@ export function advanceRestart(ctx: StepContext): void {
       restart.call,
       makeRefusal("stopping", `${ctx.self} is shutting down`, "retry when the sidecar is running"),
     );
-  // Only a leader that lowers a parameter has started a checkpoint.
+  // Only a leader that restarts without a switchover has started a checkpoint.
   if (restart.led !== null && restart.op !== null && ctx.volatile.leading?.term !== restart.led)
     return refuseRestart(
       ctx,

@@ -10,7 +10,6 @@
  */
 
 import type { Blocked } from "../messages/nodes.js";
-import { satisfied } from "../quorum/policy.js";
 import { type RulesetViolation, validateRuleset } from "../quorum/validate_ruleset.js";
 import type { EffectiveRulesets } from "../ruleset/effective_rulesets.js";
 import { hasOwnEligibility, withSurvivingHome } from "../ruleset/home.js";
@@ -129,10 +128,10 @@ export function buildRemainingRuleset(
     ? remaining
     : remaining.map((member) => ({ ...member, eligible: !isWitness(member) }));
   const requested = withSurvivingHome({ policy: policy ?? newest.policy, cohort: members }, newest);
-  const fault = validateRemainingRuleset(requested);
+  const fault = validateRuleset(requested);
   if (fault === null) return { ok: true, ruleset: requested };
   const ruleset: Ruleset = { ...requested, policy: "majority" };
-  return policy === null && validateRemainingRuleset(ruleset) === null ? { ok: true, ruleset } : { ok: false, fault };
+  return policy === null && validateRuleset(ruleset) === null ? { ok: true, ruleset } : { ok: false, fault };
 }
 
 function noDataLeft(remaining: readonly Member[]): RulesetViolation {
@@ -143,13 +142,6 @@ function noDataLeft(remaining: readonly Member[]): RulesetViolation {
     reason: `only ${ids} would remain, and a witness stores only recent WAL: every copy of the database would be removed`,
     nextStep: "bring a data node back online, or restore a backup",
   };
-}
-
-/** A ruleset that a leader satisfies alone is normally refused, but a single remaining member has no alternative. */
-function validateRemainingRuleset(ruleset: Ruleset): RulesetViolation | null {
-  const [only, ...others] = ruleset.cohort;
-  const isLast = only !== undefined && others.length === 0;
-  return isLast && satisfied(ruleset, only.id, new Set([only.id])) ? null : validateRuleset(ruleset);
 }
 
 function blocked(reason: Blocked): Decision {

@@ -1,4 +1,7 @@
-/** Why a ruleset is invalid. Every eligible node must be able to reach a quorum, and none may be a quorum alone. */
+/**
+ * Why a ruleset is invalid. Every eligible node must be able to reach a quorum. None may be a quorum alone, unless it is
+ * the only member.
+ */
 
 import type { Path, Policy, Rule } from "../ruleset/policy.js";
 import { allowsLeader, ruleFor } from "../ruleset/policy.js";
@@ -39,7 +42,7 @@ export function validateRuleset(ruleset: Ruleset): RulesetViolation | null {
     const path = typeof policy === "object" && "leaders" in policy ? ["leaders", id] : [];
     if (!satisfied(ruleset, id, all))
       return { code: "invalid_ruleset", ...describeUnsatisfiable({ members: cohort, leader }, rule, path) };
-    if (satisfied(ruleset, id, new Set([id])))
+    if (members.length > 1 && satisfied(ruleset, id, new Set([id])))
       return { code: "not_enforceable", ...describeLeaderOnlyQuorum({ members: cohort, leader }, rule, path) };
   }
   return null;

@@ -11,6 +11,8 @@ export interface RequestedRuleset extends HomeChange {
   readonly policy: Policy | null;
   /** All members of the new ruleset. Null keeps the current members. */
   readonly targetMembers: readonly RequestedMember[] | null;
+  /** The operator accepts that only one member remains. */
+  readonly singleNode?: boolean | undefined;
   /** How long to wait for the new quorum to connect and catch up, in ms. With 0 the change is refused instead. */
   readonly waitMs: number;
   /** The reason, recorded in the history. */

@@ -41,7 +41,7 @@ export function rulesetFromStatus({ ruleset, nodes }: RulesetOutput, without?: s
 
 export function describeFaultTolerance(rules: Ruleset): string {
   const members = rules.cohort.length;
-  if (members === 1) return "the cluster has a single node: if it fails, writes stop";
+  if (members === 1) return "the cluster has a single node and tolerates no failure";
   const { copies, nodes } = faultToleranceOf(rules);
   if (nodes > 0) return `the cluster tolerates the loss of any ${nodes === 1 ? "node" : `${nodes} nodes`}`;
   if (copies >= members)

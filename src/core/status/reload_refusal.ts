@@ -20,7 +20,7 @@ export function checkReloadSafety(
   restartReason: string | null,
 ): AdminRefusal | null {
   if (status.leader !== id) return null;
-  if (restartReason !== null)
+  if (restartReason !== null && status.ruleset?.cohort.length !== 1)
     return {
       code: "starts_anew",
       missing: [],

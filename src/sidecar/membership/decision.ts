@@ -91,6 +91,16 @@ function converge(
   remove: readonly NodeId[],
   source: "files" | "config_map",
 ): Decision {
+  const isSingle = desired.members.length === 1;
+  if (isSingle && seen.ruleset.cohort.length > 1 && desired.mayShrinkToOne !== true) {
+    const next = "list the other members again, or set automatic.shrink_to_single_node";
+    return postpone(
+      "single_node_not_allowed",
+      remove,
+      "only one member would remain, which tolerates no failure",
+      next,
+    );
+  }
   const text = desiredRulesetText(desired);
   const agreeing = seen.nodes.filter((node) => isRunning(node) && node.report?.desired === text);
   const missing = desired.members.map(({ id }) => id).filter((id) => memberOf(seen.ruleset, id) === undefined);
@@ -112,7 +122,7 @@ function converge(
   let first: Blocker | null = null;
   for (const step of steps) {
     const target = targetOf(seen, desired, step);
-    if (sameRuleset(target, seen.ruleset)) continue;
+    if (sameRuleset(target, seen.ruleset) || (target.cohort.length === 1 && !isSingle)) continue;
     const unconfirmed = source === "files" ? findTooFew(target, agreeing) : null;
     const blocker = findHazard(seen, step, target, isComplete && step.settings) ?? unconfirmed;
     if (blocker === null) return { kind: "change", step, target };

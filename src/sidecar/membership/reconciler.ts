@@ -144,6 +144,7 @@ export class Reconciler {
       const change = {
         join: step.join,
         remove: step.remove,
+        singleNode: target.cohort.length === 1,
         policy: target.policy,
         regions: regionSettingsOf(target),
         members,

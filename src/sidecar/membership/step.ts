@@ -25,6 +25,7 @@ export type BlockerCode =
   | "node_catching_up"
   | "zone_unknown"
   | "invalid_ruleset"
+  | "single_node_not_allowed"
   | "writes_would_stop"
   | "failover_would_stop"
   | "no_successor"

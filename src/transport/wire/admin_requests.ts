@@ -205,6 +205,7 @@ export const changeMembershipRequest = codec(
     {
       join: listOf(nodeId, WIRE_LIMITS.members),
       remove: listOf(nodeId, WIRE_LIMITS.members),
+      singleNode: trueOrAbsent,
       waitMs: requestTimeout,
       cause: text,
     },
@@ -241,6 +242,7 @@ export const changeRulesetRequest = codec(
       homeSwitch: orAbsent(homeSwitch),
       join: listOf(nodeId, WIRE_LIMITS.members),
       remove: listOf(nodeId, WIRE_LIMITS.members),
+      singleNode: trueOrAbsent,
       dryRun: flag,
       waitMs: requestTimeout,
       cause: text,

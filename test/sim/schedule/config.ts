@@ -281,7 +281,26 @@ export function drawConfig(seed: number): SimConfig {
     withRewinds(withRestarts(withWitnesses(withLeases(withQuorumsPerLeader(withSlowReplay(drawBase(seed))))))),
   );
   const slow = withSlowMachines(withDnsOutages(withFullDisks(withAdoption(withArbitraryRulesets(older)))));
-  return withWalLoss(withRegions(withLeaderFault(withUnhealthyServers(withoutSql(slow)))));
+  const config = withWalLoss(withRegions(withLeaderFault(withUnhealthyServers(withoutSql(slow)))));
+  return config.founders === 2 && new Rng(seed, "single node").below(3) === 0 ? asSingleNode(config) : config;
+}
+
+/** One node bootstraps. Operators add the other machines, and may remove all members but one. */
+export function asSingleNode(config: SimConfig): SimConfig {
+  return {
+    ...config,
+    founders: 1,
+    policy: "majority",
+    chaosUs: 2 * config.chaosUs,
+    witnesses: config.witnesses & ~1,
+    neverLead: config.neverLead & ~1,
+    regions: [],
+    hasHome: false,
+    manualFailover: false,
+    regionLosses: [],
+    // Only another member can detect a reverted disk.
+    faults: { ...config.faults, restored: 0 },
+  };
 }
 
 export const WAL_LOSSES = ["damage", "snapshot", "unnoticed"] as const;

@@ -31,6 +31,7 @@ export function drawSchedule(config: SimConfig): Action[] {
     ...drawRegionFaults(config),
     ...drawRegionSwitch(config),
   );
+  if (config.founders === 1) actions.push(...drawGrowthAndShrinking(config));
   actions.push(...drawDeletions(config, actions));
   return actions.sort((a, b) => a.at - b.at);
 }
@@ -45,6 +46,17 @@ function drawChanges({ seed, changes, chaosUs, nodes, detectMs }: SimConfig): Ac
     draw: rng.below(2 ** 30),
     waitMs: rng.below(2) === 0 ? 0 : rng.below(4 * detectMs),
   }));
+}
+
+function drawGrowthAndShrinking({ seed, chaosUs, detectMs }: SimConfig): Action[] {
+  const rng = new Rng(seed, "growth");
+  const steps = ["grow", "grow", "grow", "shrink", "shrink", "shrink", "shrink", "grow"] as const;
+  const changes = steps.map((what, i): Action => {
+    const at = Math.floor(((i + 1) * chaosUs) / (steps.length + 1));
+    return { at, kind: "change", node: LEADER, what, draw: rng.below(2 ** 30), waitMs: 3 * detectMs };
+  });
+  // The restart loads `founded: true`.
+  return [{ at: 0, kind: "sidecar_dies", node: 0, forUs: 1_000 }, ...changes];
 }
 
 function drawFault(kind: FaultKind, rng: Rng, config: SimConfig): Action[] {

@@ -27,6 +27,7 @@ interface LedgerEntry {
   /** The number of the first ruleset written for the request. */
   number: RulesetNumber | null;
   proposed: Ruleset | null;
+  readonly singleNode: boolean;
 }
 
 /**
@@ -52,8 +53,9 @@ export class Operators {
     const desired = drawChange(world, machine, current, action);
     const homeSwitch = action.what === "home" ? nextHomeSwitch(current) : undefined;
     const change = { ...buildChangeRequest(current, desired), homeSwitch, waitMs: action.waitMs, cause: call };
-    const request = { ...change, dryRun: new Rng(action.draw, "dry").below(8) === 0 };
-    this.ledger.set(call, { outcome: "waiting", written: [], number: null, proposed: null });
+    const singleNode = world.config.founders === 1 && new Rng(action.draw, "single node").below(4) !== 0;
+    const request = { ...change, singleNode, dryRun: new Rng(action.draw, "dry").below(8) === 0 };
+    this.ledger.set(call, { outcome: "waiting", written: [], number: null, proposed: null, singleNode });
     world.mark(`change_of ${action.what}`);
     const { boot } = machine;
     machine.whenAwake(() => {
@@ -112,6 +114,13 @@ export class Operators {
     if (entry === undefined) return;
     if (entry.outcome === "refused" || entry.outcome === "planned")
       this.world.violate("ledger", `${cause} was ${entry.outcome}, but a record was written for it`);
+    const before = this.world.machineById(record.writtenBy)?.loop?.state.volatile.leading?.ruleset.cohort.length;
+    const after = record.ruleset?.cohort.length;
+    if (before === 1 && after !== undefined && after > 1) this.world.mark("single_node_grows");
+    if (after === 1 && before !== undefined && before > 1) {
+      this.world.mark("shrinks_to_single_node");
+      if (!entry.singleNode) this.world.violate("ledger", `${cause} leaves a single node without consent`);
+    }
     entry.written.push(record.state);
     entry.number ??= record.number;
     if (record.ruleset !== null) entry.proposed = record.ruleset;
@@ -134,7 +143,7 @@ function drawChange(world: World, leader: Machine, now: Ruleset, { what, draw }:
   const others = world.machines.map((m) => m.id).filter((id) => !ids.includes(id));
   const without = (id: string) => ids.filter((i) => i !== id);
   const members = (desired: readonly string[]): RulesetTarget => ({
-    policy: policyFor(rng, now.policy, desired.length),
+    policy: world.config.founders === 1 ? "majority" : policyFor(rng, now.policy, desired.length),
     targetMembers: desired.map((id) => memberOf(world, id, rng)),
   });
   const someOther = others.length === 0 ? [] : [rng.pick(others)];

@@ -101,7 +101,9 @@ export class World {
    */
   get configuredRuleset(): InitialRuleset {
     const isBootstrapped = this.config.founded && this.nowUs >= this.chaosFromUs && this.rng("told").below(2) === 0;
-    return isBootstrapped ? { ...this.initial, founded: true } : this.initial;
+    // As after `quorate setup`. Without it, a single node accepts no new member.
+    const isSingleNode = this.config.founders === 1 && this.checker.established.size > 0;
+    return isBootstrapped || isSingleNode ? { ...this.initial, founded: true } : this.initial;
   }
 
   /** The checker of the history that this machine belongs to. */

@@ -18,23 +18,43 @@ import { requestChange } from "./change.js";
 import { checkLeadershipForChange, evaluateChange, readyFollowers } from "./readiness.js";
 
 export function onChangeRuleset(ctx: StepContext, call: string, adminRequest: RulesetChangeRequest): void {
-  const { join, remove, members, policy, regions, homeSwitch, waitMs, cause } = adminRequest;
+  const { join, remove, members, policy, regions, homeSwitch, singleNode, waitMs, cause } = adminRequest;
   const present = ctx.volatile.leading?.ruleset.cohort ?? [];
   const staying = present.map(({ id }) => id).filter((id) => !remove.includes(id));
   const fault =
-    validateJoiningNames(ctx, staying, join) ?? validateMemberAttributes(ctx, [...staying, ...join], members);
+    refuseJoinWhileBootstrappingAlone(ctx, join) ??
+    validateJoiningNames(ctx, staying, join) ??
+    validateMemberAttributes(ctx, [...staying, ...join], members);
   if (fault !== null) return refuseChange(ctx, call, fault);
   const kept = staying.filter((id) => !join.includes(id));
   const again = join.filter((id) => wasWiped(ctx, present, id));
   const targetMembers = [...kept, ...join].map((id) =>
     withRequestedAttributes({ id, readmit: again.includes(id), labels: null, eligible: null, priority: null }, members),
   );
-  const request = { policy, regions, homeSwitch, targetMembers, waitMs, cause };
+  const request = { policy, regions, homeSwitch, targetMembers, singleNode, waitMs, cause };
   if (adminRequest.dryRun) return onDryRun(ctx, call, request);
   requestChange(ctx, call, request);
   const { leading } = ctx.volatile;
   if (leading?.change?.call === call)
     updateLeading(ctx, { invited: leading.invited.filter((id) => !remove.includes(id)) });
+}
+
+/**
+ * Example: n1 grows to three members, but its file still lists only n1. If n1 then lost its disk, it would bootstrap an
+ * empty cluster, and accept writes beside n2 and n3.
+ */
+function refuseJoinWhileBootstrappingAlone(
+  { config, self, volatile }: StepContext,
+  join: readonly NodeId[],
+): AdminRefusal | null {
+  const { nodes, founded } = config.initial;
+  if (volatile.leading === null || join.every((id) => id === self) || nodes.length > 1 || founded === true) return null;
+  return {
+    code: "invalid_ruleset",
+    reason: `the configuration of ${self} lists only one member, which would bootstrap a second cluster after losing its disk`,
+    missing: [],
+    nextStep: `set \`founded: true\` in the file on ${self}, run quorate reload --all, then retry`,
+  };
 }
 
 function validateMemberAttributes(

@@ -25,7 +25,7 @@ export interface ReportedAttributes extends Pick<NodeFacts, "labels" | "lead" | 
  */
 export function buildTargetRuleset(
   current: Ruleset,
-  request: Pick<RequestedRuleset, "policy" | "targetMembers" | "regions" | "homeSwitch">,
+  request: Pick<RequestedRuleset, "policy" | "targetMembers" | "regions" | "homeSwitch" | "singleNode">,
   reportedIncarnation: (id: NodeId) => Incarnation | undefined,
   facts: (id: NodeId) => ReportedAttributes | undefined = () => undefined,
 ): TargetRuleset {
@@ -54,9 +54,17 @@ export function buildTargetRuleset(
   const cohort = request.targetMembers === null ? current.cohort : members;
   const ruleset = withDesiredHome({ policy: request.policy ?? current.policy, cohort }, current, request);
   if (sameRuleset(ruleset, current)) return { ok: true, ruleset: current };
-  const fault = validateTarget(ruleset);
+  const needsConsent = cohort.length === 1 && current.cohort.length > 1 && request.singleNode !== true;
+  const fault = validateTarget(ruleset) ?? (needsConsent ? SINGLE_NODE_REFUSAL : null);
   return fault === null ? { ok: true, ruleset } : { ok: false, refusal: fault, isTransient: false };
 }
+
+const SINGLE_NODE_REFUSAL: AdminRefusal = {
+  code: "not_enforceable",
+  reason: "only one member would remain: every commit would be on a single disk, and no failure would be tolerated",
+  missing: [],
+  nextStep: "to accept that, run quorate remove with --single-node",
+};
 
 function refuseEligibleWitness(id: NodeId): TargetRuleset {
   return {

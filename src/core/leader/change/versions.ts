@@ -13,8 +13,24 @@ export function checkMemberVersions(ctx: StepContext, current: Ruleset, target: 
   return (
     checkWitnessSupport(ctx, current, target) ??
     checkRulesetSupport(ctx, current, target) ??
-    checkHomeSupport(ctx, current, target)
+    checkHomeSupport(ctx, current, target) ??
+    checkSingleNodeSupport(ctx, target)
   );
+}
+
+/** A single member acknowledges its own commits, which was introduced together with forced removals. */
+function checkSingleNodeSupport(
+  { volatile, self }: StepContext,
+  { cohort: [only, ...others] }: Ruleset,
+): AdminRefusal | null {
+  if (only === undefined || others.length > 0 || only.id === self) return null;
+  if (lookUp(volatile.peers, only.id)?.status?.knowsGivenUp === true) return null;
+  return {
+    code: "invalid_ruleset",
+    reason: `${only.id} may be running an older version of Quorate that cannot run as a single node`,
+    missing: [only.id],
+    nextStep: `upgrade or start the sidecar on ${only.id}, then retry`,
+  };
 }
 
 function checkHomeSupport({ volatile, self }: StepContext, current: Ruleset, target: Ruleset): AdminRefusal | null {

@@ -110,11 +110,15 @@ export function decideReload(cluster: ClusterView, file: ChangedFile, waitedMs: 
   // If commits are blocked, a new election costs nothing, and the file may be the fix.
   if (leader !== self.id || cluster.commitsBlocked) return { kind: "reload" };
   if (cluster.membersChanging) return MEMBERS_CHANGING;
-  if (!file.restartsPostgres) return { kind: "reload" };
+  if (!file.restartsPostgres || isSingleNode(cluster)) return { kind: "reload" };
   // The lower timeout must reach the leader first, and the other change must reach it last.
   if (file.detectMs.file < file.detectMs.running)
     return wait("conflict", "timings.detect cannot be lowered together with a change that restarts PostgreSQL");
   return decideSwitchover(cluster, file);
+}
+
+function isSingleNode({ peers }: ClusterView): boolean {
+  return !peers.some(({ member }) => member);
 }
 
 const MEMBERS_CHANGING = wait("members_changing", "the members or the policy are being changed");
@@ -182,7 +186,7 @@ export function decideRestart(
   if (cluster.membersChanging) return MEMBERS_CHANGING;
   const outdated = checkSameFile(cluster, file);
   if (outdated !== null) return outdated;
-  if (leader === self.id) {
+  if (leader === self.id && !isSingleNode(cluster)) {
     const earlier = peers.filter(({ member, restartPending }) => member && restartPending);
     if (earlier.length > 0) return wait("followers_first", `${names(earlier)} must restart first`);
     if (!peers.some(({ member, available, mayLead }) => member && available && mayLead))

@@ -11,7 +11,7 @@
       - quorate_virtual_ip_bare not in quorate_virtual_ip_addresses.values()
       - quorate_virtual_ip_bare not in groups.all | map('extract', hostvars) | map(attribute='ansible_host', default='none')
       - quorate_virtual_ip_router_id | int in range(1, 256)
-      - quorate_node_hosts | length >= 2
+      - quorate_node_hosts | length >= (1 if quorate_config.single_node | default(false) else 2)
       - quorate_format in quorate_platforms
       - quorate_package_checksum != '' or not quorate_package_is_url
       # Without quotes, YAML reads 15.10 as 15.1.

@@ -225,6 +225,7 @@ export interface ChangeCohortRequest {
   remove: string[];
   waitMs: number;
   cause: string;
+  singleNode: boolean;
 }
 
 export interface ChangeCohortResponse {
@@ -249,6 +250,7 @@ export interface ChangeRulesRequest {
   cause: string;
   regions: RegionSettings | undefined;
   homeSwitch: HomeSwitch | undefined;
+  singleNode: boolean;
 }
 
 export interface RegionSettings {
@@ -2757,7 +2759,7 @@ export const HandoverRefused: MessageFns<HandoverRefused> = {
 };
 
 function createBaseChangeCohortRequest(): ChangeCohortRequest {
-  return { envelope: undefined, join: [], remove: [], waitMs: 0, cause: "" };
+  return { envelope: undefined, join: [], remove: [], waitMs: 0, cause: "", singleNode: false };
 }
 
 export const ChangeCohortRequest: MessageFns<ChangeCohortRequest> = {
@@ -2776,6 +2778,9 @@ export const ChangeCohortRequest: MessageFns<ChangeCohortRequest> = {
     }
     if (message.cause !== "") {
       writer.uint32(42).string(message.cause);
+    }
+    if (message.singleNode !== false) {
+      writer.uint32(48).bool(message.singleNode);
     }
     return writer;
   },
@@ -2831,6 +2836,14 @@ export const ChangeCohortRequest: MessageFns<ChangeCohortRequest> = {
             }
 
             message.cause = reader.string();
+            continue;
+          }
+          case 6: {
+            if (tag !== 48) {
+              break;
+            }
+
+            message.singleNode = reader.bool();
             continue;
           }
         }
@@ -2961,6 +2974,7 @@ function createBaseChangeRulesRequest(): ChangeRulesRequest {
     cause: "",
     regions: undefined,
     homeSwitch: undefined,
+    singleNode: false,
   };
 }
 
@@ -2995,6 +3009,9 @@ export const ChangeRulesRequest: MessageFns<ChangeRulesRequest> = {
     }
     if (message.homeSwitch !== undefined) {
       HomeSwitch.encode(message.homeSwitch, writer.uint32(1130).fork()).join();
+    }
+    if (message.singleNode !== false) {
+      writer.uint32(72).bool(message.singleNode);
     }
     return writer;
   },
@@ -3090,6 +3107,14 @@ export const ChangeRulesRequest: MessageFns<ChangeRulesRequest> = {
             }
 
             message.homeSwitch = HomeSwitch.decode(reader, reader.uint32());
+            continue;
+          }
+          case 9: {
+            if (tag !== 72) {
+              break;
+            }
+
+            message.singleNode = reader.bool();
             continue;
           }
         }
