@@ -283,6 +283,7 @@ const INVALID: readonly (readonly [what: string, location: string, text: string,
     "cluster: shop\nnodes: { n1: { host: localhost } }\npolicy: majority\n",
     /too few members for failover \(1\)/,
   ],
+  ["single_node with several members", "1:1 single_node", `single_node: true\n${LOCAL}`, /remove this key/],
   [
     "two sidecars on one port",
     "4:26 nodes.n2.port",

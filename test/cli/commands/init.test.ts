@@ -25,6 +25,13 @@ async function start() {
 }
 
 describe("quorate init", () => {
+  test("one host yields a valid single-node configuration, and a warning", async () => {
+    const { init, file } = await start();
+    const run = await init("--cluster", "shop", "db1");
+    expect(initShape.parse(JSON.parse(run.stdout)).warnings).toHaveLength(1);
+    expect(await loadConfig({ file, env: {}, secrets: "skip" })).toMatchObject({ config: { nodes: [{ id: "n1" }] } });
+  });
+
   test("each bundle is a valid configuration with its node's certificate", async () => {
     const { init } = await start();
     const hosts = ["10.0.0.1", "null=db2.example.com", "v6=[fd00::3]", "--witness", "w=fd00::4"];
@@ -102,7 +109,6 @@ describe("quorate init", () => {
   });
 
   test.each([
-    ["--cluster shop 10.0.0.1", 64, "too_few_hosts"],
     ["--cluster shop 10.0.0.1 --witness 10.0.0.2", 64, "too_few_hosts"],
     ["--cluster shop db1 db2 DB1.", 64, "duplicate_host"],
     ["--cluster shop fd00::1 [fd00:0::1] db3", 64, "duplicate_host"],

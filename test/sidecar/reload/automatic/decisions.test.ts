@@ -156,6 +156,7 @@ describe("restart", () => {
   test.each([
     ["restart", view("n2", { n1: { restartPending: true }, n3: { restartPending: true } })],
     ["restart", view("n1")],
+    ["restart", view("n1", { n2: { member: false }, n3: { member: false } })],
     ["followers_first", view("n1", { n3: { restartPending: true } })],
     ["no_successor", view("n1", { n2: { mayLead: false }, n3: { mayLead: false } })],
     ["paused", view("n2", {}, { paused: true, healthy: false })],
