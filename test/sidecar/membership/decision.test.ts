@@ -71,7 +71,10 @@ describe("a single node", () => {
   const allowed = { ...file("1"), mayShrinkToOne: true };
   cases({
     grows: [{ members: "1", desired: file("123"), up: "123" }, change("23", "")],
-    "is not the result of a file alone": [{ members: "123", desired: file("1"), up: "123" }, blocked("single_node_not_allowed", "23")],
+    "is not the result of a file alone": [
+      { members: "123", desired: file("1"), up: "123" },
+      blocked("single_node_not_allowed", "23"),
+    ],
     "is the result with consent": [{ members: "123", desired: allowed, up: "123" }, change("", "23")],
     "is no step on the way to other members": [
       { members: "12", desired: file("12"), published: file("134"), up: "12", nodes: { n2: STOPPING } },
