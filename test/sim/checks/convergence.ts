@@ -1,3 +1,4 @@
+import { OBSERVERS_MAX } from "../../../src/core/limits.js";
 import type { Ruleset } from "../../../src/core/ruleset/ruleset.js";
 import { statusOf } from "../../../src/core/status/status.js";
 import type { Machine } from "../world/machine.js";
@@ -115,6 +116,9 @@ function follows(machine: Machine, leader: Machine, ruleset: Ruleset): boolean {
   const invited = [...observers, ...(leader.loop?.state.volatile.leading?.invited ?? [])];
   const wiped = ruleset.cohort.some((m) => m.id === machine.id);
   if (!isMember && !(admitObservers && (wiped || invited.includes(machine.id)))) return true;
+  const served = leader.loop?.state.volatile.leading?.served ?? [];
+  const otherObservers = served.filter(({ id }) => id !== machine.id && !ruleset.cohort.some((m) => m.id === id));
+  if (!wiped && otherObservers.length >= OBSERVERS_MAX) return true;
   const state = machine.loop?.state;
   // A node in no ruleset that promised a higher term waits for that term (docs/development/protocol.md#adding-nodes).
   const leaderTerm = leader.loop?.state.volatile.leading?.term ?? 0n;
