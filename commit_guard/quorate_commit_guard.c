@@ -76,7 +76,7 @@ keep_warnings(int *level, void **extra, GucSource source)
 	return true;
 }
 
-static struct config_enum *
+static struct config_generic *
 find_log_min_messages(void)
 {
 #if PG_VERSION_NUM >= 160000
@@ -88,24 +88,67 @@ find_log_min_messages(void)
 #endif
 
 	for (int i = 0; i < count; i++)
-		if (all[i]->vartype == PGC_ENUM && strcmp(all[i]->name, "log_min_messages") == 0)
-			return (struct config_enum *) all[i];
+		if (strcmp(all[i]->name, "log_min_messages") == 0)
+			return all[i];
 	return NULL;
 }
+
+#if PG_VERSION_NUM >= 190000
+
+/* The parameter is a list, from which its hook sets a level per process type. */
+static GucStringAssignHook assign_levels;
+
+static void
+limit_levels(void)
+{
+	for (int type = 0; type < BACKEND_NUM_TYPES; type++)
+		keep_warnings(&log_min_messages[type], NULL, PGC_S_DEFAULT);
+}
+
+static void
+assign_limited_levels(const char *value, void *extra)
+{
+	assign_levels(value, extra);
+	limit_levels();
+}
+
+static bool
+restrict_level(struct config_generic *parameter)
+{
+	if (parameter->vartype != PGC_STRING || parameter->_string.assign_hook == NULL)
+		return false;
+	assign_levels = parameter->_string.assign_hook;
+	parameter->_string.assign_hook = assign_limited_levels;
+	limit_levels();
+	return true;
+}
+
+#else
+
+static bool
+restrict_level(struct config_generic *parameter)
+{
+	struct config_enum *level = (struct config_enum *) parameter;
+
+	if (parameter->vartype != PGC_ENUM || level->variable != &log_min_messages || level->check_hook != NULL)
+		return false;
+	level->check_hook = keep_warnings;
+	keep_warnings(level->variable, NULL, PGC_S_DEFAULT);
+	keep_warnings(&level->reset_val, NULL, PGC_S_DEFAULT);
+	return true;
+}
+
+#endif
 
 void
 _PG_init(void)
 {
-	struct config_enum *level = find_log_min_messages();
+	struct config_generic *parameter = find_log_min_messages();
 
 	if (!process_shared_preload_libraries_in_progress)
 		elog(ERROR, "quorate_commit_guard must be loaded by shared_preload_libraries");
-	if (level == NULL || level->variable != &log_min_messages || level->check_hook != NULL)
+	if (parameter == NULL || !restrict_level(parameter))
 		elog(ERROR, "quorate_commit_guard could not restrict log_min_messages");
-
-	level->check_hook = keep_warnings;
-	keep_warnings(level->variable, NULL, PGC_S_DEFAULT);
-	keep_warnings(&level->reset_val, NULL, PGC_S_DEFAULT);
 
 	previous_hook = emit_log_hook;
 	emit_log_hook = on_log_message;

@@ -53,7 +53,7 @@ describe("the commit guard on one server", NEEDS_COMPILER, () => {
     ],
     ["crashes in the wait", "ResetLatch(MyLatch);", "_exit(9);", "commit_guard_failed"],
     ["ends the wait", "== SYNC_REP_WAIT_COMPLETE", "== SYNC_REP_WAITING", "commit_guard_failed"],
-    ["depends on the log level", "level->check_hook = keep_warnings;", "", "commit_guard_failed"],
+    ["depends on the log level", "*level = WARNING;", "return true;", "commit_guard_failed"],
     ["fails only on the real server", INSTALL_HOOK, "$& if (enableFsync) _exit(1);", "commit_guard_skipped"],
   ] as const)("the server starts without a module that %s", async ([, from, to, code]) => {
     await rename(await buildModule([from, to]), await privateModulePath());
