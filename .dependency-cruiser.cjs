@@ -72,7 +72,7 @@ const MAY_IMPORT = {
     "config",
     "core/lookup",
     "platform",
-    "postgres/(binaries/binaries|ident_lines|managed_settings|server/settings)",
+    "postgres/(ident_lines|managed_settings|server/settings)",
     "telemetry/redact",
   ],
   // `quorate pooler`, which controls a PgBouncer.
@@ -171,6 +171,7 @@ const CORE_LAYERS = [
 
 /** The layers of src/postgres, lowest first. The same rule applies. */
 const POSTGRES_LAYERS = [
+  ["versions"],
   ["data_directory", "ident_lines", "managed_settings", "sql"],
   ["binaries", "session"],
   ["server", "lost"],
@@ -200,7 +201,7 @@ const layerRules = (directory, layers) =>
   );
 
 /** Stateless helpers that every directory except the core may import. */
-const SHARED = "platform/(errors|format|polling)";
+const SHARED = "(platform/(errors|format|polling)|postgres/versions)";
 
 const directoryRules = Object.entries(MAY_IMPORT).map(([directory, allowed]) => ({
   name: `${directory}-imports`,

@@ -19,6 +19,7 @@ const tags = [
   { name: "wording", description: "The subject of the test is the text of a message." },
   { name: "gate", description: "A real-PostgreSQL test that runs for every change." },
   { name: "gate-newest", description: "Runs for every change on the newest PostgreSQL version." },
+  { name: "gate-tools", description: "Depends on the version, and needs client programs or headers." },
 ];
 
 type Options = NonNullable<TestProjectInlineConfiguration["test"]>;

@@ -8,6 +8,7 @@ import { type ConnectTarget, connect, disconnect } from "../src/local_cluster/cl
 import { freePorts } from "../src/local_cluster/free_ports.js";
 import { until } from "../src/local_cluster/waiting.js";
 import { chooseOsUser, chownToUser, type OsUser, spawnIdentity } from "../src/platform/os_user.js";
+import { traitsOf } from "../src/postgres/versions.js";
 import type { Bench } from "./bench.js";
 
 /**
@@ -133,7 +134,11 @@ export async function runInitdb(
 ): Promise<void> {
   await mkdir(dataDir, { mode: 0o700 });
   await chownToUser(user, dataDir);
-  const checksums = pages.checksums ? ["--data-checksums"] : binaries.major >= 18 ? ["--no-data-checksums"] : [];
+  const checksums = pages.checksums
+    ? ["--data-checksums"]
+    : traitsOf(binaries.major).checksumsByDefault
+      ? ["--no-data-checksums"]
+      : [];
   const args = ["-D", dataDir, "-U", "postgres", "-A", "trust", "-E", "UTF8", "--locale=C", "--no-instructions"];
   const all = [...args, `--wal-segsize=${pages.segmentMb}`, ...checksums];
   await run(join(binaries.binDir, "initdb"), all, { cwd: dataDir, timeout: INITDB_MS, ...spawnIdentity(user) });

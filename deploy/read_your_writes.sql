@@ -1,4 +1,4 @@
--- Read-your-writes on standbys, for PostgreSQL 15 to 18.
+-- Read-your-writes on standbys, for PostgreSQL 15 to 19.
 --
 -- Install once per database, on the primary, as a superuser or a member of pg_read_all_stats:
 --   psql -v ON_ERROR_STOP=1 -f read_your_writes.sql DATABASE

@@ -13,8 +13,8 @@ is_available() { apt-cache show "postgresql-$major" 2>/dev/null | grep -q '^Pack
 apt_install() { apt-get install -y --no-install-recommends "$@"; }
 
 case $major in
-  15 | 16 | 17 | 18) ;;
-  *) fail "the build argument POSTGRES must be 15, 16, 17 or 18." ;;
+  15 | 16 | 17 | 18 | 19) ;;
+  *) fail "the build argument POSTGRES must be 15, 16, 17, 18 or 19." ;;
 esac
 
 # LLVM is excluded because it is half of the installed size; PostgreSQL then runs without JIT.

@@ -27,7 +27,7 @@ export type SettingRefusalCode = "file_only" | "secret" | "managed" | "invalid" 
 const FILE_ONLY: readonly RegExp[] = [
   // The suffixes also cover extensions, such as basebackup_to_shell.command and basic_archive.archive_directory.
   /[._](command|program|script|library|libraries|directory|directories|filename)$/,
-  /^(dynamic_library_path|extension_control_path|jit_provider|log_file_mode|ident_file)$/,
+  /^(dynamic_library_path|extension_control_path|jit_provider|log_file_mode|ident_file|hosts_file)$/,
   // Debian's builds load extensions and their libraries from below this directory.
   /^extension_destdir$/,
   // In postgresql.conf, these names are directives that read further parameters from a file.

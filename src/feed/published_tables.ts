@@ -1,9 +1,7 @@
 /** Reads the tables, columns and row filters of publications from the catalog, as of a snapshot. */
 import { type Client, escapeLiteral } from "pg";
+import { traitsOf } from "../postgres/versions.js";
 import type { Column, Table } from "./api.js";
-
-/** The first major version that can publish generated columns. Earlier versions omit them from changes. */
-const GENERATED_COLUMNS_MIN_MAJOR = 18;
 
 export interface PublishedTable {
   readonly table: Table;
@@ -52,7 +50,7 @@ function tablesSql(publications: readonly string[], major: number): string {
                    else coalesce(a.attnum = any (i.indkey), false) end, 'generated', a.attgenerated <> '') order by a.attnum)
             from pg_catalog.pg_attribute a
            where a.attrelid = c.oid and a.attname = any (p.attnames)
-             and (a.attgenerated = '' or ${major >= GENERATED_COLUMNS_MIN_MAJOR}))::text as columns
+             and (a.attgenerated = '' or ${traitsOf(major).publishesGeneratedColumns}))::text as columns
     from pg_catalog.pg_publication_tables p
     join pg_catalog.pg_namespace n on n.nspname = p.schemaname
     join pg_catalog.pg_class c on c.relnamespace = n.oid and c.relname = p.tablename

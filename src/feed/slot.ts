@@ -1,13 +1,11 @@
 /** Manages a consumer's logical replication slot on the leader. */
 import { type Client, escapeIdentifier, escapeLiteral } from "pg";
 import { type Lsn, parseLsn } from "../core/wal/lsn.js";
+import { traitsOf } from "../postgres/versions.js";
 import { RESTART_HINT } from "./failure.js";
 import { FeedError } from "./feed_error.js";
 import type { Leader } from "./leader.js";
 import { firstRow } from "./sessions.js";
-
-/** The first major version that synchronizes logical slots to standbys. */
-const SLOT_SYNC_MIN_MAJOR = 17;
 
 /** PostgreSQL 15 has neither `failover` nor `invalidation_reason`, so these columns are read through JSON. */
 type SlotRow = {
@@ -23,7 +21,7 @@ type SlotRow = {
 };
 
 export function survivesFailover({ major }: Leader): boolean {
-  return major >= SLOT_SYNC_MIN_MAJOR;
+  return traitsOf(major).failoverSlots;
 }
 
 /** Checks the prerequisites, so that the feed fails early with a clear error. */

@@ -4,6 +4,7 @@
  */
 
 import { DISABLE_TRANSACTION_TIMEOUT } from "../feed/sessions.js";
+import { parametersFor } from "../postgres/versions.js";
 
 type Settings = Readonly<Record<string, string>>;
 
@@ -23,8 +24,7 @@ const NO_TIMEOUTS: Settings = {
 };
 
 /** A server rejects a connection that names a setting it does not have. */
-const noTimeouts = (major: number): Settings =>
-  major >= 17 ? { ...NO_TIMEOUTS, transaction_timeout: "0" } : NO_TIMEOUTS;
+const noTimeouts = (major: number): Settings => parametersFor(major, { ...NO_TIMEOUTS, transaction_timeout: "0" });
 
 /** The cluster that subscribes is read-only by default. */
 const WRITABLE: Settings = { default_transaction_read_only: "off" };

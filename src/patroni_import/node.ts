@@ -3,7 +3,6 @@ import { isAbsolute } from "node:path";
 import { APPLY_DELAY } from "../config/apply_delay.js";
 import { isLoopback, readHost } from "../config/hosts.js";
 import { DEFAULT_HTTP_PORT, DEFAULT_POSTGRES_PORT } from "../config/resolve.js";
-import { MAJOR_MIN } from "../postgres/binaries/binaries.js";
 import type { AccessKind, AccessRules } from "./access.js";
 import { displayName, type EffectiveConfig, type Key } from "./effective.js";
 import { isExcluded, translateKey } from "./keys.js";
@@ -63,15 +62,8 @@ export function translateNode(node: NodeContext, access: Readonly<Record<AccessK
   return { id, host, own, shared, verdicts: [...verdicts, ...ignored], warnings };
 }
 
-/** The binaries may be on another host, so their version is taken from the usual directory names. */
 function pathWarnings({ config, dataDir }: NodeContext): Warning[] {
   const warnings: Warning[] = [];
-  const major = /(?:postgres(?:ql)?|pgsql|\bpg)[-/@_]?(9|\d\d)/.exec(config.text("postgresql.bin_dir") ?? "")?.[1];
-  if (Number(major) < MAJOR_MIN)
-    warnings.push({
-      code: "postgres_too_old",
-      text: `postgresql.bin_dir appears to contain PostgreSQL ${major}, but Quorate needs ${MAJOR_MIN} or later. Upgrade PostgreSQL first.`,
-    });
   if (!isAbsolute(config.text("postgresql.data_dir") ?? "/"))
     warnings.push({
       code: "relative_data_dir",

@@ -4,7 +4,8 @@ import type { Policy } from "../core/ruleset/policy.js";
 import type { ClusterPaths } from "../local_cluster/cluster_dir.js";
 import { type ClusterPlan, LOW_MEMORY_SETTINGS, parsePolicy, planNodes } from "../local_cluster/plan.js";
 import { chooseOsUser } from "../platform/os_user.js";
-import { type FindBinariesOptions, findBinaries, MAJOR_MAX, MAJOR_MIN } from "../postgres/binaries/binaries.js";
+import { type FindBinariesOptions, findBinaries } from "../postgres/binaries/binaries.js";
+import { isSupported, SUPPORTED_MAJORS } from "../postgres/versions.js";
 import type { ClusterOptions } from "./api.js";
 import { findBouncer } from "./pooler.js";
 
@@ -65,9 +66,9 @@ function binarySearchOptions(postgres: number | string): FindBinariesOptions {
   if (postgres === "npm") return { sources: ["npm"] };
   if (typeof postgres === "string" && postgres.startsWith("/")) return { configured: postgres };
   const major = Number(postgres);
-  if (Number.isInteger(major) && major >= MAJOR_MIN && major <= MAJOR_MAX) return { major };
+  if (isSupported(major)) return { major };
   throw new Error(
-    `invalid value for postgres: ${postgres}. Hint: use a major version from ${MAJOR_MIN} to ${MAJOR_MAX}, ` +
+    `invalid value for postgres: ${postgres}. Hint: use a major version from ${SUPPORTED_MAJORS}, ` +
       `"system", "npm", or the absolute path of a directory with the binaries.`,
   );
 }

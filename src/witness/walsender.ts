@@ -282,14 +282,12 @@ class Connection {
  * A standby requests the history of every timeline up to the latest, including unused ones, and retries forever if one
  * is missing. A file with only a comment satisfies it (docs/development/postgres.md#trap-10).
  */
-function historyText({ history }: ServedWal, requestedTimeline: Term): string {
+function historyText({ history, serverVersion }: ServedWal, requestedTimeline: Term): string {
   const isUsed =
     requestedTimeline === history.timeline || history.ancestors.some(({ timeline }) => timeline === requestedTimeline);
   if (!isUsed) return "# no leader used this timeline\n";
-  return formatHistoryFile({
-    timeline: requestedTimeline,
-    ancestors: history.ancestors.filter(({ timeline }) => timeline < requestedTimeline),
-  });
+  const ancestors = history.ancestors.filter(({ timeline }) => timeline < requestedTimeline);
+  return formatHistoryFile({ timeline: requestedTimeline, ancestors }, Number.parseInt(serverVersion, 10));
 }
 
 function encodeInt32(value: number): Buffer {

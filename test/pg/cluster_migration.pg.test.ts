@@ -20,7 +20,7 @@ describe("quorate move", NEEDS_DUMP, () => {
   const shared = sharedCluster({ settings: { ...LOW_MEMORY_SETTINGS, wal_level: "logical" } });
 
   test("runs the procedure in docs/operations/major-upgrade.md while an application writes", {
-    tags: ["gate-newest"],
+    tags: ["gate-newest", "gate-tools"],
   }, async () => {
     const migration = await RunningMigration.begin(shared());
     const commands = documentedCommands();

@@ -1,9 +1,9 @@
 import { describe, expect, test } from "vitest";
 import { HOST, LOW_MEMORY_SETTINGS } from "../../src/local_cluster/plan.js";
 import { clusterBinaries } from "./cluster/binaries.js";
-import { HEAL_MS, type TestCluster } from "./cluster/cluster.js";
+import { HEAL_MS, TestCluster } from "./cluster/cluster.js";
 import { quorate } from "./cluster/command.js";
-import { sharedCluster } from "./cluster/scenarios.js";
+import { dedicatedCluster, sharedCluster } from "./cluster/scenarios.js";
 import { waitFor, waitForValue } from "./cluster/waiting.js";
 
 const { major } = await clusterBinaries();
@@ -167,4 +167,45 @@ describe("user-created replication slots", () => {
     await sql("drop subscription inbox");
     await cluster.untilHealthy();
   });
+});
+
+test("under wal_level = replica, failover slots wait for a quorum, and the conflict slot stays on the leader", async (context) => {
+  context.skip(major < 19, "requires PostgreSQL 19");
+  const settings = { ...LOW_MEMORY_SETTINGS, sync_replication_slots: "on", hot_standby_feedback: "on" };
+  const cluster = await dedicatedCluster(context, await TestCluster.create(3, { settings }));
+  cluster.startAll();
+  const { leader } = await cluster.untilHealthy();
+  const until = (id: string, sql: string) =>
+    waitFor(`${sql} on ${id}`, HEAL_MS, async () => (await cluster.queryValue(id, `select ${sql}`)) === "true");
+  const has = (name: string) =>
+    `exists (select from pg_replication_slots where slot_name = '${name}' and not temporary)`;
+  const read = (id: string) =>
+    cluster.queryValue(
+      id,
+      "select count(*) from pg_logical_slot_get_changes('cdc', null, null) where data ~ 'sold: INSERT'",
+    );
+  await cluster.queryValue(
+    leader,
+    "create subscription s connection 'host=/nonexistent' publication p with (connect = false, retain_dead_tuples)",
+  );
+  await until(leader, has("pg_conflict_detection"));
+  await cluster.queryValue(leader, "create table sold (n int primary key)");
+  await cluster.queryValue(leader, "select pg_create_physical_replication_slot('receiver')");
+  await cluster.queryValue(
+    leader,
+    "select pg_create_logical_replication_slot('cdc', 'test_decoding', false, false, true)",
+  );
+  await until(leader, "current_setting('synchronized_standby_slots') <> ''");
+  for (const id of cluster.others(leader))
+    await waitFor(`both slots on ${id}`, HEAL_MS, async () => {
+      await read(leader);
+      return (await cluster.queryValue(id, `select ${has("cdc")} and ${has("receiver")}`)) === "true";
+    });
+  await cluster.queryValue(leader, "insert into sold values (1)");
+
+  expect((await quorate(["switchover", "-c", cluster.home.config])).code).toBe(0);
+  const next = (await cluster.untilHealthy()).leader;
+  expect(await read(next)).toBe("1");
+  await until(next, has("pg_conflict_detection"));
+  await until(leader, `not ${has("pg_conflict_detection")}`);
 });

@@ -40,7 +40,7 @@ async function restartWith(server: StandaloneServer, setting: string): Promise<v
 const untilWorkerFails = (server: StandaloneServer) =>
   waitFor("a worker to fail", HEAL_MS, async () => {
     const errors = await server.query(
-      "select sum(apply_error_count + sync_error_count) from pg_stat_subscription_stats",
+      `select sum(apply_error_count + ${await server.copyErrorsColumn()}) from pg_stat_subscription_stats`,
     );
     return Number(errors) > 0;
   });

@@ -69,7 +69,9 @@ describe("a migration", NEEDS_DUMP, () => {
     expect(await source.query("select string_agg(distinct usename, ' ') from pg_stat_replication")).toBe(
       "quorate_move",
     );
-    expect(await target.query("select sum(sync_error_count) from pg_stat_subscription_stats")).toBe("0");
+    expect(await target.query(`select sum(${await target.copyErrorsColumn()}) from pg_stat_subscription_stats`)).toBe(
+      "0",
+    );
     expect(await recordedSourceAddress(to)).toBe(from.uri);
     const afterPasswordChange = { ...to, uri: to.uri.replace(":target@", ":changed@") };
     expect(await recordedSourceAddress(afterPasswordChange)).toBe(source.uri.replace("postgres@", "operator@"));

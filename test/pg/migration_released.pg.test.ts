@@ -50,7 +50,7 @@ const NEEDS_RELEASED = await needsReleasedCommits();
 
 describe(`a migration started by ${RELEASE}`, firstSkip(NEEDS_DUMP, NEEDS_RELEASED), () => {
   test("is upgraded, replicates schema changes, cuts over, rolls back and ends", {
-    tags: ["gate-newest"],
+    tags: ["gate-newest", "gate-tools"],
   }, async () => {
     const pair = await MigrationPair.begin();
     const { source, target } = pair;

@@ -103,7 +103,7 @@ describe("starting PostgreSQL", () => {
     });
   });
 
-  it("reads the same control data as pg_controldata", async ({ skip }) => {
+  it("reads the same control data as pg_controldata", { tags: ["gate-tools"] }, async ({ skip }) => {
     const binary = join(binaries.binDir, "pg_controldata");
     skip(!existsSync(binary), "pg_controldata is not installed");
     instance = await Instance.create(binaries);

@@ -49,7 +49,7 @@ describe("long-running queries on a follower", () => {
       async () => ((await observeStandby(follower.session)).receiveLsn ?? 0n) >= flushLsn,
     );
     const blocked = `select from pg_stat_activity where backend_type = 'startup'
-      and (wait_event like 'RecoveryConflict%' or wait_event_type = 'Lock')`;
+      and (wait_event like 'RecoveryConflict%' or wait_event_type ~ '^(Lock|Buffer)')`;
     await until("replay to be blocked", async () => (await follower.session.query(blocked)).length === 1);
   }
 
@@ -93,6 +93,31 @@ describe("long-running queries on a follower", () => {
     await expectFinalPosition();
     await expect(idle.query("select 1")).rejects.toThrow();
     expect((await bystander.query("select 1 as one")).rows).toEqual([{ one: 1 }]);
+  });
+
+  it("are terminated if a cursor pins a page that replay must clean", { tags: ["gate-newest"] }, async () => {
+    await leader.write(
+      "create table public.pinned with (autovacuum_enabled = off) as select generate_series(1, 9) as i",
+    );
+    // Removing an aborted row conflicts with no snapshot.
+    await leader.write(
+      "do $$ begin insert into public.pinned values (0); raise 'x'; exception when others then end $$",
+    );
+    await leader.write("insert into public.pinned values (10)");
+    await until("the rows to be replayed", () =>
+      follower.session.query("select from public.pinned").then(
+        ({ length }) => length === 10,
+        () => false,
+      ),
+    );
+    const idle = await openTransaction("begin; declare c cursor for table public.pinned; fetch c");
+    await leader.write("vacuum (truncate off) public.pinned");
+    await leader.write("insert into public.pinned values (11)");
+    await replayIsBlocked();
+    const startup = "select wait_event_type as type from pg_stat_activity where backend_type = 'startup'";
+    expect(await follower.session.query(startup)).toEqual([{ type: expect.stringMatching(/^Buffer/) }]);
+    await expectFinalPosition();
+    await expect(idle.query("select 1")).rejects.toThrow();
   });
 
   it("and slow dumps keep the server's timeouts, while followers and clones have their own", async () => {

@@ -3,6 +3,7 @@ import { existsSync } from "node:fs";
 import { constants } from "node:os";
 import { delimiter, join } from "node:path";
 import { promisify } from "node:util";
+import { traitsOf } from "../../postgres/versions.js";
 import { type ScramProxy, startScramProxy } from "./scram_proxy.js";
 
 export interface PsqlRun {
@@ -18,8 +19,6 @@ export interface PsqlRun {
 /** Runs psql on this process's terminal. Resolves to its exit code, or to null if psql was not found. */
 export type RunPsql = (run: PsqlRun) => Promise<number | null>;
 
-/** The first psql version that supports `require_auth`. */
-const REQUIRE_AUTH_MIN_VERSION = 16;
 /** SSL modes in which psql itself must negotiate TLS. */
 const TLS_REQUIRED_MODES = /^(require|verify-ca|verify-full)$/;
 
@@ -79,7 +78,7 @@ async function scramOnlyLogin(
   { PGSSLMODE = "" }: NodeJS.ProcessEnv,
 ): Promise<Login> {
   const variables = { PGPASSWORD: password, PGREQUIREAUTH: "scram-sha-256,none" };
-  if ((await psqlMajorVersion(binary)) >= REQUIRE_AUTH_MIN_VERSION) return { uri, variables, proxy: null };
+  if (traitsOf(await psqlMajorVersion(binary)).requireAuth) return { uri, variables, proxy: null };
   // The proxy would hide the server certificate from psql, so let psql prompt for the password instead.
   if (TLS_REQUIRED_MODES.test(PGSSLMODE)) return { uri, variables: {}, proxy: null };
   const proxy = await startScramProxy(uri);

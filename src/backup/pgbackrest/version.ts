@@ -1,15 +1,8 @@
 import type { OsUser } from "../../platform/os_user.js";
+import { traitsOf } from "../../postgres/versions.js";
 import { RepositoryError } from "../repository.js";
 import { runTool } from "../tool_process.js";
 import { PROGRAM } from "./cli.js";
-
-/** The first release 2.N that supports a major version of PostgreSQL. Annotations need 2.41 too. */
-const FIRST_RELEASE: ReadonlyMap<number, number> = new Map([
-  [15, 41],
-  [16, 46],
-  [17, 53],
-  [18, 55],
-]);
 
 /** @throws RepositoryError if pgBackRest is missing, or too old for this major version of PostgreSQL. */
 export async function checkBackrest(major: number, user: OsUser, signal: AbortSignal): Promise<void> {
@@ -20,7 +13,7 @@ export async function checkBackrest(major: number, user: OsUser, signal: AbortSi
       "backup_tool_failed",
       `pgbackrest version failed with status ${status}: ${stderr.trim()}`,
     );
-  const needed = FIRST_RELEASE.get(major) ?? Math.max(...FIRST_RELEASE.values());
+  const needed = traitsOf(major).backrestRelease;
   if (Number(first) > 2 || (Number(first) === 2 && Number(second) >= needed)) return;
   throw new RepositoryError(
     "backup_tool_too_old",

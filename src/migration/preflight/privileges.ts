@@ -2,15 +2,12 @@
  * What would keep the subscriptions from running with the least privileges.
  * docs/security/threat-model.md#online-migration
  */
+
+import { traitsOf } from "../../postgres/versions.js";
 import type { Endpoint } from "../api.js";
 import { APPLY_ROLE, REPLICATION_ROLE, roleNameTaken, roleStatus } from "../replication/migration_roles.js";
 import { USER_TABLES_SQL } from "../replication/publication.js";
-import {
-  APPLIES_AS_OWNER_FROM,
-  OWNER_CANNOT_APPLY,
-  tablesUnwritableByOwner,
-  trustedDatabases,
-} from "../replication/table_owners.js";
+import { OWNER_CANNOT_APPLY, tablesUnwritableByOwner, trustedDatabases } from "../replication/table_owners.js";
 import { firstValue, majorOf, STATE_DATABASE, withSession } from "../session.js";
 import { readState } from "../state.js";
 import { type Problem, rehearse } from "./problem.js";
@@ -34,7 +31,7 @@ export async function privilegeProblems(
   const problems: Problem[] = [];
   for (const { endpoint } of subscribers)
     problems.push(...(await rehearse(null, () => requireFreeRoleNames(endpoint))));
-  const asSuperuser = subscribers.filter(({ major }) => major < APPLIES_AS_OWNER_FROM);
+  const asSuperuser = subscribers.filter(({ major }) => !traitsOf(major).appliesAsOwner);
   const asOwner = target === null || subscribers.length > asSuperuser.length;
   const trusted = target === null ? [] : await trustedDatabases(target);
   for (const database of databases)

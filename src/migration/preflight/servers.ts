@@ -1,8 +1,9 @@
 /** Checks the settings of both servers, and the privileges of the role that migrates. */
 import type { Client } from "pg";
+import { traitsOf } from "../../postgres/versions.js";
 import type { Endpoint } from "../api.js";
 import { hasSidecar } from "../replication/leadership.js";
-import { firstValue, replicationLoginError, rowsOf, STATE_DATABASE, withSession } from "../session.js";
+import { firstValue, majorOf, replicationLoginError, rowsOf, STATE_DATABASE, withSession } from "../session.js";
 import type { Problem } from "./problem.js";
 
 /** Slots for table synchronization, in addition to one for each database. */
@@ -19,8 +20,6 @@ const ROLE = `select rolsuper::text as is_superuser, (rolsuper or rolcreatedb)::
 const STANDBYS = `
   select greatest((select count(*) from pg_catalog.pg_stat_activity a join pg_catalog.pg_stat_replication using (pid) where a.datid is null),
                   (select count(*) from pg_catalog.pg_replication_slots where slot_type = 'physical' and not temporary))::text`;
-/** The first version whose standbys can keep a logical slot. */
-const FAILOVER_SLOTS_FROM = 170_000;
 
 /** Empty: this version has no such setting. */
 async function setting(client: Client, name: string): Promise<string> {
@@ -128,8 +127,8 @@ async function replicationLogin(source: Endpoint): Promise<readonly Problem[]> {
 async function standbysOf(source: Endpoint): Promise<readonly Problem[]> {
   const standbys = Number(await withSession(source, "template1", (client) => firstValue(client, STANDBYS)));
   if (standbys === 0) return [];
-  const version = await withSession(source, "template1", (client) => setting(client, "server_version_num"));
-  if (Number(version) >= FAILOVER_SLOTS_FROM && (await hasSidecar(source))) return [];
+  const major = await withSession(source, "template1", majorOf);
+  if (traitsOf(major).failoverSlots && (await hasSidecar(source))) return [];
   return [
     note(
       "source_failover",

@@ -5,6 +5,7 @@ import { escapeLiteral } from "pg";
 import { uriWithDatabase } from "../../feed/sessions.js";
 import { connectionErrorMessage, hasCode } from "../../platform/errors.js";
 import { deadlineAfter, pollUntil } from "../../platform/polling.js";
+import { traitsOf } from "../../postgres/versions.js";
 import type { Endpoint } from "../api.js";
 import { MigrationRefused } from "../error.js";
 import { isSuperuser, majorOf, passwordOf, rejectingHosts, STATE_DATABASE, withSession } from "../session.js";
@@ -27,7 +28,7 @@ import {
   USE_PASSWORD_FILE,
 } from "./password_file.js";
 import { type Publisher, reconfigureSubscription } from "./subscription.js";
-import { APPLIES_AS_OWNER_FROM, OWNER_CANNOT_APPLY, recordTrustedDatabases } from "./table_owners.js";
+import { OWNER_CANNOT_APPLY, recordTrustedDatabases } from "./table_owners.js";
 
 export interface Link {
   readonly publisher: Endpoint;
@@ -51,7 +52,7 @@ export async function preparePublisher(link: Link): Promise<Publisher> {
   const target = publisher.kind === "target" ? publisher : subscriber;
   const accepted = link.accepted?.includes(OWNER_CANNOT_APPLY) === true ? databases : [];
   const trusted = await recordTrustedDatabases(target, publisher, accepted);
-  if ((await withSession(subscriber, STATE_DATABASE, majorOf)) >= APPLIES_AS_OWNER_FROM)
+  if (traitsOf(await withSession(subscriber, STATE_DATABASE, majorOf)).appliesAsOwner)
     for (const name of trusted)
       report(`${name}: warning: rows are applied as a superuser, because a table's owner cannot write to it`);
   await createApplyRole(subscriber);

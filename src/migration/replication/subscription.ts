@@ -4,16 +4,14 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { type Client, escapeLiteral } from "pg";
 import { uriWithDatabase } from "../../feed/sessions.js";
 import { deadlineAfter } from "../../platform/polling.js";
+import { traitsOf } from "../../postgres/versions.js";
 import { firstValue, majorOf, rowsOf } from "../session.js";
 import type { MigratedDatabase } from "../state.js";
 import { APPLY_ROLE } from "./migration_roles.js";
 import { PUBLICATION } from "./publication.js";
-import { APPLIES_AS_OWNER_FROM } from "./table_owners.js";
 
 export { majorOf };
 
-/** The first version that keeps a logical slot through a failover. */
-const KEEPS_SLOTS_FROM = 17;
 const SLOT_FREE_MS = 5_000;
 
 /** The name of the subscription, and of its slot on the publisher. */
@@ -49,8 +47,9 @@ export async function subscribe(
   // One worker applies everything in commit order: a parallel one could wait for a table that the first one alters.
   options.push("streaming = off");
   const major = await majorOf(client);
-  if (copies && publisher.major >= KEEPS_SLOTS_FROM && major >= KEEPS_SLOTS_FROM) options.push("failover = true");
-  if (major >= APPLIES_AS_OWNER_FROM) options.push(`run_as_owner = ${publisher.trusted.includes(database.name)}`);
+  if (copies && traitsOf(publisher.major).failoverSlots && traitsOf(major).failoverSlots)
+    options.push("failover = true");
+  if (traitsOf(major).appliesAsOwner) options.push(`run_as_owner = ${publisher.trusted.includes(database.name)}`);
   const connection = escapeLiteral(uriWithDatabase(publisher.uri, database.name));
   const role = await firstValue(client, "show role");
   await client.query(`set role ${APPLY_ROLE}`);
@@ -104,7 +103,8 @@ export async function tablesStillCopying(client: Client): Promise<number> {
 
 /** How often its workers have failed. @param copies whether table synchronization workers count. */
 export async function errorsOf(client: Client, database: MigratedDatabase, copies = true): Promise<number> {
-  const sql = `select apply_error_count ${copies ? "+ sync_error_count" : ""} from pg_catalog.pg_stat_subscription_stats where subname = $1`;
+  const copyErrors = copies ? traitsOf(await majorOf(client)).copyErrorsColumn : "0";
+  const sql = `select apply_error_count + ${copyErrors} from pg_catalog.pg_stat_subscription_stats where subname = $1`;
   return Number(await firstValue(client, sql, [slotOf(database)]));
 }
 
@@ -169,7 +169,7 @@ export async function unsubscribe(client: Client, database: MigratedDatabase): P
  * @param client in the database.
  */
 export async function createSlot(client: Client, database: MigratedDatabase): Promise<void> {
-  const failover = (await majorOf(client)) >= KEEPS_SLOTS_FROM ? ", false, true" : "";
+  const failover = traitsOf(await majorOf(client)).failoverSlots ? ", false, true" : "";
   await client.query(`select pg_catalog.pg_create_logical_replication_slot($1, 'pgoutput', false${failover})`, [
     slotOf(database),
   ]);

@@ -9,8 +9,6 @@ import { firstValue, type Row, rowsOf, STATE_DATABASE, withSession } from "../se
 import { readState } from "../state.js";
 import { USER_TABLES_SQL } from "./publication.js";
 
-export const APPLIES_AS_OWNER_FROM = 16;
-
 /** The code of the finding, and the value of `--accept` that trusts the owners. */
 export const OWNER_CANNOT_APPLY = "owner_cannot_apply";
 

@@ -3,9 +3,10 @@
  * and counts some of its errors in `pg_stat_subscription_stats`. Their text is only in the server log.
  */
 import type { Client } from "pg";
+import { traitsOf } from "../../postgres/versions.js";
 import { failureText, type WorkerFailure } from "../api.js";
 import { MigrationRefused } from "../error.js";
-import { firstValue } from "../session.js";
+import { firstValue, majorOf } from "../session.js";
 import type { MigratedDatabase } from "../state.js";
 import { type LogEntry, readServerLog } from "./server_log.js";
 import { slotOf } from "./subscription.js";
@@ -14,9 +15,9 @@ import { slotOf } from "./subscription.js";
  * Only the target has the table of DDL replication. `settled`: the apply worker has outlived a failed login or a first
  * change.
  */
-const STATE = `
+const stateSql = (major: number) => `
   select s.subenabled::text as enabled, 'pg_' || s.oid as origin, apply_error_count::text as apply_errors,
-         sync_error_count::text as sync_errors, w.pid::text, w.received_lsn::text as received, (a.backend_start < pg_catalog.now() - interval '1 s')::text as settled,
+         ${traitsOf(major).copyErrorsColumn}::text as sync_errors, w.pid::text, w.received_lsn::text as received, (a.backend_start < pg_catalog.now() - interval '1 s')::text as settled,
          (select remote_lsn::text from pg_catalog.pg_replication_origin_status where external_id = 'pg_' || s.oid) as applied,
          (pg_catalog.to_regclass('quorate_move.held') is not null)::text as on_target,
          array(select relname from pg_catalog.pg_subscription_rel join pg_catalog.pg_class c on c.oid = srrelid
@@ -43,9 +44,11 @@ interface State {
 }
 
 async function stateOf(client: Client, database: MigratedDatabase): Promise<State | null> {
-  const json = await firstValue(client, `select pg_catalog.to_json(state) from (${STATE}) as state`, [
-    slotOf(database),
-  ]);
+  const json = await firstValue(
+    client,
+    `select pg_catalog.to_json(state) from (${stateSql(await majorOf(client))}) as state`,
+    [slotOf(database)],
+  );
   return json === null ? null : (JSON.parse(json) as State);
 }
 

@@ -3,6 +3,8 @@
  * or comment can move the bounds of an entry. `pg_restore --list` is no substitute: it omits the SQL, and its names and
  * owners are ambiguous.
  */
+
+import { SUPPORTED_MAJORS } from "../../postgres/versions.js";
 import { MigrationRefused } from "../error.js";
 
 export interface ArchiveEntry {
@@ -87,7 +89,7 @@ export function readArchive(archive: Buffer): readonly ArchiveEntry[] {
 function unreadable(detail: string): MigrationRefused {
   return new MigrationRefused(
     `could not read the output of pg_dump. ${detail}`,
-    "use the pg_dump of PostgreSQL 15 to 18",
+    `use the pg_dump of PostgreSQL ${SUPPORTED_MAJORS}`,
     "dump_unreadable",
   );
 }

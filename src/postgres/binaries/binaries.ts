@@ -7,12 +7,10 @@ import { promisify } from "node:util";
 import { CodedError, errorMessage } from "../../platform/errors.js";
 import type { OsUser } from "../../platform/os_user.js";
 import { findInaccessibleDirectory, spawnIdentity } from "../../platform/os_user.js";
+import { isSupported, SUPPORTED_MAJORS, unsupportedText } from "../versions.js";
 import { locateNpmBinaries } from "./npm_binaries.js";
 
 const run = promisify(execFile);
-
-export const MAJOR_MIN = 15;
-export const MAJOR_MAX = 18;
 
 /** Every installation must have these binaries. Others, such as pg_rewind, are optional. */
 const REQUIRED_BINARIES = ["postgres", "initdb"];
@@ -48,7 +46,7 @@ export interface FindBinariesOptions {
   readonly major?: number | null;
 }
 
-type InspectionResult = { readonly binaries: Binaries } | { readonly problem: string };
+type InspectionResult = { readonly binaries: Binaries } | { readonly problem: string; readonly unsupported?: true };
 
 /**
  * Distribution directories are named after their version, so they take precedence over PATH if a specific version is
@@ -66,21 +64,24 @@ export async function findBinaries(options: FindBinariesOptions = {}): Promise<B
   if (options.configured) {
     const examined = await examine({ binDir: options.configured, source: "configured", user: options.user, major });
     if ("binaries" in examined) return examined.binaries;
-    throw new InvalidBinDir(examined.problem);
+    throw new InvalidBinDir(examined.problem, examined.unsupported);
   }
   const problems: string[] = [];
+  let unsupported = false;
   for (const source of options.sources ?? (major === null ? ANY_VERSION_SOURCES : SPECIFIC_VERSION_SOURCES)) {
     for (const binDir of await candidates(source, options, problems)) {
       const examined = await examine({ binDir, source, user: options.user, major });
       if ("binaries" in examined) return examined.binaries;
       problems.push(examined.problem);
+      unsupported ||= examined.unsupported === true;
     }
   }
   const detail = problems.length === 0 ? "" : ` Checked: ${problems.join("; ")}.`;
-  throw new CodedError(
+  throw new NoBinaries(
     "postgres_not_installed",
-    `could not find PostgreSQL ${major ?? `${MAJOR_MIN} to ${MAJOR_MAX}`} on the PATH, in the distribution's ` +
+    `could not find PostgreSQL ${major ?? SUPPORTED_MAJORS} on the PATH, in the distribution's ` +
       `directories or in the npm packages.${detail} Hint: ${installationHint(major)}`,
+    unsupported && major === null,
   );
 }
 
@@ -144,12 +145,12 @@ async function distributionDirs(): Promise<string[]> {
   return existing;
 }
 
-/** Returns the subdirectories whose names contain a supported major version, newest first. */
+/** Returns the subdirectories whose names contain a major version, newest first. */
 async function versionedChildren(parent: string, pattern: RegExp): Promise<string[]> {
   const names = await readdir(parent).catch(() => [] as string[]);
   return names
     .map((name) => ({ name, major: Number(pattern.exec(name)?.[1] ?? 0) }))
-    .filter(({ major }) => major >= MAJOR_MIN && major <= MAJOR_MAX)
+    .filter(({ major }) => major > 0)
     .sort((a, b) => b.major - a.major)
     .map(({ name }) => join(parent, name));
 }
@@ -180,10 +181,7 @@ async function examine({ binDir, source, user, major: requiredMajor }: ExamineOp
     };
   try {
     const { version, major } = await versionOf(join(binDir, "postgres"), user);
-    if (major < MAJOR_MIN || major > MAJOR_MAX)
-      return {
-        problem: `${binDir} contains PostgreSQL ${version}, but only ${MAJOR_MIN} to ${MAJOR_MAX} are supported`,
-      };
+    if (!isSupported(major)) return { problem: unsupportedText(binDir, version), unsupported: true };
     if (requiredMajor !== null && major !== requiredMajor)
       return { problem: `${binDir} contains PostgreSQL ${version}, but the data requires version ${requiredMajor}` };
     return { binaries: { binDir, version, major, source } };
@@ -206,15 +204,31 @@ export async function versionOf(binary: string, user?: OsUser): Promise<Pick<Bin
   return { version, major: Number.parseInt(version, 10) };
 }
 
-export class InvalidBinDir extends CodedError {
+export class NoBinaries extends CodedError {
+  /** @param unsupported the cause is a major version that Quorate does not support, not a missing installation. */
+  constructor(
+    code: string,
+    message: string,
+    readonly unsupported: boolean,
+  ) {
+    super(code, message);
+  }
+}
+
+export class InvalidBinDir extends NoBinaries {
   /** The message without its hint. */
   readonly detail: string;
 
-  constructor(problem: string) {
+  constructor(
+    readonly problem: string,
+    unsupported = false,
+  ) {
     const detail = `postgres.bin_dir: ${problem}`;
+    const wanted = unsupported ? "a supported version" : REQUIRED_BINARIES.join(" and ");
     super(
       "invalid_bin_dir",
-      `${detail}; specify the directory that contains ${REQUIRED_BINARIES.join(" and ")}, or remove the key`,
+      `${detail}; specify the directory that contains ${wanted}, or remove the key`,
+      unsupported,
     );
     this.detail = detail;
   }

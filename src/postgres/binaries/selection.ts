@@ -8,12 +8,14 @@ import { dirname, join } from "node:path";
 import type { Problem } from "../../core/messages/postgres_facts.js";
 import { errorMessage, hasCode } from "../../platform/errors.js";
 import { findPostmaster } from "../data_directory/postmaster_pid.js";
+import { isSupported, MAJOR_MIN, unsupportedText } from "../versions.js";
 import {
   type Binaries,
   type FindBinariesOptions,
   findBinaries,
   InvalidBinDir,
   isExecutable,
+  NoBinaries,
   versionOf,
 } from "./binaries.js";
 
@@ -55,6 +57,10 @@ export async function selectBinariesFor(
   major: number | null,
 ): Promise<BinarySelection> {
   const { dataDir, ...searchOptions } = options;
+  if (major !== null && !isSupported(major)) {
+    const hint = major < MAJOR_MIN ? "upgrade PostgreSQL first" : "upgrade Quorate";
+    throw new NoBinaries("postgres_not_installed", `${unsupportedText(dataDir, major)}. Hint: ${hint}.`, true);
+  }
   try {
     return { binaries: await findBinaries({ ...searchOptions, major }), problem: null };
   } catch (error) {

@@ -7,7 +7,7 @@ import type { OsUser } from "../../platform/os_user.js";
 import { writeAutoConf } from "../data_directory/auto_conf.js";
 import { readControlData } from "../data_directory/control_data.js";
 import {
-  formatHistoryFile,
+  formatHistoryFileFor,
   historyFileName,
   readHistory,
   timelineOfHistoryFile,
@@ -38,7 +38,7 @@ export async function cleanHistoryFiles(dataDir: string, history: History, user:
     await writePlaceholders({ dataDir, held: parent, term: timeline, user });
     if ((await readHistory(dataDir, timeline)).kind === "history") continue;
     const name = historyFileName(timeline);
-    const content = formatHistoryFile({ timeline, ancestors: history.ancestors.slice(0, index) });
+    const content = await formatHistoryFileFor(dataDir, { timeline, ancestors: history.ancestors.slice(0, index) });
     await writeFileDurably({ path: join(wal, name), content, user });
     await markDone(dataDir, user, [name]);
   }

@@ -3,7 +3,9 @@
  *
  * The connections use the clone's application name and no slot, so they never count toward a quorum.
  */
+
 import { setTimeout as delay } from "node:timers/promises";
+import { isDeepStrictEqual } from "node:util";
 import type { Client } from "pg";
 import { contains } from "../../core/wal/history.js";
 import { parseLsn } from "../../core/wal/lsn.js";
@@ -12,7 +14,7 @@ import { CodedError, hasCode } from "../../platform/errors.js";
 import type { OsUser } from "../../platform/os_user.js";
 import { withTimeout } from "../../platform/polling.js";
 import { readControlData } from "../data_directory/control_data.js";
-import { formatHistoryFile, parseHistoryFile, readHistory } from "../data_directory/history_file.js";
+import { parseHistoryFile, readHistory } from "../data_directory/history_file.js";
 import { normalize } from "../data_directory/normalize.js";
 import { findRecoveryEnd } from "../data_directory/wal_end.js";
 import type { Source } from "../session/sources.js";
@@ -103,11 +105,10 @@ export async function checkContained(dataDir: string, position: Position, leader
     );
   const { timeline } = position;
   const own = await readHistory(dataDir, timeline);
-  const expected = { timeline, ancestors: leader.history.ancestors.filter((each) => each.timeline < timeline) };
+  const expected = leader.history.ancestors.filter((each) => each.timeline < timeline);
   // A base backup has no history files.
   const isSame =
-    own.kind === "missing" ||
-    (own.kind === "history" && formatHistoryFile(own.history) === formatHistoryFile(expected));
+    own.kind === "missing" || (own.kind === "history" && isDeepStrictEqual(own.history.ancestors, expected));
   if (!isSame || !contains(leader.history, position) || comparePositions(position, leader.flushed) > 0)
     throw new CodedError(
       "not_in_history",

@@ -4,6 +4,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { Lsn } from "../../core/wal/lsn.js";
 import type { Term } from "../../core/wal/position.js";
 import { CodedError, errorMessage, hasCode } from "../../platform/errors.js";
+import { SUPPORTED_MAJORS, VERSIONS } from "../versions.js";
 import { crc32c } from "./crc32c.js";
 
 const STATES = [
@@ -39,10 +40,7 @@ export interface ControlData {
   readonly primarySettings: Readonly<Record<string, number>>;
 }
 
-/**
- * Offsets in ControlFileData (src/include/catalog/pg_control.h). PostgreSQL 15 and 16 share version 1300. 17 added
- * wal_level in the checkpoint's padding, and 18 added a boolean before the nonce, so only the checksum has moved.
- */
+/** The offsets in ControlFileData (catalog/pg_control.h) that all versions share. */
 const OFFSET = {
   systemIdentifier: 0,
   controlVersion: 8,
@@ -50,23 +48,17 @@ const OFFSET = {
   checkpointLsn: 32,
   redoLsn: 40,
   checkpointTimeline: 48,
-  minRecoveryLsn: 136,
-  minRecoveryTimeline: 144,
-  walLevel: 172,
-  tracksCommitTimestamps: 200,
-  walSegmentBytes: 228,
-  dataChecksums: 252,
 } as const;
 
+/** These offsets are relative to that of wal_level. */
 const PRIMARY_SETTINGS: Readonly<Record<string, number>> = {
-  max_connections: 180,
-  max_worker_processes: 184,
-  max_wal_senders: 188,
-  max_prepared_transactions: 192,
-  max_locks_per_transaction: 196,
+  max_connections: 8,
+  max_worker_processes: 12,
+  max_wal_senders: 16,
+  max_prepared_transactions: 20,
+  max_locks_per_transaction: 24,
 };
-
-const CRC_OFFSET: Readonly<Record<number, number>> = { 1300: 288, 1700: 288, 1800: 292 };
+const TRACK_COMMIT_TIMESTAMP = 28;
 
 const READ_ATTEMPTS = 5;
 const RETRY_PAUSE_MS = 5;
@@ -93,15 +85,14 @@ export async function readControlData(dataDir: string): Promise<ControlData> {
 /** @throws if the checksum or the version is wrong. */
 export function parseControlData(bytes: Buffer): ControlData {
   const version = bytes.length >= 12 ? bytes.readUInt32LE(OFFSET.controlVersion) : 0;
-  const crcOffset = CRC_OFFSET[version];
-  if (crcOffset === undefined || bytes.length < crcOffset + 4) {
+  const layout = VERSIONS.find(({ control }) => control.version === version)?.control;
+  if (layout === undefined || bytes.length < layout.crc + 4) {
     throw new CodedError(
       "unsupported_control_version",
-      `unsupported pg_control version ${version} (supported: ${Object.keys(CRC_OFFSET).join(", ")}). Hint: use a ` +
-        "data directory of PostgreSQL 15 to 18.",
+      `unsupported pg_control version ${version}. Hint: use a data directory of a released PostgreSQL ${SUPPORTED_MAJORS}.`,
     );
   }
-  if (crc32c(bytes.subarray(0, crcOffset)) !== bytes.readUInt32LE(crcOffset)) {
+  if (crc32c(bytes.subarray(0, layout.crc)) !== bytes.readUInt32LE(layout.crc)) {
     throw new CodedError(
       "control_checksum_mismatch",
       "incorrect checksum in pg_control: the data directory is damaged. Hint: clone the node again.",
@@ -116,15 +107,15 @@ export function parseControlData(bytes: Buffer): ControlData {
     checkpointLsn: bytes.readBigUInt64LE(OFFSET.checkpointLsn),
     checkpointTimeline: BigInt(bytes.readUInt32LE(OFFSET.checkpointTimeline)),
     redoLsn: bytes.readBigUInt64LE(OFFSET.redoLsn),
-    minRecoveryLsn: bytes.readBigUInt64LE(OFFSET.minRecoveryLsn),
-    minRecoveryTimeline: BigInt(bytes.readUInt32LE(OFFSET.minRecoveryTimeline)),
-    walSegmentBytes: bytes.readUInt32LE(OFFSET.walSegmentBytes),
-    walLevelMinimal: bytes.readUInt32LE(OFFSET.walLevel) === 0,
-    walLevelLogical: bytes.readUInt32LE(OFFSET.walLevel) === 2,
-    tracksCommitTimestamps: bytes.readUInt8(OFFSET.tracksCommitTimestamps) !== 0,
-    dataChecksums: bytes.readUInt32LE(OFFSET.dataChecksums) !== 0,
+    minRecoveryLsn: bytes.readBigUInt64LE(layout.minRecoveryLsn),
+    minRecoveryTimeline: BigInt(bytes.readUInt32LE(layout.minRecoveryLsn + 8)),
+    walSegmentBytes: bytes.readUInt32LE(layout.walSegmentBytes),
+    walLevelMinimal: bytes.readUInt32LE(layout.walLevel) === 0,
+    walLevelLogical: bytes.readUInt32LE(layout.walLevel) === 2,
+    tracksCommitTimestamps: bytes.readUInt8(layout.walLevel + TRACK_COMMIT_TIMESTAMP) !== 0,
+    dataChecksums: bytes.readUInt32LE(layout.dataChecksums) !== 0,
     primarySettings: Object.fromEntries(
-      Object.entries(PRIMARY_SETTINGS).map(([name, offset]) => [name, bytes.readUInt32LE(offset)]),
+      Object.entries(PRIMARY_SETTINGS).map(([name, offset]) => [name, bytes.readUInt32LE(layout.walLevel + offset)]),
     ),
   };
 }

@@ -5,6 +5,7 @@ import { type Ancestor, type History, validateHistory } from "../../core/wal/his
 import { formatLsn, type Lsn, parseLsn } from "../../core/wal/lsn.js";
 import { TERM_MAX, type Term } from "../../core/wal/position.js";
 import { hasCode } from "../../platform/errors.js";
+import { traitsOf } from "../versions.js";
 
 /** The contents of a timeline history file. Invalid contents yield `refused`, never an exception. */
 export type HistoryFile =
@@ -82,11 +83,17 @@ export function historyAt(history: History, at: Lsn): History {
     : { timeline: ancestor.timeline, ancestors: history.ancestors.slice(0, index) };
 }
 
-/** Formats the history as PostgreSQL would write it. */
-export function formatHistoryFile(history: History): string {
+/** Formats the history as PostgreSQL would, byte for byte: an archive rejects a second file that differs. */
+export function formatHistoryFile(history: History, major: number): string {
+  const pad = (digits: string) => digits.padStart(traitsOf(major).lsnDigits, "0");
   return history.ancestors
-    .map(({ timeline, end }) => `${timeline}\t${formatLsn(end)}\tno recovery target specified\n`)
+    .map(({ timeline, end }) => `${timeline}\t${formatLsn(end).replace(/\w+$/, pad)}\tno recovery target specified\n`)
     .join("\n");
+}
+
+/** Uses the format of the data directory's version. */
+export async function formatHistoryFileFor(dataDir: string, history: History): Promise<string> {
+  return formatHistoryFile(history, Number(await readFile(join(dataDir, "PG_VERSION"), "utf8")));
 }
 
 /** Timeline 1 has no file and no ancestors, so its result is always `history`. */
@@ -136,14 +143,18 @@ export interface TimelineFile {
  *
  * @param present whether pg_wal contains an ancestor's real file, which PostgreSQL archives itself.
  */
-export function timelineFiles(history: History, present: (name: string) => boolean): readonly TimelineFile[] {
+export function timelineFiles(
+  history: History,
+  major: number,
+  present: (name: string) => boolean,
+): readonly TimelineFile[] {
   const used = new Set(history.ancestors.map(({ timeline }) => timeline));
   const files: TimelineFile[] = [];
   for (let timeline = TIMELINE_FIRST + 1n; timeline < history.timeline; timeline++) {
     const name = historyFileName(timeline);
     const ancestors = history.ancestors.filter((ancestor) => ancestor.timeline < timeline);
     if (ancestors.length === 0 || (used.has(timeline) && present(name))) continue;
-    files.push({ name, text: formatHistoryFile({ timeline, ancestors }) });
+    files.push({ name, text: formatHistoryFile({ timeline, ancestors }, major) });
   }
   return files;
 }

@@ -3,6 +3,7 @@ import { setImmediate as yieldToLoop } from "node:timers/promises";
 import type { History } from "../../core/wal/history.js";
 import type { Lsn } from "../../core/wal/lsn.js";
 import type { Term } from "../../core/wal/position.js";
+import { traitsOf } from "../versions.js";
 import { historyAt } from "./history_file.js";
 import { segmentName } from "./segment_name.js";
 import { type WalkedRecord, WalWalk } from "./wal_walk.js";
@@ -92,7 +93,7 @@ function preparedXid(data: Buffer, major: number): number {
   const arrays = [
     { flag: 0x002, itemBytes: 4 },
     { flag: 0x004, itemBytes: 12 },
-    { flag: 0x100, itemBytes: major >= 18 ? 16 : 12 },
+    { flag: 0x100, itemBytes: traitsOf(major).statsItemBytes },
     { flag: 0x008, itemBytes: 16 },
   ];
   for (const { flag, itemBytes } of arrays) if ((flags & flag) !== 0) at += 4 + data.readInt32LE(at) * itemBytes;

@@ -1,5 +1,6 @@
-/** The parts of WAL records that show what a transaction changed. These layouts are the same in PostgreSQL 15 to 18. */
+/** The parts of WAL records that show what a transaction changed. */
 import { isRunningTransactions, isShutdownCheckpoint, type WalkedRecord } from "../data_directory/wal_walk.js";
+import { traitsOf } from "../versions.js";
 
 export const RMGR = { smgr: 2, standby: 8, heap2: 9, heap: 10 } as const;
 
@@ -103,10 +104,12 @@ export function exclusiveLocks({ info }: WalkedRecord, data: Buffer) {
 }
 
 /** If not null, this transaction ID and all later ones were assigned after the record. */
-export function nextXidAt({ rmgr, info }: WalkedRecord, body: Buffer | null): number | null {
+export function nextXidAt({ rmgr, info }: WalkedRecord, body: Buffer | null, major: number): number | null {
   if (body === null) return null;
   if (isRunningTransactions(rmgr, info)) return splitRecord(body).data.readUInt32LE(12);
-  return isShutdownCheckpoint(rmgr, info) ? splitRecord(body).data.readUInt32LE(24) : null;
+  return isShutdownCheckpoint(rmgr, info)
+    ? splitRecord(body).data.readUInt32LE(traitsOf(major).checkpointNextXid)
+    : null;
 }
 
 /** The resource managers of the records that `nextXidAt` reads. */

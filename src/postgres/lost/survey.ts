@@ -49,7 +49,7 @@ export async function surveyWal(wal: LocalWal, branch: Lsn, onProgress: (lsn: Ls
 async function segmentBefore(wal: LocalWal, from: bigint, xid: number, afterPiece: (lsn: Lsn) => void) {
   let isFound = false;
   const onRecord = (record: WalkedRecord, body: Buffer | null) => {
-    const next = nextXidAt(record, body);
+    const next = nextXidAt(record, body, wal.major);
     isFound ||= next !== null && !xidPrecedes(xid, next);
   };
   let segment = from;

@@ -74,7 +74,7 @@ export class TransactionTracker implements RecordReader {
   readonly keeps = (rmgr: number): boolean => DECODED.has(rmgr) || hasNextXid(rmgr);
 
   readonly onRecord = (record: WalkedRecord, body: Buffer | null): void => {
-    this.wholeFromXid ??= nextXidAt(record, body);
+    this.wholeFromXid ??= nextXidAt(record, body, this.major);
     const end = transactionEnd(record, this.major);
     if (end !== null) this.finish(record, end);
     else if (body !== null && record.xid !== 0 && DECODED.has(record.rmgr)) this.track(record, body);

@@ -146,7 +146,7 @@ export class ArchiveManager {
   private async archiveHistoryFiles(session: SqlRunner, history: History): Promise<string | null> {
     const wal = join(this.options.start.dataDir, "pg_wal");
     const present = new Set(await readdir(wal));
-    const files = timelineFiles(history, (name) => present.has(name));
+    const files = timelineFiles(history, this.options.start.binaries.major, (name) => present.has(name));
     const taken = files.length === 0 ? new Set() : await this.takenHistoryFiles(session, history);
     if (typeof taken === "string") return taken;
     for (const file of files.filter(({ name }) => !taken.has(name))) {

@@ -26,6 +26,7 @@ import { conninfo, TCP_KEEPALIVES } from "../session/conninfo.js";
 import { scramOnly } from "../session/scram_client.js";
 import { libpqTarget, type ServerAddress } from "../session/server_address.js";
 import type { Sources } from "../session/sources.js";
+import { traitsOf } from "../versions.js";
 import type { ClientAccessManager } from "./client_access.js";
 import { DelayedStandby } from "./delayed_standby.js";
 import type { ServerLifecycle } from "./lifecycle.js";
@@ -335,7 +336,7 @@ export function upstreamSettings(
       application_name: isRelayed ? relayedName(self, term) : followerName(self, term),
       connect_timeout: "3",
       // Not needed for streaming. From version 17 on, PostgreSQL uses it to synchronize the leader's logical slots.
-      ...(start.binaries.major >= 17 ? { dbname: "postgres" } : {}),
+      ...(traitsOf(start.binaries.major).failoverSlots ? { dbname: "postgres" } : {}),
       options: walsenderOptions(start.userSettings),
       ...TCP_KEEPALIVES,
       ...scramOnly(start.binaries.major),

@@ -7,7 +7,7 @@ import type { LocalPostgresOptions } from "../local_options.js";
 import { startHealthProbes } from "../monitoring/health_probes.js";
 import { type Serializer, SettingsMonitor } from "../monitoring/settings_monitor.js";
 import { checkpoint } from "../replication/promote.js";
-import { removeRelaySlots } from "../replication/relay_slots.js";
+import { removeStaleSlots } from "../replication/relay_slots.js";
 import { allowSidecarRole } from "../server/client_access_options.js";
 import { fence, stopFast } from "../server/fence.js";
 import { type Instance, STOP_DEADLINE_MS } from "../server/instance.js";
@@ -105,7 +105,7 @@ export class ServerLifecycle extends EventEmitter<{ gone: [string]; over: []; re
     await finishSwap(dataDir, user);
     await this.options.selectBinaries?.(readDataMajorVersion(dataDir));
     await checkNotRestored(dataDir);
-    await removeRelaySlots(dataDir);
+    await removeStaleSlots(dataDir);
     // A spread would evaluate the getters of settings that can change during the start.
     const base = Object.defineProperties({}, Object.getOwnPropertyDescriptors(this.options.start)) as SafeStartOptions;
     const start = Object.assign(base, overrides, { expectsLock: this.expectsLock });

@@ -7,7 +7,7 @@ import { CodedError } from "../../platform/errors.js";
 import { chownToUser } from "../../platform/os_user.js";
 import { identify, type ProcessId } from "../../platform/proc_table.js";
 import { readControlData } from "../data_directory/control_data.js";
-import { formatHistoryFile, historyFileName, readHistory } from "../data_directory/history_file.js";
+import { formatHistoryFileFor, historyFileName, readHistory } from "../data_directory/history_file.js";
 import { findPostmaster, PID_FILE } from "../data_directory/postmaster_pid.js";
 import { markDone } from "../server/archive_status.js";
 import { fence, releaseSharedMemory } from "../server/fence.js";
@@ -88,7 +88,7 @@ export async function provideHistoryFile(
   const { dir, history, user } = options;
   if ((await readHistory(dir, history.timeline)).kind === "history") return;
   const name = historyFileName(history.timeline);
-  await writeFileDurably({ path: join(dir, "pg_wal", name), content: formatHistoryFile(history), user });
+  await writeFileDurably({ path: join(dir, "pg_wal", name), content: await formatHistoryFileFor(dir, history), user });
   await markDone(dir, user, [name]);
 }
 

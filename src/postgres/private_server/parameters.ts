@@ -7,6 +7,7 @@ import { formatLsn } from "../../core/wal/lsn.js";
 import { formatMicros } from "../../platform/format.js";
 import type { ControlData } from "../data_directory/control_data.js";
 import { socketDirFor } from "../session/socket_dir.js";
+import { parametersFor } from "../versions.js";
 import {
   PRIVATE_CLUSTER_NAME,
   PRIVATE_PORT,
@@ -64,23 +65,15 @@ const ISOLATED: Readonly<Parameters> = {
   max_replication_slots: "1024",
   wal_retrieve_retry_interval: "2s",
   recovery_min_apply_delay: "0",
+  promote_trigger_file: "",
+  reserved_connections: "0",
+  allow_alter_system: "off",
+  summarize_wal: "off",
+  sync_replication_slots: "off",
+  synchronized_standby_slots: "",
+  idle_replication_slot_timeout: "0",
+  max_active_replication_origins: "1024",
 };
-
-function isolatedSince(major: number): Parameters {
-  const parameters: Parameters = {};
-  if (major < 16) parameters.promote_trigger_file = "";
-  if (major >= 16) parameters.reserved_connections = "0";
-  if (major >= 17)
-    Object.assign(parameters, {
-      allow_alter_system: "off",
-      summarize_wal: "off",
-      sync_replication_slots: "off",
-      synchronized_standby_slots: "",
-    });
-  if (major >= 18)
-    Object.assign(parameters, { idle_replication_slot_timeout: "0", max_active_replication_origins: "1024" });
-  return parameters;
-}
 
 /**
  * The action is never `pause`: if hot standby has not begun at the target, PostgreSQL promotes instead. Without hot
@@ -118,8 +111,7 @@ export function privateCommandLine(options: PrivateServerOptions, run: Run): str
   const segmentMb = control.walSegmentBytes / 2 ** 20;
   const skip = localSegments.length === 0 ? "" : `case %f in ${localSegments.join("|")}) exit 1;; esac; `;
   const parameters = {
-    ...ISOLATED,
-    ...isolatedSince(options.binaries.major),
+    ...parametersFor(options.binaries.major, ISOLATED),
     ...minimums,
     ...targetParameters(stop),
     data_directory: options.dir,

@@ -15,7 +15,7 @@ import type { Term } from "../../core/wal/position.js";
 import { deadlineAfter, poll } from "../../platform/polling.js";
 import type { SqlRunner } from "../session/runner.js";
 import { TERMINATE_BACKENDS } from "../sql/replication.js";
-import { SLOT_CREATE } from "../sql/slots.js";
+import { CONFLICT_SLOT, SLOT_CREATE } from "../sql/slots.js";
 import { retryOnRecoveryConflict } from "./revoke.js";
 import { isRelaySlot, listMemberSlots, slotName, tryDropSlot } from "./slots.js";
 
@@ -85,14 +85,15 @@ export async function advanceRelayedSlots(session: SqlRunner, relayed: readonly 
 }
 
 /**
- * Drops the relay slots of a stopped server, which may receive another term's WAL before it accepts SQL. As in
+ * Drops the relay slots of a stopped server, which may receive another term's WAL before it accepts SQL. Also drops
+ * the conflict slot, whose xmin would never advance on a standby, and would hold back the primary's vacuum. As in
  * PostgreSQL, the rename is what removes a slot.
  */
-export async function removeRelaySlots(dataDir: string): Promise<void> {
+export async function removeStaleSlots(dataDir: string): Promise<void> {
   const directory = join(dataDir, "pg_replslot");
   // PostgreSQL reports an unreadable directory when it starts.
   for (const name of await readdir(directory).catch(() => [])) {
-    if (!name.startsWith("quorate_") || !isRelaySlot(name)) continue;
+    if (name !== CONFLICT_SLOT && !(name.startsWith("quorate_") && isRelaySlot(name))) continue;
     const path = join(directory, name);
     await rename(path, `${path}.tmp`);
     await rm(`${path}.tmp`, { recursive: true });

@@ -1,5 +1,6 @@
 import { hasCode } from "../../platform/errors.js";
 import type { SqlRunner } from "../session/runner.js";
+import { IN_CONFLICT } from "../sql/replication.js";
 
 /** Time for a canceled query to end. */
 const PAUSE_MS = 10;
@@ -16,7 +17,7 @@ const CANCELLATIONS_MAX = 5;
 const REPLAY_CONFLICTS = `
   with blocked as materialized (
     select pid, wait_event_type, wait_event from pg_stat_activity
-     where backend_type = 'startup' and (wait_event like 'RecoveryConflict%' or wait_event_type in ('Lock', 'BufferPin'))
+     where backend_type = 'startup' and ${IN_CONFLICT}
   ), clients as materialized (
     select a.pid, a.state, a.backend_xmin, age(a.backend_xmin) as age
       from pg_stat_activity a
@@ -25,11 +26,11 @@ const REPLAY_CONFLICTS = `
   ), conflicting as materialized (
     select c.pid, c.state
       from clients c cross join blocked b
-     where case b.wait_event_type
-           when 'Lock' then exists (
+     where case
+           when b.wait_event_type = 'Lock' then exists (
              select from pg_locks wanted join pg_locks held using (locktype, database, relation)
               where wanted.pid = b.pid and not wanted.granted and held.pid = c.pid and held.granted)
-           when 'BufferPin' then c.state <> 'idle'
+           when b.wait_event like 'Buffer%' then c.state <> 'idle'
            else c.age = (select max(age) from clients) end
   )
   select b.pid as startup_pid, c.pid,

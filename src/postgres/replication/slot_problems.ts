@@ -1,9 +1,7 @@
 import type { Problem } from "../../core/messages/postgres_facts.js";
 import type { UserSlot } from "../sql/slots.js";
+import { traitsOf } from "../versions.js";
 import { ARCHIVE_SLOT } from "./slots.js";
-
-/** First major version that synchronizes failover slots to standbys. */
-const SLOT_SYNC_MIN_MAJOR = 17;
 
 /**
  * A consumer is reported when less than this fraction of the slot's WAL limit remains, which leaves time to restart it.
@@ -15,7 +13,7 @@ const NOT_SYNCHRONIZED = "logical_slot_not_synchronized";
 /** Reports the leader's slots that the next failover or checkpoint would lose. */
 export function leaderSlotProblems(slots: readonly UserSlot[], major: number): readonly Problem[] {
   const logical = slots.filter(({ slot_type, failover }) => slot_type === "logical" && !failover);
-  const supportsSync = major >= SLOT_SYNC_MIN_MAJOR;
+  const supportsSync = traitsOf(major).failoverSlots;
   const unretained = slots.filter(isWalUnretained);
   const behind = slots.filter((slot) => !isWalUnretained(slot) && isFarBehind(slot));
   const problems: Problem[] = [];

@@ -7,6 +7,7 @@ import { writeAutoConf } from "../data_directory/auto_conf.js";
 import { synchronizesSlots } from "../server/settings.js";
 import type { SafeStartOptions } from "../server/start_options.js";
 import { oneRow, type SqlRunner } from "../session/runner.js";
+import { traitsOf } from "../versions.js";
 import { observeLeader, type WalsenderRow } from "./observe.js";
 
 const SETTING = "synchronized_standby_slots";
@@ -50,18 +51,27 @@ const RUNNING_TRANSACTIONS = `
    where exists (select from pg_replication_slots where failover)
      and exists (select from pg_stat_replication where backend_start > clock_timestamp() - interval '1 minute')`;
 
-/** Called periodically on the leader, to shorten the window in which a failover would lose a new slot. */
-export async function expediteSlotSync(
+/** A list that is left over must still follow the members, or it would block the next failover slot. */
+const IN_USE = `
+  select where current_setting('${SETTING}') <> '' or exists (select from pg_get_replication_slots() where failover)`;
+
+async function mayHaveFailoverSlots(
   session: SqlRunner,
   { binaries, userSettings }: SafeStartOptions,
-): Promise<void> {
-  if (synchronizesSlots(binaries.major, userSettings)) await session.query(RUNNING_TRANSACTIONS);
+): Promise<boolean> {
+  if (synchronizesSlots(binaries.major, userSettings)) return true;
+  return traitsOf(binaries.major).decodesOnDemand && (await session.query(IN_USE)).length > 0;
+}
+
+/** Called periodically on the leader, to shorten the window in which a failover would lose a new slot. */
+export async function expediteSlotSync(session: SqlRunner, start: SafeStartOptions): Promise<void> {
+  if (await mayHaveFailoverSlots(session, start)) await session.query(RUNNING_TRANSACTIONS);
 }
 
 /** Called on the leader before it accepts clients, and periodically afterwards. */
 export async function updateSynchronizedStandbySlots(session: SqlRunner, start: SafeStartOptions): Promise<void> {
   const isUserConfigured = Object.keys(start.userSettings ?? {}).some((name) => name.toLowerCase() === SETTING);
-  if (isUserConfigured || !synchronizesSlots(start.binaries.major, start.userSettings)) return;
+  if (isUserConfigured || !(await mayHaveFailoverSlots(session, start))) return;
   const { shown } = await oneRow<{ shown: string }>(session, `select current_setting('${SETTING}') as shown`);
   const listed = shown.split(",").map((name) => name.trim());
   const { names, walsenders } = await observeLeader(session);

@@ -35,7 +35,10 @@ export async function archivePreviousWal(wal: PreviousWal): Promise<void> {
   const { withHistory } = await repository.timelines(signal);
   for (const [index, { timeline }] of [...history.ancestors, history].entries()) {
     if (index === 0 || withHistory.includes(timeline)) continue;
-    const text = formatHistoryFile({ timeline, ancestors: history.ancestors.slice(0, index) });
+    const text = formatHistoryFile(
+      { timeline, ancestors: history.ancestors.slice(0, index) },
+      wal.start.binaries.major,
+    );
     await archive(wal, historyFileName(timeline), Buffer.from(text));
   }
   const archived = new Set(await repository.segments(signal));

@@ -5,6 +5,7 @@
 import { LocalConnector } from "../session/local_connector.js";
 import { ITERATIONS, passwordCertainlyWrong, scramVerifier } from "../session/scram_verifier.js";
 import { alterRolePassword, type FactsRow, neverExpire, permitLogin, ROLE_FACTS } from "../sql/roles.js";
+import { MAJOR_MIN } from "../versions.js";
 
 /** A node on this host. */
 export interface SuperuserTarget {
@@ -14,7 +15,7 @@ export interface SuperuserTarget {
 }
 
 /** All later versions also accept this version's session parameters. */
-const OLDEST_MAJOR = 15;
+const OLDEST_MAJOR = MAJOR_MIN;
 const LOCK_TIMEOUT_MS = 5_000;
 
 /** Returns false only if PostgreSQL would certainly reject the login. @throws if the server cannot be queried. */

@@ -8,6 +8,7 @@ import { CodedError, hasCode } from "../../platform/errors.js";
 import type { OsUser } from "../../platform/os_user.js";
 import { chownToUser, findInaccessibleDirectory, spawnIdentity } from "../../platform/os_user.js";
 import type { Binaries } from "../binaries/binaries.js";
+import { traitsOf } from "../versions.js";
 import { fence, releaseSharedMemory } from "./fence.js";
 import { recordInitialSettings } from "./initial_settings.js";
 import { chooseLocale, LOCALE_UNCONFIRMED, localeArguments } from "./locale.js";
@@ -104,10 +105,9 @@ function initdbArguments(options: InitdbOptions, directory: string): string[] {
     `--encoding=${options.encoding ?? "UTF8"}`,
     ...localeArguments(major, options.locale ?? chooseLocale(major, LOCALE_UNCONFIRMED).locale),
     `--wal-segsize=${options.walSegmentSizeMb ?? 16}`,
-    // Checksums are the default from 18 on, and only those versions have --no-data-checksums.
     ...((options.dataChecksums ?? true)
       ? ["--data-checksums"]
-      : options.binaries.major >= 18
+      : traitsOf(major).checksumsByDefault
         ? ["--no-data-checksums"]
         : []),
     "--no-instructions",

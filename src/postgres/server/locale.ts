@@ -6,6 +6,7 @@ import type { NodeId } from "../../core/ruleset/ruleset.js";
 import { childEnvironment } from "../../platform/child_environment.js";
 import { type OsUser, spawnIdentity } from "../../platform/os_user.js";
 import type { Binaries } from "../binaries/binaries.js";
+import { traitsOf } from "../versions.js";
 
 /**
  * Unicode character classification with byte order, so that a C library upgrade cannot invalidate an index on a column.
@@ -14,11 +15,6 @@ export const DEFAULT_LOCALE = "C.UTF-8";
 /** Classifies only ASCII characters, but exists on every host. */
 const FALLBACK_LOCALE = "C";
 
-/**
- * First major version whose builtin provider makes C.UTF-8 independent of the host. Version 17 has the provider too,
- * but its full text search converts case with LC_CTYPE of the C library.
- */
-const BUILTIN_PROVIDER_MIN_MAJOR = 18;
 const TIMEOUT_MS = 10_000;
 
 /** What the bootstrap node needs to choose a locale. */
@@ -35,8 +31,8 @@ export const LOCALE_UNCONFIRMED: LocaleRequirements = { configured: null, lackin
 /** Whether the C library of this host provides the locale. */
 export function hasLocale({ binDir }: Binaries, user: OsUser, locale: string): Promise<boolean> {
   // PostgreSQL validates a locale parameter against the C library, and needs no data directory for that.
-  const files = ["config_file", "hba_file", "ident_file"].flatMap((name) => ["-c", `${name}=/dev/null`]);
-  const args = ["-C", "lc_monetary", ...files, "-c", "data_directory=/", "-c", `lc_monetary=${locale}`];
+  const files = ["-D", "/", "-c", "config_file=/dev/null"];
+  const args = ["-C", "lc_monetary", ...files, "-c", `lc_monetary=${locale}`];
   const options = { ...spawnIdentity(user), cwd: "/", env: childEnvironment(process.env), timeout: TIMEOUT_MS };
   return new Promise((done) => {
     execFile(join(binDir, "postgres"), args, options, (error) => done(error === null));
@@ -69,7 +65,7 @@ export function chooseLocale(
 }
 
 function isBuiltin(major: number, locale: string): boolean {
-  return major >= BUILTIN_PROVIDER_MIN_MAJOR && locale === DEFAULT_LOCALE;
+  return traitsOf(major).builtinLocale && locale === DEFAULT_LOCALE;
 }
 
 /** Returns initdb's locale options. Messages stay in English, because the sidecar parses the server log. */

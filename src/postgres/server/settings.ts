@@ -7,6 +7,7 @@ import { release } from "node:os";
 import { lookUp } from "../../core/lookup.js";
 import { HOT_STANDBY_SETTINGS } from "../../core/messages/postgres_facts.js";
 import { checkSetting, hasSeveralDots } from "../managed_settings.js";
+import { parametersFor, traitsOf } from "../versions.js";
 import { archiveCommandOf } from "./archiving.js";
 import { logCommandLine, withLogDestination } from "./log_settings.js";
 
@@ -74,7 +75,7 @@ export function fileSettings(userSettings: CommandLineOptions["userSettings"]): 
 /** Whether the server synchronizes logical slots, which requires version 17 or later. */
 export function synchronizesSlots(major: number, userSettings: Readonly<Record<string, string>> = {}): boolean {
   const [, level = ""] = Object.entries(userSettings).find(([name]) => name.toLowerCase() === "wal_level") ?? [];
-  return major >= 17 && level.trim().toLowerCase() === "logical";
+  return traitsOf(major).failoverSlots && level.trim().toLowerCase() === "logical";
 }
 
 /** Returns the server's `-c name=value` arguments, without `-D`. */
@@ -94,7 +95,7 @@ export function commandLine(options: CommandLineOptions): string[] {
   }
   if (options.identFile !== undefined) chosen.ident_file = options.identFile;
   // Managed parameters come last, so that they take precedence.
-  const all = { ...chosen, ...managed(options) };
+  const all = { ...chosen, ...parametersFor(options.major, managed(options)) };
   return Object.entries(all).flatMap(([name, value]) => ["-c", `${name}=${value}`]);
 }
 
@@ -154,7 +155,7 @@ function managed(options: CommandLineOptions): Record<string, string> {
     recovery_target_time: "",
     recovery_target_xid: "",
     recovery_target_action: "pause",
-    ...(options.major < 16 ? { promote_trigger_file: "" } : {}),
+    promote_trigger_file: "",
     restore_command: "",
     recovery_min_apply_delay: String(options.delayMs ?? 0),
     data_sync_retry: "off",
@@ -163,8 +164,8 @@ function managed(options: CommandLineOptions): Record<string, string> {
     archive_mode: archiveCommandOf(options.userSettings) === null ? "off" : "on",
     ...logCommandLine(fileSettings(options.userSettings)),
     ...(syncfsReportsErrors(options) ? { recovery_init_sync_method: "syncfs" } : {}),
-    ...(options.major >= 17 ? { allow_alter_system: "off" } : {}),
-    ...(options.major >= 18 ? { [SLOT_TIMEOUT]: "0" } : {}),
+    allow_alter_system: "off",
+    [SLOT_TIMEOUT]: "0",
   };
 }
 

@@ -1,4 +1,5 @@
 import { Client, type ClientConfig } from "pg";
+import { traitsOf } from "../versions.js";
 
 /**
  * Internals of `pg` that its type declarations omit. It calls a `_handle` method for each message
@@ -81,5 +82,5 @@ export class ScramClient extends Client {
 
 /** The equivalent restriction for libpq, available from version 16 on. */
 export function scramOnly(major: number): Readonly<Record<string, string>> {
-  return major >= 16 ? { require_auth: "scram-sha-256" } : {};
+  return traitsOf(major).requireAuth ? { require_auth: "scram-sha-256" } : {};
 }

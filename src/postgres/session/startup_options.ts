@@ -3,6 +3,8 @@
  * DATABASE and apply before the first statement. PostgreSQL rejects a connection with an unknown parameter.
  */
 
+import { parametersFor } from "../versions.js";
+
 /** Overrides parameters that could lock the sidecar out or reduce its privileges. */
 const LOGIN_PARAMETERS: Readonly<Record<string, string>> = {
   // A missing library would terminate every new session.
@@ -49,7 +51,7 @@ const STATEMENT_PARAMETERS: Readonly<Record<string, string>> = {
 
 /** Returns `options` for a superuser's SQL connection. */
 export function sqlOptions(major: number, overrides: Readonly<Record<string, string>>): string {
-  const newer = major >= 17 ? { transaction_timeout: "0", event_triggers: "off" } : {};
+  const newer = parametersFor(major, { transaction_timeout: "0", event_triggers: "off" });
   return formatOptions({ ...LOGIN_PARAMETERS, ...SAFE_SEARCH_PATH, ...STATEMENT_PARAMETERS, ...newer, ...overrides });
 }
 

@@ -1,3 +1,5 @@
+import { traitsOf } from "../versions.js";
+
 export type PendingSettingRow = {
   name: string;
   /** The value in the parameter's base unit, as in pg_settings. `boot` is the default in the same unit. */
@@ -42,7 +44,7 @@ export type HbaErrorRow = { line: number; file: string | null; error: string };
 /** The errors in the current pg_hba.conf. The view parses the file without applying it. */
 export function hbaErrorsQuery(major: number): string {
   // A line that can never match, such as hostssl without TLS, is still loaded and has a type.
-  return `select line_number as line, ${major >= 16 ? "file_name" : "null::text"} as file, error
+  return `select line_number as line, ${traitsOf(major).extendedHba ? "file_name" : "null::text"} as file, error
             from pg_hba_file_rules where error is not null and type is null order by line_number`;
 }
 

@@ -66,6 +66,10 @@ export type InRecoveryRow = { in_recovery: boolean };
 
 export const IN_RECOVERY = "select pg_is_in_recovery() as in_recovery";
 
+/** A condition on the startup process in pg_stat_activity. PostgreSQL 19 renamed BufferPin to BufferCleanup. */
+export const IN_CONFLICT =
+  "(wait_event like 'RecoveryConflict%' or wait_event_type = 'Lock' or wait_event in ('BufferPin', 'BufferCleanup'))";
+
 export type RevocationStateRow = {
   loaded_at: string;
   receiver_pid: number | null;
@@ -89,7 +93,7 @@ export const REVOCATION_STATE = `
          pg_last_wal_replay_lsn()::text as replay_lsn,
          pg_get_wal_replay_pause_state() as pause_state,
          s.wait_event as startup_wait,
-         coalesce(s.wait_event like 'RecoveryConflict%' or s.wait_event_type in ('Lock', 'BufferPin'), false) as in_conflict
+         coalesce(${IN_CONFLICT}, false) as in_conflict
     from (select 1) as always
     left join pg_stat_get_activity(null) s on s.backend_type = 'startup'`;
 

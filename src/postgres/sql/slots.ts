@@ -53,6 +53,9 @@ export type UserSlot = {
 
 export type UserSlotsRow = { in_recovery: boolean; slots: readonly UserSlot[] };
 
+/** PostgreSQL 19 creates it on a primary for `retain_dead_tuples`. SQL can neither create nor drop it. */
+export const CONFLICT_SLOT = "pg_conflict_detection";
+
 /** Reads the row as JSON, because PostgreSQL 15 has no `failover` and `synced` columns. $1 is the archive slot. */
 export const USER_SLOTS = `
   select pg_is_in_recovery() as in_recovery,
@@ -65,4 +68,5 @@ export const USER_SLOTS = `
                    'synced', coalesce((to_json(s) ->> 'synced')::boolean, false),
                    'pins_rows', s.xmin is not null or s.catalog_xmin is not null) order by s.slot_name), '[]'::json)
             from pg_replication_slots s
-           where not s.temporary and (s.slot_name = $1 or not starts_with(s.slot_name, 'quorate_'))) as slots`;
+           where not s.temporary and s.slot_name <> '${CONFLICT_SLOT}'
+             and (s.slot_name = $1 or not starts_with(s.slot_name, 'quorate_'))) as slots`;

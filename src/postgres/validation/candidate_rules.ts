@@ -13,6 +13,7 @@ import {
   PATTERN_MATCHES,
   type PatternMatchRow,
 } from "../sql/connected_clients.js";
+import { traitsOf } from "../versions.js";
 import { queryWithTrialLines } from "./accepted_hba.js";
 import { findLockedOut, type RuleChange } from "./lockout.js";
 
@@ -39,7 +40,7 @@ export async function readLockedOut(
   const clients = await session.query<ClientRow>(CONNECTED_CLIENTS);
   const fields = [...change.before, ...change.after].flatMap(({ users, databases }) => [...users, ...databases]);
   // Before PostgreSQL 16, a slash is part of the name.
-  const patterns = major < 16 ? [] : [...new Set(fields.filter((field) => field.startsWith("/")))];
+  const patterns = traitsOf(major).extendedHba ? [...new Set(fields.filter((field) => field.startsWith("/")))] : [];
   const names = [...new Set(clients.flatMap(({ user, database }) => (database === null ? [user] : [user, database])))];
   const rows = await session.query<PatternMatchRow>(PATTERN_MATCHES, [patterns, names]);
   const matched = new Set(rows.map(({ pattern, name }) => `${pattern}\0${name}`));

@@ -128,7 +128,7 @@ async function copyWal(wal: LocalWal, first: bigint, to: string, onProgress: (ls
   }
   const { timeline, ancestors } = wal.history;
   for (const [index, each] of [...ancestors.map((ancestor) => ancestor.timeline), timeline].entries()) {
-    const text = formatHistoryFile({ timeline: each, ancestors: ancestors.slice(0, index) });
+    const text = formatHistoryFile({ timeline: each, ancestors: ancestors.slice(0, index) }, wal.major);
     if (index > 0) await writeInPieces(join(to, historyFileName(each)), (append) => append(text));
   }
 }

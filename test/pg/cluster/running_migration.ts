@@ -8,6 +8,7 @@ import type pg from "pg";
 import { expect, onTestFinished } from "vitest";
 import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../../../src/local_cluster/client.js";
 import { HOST } from "../../../src/local_cluster/plan.js";
+import { MAJOR_MIN } from "../../../src/postgres/versions.js";
 import { skipUnless } from "../../setup/skip.js";
 import { clusterBinaries } from "./binaries.js";
 import { HEAL_MS, type TestCluster } from "./cluster.js";
@@ -19,6 +20,10 @@ import { waitFor } from "./waiting.js";
 /** The npm package contains only the server binaries. */
 const HAS_DUMP = existsSync(join((await clusterBinaries()).binDir, "pg_dump"));
 export const NEEDS_DUMP = skipUnless(HAS_DUMP, "this PostgreSQL has no pg_dump");
+export const NEEDS_SOURCE_DUMP = skipUnless(
+  HAS_DUMP || existsSync(`/usr/lib/postgresql/${MAJOR_MIN}/bin/pg_dump`),
+  "neither this PostgreSQL nor the source has pg_dump",
+);
 const RETRY_MS = 25;
 const PAUSE_MS = 10;
 const PAGE = new URL("../../../docs/operations/major-upgrade.md", import.meta.url);

@@ -8,8 +8,9 @@ import { connect, disconnect } from "../../../src/local_cluster/client.js";
 import { freePorts } from "../../../src/local_cluster/free_ports.js";
 import { HOST } from "../../../src/local_cluster/plan.js";
 import { chownToUser, spawnIdentity } from "../../../src/platform/os_user.js";
-import { type Binaries, findBinaries, MAJOR_MIN } from "../../../src/postgres/binaries/binaries.js";
+import { type Binaries, findBinaries } from "../../../src/postgres/binaries/binaries.js";
 import { fence } from "../../../src/postgres/server/fence.js";
+import { MAJOR_MIN, traitsOf } from "../../../src/postgres/versions.js";
 import { copyOfInitdb } from "../harness/initdb_template.js";
 import { testUser } from "../harness/instance.js";
 import { clusterBinaries } from "./binaries.js";
@@ -133,5 +134,9 @@ export class StandaloneServer {
     } finally {
       disconnect(client);
     }
+  }
+
+  async copyErrorsColumn(): Promise<string> {
+    return traitsOf(Number.parseInt((await this.query("show server_version")) ?? "", 10)).copyErrorsColumn;
   }
 }

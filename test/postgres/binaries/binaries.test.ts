@@ -39,7 +39,7 @@ describe("finding PostgreSQL binaries", () => {
     for (const name of ["postgres", "initdb"]) await writeFakeBinary(join(root, name), "postgres (PostgreSQL) 14.2");
     await expect(findBinaries({ configured: root })).rejects.toMatchObject({
       code: "invalid_bin_dir",
-      message: expect.stringMatching(/14\.2.*15.*18/),
+      message: expect.stringMatching(/14\.2.*15.*19/),
     });
   });
 

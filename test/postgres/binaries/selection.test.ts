@@ -40,6 +40,12 @@ describe("binary selection", () => {
     expect((await selectBinariesFor({ dataDir, sources }, null)).binaries.major).toBe(18);
   });
 
+  test("data that a release created with npm's PostgreSQL 18 still gets it, beside a newer installation", async () => {
+    await installed("19.0");
+    const selection = await selectBinariesFor({ dataDir: await dataOf("18\n"), sources: ["path", "npm"] }, 18);
+    expect(selection).toMatchObject({ binaries: { source: "npm", major: 18 }, problem: null });
+  });
+
   test("overrides a wrong postgres.bin_dir and reports the correct value", async () => {
     const binDirOf = await installed("18.4", "15.18");
     const dataDir = await dataOf("15\n");

@@ -86,7 +86,7 @@ describe("timeline history file", () => {
   it("survives a round trip", () => {
     fc.assert(
       fc.property(history, (generated) => {
-        expect(parseHistoryFile(generated.timeline, bytes(formatHistoryFile(generated)))).toEqual({
+        expect(parseHistoryFile(generated.timeline, bytes(formatHistoryFile(generated, 19)))).toEqual({
           kind: "history",
           history: generated,
         });
@@ -105,7 +105,7 @@ describe("timeline history file", () => {
   it("never yields a partial LSN when truncated", () => {
     fc.assert(
       fc.property(history, fc.nat(), (generated, cut) => {
-        const whole = formatHistoryFile(generated);
+        const whole = formatHistoryFile(generated, 15);
         const parsed = parseHistoryFile(generated.timeline, bytes(whole.slice(0, cut % whole.length)));
         if (parsed.kind !== "history") return;
         expect(generated.ancestors.slice(0, parsed.history.ancestors.length)).toEqual(parsed.history.ancestors);

@@ -152,6 +152,7 @@ describe("control data", () => {
     { majors: "15 and 16", version: 1300, crcAt: 288 },
     { majors: "17", version: 1700, crcAt: 288 },
     { majors: "18", version: 1800, crcAt: 292 },
+    { majors: "19", version: 1905, crcAt: 308 },
   ])("of PostgreSQL $majors is parsed", ({ version, crcAt }) => {
     const bytes = Buffer.alloc(8192);
     bytes.writeUInt32LE(version, 8);

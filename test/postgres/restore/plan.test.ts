@@ -33,7 +33,7 @@ function plan(
   const repository: Pick<ReadOnlyRepository, "list" | "timelines" | "historyFile"> = {
     list: async () => ({ systemIdentifier: "7", major: 15, backups: BACKUPS, archive: null }),
     timelines: async () => ({ withHistory: [2n, 3n, 4n, 5n], withWal }),
-    historyFile: async (timeline) => Buffer.from(formatHistoryFile(timeline === 2n ? SECOND : FIFTH)),
+    historyFile: async (timeline) => Buffer.from(formatHistoryFile(timeline === 2n ? SECOND : FIFTH, 15)),
   };
   return planRestore({
     source: { kind: "backup", repository: repository as ReadOnlyRepository },

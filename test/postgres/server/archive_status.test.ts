@@ -19,7 +19,7 @@ const HISTORY = {
 
 describe("history files for the archive", () => {
   it("are generated for unused timelines, forking where the next used timeline did", () => {
-    const files = timelineFiles(HISTORY, () => true);
+    const files = timelineFiles(HISTORY, 15, () => true);
     expect(files.map(({ name }) => name)).toEqual(["3", "4", "6", "7", "8"].map((n) => `0000000${n}.history`));
     for (const [index, { text }] of files.entries()) {
       const timeline = [3n, 4n, 6n, 7n, 8n][index] ?? 0n;
@@ -33,12 +33,12 @@ describe("history files for the archive", () => {
 
   it("have the same content on every later leader", () => {
     const later = { timeline: 12n, ancestors: [...HISTORY.ancestors, { timeline: 9n, end: 0x1_8000_0000n }] };
-    const before = timelineFiles(HISTORY, () => true);
-    expect(timelineFiles(later, () => true).slice(0, before.length)).toEqual(before);
+    const before = timelineFiles(HISTORY, 15, () => true);
+    expect(timelineFiles(later, 15, () => true).slice(0, before.length)).toEqual(before);
   });
 
   it("are generated for an ancestor whose file is missing locally", () => {
-    const names = timelineFiles(HISTORY, (name) => name !== "00000002.history").map(({ name }) => name);
+    const names = timelineFiles(HISTORY, 15, (name) => name !== "00000002.history").map(({ name }) => name);
     expect(names).toContain("00000002.history");
     expect(names).not.toContain("00000005.history");
   });
