@@ -4,6 +4,7 @@ import type * as z from "zod";
 import { lookUp } from "../core/lookup.js";
 import { nearestWord } from "../core/nearest_word.js";
 import { setKubernetes } from "../platform/deployment.js";
+import { unsupportedByPath } from "../postgres/versions.js";
 import { type CheckInput, checkInput } from "./check_input.js";
 import type { ClusterConfig } from "./cluster_config.js";
 import { crossCheck, findWarnings, tooManyNodes } from "./cross_checks.js";
@@ -199,7 +200,7 @@ function remove(root: unknown, path: Path): void {
   }
 }
 
-/** Warns if `postgres.bin_dir` has no `postgres` binary. Only local nodes can be checked. */
+/** Warns if `postgres.bin_dir` names an unsupported version or, on a local node, has no `postgres` binary. */
 async function missingBinaryWarnings(
   { source, nodes }: CheckInput,
   localHosts: readonly string[],
@@ -207,6 +208,9 @@ async function missingBinaryWarnings(
   const warnings: Problem[] = [];
   if (localHosts.length === 0) return warnings;
   for (const { id, host, postgres } of nodes) {
+    const unsupported = unsupportedByPath(postgres.bin_dir ?? "");
+    if (unsupported !== null)
+      warnings.push(source.problem(nodeKeyPath(source, id, ["postgres", "bin_dir"]), `on ${id}, ${unsupported}`));
     if (postgres.bin_dir === null || !isOnThisHost(host, localHosts)) continue;
     const exists = await access(join(postgres.bin_dir, "postgres")).then(
       () => true,

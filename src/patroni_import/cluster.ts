@@ -79,6 +79,9 @@ export async function importCluster(request: ImportRequest): Promise<ImportedClu
 
   const members = nodes.filter(({ own }) => !own.has(pathKey("observer"))).length;
   const warnings: Warning[] = [];
+  for (const { versionProblem } of sources)
+    if (versionProblem !== null)
+      warnings.push({ code: "unsupported_version", text: `Quorate cannot adopt this cluster: ${versionProblem}.` });
   const policy = choosePolicy(first, members, warnings);
   const cluster = scope
     .replace(/[^\w.-]/g, "-")

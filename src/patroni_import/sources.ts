@@ -5,6 +5,7 @@ import { isOnThisHost } from "../config/hosts.js";
 import { errorMessage, hasCode } from "../platform/errors.js";
 import { chooseOsUser } from "../platform/os_user.js";
 import { asUser } from "../platform/switch_user.js";
+import { isSupported, unsupportedByPath, unsupportedText } from "../postgres/versions.js";
 import { type AccessFile, type AccessKind, accessFilePath, isGenerated } from "./access.js";
 import { invalidInput, isTree, type PatroniDocument, parsePatroniText, valueAt } from "./documents.js";
 import { EffectiveConfig } from "./effective.js";
@@ -36,6 +37,8 @@ export interface NodeSources {
   readonly config: EffectiveConfig;
   readonly dataDir: string | null;
   readonly configDir: string | null;
+  /** Null if the version of PostgreSQL is supported or unknown. */
+  readonly versionProblem: string | null;
   /** Null if Patroni's keys determine the rules, or the file was not found. */
   readonly files: Readonly<Record<AccessKind, AccessFile | null>>;
 }
@@ -56,6 +59,7 @@ export async function readSources(request: SourceRequest): Promise<{ dynamic: Dy
       config,
       dataDir,
       configDir,
+      versionProblem: await versionProblem(config, localDataDir),
       files: { hba: request.hba ?? (await read("hba")), ident: await read("ident") },
     });
   }
@@ -69,6 +73,13 @@ export async function readSources(request: SourceRequest): Promise<{ dynamic: Dy
     dynamic,
     nodes: nodes.map((node) => ({ ...node, files: { hba: fileOf(node, "hba"), ident: fileOf(node, "ident") } })),
   };
+}
+
+async function versionProblem(config: EffectiveConfig, dataDir: string | null): Promise<string | null> {
+  const file = dataDir === null ? null : await readServerFile(dataDir, join(dataDir, "PG_VERSION"));
+  const version = /^\d+(\.\d)?$/.exec(file?.text.trim() ?? "")?.[0];
+  if (dataDir === null || version === undefined) return unsupportedByPath(config.text("postgresql.bin_dir") ?? "");
+  return isSupported(Number(version)) ? null : unsupportedText(dataDir, version);
 }
 
 function locate(local: LocalConfig, hosts: SourceRequest["hosts"]) {

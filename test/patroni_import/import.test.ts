@@ -203,9 +203,9 @@ describe("hba rules never become wider", () => {
 
   test("warns about an unsupported version and a relative data directory", async () => {
     const { warnings } = await run(patroni(1, { bin_dir: "/usr/pgsql-14/bin", data_dir: "data/pg" }));
-    expect(warnings).toEqual(expect.arrayContaining(["postgres_too_old", "relative_data_dir"]));
+    expect(warnings).toEqual(expect.arrayContaining(["unsupported_version", "relative_data_dir"]));
     expect((await run(patroni(1, { bin_dir: "/usr/lib/postgresql/15/bin" }))).warnings).not.toContain(
-      "postgres_too_old",
+      "unsupported_version",
     );
   });
 
@@ -370,4 +370,15 @@ describe("bad input", () => {
     expect(await refusal(SAMPLE, "--member", "db2=10.0.0.1")).toEqual([78, "invalid_config"]);
     expect(await refusal(SAMPLE, "--member", "db2=not a host")).toEqual([64, "invalid_host"]);
   });
+});
+
+test("names an unsupported version, from the data directory or else from bin_dir", async () => {
+  const named = async (postgresql: object) =>
+    (await run(patroni(1, postgresql), ...MEMBERS)).json.warnings
+      .filter(({ code }) => code === "unsupported_version")
+      .map(({ text }) => /PostgreSQL ([\d.]+)/.exec(text)?.[1]);
+  expect(await named({ bin_dir: "/usr/lib/postgresql/14/bin" })).toEqual(["14"]);
+  expect(await named({ bin_dir: "/usr/pgsql-9.6/bin/" })).toEqual(["9.6"]);
+  expect(await named({ bin_dir: "/usr/pgsql-19/bin" })).toEqual([]);
+  expect(await named({ data_dir: await directory({ PG_VERSION: "99\n" }) })).toEqual(["99"]);
 });

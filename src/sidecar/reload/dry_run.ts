@@ -6,8 +6,10 @@ import { type NodeConfig, type PostgresConfig, postgresDirOf } from "../../confi
 import { effectivePostgres } from "../../config/cluster_settings.js";
 import { lookUp } from "../../core/lookup.js";
 import type { OsUser } from "../../platform/os_user.js";
+import { InvalidBinDir, NoBinaries } from "../../postgres/binaries/binaries.js";
 import { findAdoptablePostmaster } from "../../postgres/server/postmaster_record.js";
 import { type Refusal, validateConfiguration } from "../../postgres/validation/validate_configuration.js";
+import { SUPPORTED_MAJORS } from "../../postgres/versions.js";
 import { readSettingsCache } from "../cluster_settings/cache.js";
 import { resolveUserAndBinaries } from "../privileges/command.js";
 import { findUnreadableFiles, resolveNodeUser } from "../privileges/node_user.js";
@@ -29,7 +31,9 @@ export async function validateNode(
   const unreadable = await checkTlsFileAccess(node);
   // A witness host may have no PostgreSQL.
   if (unreadable.length > 0 || node.witness) return unreadable;
-  const { user, binaries } = await resolveUserAndBinaries(node);
+  const installation = await resolveUserAndBinaries(node).catch(refuseUnsupportedVersion);
+  if ("code" in installation) return [installation];
+  const { user, binaries } = installation;
   const directories = { dataDir: postgresDirOf(node), stateDir: join(node.data_dir, "state") };
   // A sidecar whose cache is damaged reports that itself, and fetches the settings again.
   const { version } = await readSettingsCache(directories);
@@ -51,6 +55,14 @@ export async function validateNode(
         },
   );
   return [...settings, ...(await checkBackupTools(node, user, binaries.major, running))];
+}
+
+function refuseUnsupportedVersion(error: unknown): Refusal {
+  if (!(error instanceof NoBinaries && error.unsupported)) throw error;
+  const next = `use PostgreSQL ${SUPPORTED_MAJORS}`;
+  if (error instanceof InvalidBinDir)
+    return { code: error.code, text: error.problem, next, key: ["postgres", "bin_dir"] };
+  return { code: error.code, text: error.message.replace(/\. Hint: .*/, ""), next, key: ["postgres"] };
 }
 
 /** Skips a section that is already in use: an outage of the repository must not block a change of other keys. */
