@@ -21,10 +21,10 @@ jobs:
       fail-fast: false
       matrix:
         include:
-          - { script: test, postgres: 18 }
-          - { script: "test:long", postgres: 18 }
+          - { script: test, postgres: 19 }
+          - { script: "test:long", postgres: 19 }
           - { script: "test:gate", postgres: 15 }
-          - { script: "test:gate:newest", postgres: 18 }
+          - { script: "test:gate:newest", postgres: 19 }
     steps:
       - uses: actions/checkout@v4
         with:

@@ -16,7 +16,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        postgres: [15, 16, 17, 18]
+        postgres: [15, 16, 17, 18, 19]
         node: [20, 24]
         shard: [1/2, 2/2]
     steps:

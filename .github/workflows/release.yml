@@ -20,7 +20,7 @@ jobs:
           node-version: 24
       - uses: ./.github/actions/packaging
       - run: npm ci --no-audit --no-fund
-      - run: npm run -s release -- --tag "$GITHUB_REF_NAME" --image 15 16 17 18
+      - run: npm run -s release -- --tag "$GITHUB_REF_NAME" --image 15 16 17 18 19
       - run: npm run -s test:packages
       - uses: actions/upload-artifact@v4
         with:
