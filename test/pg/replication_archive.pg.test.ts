@@ -42,7 +42,7 @@ describe("a WAL archive after unused terms", () => {
     const problems: string[] = [];
     const start = { dataDir: leader.dataDir, user: cluster.user, userSettings: { archive_command: command } };
     const manager = new ArchiveManager({
-      start: start as unknown as SafeStartOptions,
+      start: { ...start, binaries: cluster.binaries } as unknown as SafeStartOptions,
       reportProblems: (_, reported) => problems.push(...reported.map(({ text }) => text)),
       shutdownSignal: new AbortController().signal,
     });
