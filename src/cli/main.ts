@@ -1,6 +1,7 @@
 import { existsSync } from "node:fs";
 import { Command, CommanderError } from "commander";
 import { CommandFailed, EXIT, type ExitCode } from "../admin/errors.js";
+import { shellQuote } from "../platform/shell_quote.js";
 import { redactText } from "../telemetry/redact.js";
 import { applyDefaultConfig, reorderCommonOptions } from "./arguments/common_options.js";
 import { optionalConfig, refuseHostCommand } from "./arguments/host_commands.js";
@@ -96,7 +97,7 @@ async function printSuggestion(argv: readonly string[], program: Command, contex
   );
   const names = { cluster: config?.cluster ?? null, nodes: config?.nodes.map(({ id }) => id) ?? [] };
   const suggestion = suggestCommand(argv, names, program);
-  if (suggestion === null || suggestion === ["quorate", ...argv].join(" ")) return;
+  if (suggestion === null || suggestion === ["quorate", ...argv.map(shellQuote)].join(" ")) return;
   context.stderr.write(`did you mean: ${redactText(suggestion)}\n`);
 }
 

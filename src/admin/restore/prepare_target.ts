@@ -2,8 +2,8 @@
 
 import type { RecoveryTarget } from "../../backup/restore_shapes.js";
 import { formatLsn, parseLsn } from "../../core/wal/lsn.js";
-import { formatMicros } from "../../platform/format.js";
 import { CommandFailed, EXIT } from "../errors.js";
+import { parseTime } from "./target_time.js";
 
 export interface TargetFlags {
   readonly to?: string;
@@ -14,8 +14,6 @@ export interface TargetFlags {
 }
 
 const LSN = /^[0-9a-f]{1,8}\/[0-9a-f]{1,8}$/i;
-const TIME = /^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d)(?::(\d\d)(?:\.(\d{1,6}))?)? ?(.*)$/i;
-const ZONE = /^(?:Z|UTC|GMT|([+-])(0\d|1[0-5])(?::?([0-5]\d))?)$/i;
 /** As PostgreSQL's MAXFNAMELEN, without the terminator. */
 const NAME_BYTES_MAX = 63;
 /** The lower IDs are reserved. */
@@ -47,26 +45,4 @@ function parseXid(text: string): number {
   const xid = /^\d{1,20}$/.test(text) ? Number(BigInt.asUintN(32, BigInt(text))) : 0;
   if (xid < XID_FIRST) throw invalid(`invalid transaction ID ${text}: expected an integer of at least ${XID_FIRST}`);
   return xid;
-}
-
-function parseTime(text: string): string {
-  const [, date, minute, second = "00", fraction = "", zone = ""] = TIME.exec(text.trim()) ?? [];
-  const local = `${date}T${minute}:${second}`;
-  const ms = Date.parse(`${local}Z`);
-  // Date accepts February 30.
-  if (!(ms >= Date.UTC(2000, 0)) || ms >= Date.UTC(9999, 0) || !new Date(ms).toISOString().startsWith(local))
-    throw invalid(
-      `invalid recovery target ${JSON.stringify(text)}: expected a time such as "2026-03-01 14:05:09+01", an LSN or ` +
-        "latest. Hint: specify a restore point with --to-name, and a transaction with --to-xid.",
-    );
-  const offset = ZONE.exec(zone);
-  if (offset === null)
-    throw invalid(
-      `the recovery target ${JSON.stringify(text)} has no valid time zone. Hint: append Z for UTC, or an offset such as ` +
-        "+01 or -05:30.",
-      "time_zone_missing",
-    );
-  const [, sign, hours = "0", minutes = "0"] = offset;
-  const offsetMs = (sign === "-" ? -1 : 1) * (Number(hours) * 60 + Number(minutes)) * 60_000;
-  return formatMicros(BigInt(ms - offsetMs) * 1000n + BigInt(fraction.padEnd(6, "0")));
 }

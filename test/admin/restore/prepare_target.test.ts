@@ -21,6 +21,25 @@ test.for([
 });
 
 test.for([
+  "2026-03-01 14:05:09.000 CET",
+  "2026-03-01 14:05:09 Europe/Berlin",
+  "2026-03-01 13:05:09 Europe/London",
+  "2026-03-01 10:05:09 -03",
+  "2026-03-01t13:05:09.000000999z",
+  "2026-03-01T18:35:09,000000000+05:30",
+  "Sun Mar  1 13:05:09 UTC 2026",
+  "Sun Mar  1 02:05:09 PM CET 2026",
+  "Mon 02 Mar 2026 12:05:09 AM AEDT",
+  "Sun  1 Mar 08:05:09 EST 2026",
+  "Sun, 01 Mar 2026 14:05:09 +0100",
+])("accepts the time %s", (to) => {
+  expect(parseTarget({ to })).toMatchObject({ time: "2026-03-01T13:05:09.000000Z" });
+});
+
+test.for([
+  ["time_zone_missing", { to: "2026-10-25 02:30 Europe/Berlin" }],
+  ["time_zone_missing", { to: "2026-03-29 02:30 Europe/Berlin" }],
+  ["time_zone_missing", { to: "2026-03-01 14:05 Europe/Nowhere" }],
   ["time_zone_missing", { to: "2026-03-01 14:05:09" }],
   ["time_zone_missing", { to: "2026-03-01 14:05:09 IST" }],
   ["invalid_argument", { to: "2026-02-30 14:05Z" }],
