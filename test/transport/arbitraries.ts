@@ -420,6 +420,7 @@ export const commitRestore = fc.record({
   bootstrap: fc.boolean(),
   minTerm: anyTerm,
   lastRestoreTerm: anyTerm,
+  assumeNoMigration: fc.option(fc.boolean(), { nil: undefined }),
   dryRun: fc.boolean(),
   deadlineMs: fc.nat(3_600_000),
   cause: text(50),

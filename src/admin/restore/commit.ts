@@ -28,6 +28,7 @@ export interface CommitOptions {
   readonly reason: string;
   readonly dryRun: boolean;
   readonly yes: boolean;
+  readonly assumeNoMigration?: boolean | undefined;
   /** Called before the confirmation prompt. */
   readonly showPlan: (text: string) => void;
 }
@@ -56,7 +57,7 @@ export async function commitRestore(
   options: CommitOptions,
   terminal: RestoreTerminal,
 ): Promise<RestoreCommitJson | null> {
-  const { action, dryRun, deadlineMs } = options;
+  const { action, dryRun, deadlineMs, assumeNoMigration } = options;
   const responses = await fetchRestoreStates(cluster);
   requireAnyResponse(responses);
   const head = { schema: "quorate.restore_commit/1" as const, action, dry_run: dryRun, ...UNCHANGED, took_ms: 0 };
@@ -67,7 +68,15 @@ export async function commitRestore(
   const cause = requestCause(context, options.reason);
   const requestFor = ({ restore_term }: RestoreStateJson): CommitRestoreRequest => {
     const terms = { minTerm: 0n, lastRestoreTerm: BigInt(restore_term) };
-    return { source: plan.source, bootstrap: plan.discarded === null, ...terms, dryRun: false, deadlineMs, cause };
+    return {
+      source: plan.source,
+      bootstrap: plan.discarded === null,
+      ...terms,
+      dryRun: false,
+      assumeNoMigration,
+      deadlineMs,
+      cause,
+    };
   };
   const { asked, refusal } = await chooseNode(cluster, plan, requestFor);
   const described = { ...head, asked: asked.node, target: plan.target, discarded: plan.discarded, notes: plan.notes };

@@ -18,6 +18,7 @@ export interface CommitFlags extends CommonOptions {
   readonly removePrevious?: boolean;
   readonly dryRun?: boolean;
   readonly yes?: boolean;
+  readonly assumeNoMigration?: boolean;
   readonly deadline: string;
   readonly reason: string;
 }
@@ -26,7 +27,8 @@ export function addCommitOptions(command: Command): void {
   command
     .option("--commit", "replace the cluster's data with the restored copy; with a target, prepare the copy first")
     .option("--undo", "return to the data that the last --commit or --undo replaced")
-    .option("--remove-previous", "delete the replaced data that the nodes keep for --undo")
+    .option("--remove-previous", "delete the replaced data that is kept for --undo, on all nodes or those in --on")
+    .option("--assume-no-migration", "proceed if no leader can report whether an online migration is in progress")
     .option("-y, --yes", "skip the confirmation prompt; required without a terminal")
     .option("--deadline <duration>", "time that a step of --commit or --undo may take without progress", "2m")
     .option("--reason <text>", "reason to record in the logs and the history", DEFAULT_REASON);
@@ -46,6 +48,7 @@ export function commitOptionsOf(context: CliContext, flags: CommitFlags): Commit
     deadlineMs,
     reason: flags.reason,
     dryRun: flags.dryRun === true,
+    assumeNoMigration: flags.assumeNoMigration,
     yes: flags.yes === true,
     showPlan: (text) => writeLines(flags.output === "json" ? context.stderr : context.stdout, text),
   };

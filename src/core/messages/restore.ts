@@ -22,6 +22,8 @@ export interface CommitRestoreRequest {
   readonly minTerm: Term;
   /** The receiver's `restoreTerm` when the operator confirmed. A repeated or outdated request is thus refused. */
   readonly lastRestoreTerm: Term;
+  /** Proceed if no leader reports whether an online migration is in progress. */
+  readonly assumeNoMigration?: boolean | undefined;
   /** Only check the preconditions. */
   readonly dryRun: boolean;
   /** Time limit of each stage, in ms. Progress of the promotion restarts it. */

@@ -38,7 +38,14 @@ export class RestoreCommitService {
     const refuse = (code: AdminRefusal["code"], reason: string, nextStep: string) => ({
       refusal: { code, reason, missing: [], nextStep },
     });
-    if (await this.isMigrating())
+    const isMigrating = await this.isMigrating(request);
+    if (isMigrating === null)
+      return refuse(
+        "not_possible",
+        "no leader has reported whether an online migration is in progress, which a restore would corrupt",
+        "retry once quorate status shows a leader. If the cluster is too damaged for that, add --assume-no-migration",
+      );
+    if (isMigrating)
       return refuse("migration_under_way", "an online migration is in progress", "end it with quorate move end");
     const fault = await this.postgres.restores.check(request.source);
     if (fault !== null) return refuse("source_not_ready", fault, "check quorate restore --status");
@@ -58,13 +65,11 @@ export class RestoreCommitService {
     }
   }
 
-  /** A leader that is too damaged to check must not prevent its own restore, which deletes nothing. */
-  private async isMigrating(): Promise<boolean> {
+  /** Null if unknown. Empty nodes take part in no migration. */
+  private async isMigrating({ bootstrap, assumeNoMigration }: CommitRestoreRequest): Promise<boolean | null> {
+    if (bootstrap || assumeNoMigration === true) return reportsMigration(this.state()) === true;
     await pollUntil(deadlineAfter(MIGRATION_CHECK_MS), POLL_INTERVAL_MS, () => reportsMigration(this.state()) !== null);
-    const isReported = reportsMigration(this.state());
-    if (isReported === null)
-      this.postgres.restores.options.warn("could not determine whether an online migration is in progress", null);
-    return isReported === true;
+    return reportsMigration(this.state());
   }
 
   /** The restore fences the leader, and then waits for its crash recovery. */
@@ -144,14 +149,13 @@ function refusalOf({ code, reason, nextStep }: RecoveryRefusal) {
   return { code, reason, missing: [], next_step: nextStep };
 }
 
-/** Null while a reachable, established leader has not checked. */
+/** Null unless a reachable, established leader has checked. */
 function reportsMigration(state: State | undefined): boolean | null {
   if (state === undefined) return null;
   const peers = Object.values(state.volatile.peers);
   const all = [statusOf(state), ...peers.flatMap(({ status }) => status ?? [])];
   if (all.some((status) => interlocksOf(status).isMigrating === true)) return true;
   const reachable = [statusOf(state), ...peers.flatMap((peer) => (isFresh(state, peer) ? [peer.status] : []))];
-  return reachable.some((status) => status.established && interlocksOf(status).isMigrating === undefined)
-    ? null
-    : false;
+  const leaders = reachable.filter(({ established }) => established);
+  return leaders.length > 0 && leaders.every((status) => interlocksOf(status).isMigrating === false) ? false : null;
 }

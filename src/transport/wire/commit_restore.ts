@@ -5,7 +5,7 @@ import * as pb from "../gen/quorate/v1/admin.js";
 import { handoverRefusal, kind, type Rest, under, unknown } from "./admin_results.js";
 import { codec } from "./codec.js";
 import { flag, leaderTerm, nodeId, requestTimeout, term, text, token } from "./kinds.js";
-import { message, oneOf, when } from "./table.js";
+import { message, oneOf, orAbsent, when } from "./table.js";
 
 const source = oneOf<RestoreSource, pb.CommitRestoreSource>("directory", {
   restored: when(
@@ -28,6 +28,7 @@ export const commitRestoreRequest = codec(
     bootstrap: flag,
     minTerm: term,
     lastRestoreTerm: term,
+    assumeNoMigration: orAbsent(flag),
     dryRun: flag,
     deadlineMs: requestTimeout,
     cause: text,

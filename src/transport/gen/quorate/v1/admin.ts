@@ -325,6 +325,7 @@ export interface CommitRestoreRequest {
   dryRun: boolean;
   deadlineMs: number;
   cause: string;
+  assumeNoMigration?: boolean | undefined;
 }
 
 export interface CommitRestoreSource {
@@ -3865,6 +3866,7 @@ function createBaseCommitRestoreRequest(): CommitRestoreRequest {
     dryRun: false,
     deadlineMs: 0,
     cause: "",
+    assumeNoMigration: undefined,
   };
 }
 
@@ -3899,6 +3901,9 @@ export const CommitRestoreRequest: MessageFns<CommitRestoreRequest> = {
     }
     if (message.cause !== "") {
       writer.uint32(66).string(message.cause);
+    }
+    if (message.assumeNoMigration !== undefined) {
+      writer.uint32(72).bool(message.assumeNoMigration);
     }
     return writer;
   },
@@ -3978,6 +3983,14 @@ export const CommitRestoreRequest: MessageFns<CommitRestoreRequest> = {
             }
 
             message.cause = reader.string();
+            continue;
+          }
+          case 9: {
+            if (tag !== 72) {
+              break;
+            }
+
+            message.assumeNoMigration = reader.bool();
             continue;
           }
         }
