@@ -28,7 +28,13 @@ export async function removePrevious(
     ["This previous data is deleted, and quorate restore --undo cannot return to it:", ...lines].join("\n"),
   );
   if (options.dryRun) return result(found, responses);
-  await requireConfirmation(options, prompter, cluster.config.cluster, "delete the previous data of this cluster");
+  const holders = [...new Set(found.map(({ node }) => node))].join(", ");
+  await requireConfirmation(
+    options,
+    prompter,
+    cluster.config.cluster,
+    `delete the previous data on ${holders} of this cluster`,
+  );
   // Only the listed directories are removed, even if another restore has added one since.
   const after = await Promise.all(
     nodes.map((node) =>

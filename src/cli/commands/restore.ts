@@ -73,7 +73,9 @@ export function registerRestore(
       .option("--dry-run", "check the request and change nothing")
       .addHelpText("after", HELP);
     addCommitOptions(command);
-    addCommonOptions(command, "node whose certificate to use").action(() => run(context, command, terminal));
+    addCommonOptions(command, "node whose certificate to use; to act on only some nodes, use --on").action(() =>
+      run(context, command, terminal),
+    );
   };
 }
 
@@ -105,6 +107,12 @@ async function run(context: CliContext, command: Command, terminal: RestoreTermi
   const cluster = { config, tls: await requireClientTls(context, config, flags.node) };
   const nodes = selectedNodes(cluster, flags) ?? dataNodes(cluster);
   if (flags.status === true) return print(context, flags, await copyStatus(cluster, nodes));
+  if (flags.node !== undefined && flags.on === undefined && nodes.length > 1 && (flags.discard || flags.removePrevious))
+    writeLines(
+      context.stderr,
+      `warning: --node selects only the certificate, so this deletes on ${nodes.map(({ id }) => id).join(", ")}. ` +
+        `Hint: to delete on one node, use --on ${flags.node}.`,
+    );
   if (flags.discard === true)
     return print(context, flags, await discardCopies(context, cluster, nodes, flags.dryRun === true));
   const options = { ...commitOptionsOf(context, flags), nodes: nodes.map(({ id }) => id), output: flags.output };

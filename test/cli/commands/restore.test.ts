@@ -102,3 +102,13 @@ test("--discard fails if a node may still have a copy", async () => {
   expect([code, JSON.parse(stdout).error.code]).toEqual([1, "no_response"]);
   expect((await run("--discard", "--on", "n1,n2")).code).toBe(0);
 });
+
+test.for(["--discard", "--remove-previous"])(
+  "%s warns that --node selects no node",
+  { tags: ["wording"] },
+  async (action) => {
+    const { run } = await cluster(() => READY, null, null);
+    expect((await run(action, "--node", "n1")).stderr).toMatch(/deletes on n1, n2, n3.*--on n1/);
+    expect((await run(action, "--node", "n1", "--on", "n1")).stderr).not.toContain("--node");
+  },
+);
