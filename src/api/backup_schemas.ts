@@ -16,6 +16,8 @@ const backup = z.looseObject({
   size_bytes: count.nullable(),
   /** Whether the cluster's current history contains the backup. Null if the node has no leader. */
   usable: z.boolean().nullable(),
+  /** Whether the tool found corrupt pages. Absent if it does not check them. */
+  damaged: z.boolean().optional(),
   /** The leader that took the backup, and its term. Null for a backup that Quorate did not take. */
   node: z.string().nullable(),
   term: count.nullable(),
@@ -23,11 +25,10 @@ const backup = z.looseObject({
   scheduled_at: time.nullable(),
 });
 
-/**
- * A restore can reach any time from `from` to `to`, provided that the WAL archive has no gap. `to` is a lower bound,
- * and does not advance while nothing is written.
- */
-const recoverable = z.looseObject({ from: time, to: time, to_lsn: z.string() });
+/** A restore can reach any time from `from` to `to`. `to` is a lower bound, and does not advance without writes. */
+const range = z.looseObject({ from: time, to: time, to_lsn: z.string() });
+/** The newest range. Gaps in the WAL archive separate it from the `earlier` ones, of which the oldest is first. */
+const recoverable = range.extend({ earlier: z.array(range).optional() });
 
 const check = z.looseObject({
   name: z.enum(["backup_checksums", "system_identifier", "consistency", "wal_archive", "page_checksums"]),
@@ -35,10 +36,10 @@ const check = z.looseObject({
   detail: z.string(),
 });
 
-/** A backup or a verification that a sidecar runs. */
+/** A backup, verification or expiration that a sidecar runs. */
 const job = z.looseObject({
   id: z.string(),
-  kind: z.enum(["backup", "verify"]),
+  kind: z.enum(["backup", "verify", "expire"]),
   node: z.string(),
   state: z.enum(["queued", "running", "succeeded", "failed"]),
   /** The current step, for display. */
@@ -48,6 +49,8 @@ const job = z.looseObject({
   /** The backup that was taken, or that is verified. */
   backup: backup.nullable(),
   checks: z.array(check),
+  /** The labels of the backups that the retention has removed. */
+  expired: z.array(z.string()).optional(),
   error: z.looseObject({ code: z.string(), message: z.string() }).nullable(),
 });
 
@@ -57,13 +60,15 @@ export const backupStatusShape = z.looseObject({
   checked_at: time.nullable(),
   /** Whether the last attempt to read the repository succeeded. Null before the first, and on a witness. */
   repository_up: z.boolean().nullable(),
-  /** The newest backup, and the newest full backup, that the current history contains. */
+  /** A digest of the repository's location, once the responding node has found it initialized. */
+  repository_id: z.string().optional(),
+  /** The newest intact backup, and the newest intact full backup, that the current history contains. */
   last: backup.extend({ age_ms: count }).nullable(),
   last_full: backup.extend({ age_ms: count }).nullable(),
   recoverable: recoverable.nullable(),
   next: z.looseObject({ type: backupType, at: time }).nullable(),
   overdue: z.boolean(),
-  /** Whether the responding node is the leader, and its last backup or expiration failed. */
+  /** Whether the responding node is the leader, and its last backup or expiration failed, is damaged, or precedes a gap. */
   failing: z.boolean(),
   /** Whether the last verification on the responding node failed, and no full backup has been taken since. */
   verification_failed: z.boolean(),
@@ -78,10 +83,12 @@ export const backupListShape = z.looseObject({
   node: z.string(),
   /** Oldest first. */
   backups: z.array(backup),
+  /** The segments of the current history that the archive lacks. */
+  gaps: z.array(z.looseObject({ first_segment: z.string(), last_segment: z.string() })).optional(),
   recoverable: recoverable.nullable(),
 });
 
-/** `quorate backup now -o json` and `quorate backup verify -o json` */
+/** `quorate backup now`, `verify` and `expire` with `-o json` */
 export const backupJobShape = job.extend({ schema: z.literal("quorate.backup_job/1"), ok: z.boolean() });
 
 /** `quorate backup config -o json` */
@@ -103,7 +110,8 @@ export const backupRequestShape = z.discriminatedUnion("kind", [
   z.object({ kind: z.literal("list") }),
   z.object({ kind: z.literal("timelines") }),
   z.object({ kind: z.literal("configuration"), label: z.string().max(255).nullable() }),
-  z.object({ kind: z.literal("backup"), id: jobId, type: backupType, cause }),
+  z.object({ kind: z.literal("backup"), id: jobId, type: backupType, new_repository: z.boolean().optional(), cause }),
+  z.object({ kind: z.literal("expire"), id: jobId, cause }),
   z.object({ kind: z.literal("verify"), id: jobId, label: z.string().max(255).nullable(), cause }),
   z.object({ kind: z.literal("poll"), id: jobId }),
 ]);

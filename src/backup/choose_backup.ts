@@ -15,9 +15,9 @@ export function usableBackups(backups: readonly BaseBackup[], history: History, 
     .sort((a, b) => Number(b.stop.lsn - a.stop.lsn));
 }
 
-/** The usable backup that needs the least replay, or null. */
+/** The intact, usable backup that needs the least replay, or null. */
 export function chooseBackup(backups: readonly BaseBackup[], history: History, target: BackupBound): BaseBackup | null {
-  return usableBackups(backups, history, target)[0] ?? null;
+  return usableBackups(backups, history, target).find(({ isDamaged }) => isDamaged !== true) ?? null;
 }
 
 function endsBy({ stop, stoppedAtMs }: BaseBackup, target: BackupBound): boolean {

@@ -1,6 +1,8 @@
 /** Checks that this host has what a repository's configuration needs. It changes nothing. */
+
 import { errorMessage } from "../platform/errors.js";
 import type { OsUser } from "../platform/os_user.js";
+import { checkSetup } from "./pgbackrest/setup.js";
 import { checkBackrest } from "./pgbackrest/version.js";
 import { RepositoryError } from "./repository.js";
 import type { RepositoryConfig } from "./settings.js";
@@ -41,16 +43,26 @@ export async function checkHost(config: RepositoryConfig, host: Host): Promise<r
   const directory = (path: string) =>
     test(path, ["-d", host.access === "write" ? "-w" : "-r"], `mount the shared directory with ${host.access} access`);
   const s3 = repository.kind === "s3" ? repository : null;
+  const problems: HostProblem[] = [];
+  let release = 0;
+  const tool = async () => {
+    release = await checkBackrest(host.major, host.user, signal);
+  };
+  const setup = async () => problems.length === 0 && !signal.aborted && checkSetup(config, release);
   const checks: readonly (readonly [string, string | null | undefined, (value: string) => Promise<unknown>])[] = [
-    ["tool", config.tool, () => checkBackrest(host.major, host.user, signal)],
+    ["tool", config.tool, tool],
     ["passphrase_file", passphrase_file, readSecret],
     ["config_file", repository.kind === "config_file" ? repository.path : null, readable],
     ["repository.path", repository.kind === "path" ? repository.path : null, directory],
     ["repository.s3.ca_file", s3?.ca_file, readable],
     ["repository.s3.key_file", s3?.key_file, readSecret],
     ["repository.s3.secret_file", s3?.secret_file, readSecret],
+    [
+      repository.kind === "config_file" ? "config_file" : "options",
+      host.access === "write" ? config.tool : null,
+      setup,
+    ],
   ];
-  const problems: HostProblem[] = [];
   for (const [key, value, check] of checks) {
     if (!value) continue;
     await check(value).catch((error: unknown) => {

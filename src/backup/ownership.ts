@@ -12,7 +12,7 @@ import { exists } from "../platform/exists.js";
 import type { OsUser } from "../platform/os_user.js";
 import { type BaseBackup, type Repository, RepositoryError } from "./repository.js";
 import { commandText } from "./restore_command.js";
-import { describeRepository, type RepositoryConfig } from "./settings.js";
+import { describeRepository, type RepositoryConfig, repositoryId } from "./settings.js";
 import { makePrivateDirectory, writeIfChanged } from "./tool_files.js";
 
 /** Stored in the repository, so the names must not change. */
@@ -105,7 +105,12 @@ export function withOwnershipCheck(repository: Repository, claimant: Claimant): 
   const { dataDir, stateDir, user } = claimant;
   const confirmation = confirmationPath(stateDir, repository.config);
   const list: Repository["list"] = async (signal) => {
-    const contents = await repository.list(signal);
+    const contents = await repository.list(signal).catch(async (error: unknown) => {
+      // Unlike pgBackRest, a user's command would archive into the empty location.
+      if (repository.config.tool === "command" && hasCode(error, "backup_repository_missing"))
+        await rm(confirmation, { force: true });
+      throw error;
+    });
     const data = (await exists(join(dataDir, "PG_VERSION"))) ? { copy: await readCopyId(dataDir) } : null;
     const other = findOtherOwner(contents?.backups ?? [], claimant, data);
     if (other !== null) {
@@ -131,5 +136,5 @@ export async function isUnconfirmedCopy(dataDir: string, stateDir: string, confi
 
 /** The name depends on the location, so that a reload cannot redirect the archiver to an unchecked repository. */
 function confirmationPath(stateDir: string, config: RepositoryConfig): string {
-  return join(stateDir, "backup", `owned.${digest(describeRepository(config))}`);
+  return join(stateDir, "backup", `owned.${repositoryId(config)}`);
 }

@@ -22,6 +22,8 @@ export interface BaseBackup {
   readonly databaseBytes: number;
   /** What this backup adds to the repository. */
   readonly storedBytes: number;
+  /** The tool found pages with an invalid checksum, and copied them. Absent if it does not check. */
+  readonly isDamaged?: boolean | undefined;
   readonly annotations: Readonly<Record<string, string>>;
 }
 
@@ -34,6 +36,8 @@ export interface RepositoryContents {
   readonly backups: readonly BaseBackup[];
   /** The lowest and highest segment name, or null if no WAL is archived. There may be gaps between them. */
   readonly archive: { readonly first: string; readonly last: string } | null;
+  /** Further repositories in the tool's configuration, such as `repo2`. They get WAL, but no backups. */
+  readonly otherRepositories?: readonly string[];
 }
 
 /** Both lists are in ascending order. */
@@ -53,6 +57,8 @@ export interface Transfer {
   readonly signal: AbortSignal;
   /** Receives the completed share, from 0 to 1, whenever the tool reports it. */
   readonly onProgress?: ((fraction: number) => void) | undefined;
+  /** Receives the warnings of a tool that has succeeded. */
+  readonly onWarning?: ((text: string) => void) | undefined;
 }
 
 export interface BackupRequest extends Transfer {
@@ -79,11 +85,15 @@ export interface ReadOnlyRepository {
   historyFile(timeline: Term, signal: AbortSignal): Promise<Uint8Array | null>;
   /** When the highest segment was stored, by the storage's clock. Null without WAL; absent if the tool cannot tell. */
   lastArchivedMs?(signal: AbortSignal): Promise<number | null>;
-  /** The names of all complete archived segments, sorted. The cost grows with the archive. */
-  segments(signal: AbortSignal): Promise<readonly string[]>;
+  /**
+   * The names of all complete archived segments, sorted. The cost grows with the archive.
+   * @param prefixes the first 16 digits of the names that are needed. The tool may then omit the others.
+   */
+  segments(signal: AbortSignal, prefixes?: readonly string[]): Promise<readonly string[]>;
   /**
    * Restores the files of a backup, owned by the PostgreSQL user and synced. The result has a `backup_label`, a plain
-   * `pg_wal` directory without WAL, no signal file, and the configuration files of the node that took the backup.
+   * `pg_wal` directory without WAL, no signal file, and the configuration files of the node that took the backup. The
+   * tool may have added recovery parameters.
    */
   restore(request: RestoreRequest): Promise<void>;
   /** Writes the tool's configuration and returns the command. Pass it to `guardedRestoreCommand`. */
@@ -109,6 +119,8 @@ export interface Repository extends ReadOnlyRepository {
   backup(request: BackupRequest): Promise<BaseBackup>;
   /** Adds or replaces annotations of a backup. Fails while a backup or an expiration runs on this node. */
   annotate(label: string, annotations: Readonly<Record<string, string>>, signal: AbortSignal): Promise<void>;
+  /** Removes the files of backups that never completed. Absent if the tool cannot identify them. */
+  removeIncomplete?(signal: AbortSignal): Promise<void>;
   /** Removes the backups and the WAL that the retention no longer requires. */
   expire(signal: AbortSignal): Promise<void>;
 }
@@ -140,6 +152,10 @@ export type RepositoryErrorCode =
   | "repository_not_owned"
   /** The repository records that this leader was force-removed. */
   | "archive_forked"
+  /** The location had a stanza, or has only the remains of one. */
+  | "backup_repository_missing"
+  | "backup_repository_full"
+  | "backup_setup_unsupported"
   | "backup_not_found"
   | "backup_path_unusable"
   | "restore_has_tablespaces"

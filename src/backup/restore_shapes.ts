@@ -8,6 +8,8 @@ const lsn = z.string().regex(/^[0-9A-F]{1,8}\/[0-9A-F]{1,8}$/);
 const time = z.string().regex(/^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{6}Z$/);
 const timeline = z.int().min(1).max(0x7fff_ffff);
 const inclusive = z.boolean();
+const warning = z.object({ code: z.string(), message: z.string() });
+export type RestoreWarning = z.infer<typeof warning>;
 
 export function parseMicros(text: string): bigint {
   return BigInt(Date.parse(`${text.slice(0, 19)}Z`)) * 1000n + BigInt(text.slice(20, 26));
@@ -62,7 +64,9 @@ export const planShape = z.object({
   database_bytes: z.number(),
   /** The earliest possible target. */
   recoverable_from: time,
-  warnings: z.array(z.object({ code: z.string(), message: z.string() })),
+  /** The end of the recoverable range that contains the target time, if the leader lists one. */
+  range_end_lsn: lsn.optional(),
+  warnings: z.array(warning),
 });
 export type RestorePlan = z.infer<typeof planShape>;
 
@@ -92,6 +96,8 @@ export const reachedShape = z.object({
   first_omitted_commit: commitShape.nullable(),
   /** False if hot standby cannot begin at this position. The copy can still be committed. */
   readable: z.boolean().default(true),
+  /** What the copy lacks, or cannot show. */
+  warnings: z.array(warning).optional(),
 });
 export type Reached = z.infer<typeof reachedShape>;
 

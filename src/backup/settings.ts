@@ -71,3 +71,8 @@ export function describeRepository({ stanza, repository }: RepositoryConfig): st
       return `stanza ${stanza} of ${repository.path}`;
   }
 }
+
+/** Identifies the location in file names and between sidecars. */
+export function repositoryId(config: RepositoryConfig): string {
+  return createHash("sha256").update(describeRepository(config).trim()).digest("hex").slice(0, 12);
+}

@@ -307,7 +307,11 @@ function backupSamples({ backup }: ReturnType<View["cluster"]>): readonly Sample
       backup.checked_at === null ? null : flag(backup.overdue),
     ],
     ["quorate_backup_running", "1 if this node is taking a base backup", flag(backup.running !== null)],
-    ["quorate_backup_failing", "1 if this node is the leader and its last backup failed", flag(backup.failing)],
+    [
+      "quorate_backup_failing",
+      "1 if this node is the leader and its last backup failed, is damaged or precedes a gap in the WAL archive",
+      flag(backup.failing),
+    ],
     [
       "quorate_backup_repository_up",
       "1 if this node's last attempt to read the backup repository succeeded",

@@ -1,7 +1,9 @@
 /** Opens a node's backup repositories, and derives the PostgreSQL parameters that archive to one. */
+
 import { join } from "node:path";
 import { openReadOnly, openRepository } from "../backup/open.js";
 import { withOwnershipCheck } from "../backup/ownership.js";
+import { withPresenceCheck } from "../backup/presence.js";
 import type { LocalServer, Repository } from "../backup/repository.js";
 import { type NodeConfig, type PostgresConfig, postgresDirOf } from "../config/cluster_config.js";
 import type { OsUser } from "../platform/os_user.js";
@@ -19,7 +21,11 @@ export function repositoriesOf(node: NodeConfig, user: OsUser): Pick<SafeStartOp
   const claimant = { ...host, dataDir: server.dataDir, hasRestoreFrom: restore_from !== undefined };
   return {
     repository:
-      backup && withOwnershipCheck(openRepository(backup, host, server), { ...claimant, cluster: backup.owner }),
+      backup &&
+      withOwnershipCheck(withPresenceCheck(openRepository(backup, host, server), host), {
+        ...claimant,
+        cluster: backup.owner,
+      }),
     restoreFrom: restore_from && openReadOnly(restore_from, host),
   };
 }

@@ -75,6 +75,8 @@ test("chooses the newest backup that the history contains and that ends by the t
     backup("abandoned", 28n, 12n * GB4, 4000),
   ];
   expect(chooseBackup(backups, HISTORY, { kind: "latest" })?.label).toBe("new");
+  const damaged = backups.map((each) => ({ ...each, isDamaged: each.label === "new" }));
+  expect(chooseBackup(damaged, HISTORY, { kind: "latest" })?.label).toBe("old");
   expect(chooseBackup(backups, HISTORY, { kind: "time", atMs: 2999 })?.label).toBe("old");
   expect(chooseBackup(backups, HISTORY, { kind: "lsn", lsn: 90n * MB })?.label).toBe("new");
   expect(chooseBackup(backups, HISTORY, { kind: "lsn", lsn: 40n * MB - 1n })).toBeNull();

@@ -35,6 +35,24 @@ test("the host check finds a missing or old tool, a missing directory and a miss
   expect(await codes(16)).toEqual(["backup_tool_too_old"]);
 });
 
+test.for([
+  ["[global]\nrepo2-path=/second", "2.55", "repo2"],
+  ["[global:backup]\n repo1-host = localhost", "2.54", "repo1-host"],
+  ["[global]\nrepo1-host=localhost", "2.55", null],
+  ["[own]\npg1-host=localhost", "2.55", "pg1-host"],
+  ["[global]\n#repo2-path=/second\n[other]\nrepo3-path=/third", "2.45", null],
+] as const)("with %j in conf.d and release %s, the host check refuses %s", async ([text, release, named]) => {
+  const { backup, directory } = await open("{ tool: pgbackrest, config_file: pgbackrest.conf, stanza: own }");
+  await writeFile(join(directory, "pgbackrest"), `#!/bin/sh\necho pgBackRest ${release}\n`, { mode: 0o755 });
+  vi.stubEnv("PATH", `${directory}:${process.env.PATH}`);
+  await writeFile(join(directory, "pgbackrest.conf"), "[global]\nrepo1-path=/first");
+  await mkdir(join(directory, "conf.d"));
+  await writeFile(join(directory, "conf.d", "more.conf"), text);
+  expect(await checkHost(backup, { user, major: 15, access: "write" })).toMatchObject(
+    named === null ? [] : [{ code: "backup_setup_unsupported", message: expect.stringContaining(named) }],
+  );
+});
+
 test("a missing repository refuses a reload only if its section changes", async () => {
   const { config } = await loadText(`${VALID_CONFIG}backup: { tool: pgbackrest, repository: { path: mnt } }\n`);
   const node = config?.nodes[0];

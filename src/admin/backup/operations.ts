@@ -1,4 +1,4 @@
-/** `quorate backup now`, `list` and `verify`. A sidecar runs the job, so the command may exit at any time. */
+/** `quorate backup now`, `expire`, `list` and `verify`. A sidecar runs the job, so the command may exit at any time. */
 
 import { randomUUID } from "node:crypto";
 import type { BackupJson, BackupListJson, JobJson } from "../../api/backup_schemas.js";
@@ -16,6 +16,7 @@ const POLL_MS = 500;
 const SILENCE_MS = 30_000;
 /** Progress is printed in steps of this many percent. */
 const PROGRESS_STEP = 5;
+const SUBJECTS = { backup: "backup", verify: "verification", expire: "expiration" } as const;
 
 export interface StartedJob {
   readonly node: NodeConfig;
@@ -41,15 +42,19 @@ export async function fetchStoredConfiguration(cluster: Cluster, label: string |
   );
 }
 
-export async function startBackup(context: AdminContext, cluster: Cluster, type: BackupJson["type"]) {
+type LeaderJob =
+  | { readonly kind: "backup"; readonly type: BackupJson["type"]; readonly new_repository?: boolean | undefined }
+  | { readonly kind: "expire" };
+
+export async function startOnLeader(context: AdminContext, cluster: Cluster, job: LeaderJob) {
   const { leader } = await findCandidates(cluster);
   if (leader === null)
     throw new CommandFailed(
       EXIT.refused,
       "no_leader",
-      "could not start a backup: no established leader responded. Hint: run quorate status.",
+      `could not start the ${SUBJECTS[job.kind]}: no established leader responded. Hint: run quorate status.`,
     );
-  const request = { kind: "backup", id: randomUUID(), type, cause: requestOrigin(context) } as const;
+  const request = { ...job, id: randomUUID(), cause: requestOrigin(context) };
   return { node: leader, job: (await sendBackupRequest(cluster, leader, request, "job")).job };
 }
 
@@ -91,8 +96,7 @@ export async function awaitJob(
       if (!(error instanceof CommandFailed)) throw error;
       if (error.code === NO_RESPONSE && !silence.hasPassed()) continue;
       const hint = job.kind === "backup" ? "run quorate backup list to see whether it completed" : "run it again";
-      const subject = job.kind === "backup" ? "backup" : "verification";
-      const message = `the outcome of the ${subject} is unknown: ${error.message}. Hint: ${hint}.`;
+      const message = `the outcome of the ${SUBJECTS[job.kind]} is unknown: ${error.message}. Hint: ${hint}.`;
       throw new CommandFailed(EXIT.failed, "outcome_unknown", message);
     }
   }

@@ -1,4 +1,5 @@
 /** Calls pgBackRest and translates its errors: https://pgbackrest.org/command.html */
+
 import { join } from "node:path";
 import { errorMessage } from "../../platform/errors.js";
 import { RepositoryError, type RepositoryErrorCode, type ToolHost, type Transfer } from "../repository.js";
@@ -7,6 +8,7 @@ import { makePrivateDirectory, writeIfChanged } from "../tool_files.js";
 import { runTool } from "../tool_process.js";
 import { configFileText } from "./config_file.js";
 import { type Info, parseInfo } from "./info.js";
+import { configDirectory, REPOSITORY_HOST_HINT } from "./setup.js";
 
 export const PROGRAM = "pgbackrest";
 
@@ -19,6 +21,11 @@ const ERROR_CODES: ReadonlyMap<number | string, RepositoryErrorCode> = new Map([
 ]);
 /** As in `restore file /data/base/1/1259 (104KB, 12.34%) checksum ...`. */
 const PROGRESS = /DETAIL: .*[( ][\d.]+[KMGT]?B, ([\d.]+)%\)/;
+const NOT_ON_REPOSITORY_HOST = 72;
+/** ENOSPC, EDQUOT, or a short write, which pgBackRest reports with an unrelated errno. */
+const NO_SPACE = /: \[(28|122)\] |unable to write '/;
+const FULL_HINT =
+  "if the repository is full, enlarge it, or lower backup.retention.full, reload, and run quorate backup expire";
 const DETAIL_CHARS_MAX = 600;
 
 export class BackrestCli {
@@ -33,7 +40,9 @@ export class BackrestCli {
   }
 
   get commonArgs(): readonly string[] {
-    return [`--config=${this.configFile}`, `--stanza=${this.config.stanza}`];
+    const directory = configDirectory(this.config);
+    const includes = directory === null ? [] : [`--config-path=${directory}`];
+    return [`--config=${this.configFile}`, ...includes, `--stanza=${this.config.stanza}`];
   }
 
   async configure(): Promise<void> {
@@ -44,16 +53,22 @@ export class BackrestCli {
   }
 
   /** Returns the standard output, unless `onLine` receives it. */
-  run(command: string, args: readonly string[], signal: AbortSignal, onLine?: (line: string) => void): Promise<Buffer> {
-    return this.execute(command, ["--log-level-console=off", ...args], signal, onLine);
+  async run(
+    command: string,
+    args: readonly string[],
+    signal: AbortSignal,
+    onLine?: (line: string) => void,
+  ): Promise<Buffer> {
+    return (await this.execute(command, ["--log-level-console=off", ...args], signal, onLine)).stdout;
   }
 
   /** Runs a command that copies files. It logs each one, so it also ends when the sidecar no longer reads the log. */
-  async transfer(command: string, args: readonly string[], { signal, onProgress }: Transfer): Promise<void> {
-    await this.execute(command, ["--log-level-console=detail", ...args], signal, (line) => {
+  async transfer(command: string, args: readonly string[], { signal, onProgress, onWarning }: Transfer): Promise<void> {
+    const { stderr } = await this.execute(command, ["--log-level-console=detail", ...args], signal, (line) => {
       const [, percent] = PROGRESS.exec(line) ?? [];
       if (percent !== undefined) onProgress?.(Math.min(1, Number(percent) / 100));
     });
+    for (const text of stderr.match(/(?<=WARN: ).*/g) ?? []) onWarning?.(text.slice(0, DETAIL_CHARS_MAX));
   }
 
   async info(signal: AbortSignal, args: readonly string[] = []): Promise<Info | null> {
@@ -61,6 +76,7 @@ export class BackrestCli {
     try {
       return parseInfo(output.toString());
     } catch (error) {
+      if (error instanceof RepositoryError) throw error;
       throw this.failure("backup_tool_failed", "info", errorMessage(error));
     }
   }
@@ -74,13 +90,18 @@ export class BackrestCli {
     await this.configure();
     const args = [...this.commonArgs, "--log-level-stderr=warn", command, ...more];
     const { status, stdout, stderr } = await runTool({ program: PROGRAM, args, user: this.host.user, signal, onLine });
-    if (status === 0) return stdout;
+    if (status === 0) return { stdout, stderr };
     const detail = stderr.slice(Math.max(0, stderr.indexOf("ERROR: "))).trim() || `exit status ${status}`;
+    if (status === NOT_ON_REPOSITORY_HOST && command !== "restore")
+      throw this.failure("backup_setup_unsupported", command, detail, REPOSITORY_HOST_HINT);
+    if (NO_SPACE.test(detail) && command !== "restore")
+      throw this.failure("backup_repository_full", command, detail, FULL_HINT);
     throw this.failure(ERROR_CODES.get(status) ?? "backup_tool_failed", command, detail);
   }
 
-  private failure(code: RepositoryErrorCode, command: string, detail: string): RepositoryError {
-    const text = detail.replace(/\s+/g, " ").slice(0, DETAIL_CHARS_MAX);
+  private failure(code: RepositoryErrorCode, command: string, detail: string, hint?: string): RepositoryError {
+    const text =
+      detail.replace(/\s+/g, " ").slice(0, DETAIL_CHARS_MAX) + (hint === undefined ? "" : `. Hint: ${hint}.`);
     return new RepositoryError(code, `pgbackrest ${command} failed for ${describeRepository(this.config)}: ${text}`);
   }
 }

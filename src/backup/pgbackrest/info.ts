@@ -1,7 +1,9 @@
 /** Parses the output of `pgbackrest info --output=json`. */
+
 import * as z from "zod";
 import { parseLsn } from "../../core/wal/lsn.js";
 import type { BaseBackup, RepositoryContents, Tablespace } from "../repository.js";
+import { severalRepositories } from "./setup.js";
 
 const TYPES = { full: "full", diff: "differential", incr: "incremental" } as const;
 const STATUS = { missingPath: 1, missingData: 3, other: 99 } as const;
@@ -14,6 +16,7 @@ const backupSchema = z.object({
   database,
   archive: span,
   lsn: span.nullish(),
+  error: z.boolean().nullish(),
   timestamp: z.object({ start: z.number(), stop: z.number() }),
   info: z.object({ size: z.number(), repository: z.object({ delta: z.number() }) }),
   annotation: z.record(z.string(), z.string()).nullish(),
@@ -21,7 +24,7 @@ const backupSchema = z.object({
 });
 const status = z.object({ code: z.number(), message: z.string() });
 const stanzaSchema = z.object({
-  status,
+  status: status.extend({ lock: z.object({ backup: z.object({ held: z.boolean() }) }).optional() }),
   repo: z.array(z.object({ key: z.number(), status })).default([]),
   db: z.array(database.extend({ "system-id": z.string(), version: z.string() })),
   archive: z.array(z.object({ database, id: z.string(), min: z.string().nullable(), max: z.string().nullable() })),
@@ -32,6 +35,12 @@ export interface Info {
   readonly contents: RepositoryContents;
   /** The archive's directory in the stanza, such as `15-1`. */
   readonly archiveId: string;
+  /** N in the options `repoN-*`. */
+  readonly key: number;
+  /** Includes offline backups, and those of earlier major versions. */
+  readonly labels: readonly string[];
+  /** A backup or an expiration is running on this host. */
+  readonly isLocked: boolean;
   /** Listed only for the backup that `--set` names. */
   readonly tablespaces: readonly Tablespace[];
 }
@@ -46,8 +55,12 @@ export function parseInfo(json: string): Info | null {
   const quoted = json.replace(/([{,]"system-id":)(\d+)/g, '$1"$2"');
   const [stanza] = z.array(stanzaSchema).parse(JSON.parse(quoted), { jitless: true });
   if (stanza === undefined) return null;
-  const [repo = { key: 1, status: stanza.status }] = stanza.repo;
+  const [repo = { key: 1, status: stanza.status }, ...others] = stanza.repo;
+  const otherRepositories = others.map(({ key }) => `repo${key}`);
   if (repo.status.code === STATUS.other) throw new Error(repo.status.message);
+  // Another repository may have the only backup. A cluster that already uses the first one must keep archiving.
+  if (others.length > 0 && !stanza.archive.some((each) => each.database["repo-key"] === repo.key && each.max !== null))
+    throw severalRepositories(otherRepositories);
   const db = stanza.db.findLast((each) => each["repo-key"] === repo.key);
   if (db === undefined) {
     if (repo.status.code === STATUS.missingPath || repo.status.code === STATUS.missingData) return null;
@@ -63,7 +76,11 @@ export function parseInfo(json: string): Info | null {
       major: Number.parseInt(db.version, 10),
       backups: backups.flatMap(toBaseBackup),
       archive: archive?.min && archive.max ? { first: archive.min, last: archive.max } : null,
+      otherRepositories,
     },
+    key: repo.key,
+    labels: stanza.backup.map(({ label }) => label),
+    isLocked: stanza.status.lock?.backup.held !== false,
     archiveId: archive?.id ?? `${db.version}-${db.id}`,
     tablespaces: backups
       .flatMap(({ tablespace }) => tablespace ?? [])
@@ -90,6 +107,7 @@ function toBaseBackup(backup: z.output<typeof backupSchema>): BaseBackup[] {
       stop: position(archive.stop, lsn.stop),
       databaseBytes: info.size,
       storedBytes: info.repository.delta,
+      isDamaged: backup.error ?? undefined,
       annotations: backup.annotation ?? {},
     },
   ];

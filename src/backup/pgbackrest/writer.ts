@@ -1,5 +1,7 @@
 /** The pgBackRest commands that change a repository. */
+
 import { setTimeout as sleep } from "node:timers/promises";
+import { hasCode } from "../../platform/errors.js";
 import {
   type BackupRequest,
   type BaseBackup,
@@ -43,12 +45,19 @@ export class BackrestRepository extends BackrestReader implements Repository {
 
   async backup(request: BackupRequest): Promise<BaseBackup> {
     const { type, annotations = {}, signal } = request;
-    const before = new Set((await this.list(signal))?.backups.map(({ label }) => label));
+    const info = await this.cli.info(signal);
+    const before = new Set(info?.labels);
     const notes = annotationArgs(annotations);
     // An aborted backup is not resumed: a former leader's process may still be writing to its directory.
-    // A user's file may ask for a standby, with which every backup would fail.
-    const mode = [`--type=${TYPES[type]}`, "--no-expire-auto", "--no-resume", "--reset-backup-standby"];
-    const args = [...this.serverArgs, ...this.retentionArgs, ...mode, ...notes];
+    // A user's file may ask for a standby, with which every backup would fail, or not wait for the WAL.
+    const mode = [
+      `--type=${TYPES[type]}`,
+      "--no-expire-auto",
+      "--no-resume",
+      "--reset-backup-standby",
+      "--archive-check",
+    ];
+    const args = [...this.serverArgs, ...retentionArgs(info?.key ?? 1, this.config.retention.full), ...mode, ...notes];
     await this.cli.transfer("backup", args, request);
     const created = (await this.list(signal))?.backups.findLast(({ label }) => !before.has(label));
     if (created === undefined)
@@ -65,8 +74,38 @@ export class BackrestRepository extends BackrestReader implements Repository {
     await this.cli.run("annotate", [`--set=${label}`, ...annotationArgs(annotations)], signal);
   }
 
+  /** `expire` cannot do this in a full repository, and recent versions keep the last such backup for resumption. */
+  async removeIncomplete(signal: AbortSignal): Promise<void> {
+    // Listed before the lock is checked, so that none of them belongs to a running backup.
+    const directories = await this.backupDirectories(signal);
+    const info = await this.cli.info(signal);
+    if (info === null || info.isLocked) return;
+    for (const label of directories.filter((each) => !info.labels.includes(each))) {
+      const path = `backup/${this.config.stanza}/${label}`;
+      const manifest = await this.cli.run("repo-ls", ["--filter=^backup\\.manifest$", path], signal);
+      if (manifest.length === 0) await this.cli.run("repo-rm", ["--recurse", path], signal);
+    }
+  }
+
   async expire(signal: AbortSignal): Promise<void> {
-    await this.cli.run("expire", this.retentionArgs, signal);
+    const info = await this.cli.info(signal);
+    if (info === null)
+      throw new RepositoryError("backup_repository_missing", `could not find ${describeRepository(this.config)}.`);
+    const { full } = this.config.retention;
+    const fulls = info.contents.backups.filter(({ type }) => type === "full");
+    const oldestKept = full === null ? undefined : fulls.filter(({ isDamaged }) => isDamaged !== true).at(-full);
+    const expired = fulls.splice(0, oldestKept === undefined ? 0 : fulls.indexOf(oldestKept));
+    // pgBackRest counts damaged backups too.
+    const args = retentionArgs(info.key, full && full + fulls.filter(({ isDamaged }) => isDamaged === true).length);
+    try {
+      await this.cli.run("expire", args, signal);
+    } catch (error) {
+      if (!hasCode(error, "backup_repository_full") || expired.length === 0) throw error;
+      // It writes its catalog before it frees any space, and drops a backup without a manifest from that catalog.
+      for (const path of expired.flatMap(({ label }) => [`${label}/backup.manifest`, label]))
+        await this.cli.run("repo-rm", ["--recurse", `backup/${this.config.stanza}/${path}`], signal);
+      await this.cli.run("expire", args, signal);
+    }
   }
 
   /** On the command line, so that a user's configuration file can be the same on every node. */
@@ -74,11 +113,11 @@ export class BackrestRepository extends BackrestReader implements Repository {
     const { dataDir, socketDir, port, superuser } = this.server;
     return [`--pg1-path=${dataDir}`, `--pg1-socket-path=${socketDir}`, `--pg1-port=${port}`, `--pg1-user=${superuser}`];
   }
+}
 
-  private get retentionArgs(): readonly string[] {
-    const { full } = this.config.retention;
-    return full === null ? [] : [`--repo1-retention-full=${full}`, "--repo1-retention-full-type=count"];
-  }
+function retentionArgs(key: number, full: number | null): readonly string[] {
+  const count = full === null ? [] : [`--repo${key}-retention-full=${full}`, `--repo${key}-retention-full-type=count`];
+  return [`--repo=${key}`, ...count];
 }
 
 function annotationArgs(annotations: Readonly<Record<string, string>>): readonly string[] {

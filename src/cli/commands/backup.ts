@@ -4,7 +4,7 @@ import {
   fetchStoredConfiguration,
   listBackups,
   type StartedJob,
-  startBackup,
+  startOnLeader,
   startVerification,
 } from "../../admin/backup/operations.js";
 import { requireNode } from "../../admin/configuration/lookup.js";
@@ -28,6 +28,13 @@ Examples:
 
 The leader takes the backup, after any that is running, and then applies backup.retention. The backup is a full one if
 the repository has none to build on. It continues if this command is interrupted, and is aborted if the leader changes.`;
+
+const EXPIRE_HELP = `
+Examples:
+  quorate backup expire
+
+Frees space without taking a backup, also in a repository that is full. After lowering backup.retention.full, first run
+quorate reload --all. No backup expires while the newest full backup is damaged, or while a restore can be undone.`;
 
 const LIST_HELP = `
 Examples:
@@ -56,15 +63,27 @@ const CERTIFICATE_HELP = "node whose certificate to use";
 
 export function registerBackup(interrupts: Interrupts) {
   return (program: Command, context: CliContext): void => {
-    const group = program.command("backup").description("take, list and verify base backups");
+    const group = program.command("backup").description("take, list, verify and expire base backups");
     const type = new Option("--type <type>", "type of the backup")
       .choices(["full", "differential", "incremental"])
       .default("incremental");
     const now = group.command("now").description("take a base backup").addOption(type);
+    now.option("--new-repository", "create the stanza again, if it has disappeared and its backups are lost for good");
     addCommonOptions(now.addHelpText("after", NOW_HELP + EXIT_CODES), CERTIFICATE_HELP).action(async () => {
-      const options = now.opts<CommonOptions & { type: BackupJson["type"] }>();
+      const options = now.opts<CommonOptions & { type: BackupJson["type"]; newRepository?: boolean }>();
       const cluster = await openCluster(context, options);
-      await follow({ context, options, cluster, interrupts }, await startBackup(context, cluster, options.type));
+      const job = { kind: "backup", type: options.type, new_repository: options.newRepository } as const;
+      await follow({ context, options, cluster, interrupts }, await startOnLeader(context, cluster, job));
+    });
+
+    const expire = group.command("expire").description("apply backup.retention now, and remove incomplete backups");
+    addCommonOptions(expire.addHelpText("after", EXPIRE_HELP + EXIT_CODES), CERTIFICATE_HELP).action(async () => {
+      const options = expire.opts<CommonOptions>();
+      const cluster = await openCluster(context, options);
+      await follow(
+        { context, options, cluster, interrupts },
+        await startOnLeader(context, cluster, { kind: "expire" }),
+      );
     });
 
     const list = group.command("list").description("list the base backups and the recoverable time range");

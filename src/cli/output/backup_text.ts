@@ -16,8 +16,13 @@ function formatTime(iso: string): string {
   return iso.replace(/\.\d+Z$/, "Z");
 }
 
-function formatRange(range: RecoverableJson | null): string {
-  return range === null ? "nothing" : `${formatTime(range.from)} to ${formatTime(range.to)}`;
+/** Both ends are inside the range, so its start is never rounded down. */
+function formatRange(newest: RecoverableJson | null): string {
+  if (newest === null) return "nothing";
+  const exact = (iso: string) => iso.replace(".000Z", "Z");
+  return [...(newest.earlier ?? []), newest]
+    .map(({ from, to }) => `${exact(from)} to ${formatTime(to) === formatTime(from) ? exact(from) : formatTime(to)}`)
+    .join(", ");
 }
 
 export function backupFields(backup: BackupStatusJson | undefined): [string, string][] {
@@ -35,7 +40,7 @@ export function backupFields(backup: BackupStatusJson | undefined): [string, str
   ];
 }
 
-export function renderBackupList({ backups, recoverable }: BackupListJson): string {
+export function renderBackupList({ backups, recoverable, gaps = [] }: BackupListJson): string {
   if (backups.length === 0) return "the repository contains no backups";
   const rows = backups.map((backup) => [
     backup.label,
@@ -45,21 +50,24 @@ export function renderBackupList({ backups, recoverable }: BackupListJson): stri
     backup.size_bytes === null ? "-" : formatBytes(backup.size_bytes),
     String(backup.timeline),
     backup.node ?? "-",
-    backup.usable === false ? "not in the current history" : "",
+    backup.usable === false ? "not in the current history" : backup.damaged === true ? "damaged: corrupt pages" : "",
   ]);
   const table = renderTable(["label", "type", "finished", "took", "size", "timeline", "node", ""], rows);
   const isKnown = backups.every(({ usable }) => usable !== null);
-  return `${table}\n\n${renderFields([["recoverable", isKnown ? formatRange(recoverable) : "unknown without a leader"]])}`;
+  const missing = gaps.map((gap): [string, string] => ["archive gap", `${gap.first_segment} to ${gap.last_segment}`]);
+  return `${table}\n\n${renderFields([["recoverable", isKnown ? formatRange(recoverable) : "unknown without a leader"], ...missing])}`;
 }
 
 /** The checks of a verification, and the outcome of a job that has succeeded. */
-export function renderJob({ kind, state, node, backup, checks, took_ms }: JobJson): string {
+export function renderJob({ kind, state, node, backup, checks, expired = [], took_ms }: JobJson): string {
   const rows = checks.map(({ name, result, detail }) => [name.replaceAll("_", " "), result, detail]);
   const parts = rows.length === 0 ? [] : [renderTable(["check", "result", ""], rows)];
   if (state === "succeeded" && backup !== null) {
     const outcome = kind === "backup" ? "completed" : "verified";
     parts.push(`${backup.type} backup ${backup.label} ${outcome} on ${node} in ${formatDuration(took_ms)}`);
   }
+  if (expired.length > 0) parts.push(`expired ${expired.join(", ")}`);
+  else if (kind === "expire" && state === "succeeded") parts.push("the retention keeps all backups");
   return parts.join("\n\n");
 }
 

@@ -75,7 +75,8 @@ export class CloneSources {
     const contents = await withStallGuard(guard, (signal) => repository.list(signal));
     const isOwn = contents?.systemIdentifier === String(state.systemIdentifier);
     const backup = isOwn ? chooseBackup(contents.backups, state.history, { kind: "latest" }) : null;
-    if (backup === null) return this.skip("no_backup", "the repository has no backup in the leader's timeline history");
+    if (backup === null)
+      return this.skip("no_backup", "the repository has no intact backup in the leader's timeline history");
     if (requested === null && backup.databaseBytes < SMALL_BYTES && state.flushed.lsn - backup.start.lsn > SMALL_BYTES)
       return this.skip("small_data", `the data is smaller than the WAL written since backup ${backup.label}`);
     const origin = `backup ${backup.label}`;

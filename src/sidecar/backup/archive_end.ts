@@ -40,9 +40,10 @@ export class WalClock {
     return this.samples.findLast(({ segmentEnd }) => segmentEnd <= lsn)?.atMs ?? null;
   }
 
-  /** Drops the samples that `timeAt` no longer needs once the archive has reached `lsn`. */
-  prune(lsn: Lsn): void {
-    const index = this.samples.findLastIndex(({ segmentEnd }) => segmentEnd <= lsn);
-    this.samples = this.samples.slice(Math.max(0, index));
+  /** Drops the samples that `timeAt` no longer needs once the archive has reached `lsn`, except those for `kept`. */
+  prune(lsn: Lsn, kept: readonly Lsn[] = []): void {
+    const indexAt = (at: Lsn) => this.samples.findLastIndex(({ segmentEnd }) => segmentEnd <= at);
+    const [first, others] = [indexAt(lsn), kept.map(indexAt)];
+    this.samples = this.samples.filter((_, index) => index >= first || others.includes(index));
   }
 }

@@ -10,6 +10,7 @@ import { lastRunMs, nextRunMs } from "../../config/cron.js";
 import { lookUp } from "../../core/lookup.js";
 import type { History } from "../../core/wal/history.js";
 import type { Term } from "../../core/wal/position.js";
+import type { Gap } from "../../postgres/restore/continuity.js";
 
 /** The annotations of a backup. They are stored in the repository, so the names must not change. */
 export const ANNOTATION = {
@@ -30,11 +31,13 @@ export interface Situation {
   readonly restoreTerm: Term;
   readonly schedule: BackupConfig["schedule"];
   readonly nowMs: number;
+  /** The confirmed gaps in the WAL archive, oldest first. */
+  readonly gaps?: readonly Gap[];
 }
 
 export interface DueBackup {
   readonly type: BackupType;
-  readonly reason: "no_usable_backup" | "restored" | "schedule";
+  readonly reason: "no_usable_backup" | "restored" | "damaged" | "archive_gap" | "schedule";
   /** The latest scheduled time that has passed. One backup makes up for all that were missed. */
   readonly slotMs: number | null;
   /** The earliest scheduled time that was missed. */
@@ -44,6 +47,11 @@ export interface DueBackup {
 export function decideBackup(situation: Situation): DueBackup | null {
   const reason = whyFullIsRequired(situation);
   if (reason !== null) return { type: "full", reason, slotMs: null, sinceMs: null };
+  // Another leader may have intact pages. The same one would only fill the repository with damaged backups.
+  if (damagedBackup(situation) !== undefined && usable(situation)[0]?.start.timeline !== situation.history.timeline)
+    return { type: "full", reason: "damaged", slotMs: null, sinceMs: null };
+  if (openGap(situation) !== undefined)
+    return { type: feasibleType("incremental", situation), reason: "archive_gap", slotMs: null, sinceMs: null };
   const due = upcoming(situation).filter(({ atMs }) => atMs <= situation.nowMs);
   if (due.length === 0) return null;
   return {
@@ -80,10 +88,28 @@ export function feasibleType(requested: BackupType, situation: Situation): Backu
   return canBuildOn && whyFullIsRequired(situation) === null ? requested : "full";
 }
 
-/** The tool retains the newest full backups whatever their history, and every retention keeps at least one. */
-export function mayExpire(situation: Pick<Situation, "backups" | "history">): boolean {
-  const newestFull = situation.backups.findLast(({ type }) => type === "full");
-  return newestFull !== undefined && usable(situation).includes(newestFull);
+/** The tool retains the newest full backups whatever their state, and every retention keeps at least one. */
+export function mayExpire(situation: Pick<Situation, "backups" | "history" | "gaps">): boolean {
+  const full = situation.backups.findLast(({ type }) => type === "full");
+  if (full === undefined || !usable(situation).includes(full) || damagedBackup(situation) !== undefined) return false;
+  return (gapAfter(full, situation.gaps)?.from ?? full.stop.lsn) >= full.stop.lsn;
+}
+
+/** The newest backup or the newest full backup, if it has corrupt pages. */
+export function damagedBackup(situation: Pick<Situation, "backups" | "history">): BaseBackup | undefined {
+  const all = usable(situation);
+  return [all[0], all.find(({ type }) => type === "full")].find((backup) => backup?.isDamaged === true);
+}
+
+/** The gap at which recovery from this backup ends. */
+export function gapAfter({ start }: BaseBackup, gaps: readonly Gap[] = []): Gap | undefined {
+  return gaps.find(({ to }) => to > start.lsn);
+}
+
+/** A gap that no backup follows, so that new commits cannot be recovered. */
+export function openGap(situation: Situation): Gap | undefined {
+  const [newest] = usable(situation);
+  return newest && gapAfter(newest, situation.gaps);
 }
 
 /** How long a backup may be due before it is overdue. */

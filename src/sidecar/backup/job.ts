@@ -1,4 +1,4 @@
-/** The state of one backup or verification, which clients poll. It lasts only as long as the sidecar. */
+/** The state of one backup, verification or expiration, which clients poll. It lasts only as long as the sidecar. */
 
 import type { BackupJson, CheckJson, JobJson } from "../../api/backup_schemas.js";
 import { CodedError, errorMessage } from "../../platform/errors.js";
@@ -7,6 +7,7 @@ export class Job {
   state: JobJson["state"] = "queued";
   backup: BackupJson | null = null;
   readonly checks: CheckJson[] = [];
+  expired: string[] | undefined;
   error: JobJson["error"] = null;
   private phase = "waiting";
   private percent: number | null = null;
@@ -41,9 +42,9 @@ export class Job {
   }
 
   json(): JobJson {
-    const { id, kind, node, state, phase, percent, backup, checks, error } = this;
+    const { id, kind, node, state, phase, percent, backup, checks, expired, error } = this;
     const took_ms = Math.round((this.endedMs ?? performance.now()) - this.createdMs);
-    return { id, kind, node, state, phase, percent, took_ms, backup, checks: [...checks], error };
+    return { id, kind, node, state, phase, percent, took_ms, backup, checks: [...checks], expired, error };
   }
 
   private end(state: "succeeded" | "failed"): void {

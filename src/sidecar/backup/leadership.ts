@@ -1,12 +1,15 @@
 /** The backups of one leadership: creates the stanza, takes the due and the requested backups, and expires old ones. */
 
 import { setTimeout as sleep } from "node:timers/promises";
+import type { BackupRequest } from "../../api/backup_schemas.js";
 import { refuseIfReplaced } from "../../backup/forks.js";
 import { type BackupType, type BaseBackup, type Repository, RepositoryError } from "../../backup/repository.js";
 import { describeRepository } from "../../backup/settings.js";
+import type { Blocked } from "../../core/messages/nodes.js";
 import { whyKeep } from "../../core/retention/rule.js";
 import type { Term } from "../../core/wal/position.js";
-import { CodedError, errorMessage } from "../../platform/errors.js";
+import { CodedError, errorMessage, hasCode } from "../../platform/errors.js";
+import type { Gap } from "../../postgres/restore/continuity.js";
 import type { Logger } from "../../telemetry/log.js";
 import type { RecoveryAnnotations } from "../recovery/annotations.js";
 import type { Catalog } from "./catalog.js";
@@ -17,25 +20,39 @@ import {
   mayExpire,
   retryDelayMs,
   type Situation,
+  usable,
   whyFullIsRequired,
 } from "./decision.js";
 import { codeOf, Job } from "./job.js";
 import { isOtherSystem, type NodeView, ownBackups } from "./node_view.js";
+import { damageProblem } from "./problems.js";
 import { backupJson } from "./summary.js";
 
 /** A backup of the previous leader that was about to complete has appeared in the repository after this time. */
 export const SETTLE_MS = 10_000;
 const QUORUM_POLL_MS = 200;
 const QUEUE_MAX = 8;
+/** These outcomes are reported from the state that causes them, and a retry would not change them. */
+const NOT_RETRIED = ["backup_needs_restart", "backup_damaged", "backups_kept"];
+const NO_REPLACEMENT = {
+  code: "no_intact_backup",
+  reason: "the newest backup is damaged, lacks its WAL, or precedes a restore",
+  missing: [],
+  nextStep: "check quorate status, then run quorate backup now --type full",
+};
 
 /** `starting`: the leader has not set `archive_command` yet. `off`: `archive_mode` requires a restart. */
 export type Archiving = "on" | "starting" | "off";
 
 export interface LeadershipOptions {
   readonly self: string;
-  readonly repository: Pick<Repository, "config" | "initialize" | "backup" | "annotate" | "expire">;
+  readonly repository: Pick<
+    Repository,
+    "config" | "initialize" | "backup" | "annotate" | "expire" | "removeIncomplete"
+  >;
   readonly recovery: Pick<RecoveryAnnotations, "current" | "isOutdated">;
   readonly catalog: Catalog;
+  readonly gaps: () => readonly Gap[];
   readonly view: () => NodeView | null;
   readonly archiving: () => Promise<Archiving>;
   /** PostgreSQL pauses for a minute after archiving has failed, as it does without a stanza. */
@@ -43,11 +60,7 @@ export interface LeadershipOptions {
   readonly logger: Pick<Logger, "info" | "warn">;
 }
 
-interface Request {
-  readonly job: Job;
-  readonly type: BackupType;
-  readonly cause: string;
-}
+type Request = Extract<BackupRequest, { kind: "backup" | "expire" }> & { readonly job: Job };
 
 export class BackupLeadership {
   running: Job | null = null;
@@ -131,7 +144,7 @@ export class BackupLeadership {
     const { catalog, repository } = this.options;
     const view = this.view();
     const backups = ownBackups(catalog.known?.contents ?? null, view);
-    return { ...view, backups, schedule: repository.config.schedule, nowMs: Date.now() };
+    return { ...view, backups, schedule: repository.config.schedule, gaps: this.options.gaps(), nowMs: Date.now() };
   }
 
   private async attempt(request: Request | null): Promise<void> {
@@ -141,7 +154,8 @@ export class BackupLeadership {
     this.running = request?.job ?? null;
     try {
       this.running?.progress("reading the repository");
-      await this.prepare();
+      await this.prepare(request?.kind === "backup" && request.new_repository === true);
+      if (request?.kind === "expire") return await this.expireNow(request.job);
       // The cached contents may have lacked a backup, so the decision is made again.
       const due = this.dueBackup();
       if (request !== null) await this.take(request.job, feasibleType(request.type, this.situation()), request.cause);
@@ -156,7 +170,7 @@ export class BackupLeadership {
       const [code, message] = [codeOf(error, "backup_failed"), errorMessage(error)];
       this.running?.fail(error, code);
       if (signal.aborted && this.running !== null) logger.warn({ mark: "backup_aborted" }, message);
-      if (signal.aborted || code === "backup_needs_restart") return;
+      if (signal.aborted || NOT_RETRIED.includes(code)) return;
       this.failure = { count: (this.failure?.count ?? 0) + 1, code, message };
       this.notBeforeMs = performance.now() + retryDelayMs(this.failure.count, performance.now() - startedMs);
       logger.warn({ mark: "backup_failed", code, failures: this.failure.count }, message);
@@ -166,12 +180,15 @@ export class BackupLeadership {
   }
 
   /** Leaves the catalog current, and the stanza existing and this cluster's. */
-  private async prepare(): Promise<void> {
+  private async prepare(mayRecreate: boolean): Promise<void> {
     const { repository, catalog, logger } = this.options;
     const { signal } = this.ended;
     const name = describeRepository(repository.config);
     this.isPrepared = false;
-    let contents = await catalog.refresh(signal);
+    let contents = await catalog.refresh(signal).catch((error: unknown) => {
+      if (mayRecreate && hasCode(error, "backup_repository_missing")) return null;
+      throw error;
+    });
     if (contents === null) {
       await repository.initialize(signal);
       contents = await catalog.refresh(signal);
@@ -225,21 +242,52 @@ export class BackupLeadership {
     onProgress(null);
     // The existing backups may be the only copy of a history that a restore has just abandoned, perhaps by mistake.
     const startsHistory = this.situation().backups.length > 0 && whyFullIsRequired(this.situation()) !== null;
-    const backup = await repository.backup({ type, annotations, signal, onProgress });
+    const onWarning = (text: string) => logger.warn({ mark: "backup_warning" }, text);
+    const backup = await repository
+      .backup({ type, annotations, signal, onProgress, onWarning })
+      .catch(async (error) => {
+        // Its files may have filled the repository, which stops archiving too.
+        if (!signal.aborted)
+          await this.removeIncomplete(job).catch((err: unknown) =>
+            logger.warn({ err }, "could not remove the failed backup"),
+          );
+        throw error;
+      });
     await this.awaitQuorum(job, backup);
     job.backup = backupJson(backup, true);
-    logger.info(
-      { mark: "backup_completed", label: backup.label, type: backup.type },
-      `completed backup ${backup.label}`,
-    );
+    const { label } = backup;
+    if (backup.isDamaged !== true)
+      logger.info({ mark: "backup_completed", label, type: backup.type }, `completed backup ${label}`);
     await catalog.refresh(signal);
     this.requireNotReplaced();
-    const { expiry } = this.view();
-    if (startsHistory || expiry === undefined || !mayExpire(this.situation())) return;
-    const refusal = whyKeep(expiry);
-    if (refusal === null) return this.expire(job, backup);
-    const { code, reason, nextStep, missing: nodes } = refusal;
-    logger.warn({ mark: "backups_kept", code, nodes }, `no backup was expired: ${reason}. Hint: ${nextStep}.`);
+    if (backup.isDamaged === true) {
+      const { code, text, next } = damageProblem(label);
+      logger.warn({ mark: "backup_damaged", label }, text);
+      throw new CodedError(code, `${text}. The log of ${self} names the files. Hint: ${next}.`);
+    }
+    const kept = startsHistory ? null : await this.expire(job);
+    if (kept !== null) logger.warn({ mark: "backups_kept", code: kept.code, nodes: kept.missing }, describeKept(kept));
+  }
+
+  /** A replaced leader could take the running backup of the other side for an incomplete one. */
+  private async removeIncomplete(job: Job): Promise<void> {
+    job.progress("removing incomplete backups");
+    await this.options.catalog.refresh(this.ended.signal);
+    this.requireNotReplaced();
+    await this.options.repository.removeIncomplete?.(this.ended.signal);
+  }
+
+  private async expireNow(job: Job): Promise<void> {
+    await this.removeIncomplete(job);
+    const [newest] = usable(this.situation());
+    if (newest !== undefined) await this.awaitQuorum(job, newest);
+    const kept = await this.expire(job);
+    if (kept !== null) throw new CodedError("backups_kept", describeKept(kept));
+    if (this.failure?.code === "backup_expire_failed") this.failure = null;
+    // There may be space for the WAL and for a failed backup now.
+    this.notBeforeMs = 0;
+    await this.options.wakeArchiver();
+    job.succeed();
   }
 
   /** Until a quorum has its last record, a failover can make the backup useless, so no other may be removed for it. */
@@ -250,13 +298,27 @@ export class BackupLeadership {
     }
   }
 
-  private async expire(job: Job, { label }: BaseBackup): Promise<void> {
-    const { repository, catalog } = this.options;
+  /** Applies the retention, or returns why every backup must be kept. */
+  private async expire(job: Job): Promise<Blocked | null> {
+    const { repository, catalog, logger } = this.options;
+    const [before, { expiry }] = [this.situation(), this.view()];
+    const isReplaceable = expiry !== undefined && mayExpire(before) && whyFullIsRequired(before) === null;
+    const refusal = isReplaceable ? whyKeep(expiry) : NO_REPLACEMENT;
+    if (refusal !== null) return refusal;
     job.progress("removing expired backups");
     await repository.expire(this.ended.signal).catch((cause: unknown) => {
-      const message = `backup ${label} completed, but expired backups could not be removed: ${errorMessage(cause)}`;
+      const completed = job.backup === null ? "" : `backup ${job.backup.label} completed, but `;
+      const message = `${completed}expired backups could not be removed: ${errorMessage(cause)}`;
       throw new CodedError("backup_expire_failed", message, { cause });
     });
-    await catalog.refresh(this.ended.signal);
+    const left = new Set((await catalog.refresh(this.ended.signal))?.backups.map(({ label }) => label));
+    const labels = before.backups.map(({ label }) => label).filter((label) => !left.has(label));
+    if (labels.length > 0) logger.info({ mark: "backups_expired", labels }, `expired ${labels.join(", ")}`);
+    job.expired = labels;
+    return null;
   }
+}
+
+function describeKept({ reason, nextStep }: Blocked): string {
+  return `no backup was expired: ${reason}. Hint: ${nextStep}.`;
 }

@@ -3,27 +3,43 @@
 import { stat } from "node:fs/promises";
 import { join } from "node:path";
 import type { BackupListJson, BackupStatusJson } from "../../api/backup_schemas.js";
-import type { Repository } from "../../backup/repository.js";
+import type { Repository, RepositoryContents } from "../../backup/repository.js";
+import { repositoryId } from "../../backup/settings.js";
 import type { Problem } from "../../core/messages/postgres_facts.js";
-import { hasCode } from "../../platform/errors.js";
+import type { History } from "../../core/wal/history.js";
+import { type Lsn, maxLsn, minLsn } from "../../core/wal/lsn.js";
+import { errorMessage, hasCode } from "../../platform/errors.js";
 import { readControlData } from "../../postgres/data_directory/control_data.js";
+import { ArchiveContinuity, type Gap } from "../../postgres/restore/continuity.js";
 import { archiveEndLsn, WalClock } from "./archive_end.js";
 import { Catalog } from "./catalog.js";
 import { type DueBackup, decideBackup, graceMs, type Situation, usable } from "./decision.js";
 import { type NodeView, ownBackups } from "./node_view.js";
 import { notSharedProblem, unreachableProblem } from "./problems.js";
-import { type ArchiveEnd, backupJson, isoTime, recoverableJson, repositorySummary } from "./summary.js";
+import { backupJson, type CheckedArchive, isoTime, recoverableJson, repositorySummary } from "./summary.js";
 
 /** A single failure of a remote repository is not worth a problem. */
 const FAILURES_REPORTED = 2;
+/** A listing is not atomic, and parallel archiving completes segments out of order. */
+const GAP_CONFIRMED_MS = 5_000;
+/** The first check lists the whole archive. */
+const CHECK_DEADLINE_MS = 30 * 60_000;
+
+interface Check {
+  readonly history: History;
+  readonly end: Lsn;
+  readonly gaps: readonly (Gap & { readonly sinceMs: number; readonly isConfirmed: boolean })[];
+}
 
 export interface MonitorOptions {
   readonly self: string;
   readonly dataDir: string;
-  readonly repository: Pick<Repository, "list" | "config">;
+  readonly repository: Pick<Repository, "list" | "segments" | "config">;
   readonly view: () => NodeView | null;
   /** Null on the leader, and if the leader does not respond. */
   readonly leaderStatus: () => Promise<BackupStatusJson | null>;
+  /** Records that the repository exists, although this node may never have seen it. */
+  readonly recordPresence: () => Promise<void>;
 }
 
 export class RepositoryMonitor {
@@ -32,7 +48,11 @@ export class RepositoryMonitor {
   /** Kept through an election, so that the age of the last backup is also known without a leader. */
   private lastView: NodeView | null = null;
   private segmentBytes: bigint | null = null;
-  private lastSegment: { readonly name: string; readonly writtenMs: number } | null = null;
+  private readonly continuity: ArchiveContinuity;
+  private check: Check | null = null;
+  private checkFailures: string[] = [];
+  private checking: Promise<unknown> = Promise.resolve();
+  private lastSegment: { readonly end: Lsn; readonly writtenMs: number } | null = null;
   private missingLabel: string | null = null;
   /** Since when a full backup is required that the schedule did not ask for. */
   private requiredSinceMs: number | null = null;
@@ -40,13 +60,28 @@ export class RepositoryMonitor {
 
   constructor(private readonly options: MonitorOptions) {
     this.catalog = new Catalog(options.repository);
+    this.continuity = new ArchiveContinuity(options.repository);
   }
 
   /** Whether the next poll can wait for the full interval. */
   get isSettled(): boolean {
     const situation = this.situation();
     const isHealthy = this.catalog.failure === null && this.missingLabel === null && this.segmentBytes !== null;
-    return isHealthy && situation !== null && usable(situation).length > 0;
+    if (!isHealthy || situation === null || usable(situation).length === 0) return false;
+    // A gap that a failover has left shows only once the new leader has archived a segment.
+    const last = this.catalog.known?.contents?.archive?.last ?? "0";
+    const hasArchived = BigInt(`0x${last.slice(0, 8)}`) >= situation.history.timeline;
+    return hasArchived && this.checkFailures.length === 0 && this.gaps.length === this.check?.gaps.length;
+  }
+
+  /** Changes with the leader and with each backup, after which the archive is checked at once. */
+  get epoch(): string {
+    return `${this.lastView?.history.timeline} ${this.catalog.known?.contents?.backups.at(-1)?.label}`;
+  }
+
+  /** The gaps that two checks have found. */
+  get gaps(): readonly Gap[] {
+    return this.currentCheck()?.gaps.filter(({ isConfirmed }) => isConfirmed) ?? [];
   }
 
   /** Called once a second. */
@@ -66,9 +101,11 @@ export class RepositoryMonitor {
 
   /** Rejects if the repository cannot be read. */
   async poll(signal: AbortSignal): Promise<void> {
-    const { dataDir, view, leaderStatus } = this.options;
+    const { dataDir, view, leaderStatus, repository, recordPresence } = this.options;
     // Asked first, so that the listing is at least as recent.
-    const expected = (await leaderStatus())?.last ?? null;
+    const leader = await leaderStatus();
+    const expected = leader?.last ?? null;
+    if (leader?.repository_id === repositoryId(repository.config)) await recordPresence();
     const contents = await this.catalog.refresh(signal);
     const hasExpected = contents?.backups.some(
       ({ stoppedAtMs }) => isoTime(stoppedAtMs) >= (expected?.finished_at ?? ""),
@@ -77,13 +114,54 @@ export class RepositoryMonitor {
     if (view() === null) return;
     try {
       this.segmentBytes = BigInt((await readControlData(dataDir)).walSegmentBytes);
-      await this.inspectLastSegment(contents?.archive?.last);
+      await this.inspectLastSegment(contents, this.segmentBytes);
     } catch (error) {
       // The node is being cloned, or the segment has been recycled.
       if (!hasCode(error, "ENOENT")) throw error;
     }
-    const { lsn } = this.archiveEnd();
-    if (lsn !== null) this.clock.prune(lsn);
+    const checked = this.checking.then(() => this.checkArchive(signal));
+    this.checking = checked.then(
+      () => this.checkFailures.splice(0),
+      (error: unknown) => {
+        this.checkFailures = [errorMessage(error), ...this.checkFailures].slice(0, FAILURES_REPORTED);
+      },
+    );
+    await checked;
+  }
+
+  private async checkArchive(signal: AbortSignal): Promise<void> {
+    const { segmentBytes } = this;
+    const [situation, contents] = [this.situation(), this.catalog.known?.contents];
+    if (situation === null || contents == null || segmentBytes === null) return;
+    const { history } = situation;
+    const backups = usable(situation);
+    const [newest, oldest] = [backups[0], backups.at(-1)];
+    if (newest === undefined || oldest === undefined) return;
+    const end = maxLsn(newest.stop.lsn, archiveEndLsn(contents, history, segmentBytes) ?? 0n);
+    const nowMs = performance.now();
+    const found = await this.continuity.findGaps(
+      { history, segmentBytes, from: oldest.start.lsn, to: end },
+      AbortSignal.any([signal, AbortSignal.timeout(CHECK_DEADLINE_MS)]),
+    );
+    const gaps = found.map((gap) => {
+      const sinceMs = this.check?.gaps.find(({ firstSegment }) => firstSegment === gap.firstSegment)?.sinceMs ?? nowMs;
+      return { ...gap, sinceMs, isConfirmed: nowMs - sinceMs >= GAP_CONFIRMED_MS };
+    });
+    this.check = { history, end, gaps };
+    this.clock.prune(
+      end,
+      gaps.map(({ from }) => from),
+    );
+  }
+
+  /** After a leader change, the last check holds only up to the branch point. */
+  private currentCheck(): Check | null {
+    const { check } = this;
+    const history = (this.options.view() ?? this.lastView)?.history;
+    if (check === null || history?.timeline === check.history.timeline) return check;
+    const branch = history?.ancestors.find(({ timeline }) => timeline === check.history.timeline)?.end;
+    if (branch === undefined) return null;
+    return { ...check, end: minLsn(check.end, branch), gaps: check.gaps.filter(({ to }) => to <= branch) };
   }
 
   /** Null until the repository has been read and a leader has been established. */
@@ -92,19 +170,21 @@ export class RepositoryMonitor {
     const view = this.options.view() ?? this.lastView;
     if (known === null || view === null) return null;
     const { schedule } = this.options.repository.config;
-    return { ...view, backups: ownBackups(known.contents, view), schedule, nowMs: Date.now() };
+    return { ...view, backups: ownBackups(known.contents, view), schedule, gaps: this.gaps, nowMs: Date.now() };
   }
 
   status(): Pick<
     BackupStatusJson,
-    "checked_at" | "repository_up" | "last" | "last_full" | "recoverable" | "next" | "overdue"
+    "checked_at" | "repository_up" | "repository_id" | "last" | "last_full" | "recoverable" | "next" | "overdue"
   > {
     const { known, failure } = this.catalog;
     const situation = this.situation();
     return {
       checked_at: known === null || situation === null ? null : isoTime(known.atMs),
       repository_up: known === null && failure === null ? null : failure === null,
-      ...repositorySummary(situation, this.archiveEnd()),
+      repository_id:
+        known?.contents?.systemIdentifier == null ? undefined : repositoryId(this.options.repository.config),
+      ...repositorySummary(situation, this.checkedArchive()),
       overdue: this.overdue !== null,
     };
   }
@@ -117,13 +197,19 @@ export class RepositoryMonitor {
       schema: "quorate.backup_list/1",
       node: this.options.self,
       backups: backups.map((backup) => backupJson(backup, contained?.includes(backup) ?? null)),
-      recoverable: situation === null ? null : recoverableJson(situation, this.archiveEnd()),
+      gaps: this.checkedArchive().gaps.map((gap) => ({
+        first_segment: gap.firstSegment,
+        last_segment: gap.lastSegment,
+      })),
+      recoverable: situation === null ? null : recoverableJson(situation, this.checkedArchive()),
     };
   }
 
   problems(): Problem[] {
     const { failure } = this.catalog;
     if (failure !== null && failure.count >= FAILURES_REPORTED) return [unreachableProblem(failure)];
+    const message = this.checkFailures[FAILURES_REPORTED - 1];
+    if (message !== undefined) return [unreachableProblem({ code: "backup_tool_failed", message })];
     return this.missingLabel === null ? [] : [notSharedProblem(this.missingLabel)];
   }
 
@@ -131,22 +217,20 @@ export class RepositoryMonitor {
    * A sidecar that has just started has no samples. Only the node that wrote a segment has the right modification
    * time, because a standby may have received it much later.
    */
-  private async inspectLastSegment(name: string | undefined): Promise<void> {
+  private async inspectLastSegment(contents: RepositoryContents | null, segmentBytes: bigint): Promise<void> {
+    const name = contents?.archive?.last;
     const view = this.options.view();
     if (name === undefined || view?.quorumLsn == null || BigInt(`0x${name.slice(0, 8)}`) !== view.history.timeline)
       return;
     const { mtimeMs } = await stat(join(this.options.dataDir, "pg_wal", name));
     // A commit takes its time stamp before it writes its record.
-    this.lastSegment = { name, writtenMs: Math.floor(mtimeMs) - 1000 };
+    const end = contents && archiveEndLsn(contents, view.history, segmentBytes);
+    this.lastSegment = end === null ? null : { end, writtenMs: Math.floor(mtimeMs) - 1000 };
   }
 
-  private archiveEnd(): ArchiveEnd {
-    const contents = this.catalog.known?.contents ?? null;
-    const { lastView, segmentBytes, lastSegment } = this;
-    const isKnown = contents !== null && lastView !== null && segmentBytes !== null;
-    const lsn = isKnown ? archiveEndLsn(contents, lastView.history, segmentBytes) : null;
-    if (lsn === null) return { lsn, atMs: null };
-    const writtenMs = lastSegment !== null && lastSegment.name === contents?.archive?.last ? lastSegment.writtenMs : 0;
-    return { lsn, atMs: Math.max(this.clock.timeAt(lsn) ?? 0, writtenMs) };
+  private checkedArchive(): CheckedArchive {
+    const { lastSegment, clock } = this;
+    const timeAt = (lsn: Lsn) => Math.max(clock.timeAt(lsn) ?? 0, lastSegment?.end === lsn ? lastSegment.writtenMs : 0);
+    return { end: 0n, gaps: [], ...this.currentCheck(), timeAt };
   }
 }

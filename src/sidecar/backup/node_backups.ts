@@ -1,15 +1,17 @@
 /** The backups of a data node: polls the repository, takes backups while it leads, and serves `quorate backup`. */
 
 import type { BackupRequest, BackupResponse, BackupStatusJson } from "../../api/backup_schemas.js";
+import { severalRepositories } from "../../backup/pgbackrest/setup.js";
 import type { Problem } from "../../core/messages/postgres_facts.js";
 import type { Term } from "../../core/wal/position.js";
 import { CodedError, errorMessage } from "../../platform/errors.js";
 import type { Logger } from "../../telemetry/log.js";
 import type { Catalog } from "./catalog.js";
+import { damagedBackup, openGap } from "./decision.js";
 import { codeOf, Job } from "./job.js";
 import { BackupLeadership, type LeadershipOptions } from "./leadership.js";
 import { type MonitorOptions, RepositoryMonitor } from "./monitor.js";
-import { failureProblem, NEEDS_RESTART, overdueProblem } from "./problems.js";
+import { damageProblem, failureProblem, gapProblem, NEEDS_RESTART, overdueProblem } from "./problems.js";
 import { type TestRestore, Verifier } from "./verifier.js";
 
 const TICK_MS = 1_000;
@@ -19,13 +21,13 @@ export const RETRY_POLL_MS = 10_000;
 /** The number of jobs whose outcome a client can still fetch. It exceeds the number that can be unfinished. */
 const JOBS_KEPT = 32;
 
-export interface NodeBackupsOptions extends Omit<LeadershipOptions, "catalog" | "repository">, MonitorOptions {
+export interface NodeBackupsOptions extends Omit<LeadershipOptions, "catalog" | "gaps" | "repository">, MonitorOptions {
   readonly repository: LeadershipOptions["repository"] & MonitorOptions["repository"];
   /** The term in which this node is the established leader. */
   readonly ledTerm: () => Term | null;
   readonly restore: TestRestore;
   readonly reportProblems: (problems: readonly Problem[]) => void;
-  readonly logger: Pick<Logger, "debug" | "info" | "warn">;
+  readonly logger: Pick<Logger, "info" | "warn">;
 }
 
 export class NodeBackups {
@@ -38,6 +40,9 @@ export class NodeBackups {
   private ending: Promise<unknown> = Promise.resolve();
   private polling: Promise<void> | null = null;
   private polledMs = Number.NEGATIVE_INFINITY;
+  private polledEpoch = "";
+  /** Each cause is logged once. */
+  private pollFailure: string | null = null;
   private timer: NodeJS.Timeout | undefined;
 
   constructor(private readonly options: NodeBackupsOptions) {
@@ -70,11 +75,12 @@ export class NodeBackups {
   }
 
   status(): BackupStatusJson {
+    const running = this.leadership?.running;
     return {
       ...this.monitor.status(),
-      failing: this.leadership?.failure != null,
+      failing: this.leadership?.failure != null || this.defects().length > 0,
       verification_failed: this.verifier.problem() !== null,
-      running: this.leadership?.running?.json() ?? null,
+      running: running?.kind === "backup" ? running.json() : null,
     };
   }
 
@@ -101,8 +107,8 @@ export class NodeBackups {
     else {
       this.updateLeadership();
       if (this.leadership === null)
-        throw new CodedError("no_leader", "could not start a backup: the leader has changed. Hint: try again.");
-      this.leadership.request({ job, type: request.type, cause: `requested by ${request.cause}` });
+        throw new CodedError("no_leader", "could not start the job: the leader has changed. Hint: try again.");
+      this.leadership.request({ ...request, job, cause: `requested by ${request.cause}` });
     }
     this.jobs.set(job.id, job);
     const oldest = [...this.jobs.values()].find(({ hasEnded }) => hasEnded);
@@ -115,16 +121,23 @@ export class NodeBackups {
     monitor.tick();
     this.updateLeadership();
     this.leadership?.tick();
-    const intervalMs = monitor.isSettled ? POLL_MS : RETRY_POLL_MS;
+    const intervalMs = monitor.epoch !== this.polledEpoch ? 0 : monitor.isSettled ? POLL_MS : RETRY_POLL_MS;
     if (this.polling === null && performance.now() - this.polledMs >= intervalMs) this.polling = this.poll();
     this.options.reportProblems(this.problems());
   }
 
   private async poll(): Promise<void> {
-    // The catalog keeps the error for `problems`.
-    await this.monitor
-      .poll(this.closed.signal)
-      .catch((err: unknown) => this.options.logger.debug({ err }, "could not poll the backup repository"));
+    this.polledEpoch = this.monitor.epoch;
+    // The monitor keeps the error for `problems`.
+    this.pollFailure = await this.monitor.poll(this.closed.signal).then(
+      () => null,
+      (error: unknown) => {
+        const code = codeOf(error, "backup_tool_failed");
+        if (code !== this.pollFailure && !this.closed.signal.aborted)
+          this.options.logger.warn({ code }, `could not use the backup repository: ${errorMessage(error)}`);
+        return code;
+      },
+    );
     this.polledMs = performance.now();
     this.polling = null;
   }
@@ -133,12 +146,24 @@ export class NodeBackups {
     this.afterStep();
     const term = this.options.ledTerm();
     if (term !== null)
-      this.leadership ??= new BackupLeadership(term, { ...this.options, catalog: this.monitor.catalog });
+      this.leadership ??= new BackupLeadership(term, {
+        ...this.options,
+        catalog: this.monitor.catalog,
+        gaps: () => this.monitor.gaps,
+      });
   }
 
   private endLeadership(why: string): void {
     this.ending = Promise.all([this.ending, this.leadership?.end(why)]).then(() => undefined);
     this.leadership = null;
+  }
+
+  /** Why the newest backup does not protect the current data. Empty on a follower. */
+  private defects(): Problem[] {
+    const situation = this.leadership === null ? null : this.monitor.situation();
+    if (situation === null) return [];
+    const [damaged, gap] = [damagedBackup(situation), openGap(situation)];
+    return [...(damaged ? [damageProblem(damaged.label)] : []), ...(gap ? [gapProblem(gap)] : [])];
   }
 
   /** Only the leader reports a missing backup, because every node would report the same. */
@@ -149,6 +174,9 @@ export class NodeBackups {
     if (leadership?.needsRestart === true) problems.push(NEEDS_RESTART);
     else if (leadership !== null && monitor.overdue !== null)
       problems.push(overdueProblem(monitor.overdue.due, monitor.overdue.graceMs, leadership.running !== null));
+    const others = this.catalog.known?.contents?.otherRepositories ?? [];
+    if (leadership !== null && others.length > 0) problems.push(failureProblem(severalRepositories(others)));
+    problems.push(...this.defects());
     const verification = this.verifier.problem();
     return verification === null ? problems : [...problems, verification];
   }

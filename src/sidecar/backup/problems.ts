@@ -2,6 +2,7 @@
 
 import type { Problem } from "../../core/messages/postgres_facts.js";
 import { formatDuration } from "../../platform/format.js";
+import type { Gap } from "../../postgres/restore/continuity.js";
 import type { DueBackup } from "./decision.js";
 import { isoTime } from "./summary.js";
 
@@ -17,7 +18,8 @@ interface Failure {
 }
 
 export function unreachableProblem({ code, message }: Failure): Problem {
-  if (code === "repository_not_owned") return failureProblem({ code, message });
+  if (["repository_not_owned", "backup_repository_missing", "backup_setup_unsupported"].includes(code))
+    return failureProblem({ code, message });
   const next = "check that this node can reach the repository, as it must after a failover and for a restore";
   return problem("backup_repository_unreachable", `could not read the backup repository: ${message}`, next);
 }
@@ -26,6 +28,8 @@ export function failureProblem({ code, message }: Failure): Problem {
   switch (code) {
     case "backup_repository_mismatch":
     case "repository_not_owned":
+    case "backup_repository_missing":
+    case "backup_setup_unsupported":
     case "archive_forked":
       return problem(code, message, "set backup.stanza to an unused name; the existing backups are left unchanged");
     case "backup_expire_failed":
@@ -48,7 +52,7 @@ export const NEEDS_RESTART: Problem = {
 export function overdueProblem(due: DueBackup, graceMs: number, isRunning: boolean): Problem {
   const text =
     due.sinceMs === null
-      ? `the current history has had no full backup for more than ${formatDuration(graceMs)}`
+      ? `the current history has needed a backup for more than ${formatDuration(graceMs)}`
       : `the backup scheduled for ${isoTime(due.sinceMs)} has not completed`;
   const next = isRunning
     ? "a backup is running; if its progress has stopped, check the repository"
@@ -65,5 +69,21 @@ export function notSharedProblem(label: string): Problem {
     code: "backup_repository_not_shared",
     text: `this node's repository lacks the leader's backup ${label}, so a failover would split the WAL archive`,
     next: "give all data nodes the same repository, on shared storage or S3",
+  };
+}
+
+export function damageProblem(label: string): Problem {
+  return {
+    code: "backup_damaged",
+    text: `backup ${label} is damaged: the node that took it has pages with invalid checksums. No backup expires meanwhile`,
+    next: "switch over to an intact node, which takes a full backup, then run quorate reinit on the former leader",
+  };
+}
+
+export function gapProblem({ firstSegment, lastSegment }: Gap): Problem {
+  return {
+    code: "archive_gap",
+    text: `the WAL archive has a gap from ${firstSegment} to ${lastSegment}, so later commits cannot be recovered`,
+    next: "wait for the backup that the leader takes automatically; quorate backup list shows the recoverable ranges",
   };
 }

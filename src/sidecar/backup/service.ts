@@ -6,9 +6,12 @@ import {
   backupRequestShape,
   backupStatusShape,
 } from "../../api/backup_schemas.js";
+import { recordPresence } from "../../backup/presence.js";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
 import { lookUp } from "../../core/lookup.js";
 import { ownRemoval } from "../../core/view/forks.js";
+import { historyFileName } from "../../postgres/data_directory/history_file.js";
+import { changeStatus, filesWithStatus } from "../../postgres/server/archive_status.js";
 import type { Instance } from "../../postgres/server/instance.js";
 import { oneRow } from "../../postgres/session/runner.js";
 import type { Log } from "../../telemetry/log.js";
@@ -72,8 +75,8 @@ export class BackupService implements Backups {
             view: () => (link.loop === null ? null : nodeViewOf(link.loop.state)),
             ledTerm: () => (link.loop === null ? null : ledTermOf(link.loop.state)),
             archiving: () => readArchiving(local.instance()),
-            wakeArchiver: async () =>
-              local.instance()?.withSession((session) => session.query("select pg_reload_conf()")),
+            wakeArchiver: () => this.wakeArchiver(local.instance()),
+            recordPresence: () => recordPresence(repository.config, environment),
             leaderStatus: () => this.leaderStatus(),
             restore: new ScratchRestore({
               ...environment,
@@ -135,6 +138,16 @@ export class BackupService implements Backups {
       "reload it.";
     const refusal: BackupResponse = { kind: "refused", code: "backup_not_configured", message };
     return JSON.stringify((await this.backups?.handle(request)) ?? refusal);
+  }
+
+  /** A new stanza also needs the history file that went to the previous one, or no restore could find the timeline. */
+  private async wakeArchiver(instance: Instance | null): Promise<void> {
+    const { link, environment } = this.parts;
+    const term = link.loop === null ? null : ledTermOf(link.loop.state);
+    if (term === null) return;
+    const done = (await filesWithStatus(environment.dataDir, "done")).filter((name) => name === historyFileName(term));
+    await changeStatus(environment.dataDir, done, "done", "ready");
+    await instance?.withSession((session) => session.query("select pg_reload_conf()"));
   }
 
   private async highestTimeline(): Promise<BackupResponse> {

@@ -4,12 +4,16 @@ import type { BackupJson, BackupStatusJson, RecoverableJson } from "../../api/ba
 import type { BaseBackup } from "../../backup/repository.js";
 import { lookUp } from "../../core/lookup.js";
 import { formatLsn, type Lsn, maxLsn } from "../../core/wal/lsn.js";
-import { ANNOTATION, type Situation, slotOf, upcoming, usable } from "./decision.js";
+import type { Gap } from "../../postgres/restore/continuity.js";
+import { ANNOTATION, gapAfter, type Situation, slotOf, upcoming, usable } from "./decision.js";
 
-/** How far the WAL archive reaches, if known. */
-export interface ArchiveEnd {
-  readonly lsn: Lsn | null;
-  readonly atMs: number | null;
+/** The WAL archive, as far as its continuity has been checked. */
+export interface CheckedArchive {
+  /** 0 before the first check. */
+  readonly end: Lsn;
+  readonly gaps: readonly Gap[];
+  /** The last time at which all WAL is known to have been before the LSN, or 0. */
+  readonly timeAt: (lsn: Lsn) => number;
 }
 
 export const isoTime = (ms: number): string => new Date(ms).toISOString();
@@ -26,37 +30,45 @@ export function backupJson(backup: BaseBackup, isUsable: boolean | null): Backup
     stop_lsn: formatLsn(backup.stop.lsn),
     size_bytes: backup.databaseBytes,
     usable: isUsable,
+    damaged: backup.isDamaged,
     node: lookUp(backup.annotations, ANNOTATION.node) ?? null,
     term: /^\d{1,10}$/.test(term) ? Number(term) : null,
     scheduled_at: slotMs === null ? null : isoTime(slotMs),
   };
 }
 
-/** The tool has checked that the WAL of each backup is archived, so the range includes the newest backup's end. */
-export function recoverableJson(situation: Situation, end: ArchiveEnd): RecoverableJson | null {
-  const backups = usable(situation);
-  const [newest, oldest] = [backups[0], backups.at(-1)];
-  if (newest === undefined || oldest === undefined) return null;
-  return {
-    from: isoTime(oldest.stoppedAtMs),
-    to: isoTime(Math.max(newest.stoppedAtMs, end.atMs ?? 0)),
-    to_lsn: formatLsn(maxLsn(newest.stop.lsn, end.lsn ?? 0n)),
-  };
+const intact = (situation: Situation) => usable(situation).filter(({ isDamaged }) => isDamaged !== true);
+
+/** Each range begins at the end of an intact backup, and ends at the next gap or with the checked WAL. */
+export function recoverableJson(situation: Situation, archive: CheckedArchive): RecoverableJson | null {
+  const backups = intact(situation);
+  const checked = backups.filter(({ stop }) => stop.lsn <= archive.end).reverse();
+  const byEnd = new Map<Lsn, RecoverableJson>();
+  // The tool has checked the WAL of the newest backup itself.
+  for (const backup of checked.length > 0 ? checked : backups.slice(0, 1)) {
+    const end = gapAfter(backup, archive.gaps)?.from ?? maxLsn(archive.end, backup.stop.lsn);
+    if (end < backup.stop.lsn) continue;
+    const from = byEnd.get(end)?.from ?? isoTime(backup.stoppedAtMs);
+    byEnd.set(end, { from, to: isoTime(Math.max(backup.stoppedAtMs, archive.timeAt(end))), to_lsn: formatLsn(end) });
+  }
+  const earlier = [...byEnd.values()];
+  const newest = earlier.pop();
+  return newest === undefined ? null : { ...newest, earlier };
 }
 
 export function repositorySummary(
   situation: Situation | null,
-  end: ArchiveEnd,
+  archive: CheckedArchive,
 ): Pick<BackupStatusJson, "last" | "last_full" | "recoverable" | "next"> {
   if (situation === null) return { last: null, last_full: null, recoverable: null, next: null };
-  const backups = usable(situation);
+  const backups = intact(situation);
   const aged = (backup: BaseBackup | undefined) =>
     backup === undefined ? null : withAge(backupJson(backup, true), situation.nowMs);
   const [next] = upcoming(situation);
   return {
     last: aged(backups[0]),
     last_full: aged(backups.find(({ type }) => type === "full")),
-    recoverable: recoverableJson(situation, end),
+    recoverable: recoverableJson(situation, archive),
     next: next === undefined ? null : { type: next.type, at: isoTime(next.atMs) },
   };
 }

@@ -69,6 +69,7 @@ function start(backups: BaseBackup[] | null, change: Partial<NodeBackupsOptions>
       await call("annotate", signal);
       world.backups = world.backups?.map((each) => (each.label === label ? { ...each, annotations } : each)) ?? null;
     },
+    segments: async () => [],
     expire: (signal: AbortSignal) => call("expire", signal),
   };
   const node = new NodeBackups({
@@ -97,11 +98,12 @@ function start(backups: BaseBackup[] | null, change: Partial<NodeBackupsOptions>
     archiving: async () => world.archiving,
     wakeArchiver: async () => undefined,
     leaderStatus: async () => null,
+    recordPresence: async () => undefined,
     restore: { checkSpace: async () => undefined, run: async () => undefined, remove: async () => undefined },
     reportProblems: (problems) => {
       world.problems = problems;
     },
-    logger: { debug: () => undefined, info: () => undefined, warn: () => undefined },
+    logger: { info: () => undefined, warn: () => undefined },
     ...change,
   });
   node.start();
@@ -247,6 +249,9 @@ describe("the leader", () => {
     world.keepsPreviousData = true;
     await node.handle({ ...NOW, type: "full" });
     await vi.waitFor(async () => expect(await poll("a")).toMatchObject({ job: { state: "succeeded" } }), 10_000);
+    await node.handle({ kind: "expire", id: "e", cause: "test" });
+    await pass(2);
+    expect(await poll("e")).toMatchObject({ job: { error: { code: "backups_kept" } } });
     expect(world.calls).toEqual(["full"]);
   });
 
@@ -290,6 +295,17 @@ describe("a follower", () => {
     expect([world.calls, codes()]).toEqual([[], ["backup_repository_unreachable"]]);
     expect(node.status()).toMatchObject({ repository_up: false, last: { label: FULL.label } });
     expect(await node.handle({ kind: "list" })).toMatchObject({ kind: "refused" });
+  });
+
+  test("records that the repository exists if the leader has found the same one", async () => {
+    const recordPresence = vi.fn(async () => undefined);
+    const status = { ...BACKUP_STATUS, repository_id: "another" };
+    const { node } = start([FULL], { ...follower, recordPresence, leaderStatus: async () => status });
+    await node.handle({ kind: "list" });
+    expect(recordPresence).not.toHaveBeenCalled();
+    status.repository_id = node.status().repository_id!;
+    await node.handle({ kind: "list" });
+    expect(recordPresence).toHaveBeenCalled();
   });
 
   test("reports a repository that is not the leader's", async () => {
