@@ -85,9 +85,17 @@ export function joinErrors(
   return code === undefined ? null : { code, message };
 }
 
+/** Each warning once, although copies that were prepared together have the same. */
+export function copyWarnings(copies: readonly NodeCopy[]): RestoreJson["warnings"] {
+  return [...new Map(copies.flatMap(({ copy }) => copy?.warnings ?? []).map((each) => [each.message, each])).values()];
+}
+
 export async function copyStatus(cluster: Cluster, nodes: readonly NodeConfig[]): Promise<RestoreJson> {
   const copies = await fetchCopies(cluster, nodes);
-  return restoreJson("status", copies, { error: copies.every(({ error }) => error) ? joinErrors(copies) : null });
+  return restoreJson("status", copies, {
+    warnings: copyWarnings(copies),
+    error: copies.every(({ error }) => error) ? joinErrors(copies) : null,
+  });
 }
 
 /** Fails if a node may still have a copy. An older sidecar has none. */

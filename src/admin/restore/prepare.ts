@@ -13,7 +13,16 @@ import { CommandFailed, EXIT } from "../errors.js";
 import { NO_RESPONSE } from "../sidecars/json_request.js";
 import { requestOrigin } from "../sidecars/requests.js";
 import { abortableSleep } from "../sidecars/status_polling.js";
-import { askNode, dataNodes, fetchCopies, joinErrors, type NodeCopy, restoreJson, sendCopyRequest } from "./copies.js";
+import {
+  askNode,
+  copyWarnings,
+  dataNodes,
+  fetchCopies,
+  joinErrors,
+  type NodeCopy,
+  restoreJson,
+  sendCopyRequest,
+} from "./copies.js";
 
 const POLL_MS = 300;
 /** How long a sidecar may be unreachable, for example while it restarts. */
@@ -100,9 +109,7 @@ async function follow({ context, cluster, plan, signal }: Following, node: NodeC
   let printed = { phase: "", quiet: deadlineAfter(0) };
   while (current.running?.id === plan.id && current.preparation !== null && !signal.aborted) {
     const { phase } = current.preparation;
-    // Every preparation begins in this phase, and most leave it at once.
-    const isBrief = phase === "searching" && ["time", "lsn"].includes(plan.request.target.kind);
-    if (!isBrief && (phase !== printed.phase || printed.quiet.hasPassed())) {
+    if (phase !== printed.phase || printed.quiet.hasPassed()) {
       writeLines(context.stderr, `${node.id}: ${describePreparation(current.preparation)}`);
       printed = { phase, quiet: deadlineAfter(PRINT_MS) };
     }
@@ -127,7 +134,7 @@ function outcome(plan: RestorePlan, copies: readonly NodeCopy[], { nodes, dryRun
   return restoreJson("prepare", copies, {
     dry_run: dryRun,
     plan: { id, target: request.target, timeline: history.timeline, backup, size_bytes, recoverable_from },
-    warnings: [...plan.warnings, ...skipped],
+    warnings: [...plan.warnings, ...copyWarnings(copies.filter(({ copy }) => copy?.id === id)), ...skipped],
     error: isFatal ? joinErrors(failures) : differingPositions(plan, copies),
   });
 }

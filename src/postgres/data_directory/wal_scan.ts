@@ -6,7 +6,7 @@ import type { Term } from "../../core/wal/position.js";
 import { traitsOf } from "../versions.js";
 import { historyAt } from "./history_file.js";
 import { segmentName } from "./segment_name.js";
-import { type WalkedRecord, WalWalk } from "./wal_walk.js";
+import { type WalkedRecord, type WalkOptions, WalWalk } from "./wal_walk.js";
 
 export interface WalSource {
   readonly history: History;
@@ -33,15 +33,20 @@ export interface ScanEnd {
 }
 
 /** Visits the records that begin in or after the segment of `from`, until `stop` returns true or the WAL ends. */
-export async function scanWal(source: WalSource, from: Lsn, stop: (record: WalkedRecord) => boolean): Promise<ScanEnd> {
+export async function scanWal(
+  source: WalSource,
+  from: Lsn,
+  stop: (record: WalkedRecord, body: Buffer | null) => boolean,
+  keeps?: WalkOptions["keeps"],
+): Promise<ScanEnd> {
   const { history, segmentBytes } = source;
   const size = BigInt(segmentBytes);
   let found: WalkedRecord | null = null;
-  const onRecord = (record: WalkedRecord) => {
-    if (found === null && stop(record)) found = record;
+  const onRecord = (record: WalkedRecord, body: Buffer | null) => {
+    if (found === null && stop(record, body)) found = record;
   };
   const start = from - (from % size);
-  const walk = new WalWalk({ from: start, segmentBytes, checked: false, onEvent: () => undefined, onRecord });
+  const walk = new WalWalk({ from: start, segmentBytes, checked: false, onEvent: () => undefined, onRecord, keeps });
   for (let number = from / size; ; number++) {
     const name = segmentName({ timeline: segmentTimeline(history, number, size), number }, size);
     const bytes = await source.read(name);
@@ -59,7 +64,7 @@ const RMGR_XLOG = 0;
 const RMGR_XACT = 1;
 const INFO_RESTORE_POINT = 0x70;
 const XACT_MASK = 0x70;
-const [COMMIT, ABORT, COMMIT_PREPARED, ABORT_PREPARED] = [0x00, 0x20, 0x30, 0x40];
+const [COMMIT, PREPARE, ABORT, COMMIT_PREPARED, ABORT_PREPARED] = [0x00, 0x10, 0x20, 0x30, 0x40];
 const XACT_HAS_INFO = 0x80;
 /** PostgreSQL counts from 2000-01-01. */
 const EPOCH_MICROS = 946_684_800_000_000n;
@@ -84,6 +89,10 @@ export function transactionEnd({ rmgr, info, data, xid, start }: WalkedRecord, m
     micros: data.readBigInt64LE(0) + EPOCH_MICROS,
     lsn: start,
   };
+}
+
+export function isPrepare({ rmgr, info }: WalkedRecord): boolean {
+  return rmgr === RMGR_XACT && (info & XACT_MASK) === PREPARE;
 }
 
 /** The ID follows the optional database and four optional arrays, each of which begins with its length. */

@@ -60,7 +60,7 @@ export interface WalkOptions {
   /** Replaces `onEvent`. Slower, so it is not for WAL that commits wait for. */
   readonly onRecord?: (record: WalkedRecord, body: Buffer | null) => void;
   /** Selects further resource managers whose records `onRecord` receives with everything after their header. */
-  readonly keeps?: ((rmgr: number) => boolean) | undefined;
+  readonly keeps?: ((rmgr: number, info: number) => boolean) | undefined;
 }
 
 type Step = "page" | "skip" | "length" | "record" | "switch" | "broken";
@@ -226,7 +226,7 @@ export class WalWalk {
 
   private isRelevant(): boolean {
     const rmgr = this.head.readUInt8(17);
-    if (this.options.keeps?.(rmgr) === true) return true;
+    if (this.options.keeps?.(rmgr, this.head.readUInt8(16)) === true) return true;
     if (rmgr === RMGR_XACT || isRunningTransactions(rmgr, this.head.readUInt8(16)))
       return this.options.onRecord !== undefined;
     if (this.length > KEPT_BYTES_MAX) return false;
@@ -288,6 +288,10 @@ export class WalWalk {
 
 export function isRunningTransactions(rmgr: number, info: number): boolean {
   return rmgr === RMGR_STANDBY && (info & INFO_MASK) === INFO_RUNNING_XACTS;
+}
+
+export function isEndOfRecovery(rmgr: number, info: number): boolean {
+  return rmgr === RMGR_XLOG && (info & INFO_MASK) === INFO_END_OF_RECOVERY;
 }
 
 export function isShutdownCheckpoint(rmgr: number, info: number): boolean {

@@ -21,6 +21,10 @@ const MARKER = z.object({
   backup: z.string().nullable(),
   /** Null until replay begins. */
   stop: exactTargetShape.nullable(),
+  /** The LSN of the last record before which no exclusive lock was held. */
+  unlocked_before: z.string().optional(),
+  /** The archive has no commit after the target time. */
+  ends_with_archive: z.boolean().optional(),
   /** Null until the copy is complete and checked. */
   reached: reachedShape.nullable(),
   /** Set before the first file is removed. */

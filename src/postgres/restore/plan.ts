@@ -30,6 +30,8 @@ export interface PlanOptions {
   readonly leader: {
     readonly history: History;
     readonly systemIdentifier: string;
+    /** As `quorate backup list` shows them. */
+    readonly ranges?: readonly { readonly from: string; readonly to: string; readonly to_lsn: string }[];
     readonly flush: () => Promise<LeaderPoint>;
   } | null;
   readonly signal: AbortSignal;
@@ -63,6 +65,7 @@ export async function planRestore(options: PlanOptions): Promise<RestorePlan> {
       "archive_behind",
       `could not restore to the end of the WAL: ${problem}. Hint: run quorate status, or specify an earlier target.`,
     );
+  const atMs = request.target.kind === "time" ? Date.parse(request.target.time) : Number.NaN;
   return {
     id: randomBytes(6).toString("hex"),
     request,
@@ -75,6 +78,7 @@ export async function planRestore(options: PlanOptions): Promise<RestorePlan> {
     backup: backup.label,
     database_bytes: backup.databaseBytes,
     recoverable_from: from,
+    range_end_lsn: leader?.ranges?.find((each) => Date.parse(each.from) <= atMs && atMs <= Date.parse(each.to))?.to_lsn,
     warnings: problem === null ? [] : [{ code: "archive_behind", message: `${problem}, so a recent target may fail` }],
   };
 }
@@ -132,13 +136,14 @@ export function candidateBackups(
   );
 }
 
-/** The newest of the candidates that ends before the target. */
+/** The newest of the candidates that ends before the target. A damaged one is the last resort. */
 export function backupFor(candidates: readonly BaseBackup[], target: RecoveryTarget): BaseBackup {
-  const backup = candidates.find(({ stop, stoppedAtMs }) =>
+  const earlier = candidates.filter(({ stop, stoppedAtMs }) =>
     target.kind === "time"
       ? timeOf(stoppedAtMs) <= target.time
       : target.kind !== "lsn" || stop.lsn <= parseLsn(target.lsn),
   );
+  const backup = earlier.find(({ isDamaged }) => isDamaged !== true) ?? earlier[0];
   if (backup !== undefined) return backup;
   const oldest = candidates.at(-1);
   const range =

@@ -1,4 +1,5 @@
 /** Executes a restore plan on this node: docs/development/postgres.md#restored-copies */
+
 import { randomBytes } from "node:crypto";
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
@@ -12,6 +13,7 @@ import {
   parseMicros,
   type Reached,
   type RestorePlan,
+  type RestoreWarning,
 } from "../../backup/restore_shapes.js";
 import { contains } from "../../core/wal/history.js";
 import { formatLsn, maxLsn, parseLsn } from "../../core/wal/lsn.js";
@@ -28,6 +30,8 @@ import type { PrivateServerOptions, StopPoint } from "../private_server/options.
 import { type PrivateServer, replayToTarget, startPrivateServer } from "../private_server/private_server.js";
 import { markDone } from "../server/archive_status.js";
 import { withArchive } from "./archive_reader.js";
+import { type ChosenStop, chooseStop } from "./choose_stop.js";
+import { ArchiveContinuity } from "./continuity.js";
 import { type CopyMarker, type CopyStore, copyDirOf, positionOf } from "./copy_marker.js";
 import { exactTargetOf, findArchiveEnd, findRecord } from "./find_target.js";
 import { checkFreeSpace } from "./free_space.js";
@@ -66,11 +70,14 @@ export async function prepareCopy(job: Preparation): Promise<CopyMarker & { read
     plan.branch_lsn === null ? null : parseLsn(plan.branch_lsn),
     plan.request.backup,
   );
-  const resumed = store.marker?.plan.id === plan.id ? store.marker.stop : null;
-  const stop = resumed ?? exactTargetOf(plan) ?? (await search(job, backups));
-  const backup = backupFor(backups, stop);
-  const base = (await continuable(job, stop, backup)) ?? (await restoreFiles(job, backup));
-  const marker = await store.write({ ...base, plan, stop, reached: null });
+  const resumed = store.marker?.plan.id === plan.id ? store.marker : null;
+  const { stop, unlocked_before, ends_with_archive } =
+    resumed?.stop == null ? await search(job, backups) : { ...resumed, stop: resumed.stop };
+  // The search may have restored this one already.
+  const planned = backupFor(backups, plan.request.target);
+  const backup = stop.kind === "lsn" && parseLsn(stop.lsn) < planned.stop.lsn ? backupFor(backups, stop) : planned;
+  const base = (await continuable(job, stop, backup, backups)) ?? (await restoreFiles(job, backup));
+  const marker = await store.write({ ...base, plan, stop, unlocked_before, ends_with_archive, reached: null });
   const dir = copyDirOf(store.dataDir, marker);
   const readWal = <T>(use: (wal: WalSource) => Promise<T>) => readArchive(job, dir, join(dir, "pg_wal"), use);
   await replay(job, dir, stop, backups).catch(async (error: unknown) => {
@@ -86,7 +93,22 @@ export async function prepareCopy(job: Preparation): Promise<CopyMarker & { read
         "timeline without archived WAL begins. Hint: use --to latest.",
     );
   if (plan.source === "restore_from") await markAsCopy(dir, plan.id, job.host.user);
-  return { ...marker, reached };
+  return { ...marker, reached: { ...reached, warnings: warningsOf(marker, reached, backups) } };
+}
+
+function warningsOf(marker: CopyMarker, { lsn }: Reached, backups: readonly BaseBackup[]): RestoreWarning[] {
+  const warnings: RestoreWarning[] = [];
+  if (marker.ends_with_archive === true) {
+    const loss = marker.plan.leader === null ? "; commits that were not archived are left out" : "";
+    const message = `the archived WAL ends at LSN ${lsn} without a commit after the target, so all of it was replayed${loss}`;
+    warnings.push({ code: "archive_ends", message });
+  }
+  if (backups.some(({ label, isDamaged }) => label === marker.backup && isDamaged === true))
+    warnings.push({
+      code: "backup_damaged",
+      message: `backup ${marker.backup} has corrupt pages, and so may the copy`,
+    });
+  return warnings;
 }
 
 function stopPointOf(target: ExactTarget): StopPoint {
@@ -105,18 +127,22 @@ function readArchive<T>(
   return withArchive({ ...host, repository, history: historyOf(plan), controlDir, walDir, signal }, use);
 }
 
-async function search(job: Preparation, backups: readonly BaseBackup[]): Promise<ExactTarget> {
+async function search(job: Preparation, backups: readonly BaseBackup[]): Promise<ChosenStop> {
   const { store, plan, repository, signal } = job;
+  const exact = exactTargetOf(plan);
+  const isLatest = plan.request.target.kind === "latest";
+  if (isLatest && exact !== null) return { stop: exact };
   // Without any data of this system, the archive can be read only after a backup has been restored.
   const controlDir =
     (await findControlDir(job)) ??
     copyDirOf(store.dataDir, await restoreFiles(job, backupFor(backups, plan.request.target)));
   job.progress.begin("searching");
-  return readArchive(job, controlDir, undefined, async (wal) =>
-    plan.request.target.kind === "latest"
-      ? findArchiveEnd(wal, plan, await repository.segments(signal))
-      : findRecord(wal, plan, backups),
-  );
+  const segments = () => repository.segments(signal);
+  return readArchive(job, controlDir, undefined, async (wal) => {
+    if (isLatest) return { stop: await findArchiveEnd(wal, plan, await segments()) };
+    const target = exact ?? (await findRecord(wal, plan, backups));
+    return chooseStop({ wal, plan, target, backup: backupFor(backups, target), segments });
+  });
 }
 
 async function findControlDir({ store: { marker, dataDir }, plan }: Preparation): Promise<string | null> {
@@ -128,15 +154,28 @@ async function findControlDir({ store: { marker, dataDir }, plan }: Preparation)
 }
 
 /** Returns the existing copy if its replay can continue to the target. */
-async function continuable(job: Preparation, stop: ExactTarget, backup: BaseBackup): Promise<CopyMarker | null> {
+async function continuable(
+  job: Preparation,
+  stop: ExactTarget,
+  backup: BaseBackup,
+  backups: readonly BaseBackup[],
+): Promise<CopyMarker | null> {
   const { store, plan } = job;
   const { marker } = store;
   if (marker?.backup == null || marker.removing) return null;
   if (marker.plan.id === plan.id && marker.reached === null)
     return marker.stop !== null || marker.backup === backup.label ? marker : null;
   if (marker.reached === null || !isForward(marker, plan, stop) || !(await store.isIntact())) return null;
+  const origin = backups.find(({ label }) => label === marker.backup);
+  if (origin === backup) return marker;
+  const { lsn } = positionOf(marker.reached);
   // Restoring a later backup is faster than replaying more WAL than its size.
-  return backup.start.lsn - parseLsn(marker.reached.lsn) < BigInt(Math.ceil(backup.databaseBytes)) ? marker : null;
+  if (origin === undefined || origin.isDamaged === true || backup.start.lsn - lsn >= backup.databaseBytes) return null;
+  if (backup.start.lsn <= lsn) return marker;
+  // The later backup may have been taken because of a gap.
+  const segmentBytes = BigInt((await readControlData(copyDirOf(store.dataDir, marker))).walSegmentBytes);
+  const span = { history: historyOf(plan), segmentBytes, from: lsn, to: backup.start.lsn };
+  return (await new ArchiveContinuity(job.repository).findGaps(span, job.signal)).length === 0 ? marker : null;
 }
 
 /** Whether replay to the new target would pass through the position of the complete copy. */
@@ -215,6 +254,7 @@ async function notReached(job: Preparation, wal: WalSource, dir: string, backups
       `or damaged. The recoverable range is from ${plan.recoverable_from} to LSN ${formatLsn(end)}` +
       (last === null ? "" : `, with the last commit at ${last.time} (transaction ${last.xid})`) +
       (later === undefined ? "" : `, and again from ${timeOf(later.stoppedAtMs)}`) +
+      (later?.isDamaged === true ? ` with --backup ${later.label}, which has corrupt pages` : "") +
       ". Hint: choose a target in this range.",
   );
 }

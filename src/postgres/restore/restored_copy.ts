@@ -1,4 +1,5 @@
 /** A node's restored copy: its preparation, its read-only server and its removal. A node has at most one. */
+
 import {
   type CommitJson,
   type CopySocket,
@@ -20,6 +21,7 @@ import { killPrivateServer } from "../private_server/launch.js";
 import type { PrivateServer } from "../private_server/private_server.js";
 import { type CopyMarker, CopyStore, copyDirOf, positionOf } from "./copy_marker.js";
 import { checkFreeSpace, whileSpaceRemains } from "./free_space.js";
+import { inspectCopy } from "./inspect_copy.js";
 import type { RestoreSource } from "./plan.js";
 import { type CopyHost, prepareCopy, sealCopy, startCopy } from "./prepare_copy.js";
 import { Progress } from "./progress.js";
@@ -292,7 +294,11 @@ export class RestoredCopy {
     await opening.settled;
     if (opening.outcome instanceof Error) throw opening.outcome;
     const readable = (await opening.outcome?.acceptsConnections()) === true;
-    await store.write({ ...marker, reached: { ...marker.reached, readable } });
+    const found =
+      readable && opening.outcome !== null ? await inspectCopy(opening.outcome, marker.unlocked_before) : [];
+    aborted.throwIfAborted();
+    const warnings = [...(marker.reached.warnings ?? []), ...found];
+    await store.write({ ...marker, reached: { ...marker.reached, readable, warnings } });
     this.job = null;
     const { timeline, lsn } = marker.reached;
     host.logger.info({ mark: "restore_prepared", id: plan.id }, `the restored copy is ready at ${timeline}:${lsn}`);

@@ -83,7 +83,7 @@ function refusal(error: unknown): CopyResponse {
 }
 
 function leaderOf(
-  { loop }: Link,
+  { loop, backups }: Link,
   instance: Instance | null,
   dryRun: boolean,
   signal: AbortSignal,
@@ -97,5 +97,7 @@ function leaderOf(
     if (ledTermOf(loop.state) === view.history.timeline) return point;
     throw new CodedError("leader_changed", "the leader changed during the request. Hint: repeat the command.");
   };
-  return { history: view.history, systemIdentifier: view.systemIdentifier, flush };
+  const newest = backups?.status()?.recoverable;
+  const ranges = newest == null ? [] : [...(newest.earlier ?? []), newest];
+  return { history: view.history, systemIdentifier: view.systemIdentifier, ranges, flush };
 }
