@@ -1,5 +1,5 @@
 import { existsSync } from "node:fs";
-import { mkdir, readdir, readFile, readlink, writeFile } from "node:fs/promises";
+import { mkdir, readdir, readFile, readlink, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { openReadOnly } from "../../src/backup/open.js";
@@ -32,6 +32,7 @@ for (const kind of ["directory", "s3", "commands"] as const)
       const encryption = kind === "commands" ? {} : { passphrase_file: "passphrase" };
       const storage = await addRepository(cluster, kind, { ...encryption, retention: { full: 1 } });
       expect(await (await storage.open("n1")).timelines(signal)).toEqual({ withHistory: [], withWal: [] });
+      if (kind === "directory") await expectNotNew(await storage.open("n1"), storage.directory);
       cluster.startAll();
       const leader = await cluster.leader();
       await waitFor("the first backup", HEAL_MS, () => cluster.logEvents(leader, "backup_completed").length > 0);
@@ -85,6 +86,16 @@ for (const kind of ["directory", "s3", "commands"] as const)
     });
   });
 
+/** Neither a missing directory nor a stanza without its catalog counts as an empty repository. */
+async function expectNotNew(repository: Repository, directory: string): Promise<void> {
+  await rename(directory, `${directory}.aside`);
+  await expect(repository.list(signal)).rejects.toMatchObject({ code: "backup_path_unusable" });
+  await mkdir(join(directory, "backup/tested/20260301-020000F"), { recursive: true });
+  await expect(repository.list(signal)).rejects.toMatchObject({ code: "backup_repository_missing" });
+  await rm(directory, { recursive: true });
+  await rename(`${directory}.aside`, directory);
+}
+
 /** Takes a second full backup, which replaces the sidecar's first one. */
 async function takeAndExpire(repository: Repository, kind: RepositoryKind): Promise<BaseBackup> {
   const progress: number[] = [];
@@ -100,6 +111,8 @@ async function takeAndExpire(repository: Repository, kind: RepositoryKind): Prom
   expect(after?.backups).toEqual([full]);
   expect(after?.archive?.first).not.toBe(before?.archive?.first);
   expect((await repository.segments(signal)).at(0)).toBe(after?.archive?.first);
+  const first = after?.archive?.first ?? "";
+  expect(await repository.segments(signal, [first.slice(0, 16), "000000FF00000000"])).toContain(first);
   return full;
 }
 

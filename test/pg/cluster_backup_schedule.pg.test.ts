@@ -2,16 +2,21 @@ import { existsSync } from "node:fs";
 import { open, readdir, readFile, rename, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { describe, expect, type TestContext, test } from "vitest";
-import { backupJobShape, backupListShape } from "../../src/api/backup_schemas.js";
 import { HOST, withLastAsWitness } from "../../src/local_cluster/plan.js";
 import { isStillRunning, sendSignal } from "../../src/local_cluster/proc_files.js";
 import { SETTLE_MS } from "../../src/sidecar/backup/leadership.js";
 import { errorCode } from "../cli/cli_run.js";
+import { skipUnless } from "../setup/skip.js";
+import { backupJob, backupList, untilProblem } from "./cluster/backup_commands.js";
 import { addRepository, needsRepository, setSection } from "./cluster/backup_repository.js";
+import { clusterBinaries } from "./cluster/binaries.js";
 import { HEAL_MS, TestCluster } from "./cluster/cluster.js";
 import { quorate } from "./cluster/command.js";
 import { dedicatedCluster } from "./cluster/scenarios.js";
 import { waitFor, waitForValue } from "./cluster/waiting.js";
+
+/** PostgreSQL from npm lacks it. */
+const hasPgChecksums = existsSync(join((await clusterBinaries()).binDir, "pg_checksums"));
 
 /** Two data nodes and a witness, with the first backup taken. */
 async function clusterWithBackup(context: TestContext, keys = {}) {
@@ -22,12 +27,8 @@ async function clusterWithBackup(context: TestContext, keys = {}) {
   const { leader } = await cluster.untilHealthy();
   const follower = leader === "n1" ? "n2" : "n1";
   const command = (...args: string[]) => quorate([...args, "-c", cluster.home.config, "--json"]);
-  const job = async (...args: string[]) => {
-    const result = await command("backup", ...args);
-    expect(result.stdout, result.stderr).not.toBe("");
-    return { ...backupJobShape.parse(JSON.parse(result.stdout)), exitCode: result.code };
-  };
-  const list = async () => backupListShape.parse(JSON.parse((await command("backup", "list")).stdout));
+  const job = (...args: string[]) => backupJob(cluster, ...args);
+  const list = () => backupList(cluster);
   const scratch = join(cluster.node(follower).dataDir, "pgdata.verify");
   return { cluster, repository, leader, follower, first: backup?.last?.label ?? "", command, job, list, scratch };
 }
@@ -53,7 +54,10 @@ describe("backups with pgBackRest", await needsRepository("directory"), () => {
     await repository.archiveAll(leader);
     const verified = await job("verify");
     expect(verified).toMatchObject({ exitCode: 0, ok: true, node: follower, backup: { label: first } });
-    expect(verified.checks.slice(0, 4).map(({ result }) => result)).toEqual(Array(4).fill("passed"));
+    expect(verified.checks.map(({ result }) => result)).toEqual([
+      ...Array(4).fill("passed"),
+      hasPgChecksums ? "passed" : "skipped",
+    ]);
     expect(existsSync(scratch)).toBe(false);
     const { backups, recoverable } = await list();
     expect(backups).toMatchObject([{ label: first, type: "full", node: leader, usable: true }]);
@@ -120,7 +124,7 @@ describe("backups with pgBackRest", await needsRepository("directory"), () => {
     const setup = await clusterWithBackup(context, { options });
     const { cluster, repository, leader, follower, first, command, job, list, scratch } = setup;
     const expectFailure = async (name: string) => {
-      const { exitCode, error, checks } = await job("verify");
+      const { exitCode, error, checks } = await job("verify", "--backup", first);
       expect([exitCode, error?.code, checks.at(-1)]).toMatchObject([
         1,
         "backup_verification_failed",
@@ -137,9 +141,7 @@ describe("backups with pgBackRest", await needsRepository("directory"), () => {
     const intactSegment = await damage(segment, 20_000);
     await expectFailure("wal_archive");
     await writeFile(segment, intactSegment);
-    await cluster.untilStatus("the problem", ({ nodes }) =>
-      nodes.some(({ troubles }) => troubles?.some(({ code }) => code === "backup_verification_failed")),
-    );
+    await untilProblem(cluster, "backup_verification_failed");
 
     await repository.archiveAll(leader);
     await rename(segment, join(cluster.home.dir, "segment"));
@@ -165,16 +167,23 @@ describe("backups with pgBackRest", await needsRepository("directory"), () => {
     expect(errorCode(await interrupted)).toBe("outcome_unknown");
     await waitFor("the scratch directory to be removed", HEAL_MS, () => !existsSync(scratch));
     await cluster.untilHealthy();
-    const { exitCode, checks } = await job("verify");
-    expect(exitCode).toBe(0);
-
-    // PostgreSQL from npm has no pg_checksums.
-    if (checks.at(-1)?.result === "skipped") return;
-    await cluster.queryValue(leader, "vacuum freeze orders");
-    await cluster.queryValue(leader, "checkpoint");
-    const table = (await cluster.queryValue(leader, "select pg_relation_filepath('orders')")) ?? "";
-    await damage(join(cluster.node(leader).dataDir, "pgdata", table), 4000);
-    expect(await job("now", "--type", "full")).toMatchObject({ exitCode: 0 });
-    await expectFailure("page_checksums");
+    expect(await job("verify")).toMatchObject({ exitCode: 0 });
   });
+
+  test(
+    "a verification finds a corrupt page that the tool did not check",
+    skipUnless(hasPgChecksums, "needs pg_checksums"),
+    async (context) => {
+      const options = { "compress-type": "lz4", "repo1-bundle": "y", "checksum-page": "n" };
+      const { cluster, leader, job } = await clusterWithBackup(context, { options });
+      await cluster.queryValue(leader, "create table orders as select generate_series(1, 1000) as n");
+      await cluster.queryValue(leader, "vacuum freeze orders");
+      await cluster.queryValue(leader, "checkpoint");
+      const table = (await cluster.queryValue(leader, "select pg_relation_filepath('orders')")) ?? "";
+      await damage(join(cluster.node(leader).dataDir, "pgdata", table), 4000);
+      expect(await job("now", "--type", "full")).toMatchObject({ exitCode: 0 });
+      const { exitCode, checks } = await job("verify");
+      expect([exitCode, checks.at(-1)]).toMatchObject([1, { name: "page_checksums", result: "failed" }]);
+    },
+  );
 });

@@ -1,6 +1,6 @@
 import { execFile } from "node:child_process";
 import { existsSync } from "node:fs";
-import { mkdir, readdir, readFile, readlink, rename, rm, symlink, writeFile } from "node:fs/promises";
+import { chmod, mkdir, readdir, readFile, readlink, rename, rm, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
@@ -191,12 +191,17 @@ describe("a replica from a repository in a directory", await needsRepository("di
     const { leader, node, dataDir } = await fixture.roles();
     await fixture.backUp();
     await fixture.wipe(node);
+    // Otherwise the leader's next backup would bridge the gap.
+    const backups = join(fixture.repository.directory, "backup", "tested");
+    await chmod(backups, 0o550);
     const repair = await fixture.breakArchive(leader);
     await fixture.outrunRetention(leader);
     const [before, events] = [await fixture.baseBackups(leader), fixture.watch(node)];
     cluster.start(node);
     await waitFor("the swap", HEAL_MS, () => existsSync(join(dataDir, "PG_VERSION")));
     await repair();
+    await chmod(backups, 0o750);
+    await fixture.backUp();
     await fixture.expectJoined(node);
     expect(events()).toEqual(["clone_source backup", "clone_source_failed backup"]);
     expect(await fixture.baseBackups(leader)).toBe(before + 1);

@@ -201,6 +201,7 @@ describe("a restored copy", await needsRepository("directory"), () => {
     const segment = await query("select pg_walfile_name(pg_current_wal_insert_lsn() + 1)");
     for (const name of ["late", "dropped"]) await createTablespace(name);
     await query("drop table dropped");
+    const beforeDrop = await now();
     await query("drop tablespace dropped");
     const time = await now();
     for (const name of ["early", "late"]) await write(`update ${name} set n = 2`);
@@ -208,6 +209,9 @@ describe("a restored copy", await needsRepository("directory"), () => {
     const lateFile = join(pgdata, await query("select pg_relation_filepath('late')"));
     const contents = await readFile(lateFile);
 
+    await restoreTo(cluster, "--to", beforeDrop, "--on", id);
+    expect(await queryCopy(cluster, id, "select pg_tablespace_size('dropped') is not null")).toBe("t");
+    await restore(cluster, "--discard", "--on", id);
     const { directory } = await restoreTo(cluster, "--to", time, "--on", id);
     expect(await queryCopy(cluster, id, "select early.n, late.n from early, late")).toBe("1|1");
     expect(await readFile(lateFile)).toEqual(contents);
