@@ -15,7 +15,7 @@ import type { History } from "../wal/history.js";
 import type { KnownPositions } from "../wal/known_positions.js";
 import { POSITION_EMPTY, type Position, TERM_NONE, type Term } from "../wal/position.js";
 
-export type Deletion = NodeDataDeletion | PreviousDataDeletion | ForceRemovedDataDeletion | BackupExpiry;
+export type Deletion = NodeDataDeletion | ReplacedDataDeletion | PreviousDataDeletion | ForceRemovedDataDeletion | BackupExpiry;
 
 /** `quorate reinit` */
 export interface NodeDataDeletion {
@@ -62,6 +62,15 @@ export interface PeerFacts {
   /** Why it is not a running voter that leads or streams, as in "is unreachable". False if it is one. */
   readonly defect: string | false;
   readonly isDataSuspect: boolean | null;
+}
+
+/** The data that a clone replaces. Unless it is kept, it is deleted once the node streams. */
+export interface ReplacedDataDeletion {
+  readonly kind: "replaced_data";
+  readonly isInLeadersHistory: boolean;
+  readonly hasDiscardedCommits: boolean;
+  /** A forced removal may have continued without acknowledged commits that only this witness has. */
+  readonly isWitnessBeforeRemoval: boolean;
 }
 
 /** `quorate restore --remove-previous` */

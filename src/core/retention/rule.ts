@@ -14,6 +14,7 @@ import type {
   ForceRemovedDataDeletion,
   NodeDataDeletion,
   PreviousDataDeletion,
+  ReplacedDataDeletion,
   StoredFacts,
 } from "./facts.js";
 
@@ -24,6 +25,8 @@ export function whyKeep(deletion: Deletion): Blocked | null {
   switch (deletion.kind) {
     case "node_data":
       return whyClusterNeedsNode(deletion) ?? whyOnlyCopy(deletion);
+    case "replaced_data":
+      return whyKeepReplacedData(deletion);
     case "previous_data":
       return whyKeepPreviousData(deletion);
     case "force_removed_data":
@@ -138,6 +141,12 @@ function isMember({ node, cluster: { ruleset } }: NodeDataDeletion): boolean {
 /** Terms prove nothing here, because both sides of a fork may have used them. */
 function differsInRemovals({ cluster: { removedNodes } }: NodeDataDeletion, stored: StoredFacts): boolean {
   return removedNodes !== null && !sameItems([...removedNodes].sort(), [...stored.removedNodes].sort());
+}
+
+/** Otherwise WAL outside the leader's history is the unacknowledged tail of a former leader. */
+function whyKeepReplacedData(data: ReplacedDataDeletion): Blocked | null {
+  if (data.isInLeadersHistory || !(data.hasDiscardedCommits || data.isWitnessBeforeRemoval)) return null;
+  return keep(COMMITS_DISCARDED, "the replaced data may have commits that the leader lacks", "copy what is needed");
 }
 
 function whyKeepPreviousData({ isRestoring, isRestoreSettled }: PreviousDataDeletion): Blocked | null {

@@ -10,6 +10,7 @@ import { lookUp } from "../lookup.js";
 import type { PostgresAction } from "../messages/postgres.js";
 import { buildInitialRuleset } from "../proposal/decide.js";
 import { mustServeWal } from "../proposal/wal_source.js";
+import { whyKeep } from "../retention/rule.js";
 import { enforcementFor } from "../quorum/enforcement.js";
 import { formatSyncStandbyNames } from "../quorum/sync_standby_names.js";
 import { effectiveRulesetsOf } from "../ruleset/effective_rulesets.js";
@@ -372,10 +373,13 @@ function cloneOrSwap(ctx: StepContext, following: Following): void {
   if (postgres.data === "wal_damaged") return swapDamaged(ctx, following);
   // After a crash between the swap and its report, the state file must account for the new data.
   if (postgres.data === "absent") ctx.promise({ joining: following.term });
-  // A forced removal may have continued without acknowledged commits that only this witness has.
-  const predatesRemoval = ctx.config.witness === true && old.timeline < (following.removalTerm ?? TERM_NONE);
-  const mayHaveCommits = predatesRemoval || ctx.durable.discardedCommits !== undefined;
-  const keep = mayHaveCommits && !contains(following.ready.history, old) ? ({ keepWal: true } as const) : {};
+  const reasonToKeep = whyKeep({
+    kind: "replaced_data",
+    isInLeadersHistory: contains(following.ready.history, old),
+    hasDiscardedCommits: ctx.durable.discardedCommits !== undefined,
+    isWitnessBeforeRemoval: ctx.config.witness === true && old.timeline < (following.removalTerm ?? TERM_NONE),
+  });
+  const keep = reasonToKeep === null ? {} : ({ keepWal: true } as const);
   const swap = { kind: "swap", term: following.term, ...keep } as const;
   const keepPrevious = mayStream(ctx, old, following.ready.history) ? null : previousDataToKeep(ctx.state());
   ctx.operate(keepPrevious === null ? swap : { ...swap, keepPrevious }, following.term);

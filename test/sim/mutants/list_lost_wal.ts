@@ -23,8 +23,8 @@ export const LOST_WAL_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "clone-deletes-discarded-commits",
-    file: "src/core/standby/standby_manager.ts",
-    find: " || ctx.durable.discardedCommits !== undefined",
+    file: "src/core/retention/rule.ts",
+    find: "data.hasDiscardedCommits || ",
     replace: "",
     why: `A node keeps committed WAL that its leader lacks ${CITATION}`,
     script: "lost_wal_unnoticed.txt",

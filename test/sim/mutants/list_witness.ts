@@ -92,9 +92,9 @@ export const WITNESS_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "stranded-wal-deleted",
-    file: "src/core/standby/standby_manager.ts",
-    find: "mayHaveCommits && !contains",
-    replace: "mayHaveCommits && contains",
+    file: "src/core/retention/rule.ts",
+    find: " || data.isWitnessBeforeRemoval",
+    replace: "",
     why: "A witness keeps WAL that a forced removal omitted (docs/development/protocol.md#stranded-wal)",
     script: "witness_and_diverged_node.txt",
   },
