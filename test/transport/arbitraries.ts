@@ -581,10 +581,11 @@ const ids = fc.uniqueArray(id, { minLength: 2, maxLength: 6 });
 export const membershipRequest: fc.Arbitrary<MembershipRequest> = fc
   .record({
     named: ids,
+    singleNode: fc.constantFrom(true, undefined),
     waitMs: fc.integer({ min: 0, max: 86_400_000 }),
     cause: text(80),
   })
-  .map(({ named, waitMs, cause }) => ({ join: named.slice(1), remove: named.slice(0, 1), waitMs, cause }));
+  .map(({ named, ...rest }) => ({ join: named.slice(1), remove: named.slice(0, 1), ...rest }));
 
 export const rulesetRequest: fc.Arbitrary<RulesetChangeRequest> = fc.record({
   join: fc.uniqueArray(
@@ -602,6 +603,7 @@ export const rulesetRequest: fc.Arbitrary<RulesetChangeRequest> = fc.record({
   ),
   regions: orNull(fc.record({ home: id, failover: fc.constantFrom("automatic" as const, "manual" as const) })),
   homeSwitch: fc.record({ to: id, from: orNull(id) }),
+  singleNode: fc.constantFrom(true, undefined),
   dryRun: fc.boolean(),
   waitMs: fc.integer({ min: 0, max: 86_400_000 }),
   cause: text(80),
