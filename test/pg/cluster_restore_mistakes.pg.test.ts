@@ -4,13 +4,7 @@ import { withLastAsWitness } from "../../src/local_cluster/plan.js";
 import { sendSignal } from "../../src/local_cluster/proc_files.js";
 import { needsRepository } from "./cluster/backup_repository.js";
 import { HEAL_MS } from "./cluster/cluster.js";
-import {
-  expectEverywhere,
-  expectReplaced,
-  replaceData,
-  runJson,
-  sharedBackedUpCluster,
-} from "./cluster/restore_commit.js";
+import { expectEverywhere, expectReplaced, runJson, sharedBackedUpCluster } from "./cluster/restore_commit.js";
 import { queryCopy, restore, restoreTo } from "./cluster/restored_copy.js";
 import { waitFor, waitForValue } from "./cluster/waiting.js";
 
@@ -89,7 +83,7 @@ describe("a restore to before", await needsRepository("commands"), () => {
     await expectEverywhere(cluster, valid, "busy,quiet");
   });
 
-  test("the loss of the leader is committed only if the operator rules out a migration", async () => {
+  test("the loss of the leader is committed without a leader", async () => {
     const { cluster, leader, query } = await begin();
     await query("create table kept as select 1 as n");
     await restoreTo(cluster, "--to", "latest");
@@ -97,12 +91,7 @@ describe("a restore to before", await needsRepository("commands"), () => {
     expect(await runJson(cluster, "pause")).toMatchObject({ code: 0 });
     await cluster.killPostmaster(leader);
     await cluster.untilStatus("no leader", (status) => !status.established);
-    const refused = await replaceData(cluster, "--commit", "--yes");
-    expect(refused).toMatchObject({
-      changed: false,
-      refusal: { next_step: expect.stringContaining("--assume-no-migration") },
-    });
-    await expectReplaced(cluster, "--commit", "--assume-no-migration");
+    await expectReplaced(cluster, "--commit");
     expect(await runJson(cluster, "resume")).toMatchObject({ code: 0 });
     await expectEverywhere(cluster, "table kept", "1");
   });

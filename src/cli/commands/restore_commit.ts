@@ -28,7 +28,7 @@ export function addCommitOptions(command: Command): void {
     .option("--commit", "replace the cluster's data with the restored copy; with a target, prepare the copy first")
     .option("--undo", "return to the data that the last --commit or --undo replaced")
     .option("--remove-previous", "delete the replaced data that is kept for --undo, on all nodes or those in --on")
-    .option("--assume-no-migration", "proceed if no leader can report whether an online migration is in progress")
+    .option("--assume-no-migration", "proceed if the leader cannot report whether an online migration is in progress")
     .option("-y, --yes", "skip the confirmation prompt; required without a terminal")
     .option("--deadline <duration>", "time that a step of --commit or --undo may take without progress", "2m")
     .option("--reason <text>", "reason to record in the logs and the history", DEFAULT_REASON);

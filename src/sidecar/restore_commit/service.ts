@@ -42,8 +42,8 @@ export class RestoreCommitService {
     if (isMigrating === null)
       return refuse(
         "not_possible",
-        "no leader has reported whether an online migration is in progress, which a restore would corrupt",
-        "retry once quorate status shows a leader. If the cluster is too damaged for that, add --assume-no-migration",
+        "the leader has not reported whether an online migration is in progress, which a restore would corrupt",
+        "retry shortly. If the leader is too damaged to check, add --assume-no-migration",
       );
     if (isMigrating)
       return refuse("migration_under_way", "an online migration is in progress", "end it with quorate move end");
@@ -149,7 +149,7 @@ function refusalOf({ code, reason, nextStep }: RecoveryRefusal) {
   return { code, reason, missing: [], next_step: nextStep };
 }
 
-/** Null unless a reachable, established leader has checked. */
+/** Null while a reachable, established leader has not checked. A restore may be the only way to regain a leader. */
 function reportsMigration(state: State | undefined): boolean | null {
   if (state === undefined) return null;
   const peers = Object.values(state.volatile.peers);
@@ -157,5 +157,5 @@ function reportsMigration(state: State | undefined): boolean | null {
   if (all.some((status) => interlocksOf(status).isMigrating === true)) return true;
   const reachable = [statusOf(state), ...peers.flatMap((peer) => (isFresh(state, peer) ? [peer.status] : []))];
   const leaders = reachable.filter(({ established }) => established);
-  return leaders.length > 0 && leaders.every((status) => interlocksOf(status).isMigrating === false) ? false : null;
+  return leaders.every((status) => interlocksOf(status).isMigrating === false) ? false : null;
 }
