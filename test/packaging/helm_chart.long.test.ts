@@ -9,6 +9,7 @@ import { loadConfig } from "../../src/config/load.js";
 import { buildInitialRuleset } from "../../src/core/proposal/decide.js";
 import { faultToleranceOf } from "../../src/core/quorum/fault_tolerance.js";
 import { NO_LEADER_LINE } from "../../src/pooler/hosts_file.js";
+import { scramVerifier } from "../../src/postgres/session/scram_verifier.js";
 import { needsPrograms } from "./prerequisites.js";
 
 const CHART = "deploy/helm/quorate";
@@ -40,6 +41,15 @@ test("the chart has the version and the alerting rules of the package", () => {
   expect(read(`${CHART}/files/quorate.rules.yml`)).toBe(read("deploy/quorate.rules.yml"));
 });
 
+test("the setup Job recognizes a password that is in effect", () => {
+  const matches = (VERIFIER: string) =>
+    spawnSync(process.execPath, [`${CHART}/files/password_matches.mjs`, "NEW"], {
+      env: { VERIFIER, NEW: "it's" },
+      encoding: "utf8",
+    }).stdout.trim();
+  expect([scramVerifier("it's", 10), scramVerifier("old", 10), ""].map(matches)).toEqual(["true", "false", "false"]);
+});
+
 const S3 = { bucket: "b", region: "r" };
 
 describe("the Helm chart", needsPrograms("helm"), () => {
@@ -50,7 +60,7 @@ describe("the Helm chart", needsPrograms("helm"), () => {
 
   test("passes settings to the sidecar and to PgBouncer unchanged", async () => {
     const objects = render({
-      postgres: { settings: { max_connections: 1_000_000, jit: false, random_page_cost: 1.1, ssl: false } },
+      postgres: { settings: { max_connections: 1_000_000, jit: false, random_page_cost: 1.1 } },
       config: { timings: { detect: "3s" }, nodes: { "pg-1": { priority: 5 } } },
       pooler: { settings: { max_client_conn: 1_000_000, query_wait_timeout: 0 } },
     });
@@ -59,7 +69,7 @@ describe("the Helm chart", needsPrograms("helm"), () => {
     expect(config.nodes[1]).toMatchObject({
       host: "pg-1.shop.svc",
       priority: 5,
-      postgres: { settings: { max_connections: "1000000", jit: "off", random_page_cost: "1.1", ssl: "off" } },
+      postgres: { settings: { max_connections: "1000000", jit: "off", random_page_cost: "1.1" } },
     });
     expect(objects["ConfigMap/pg-pooler"].data["pgbouncer.ini"].split("\n")).toEqual(
       expect.arrayContaining(["max_client_conn = 1000000", "query_wait_timeout = 0"]),
@@ -77,6 +87,48 @@ describe("the Helm chart", needsPrograms("helm"), () => {
     const { metadata, spec } = objects["Job/pg-settings"];
     expect(spec.template.metadata.annotations["quorate/config"]).toBe(objects["ConfigMap/pg"].data["quorate.yaml"]);
     expect(metadata.annotations["helm.sh/hook"].split(",")).toContain("post-rollback");
+  });
+
+  test("puts its own hba rules first, also before those of a single node", async () => {
+    const postgres = { hba: ["host all all all reject"] };
+    const objects = render({ postgres, config: { nodes: { "pg-1": { postgres } } }, podNetworks: ["10.244.0.0/16"] });
+    for (const node of (await configOf(objects)).nodes)
+      expect(node.postgres.hba).toEqual([
+        "hostssl all quorate_pooler 10.244.0.0/16 scram-sha-256",
+        "hostssl postgres,template1 postgres 10.244.0.0/16 scram-sha-256",
+        ...postgres.hba,
+      ]);
+  });
+
+  test("takes every name from fullnameOverride, and accepts a parent chart's condition", () => {
+    const values = { witness: { enabled: true }, monitoring: { podMonitor: true, prometheusRule: true } };
+    const { stdout } = template({ ...values, enabled: true, fullnameOverride: "pg" }, "parent");
+    expect(template(values)).toMatchObject({ status: 0, stdout });
+  });
+
+  test("gives every Job the pod options", () => {
+    const scheduling = { nodeSelector: { a: "b" }, tolerations: [{ key: "c" }], affinity: { nodeAffinity: {} } };
+    const resources = { limits: { cpu: "2", memory: "1Gi" } };
+    const jobs = { ...scheduling, resources, podLabels: { team: "shop" }, podAnnotations: { mesh: "off" } };
+    const pods = Object.values(render({ jobs, resources }))
+      .filter(({ kind }) => ["Job", "CronJob", "Pod"].includes(kind))
+      .map((object) => (object.spec.jobTemplate ?? object).spec.template ?? object);
+    expect(pods).toHaveLength(6);
+    for (const { metadata, spec } of pods) {
+      expect(metadata).toMatchObject({ labels: jobs.podLabels, annotations: jobs.podAnnotations });
+      expect(spec).toMatchObject(scheduling);
+      for (const container of spec.containers) expect(container.resources).toEqual(resources);
+    }
+  });
+
+  test("passes on extra containers, Service options and the minimum of nodes", () => {
+    const extraContainers = [{ name: "exporter" }];
+    const rw = { spec: { type: "LoadBalancer" }, annotations: { internal: "true" } };
+    const objects = render({ extraContainers, pooler: { extraContainers }, services: { rw }, minNodes: 3 });
+    for (const name of ["StatefulSet/pg", "Deployment/pg-pooler"])
+      expect(objects[name].spec.template.spec.containers.slice(1)).toEqual(extraContainers);
+    expect(objects["Service/pg-rw"]).toMatchObject({ spec: rw.spec, metadata: { annotations: rw.annotations } });
+    expect(objects["StatefulSet/pg"].spec.template.spec.topologySpreadConstraints[0].minDomains).toBe(3);
   });
 
   test("replaces no pod when replicas or settings change", () => {
@@ -228,7 +280,8 @@ describe("the Helm chart", needsPrograms("helm"), () => {
   });
 
   test("neither bootstraps nor blocks Helm while it waits for a restore", async () => {
-    const jobs = (objects: ReturnType<typeof render>) => Object.values(objects).filter(({ kind }) => kind === "Job");
+    const jobs = (objects: ReturnType<typeof render>) =>
+      Object.values(objects).filter(({ kind, metadata }) => kind === "Job" && metadata.name !== "pg-validate");
     const lost = render({ backup: { s3: S3 }, waitForRestore: true });
     expect((await configOf(lost)).founded).toBe(true);
     for (const objects of [lost, render({ restoreFrom: { s3: S3, stanza: "shop" } })])
@@ -250,6 +303,9 @@ describe("the Helm chart", needsPrograms("helm"), () => {
 
   test.each([
     ["replicas", { replicas: 1 }],
+    ["ssl", { postgres: { settings: { ssl: false } } }],
+    ["fullnameOverride", { fullnameOverride: "My_db" }],
+    ["readinessMaxLag", { readinessMaxLag: "16Mi" }],
     ["replica", { replica: 3 }],
     ["policy", { policy: "most" }],
     ["policy", { policy: { at_least: 4 } }],

@@ -1,4 +1,7 @@
-# See docs/installation/kubernetes.md. The release name is the name of the cluster and the prefix of every object.
+# See docs/installation/kubernetes.md.
+
+# The name of the cluster and the prefix of every object. Default: the release name. It cannot be changed later.
+fullnameOverride: ""
 
 image:
   # Built from deploy/docker/Dockerfile. Its PostgreSQL major version must match the data in existing volumes.
@@ -10,6 +13,8 @@ image:
 
 # Number of data nodes. Change it with helm upgrade, not with kubectl scale.
 replicas: 3
+# Stops all pods and keeps the volumes.
+hibernate: false
 # Durability policy, such as majority, { at_least: 2 } or { zones: 2 }. See docs/concepts/durability.md.
 # It is commented out because Helm warns when a map replaces a string.
 # policy: majority
@@ -18,10 +23,29 @@ postgres:
   # PostgreSQL parameters. Each upgrade validates and stores them as the cluster-wide settings, which replaces changes
   # made with quorate config. The sidecars restart PostgreSQL node by node where required.
   settings: {}
+  # The chart prepends rules for the pooler and its setup Job: see podNetworks.
   hba:
     - hostssl all all all scram-sha-256
   # Lines of pg_ident.conf.
   ident: []
+
+# The addresses of pods, such as [10.244.0.0/16]. Regardless of postgres.hba, passwords are accepted from there for
+# quorate_pooler, and for postgres in the databases postgres and template1. Default: all addresses.
+podNetworks: []
+
+services:
+  rw:
+    # Merged into the spec of the Service, such as { type: LoadBalancer }.
+    spec: {}
+    annotations: {}
+    # Finds the primary by a pod label. This needs no permission to write EndpointSlices, but follows a failover slowly.
+    selector: false
+  ro:
+    spec: {}
+    annotations: {}
+
+# A standby that has yet to receive more WAL than this is not ready, and leaves RELEASE-ro. Replay lag does not count.
+readinessMaxLag: 16MB
 
 # Keeps a cancelled or terminated commit waiting for its quorum. A change restarts PostgreSQL node by node. See
 # docs/operations/commit-guard.md.
@@ -30,7 +54,7 @@ commitGuard: false
 # Further keys of quorate.yaml, such as { timings: { detect: 3s } }. See docs/reference/configuration.md.
 config: {}
 
-# Kubernetes does not allow changing these after the installation. To grow the volumes, edit their claims.
+# To change these later, see docs/installation/kubernetes.md#growing-the-volumes.
 storage:
   # A restore keeps a second copy of the data on each volume, and so does quorate backup verify on one.
   size: 10Gi
@@ -84,7 +108,7 @@ superuser:
   # Secret with the key password. Default: RELEASE-superuser is generated.
   existingSecret: ""
 
-# A database and its owner, created if they do not exist.
+# A database and its owner, created if they do not exist. Each upgrade applies the password in the Secret.
 app:
   enabled: true
   database: app
@@ -101,6 +125,10 @@ tls:
     issuerRef: {}
   # Further DNS names for the certificates of PostgreSQL and PgBouncer.
   dnsNames: []
+
+# While fewer Kubernetes nodes than this are schedulable, a member stays pending rather than share a node. Use 3 in
+# production: otherwise a drain can leave two members on one node.
+minNodes: 1
 
 zones:
   # Each node reports the label topology.kubernetes.io/zone of its Kubernetes node.
@@ -141,6 +169,7 @@ pooler:
   serviceAnnotations: {}
   resources:
     requests: { cpu: 50m, memory: 32Mi }
+  extraContainers: []
   agentResources:
     requests: { cpu: 20m, memory: 96Mi }
   nodeSelector: {}
@@ -155,6 +184,8 @@ podDisruptionBudget:
 # These require the Prometheus Operator.
 monitoring:
   podMonitor: false
+  # Further endpoints of the PodMonitor, such as [{ port: exporter }].
+  extraEndpoints: []
   prometheusRule: false
   labels: {}
 
@@ -163,11 +194,26 @@ resources:
   requests: { cpu: 250m, memory: 512Mi }
 nodeSelector: {}
 affinity: {}
-# For the data nodes and the Jobs.
 tolerations: []
 extraEnv: []
 extraVolumes: []
 extraVolumeMounts: []
+# Such as a metrics exporter, which reaches PostgreSQL at localhost:5432. A pod is ready only while all containers are.
+extraContainers: []
+
+# For all Jobs and helm test.
+jobs:
+  # Default: requests of 20m and 96Mi, limits of 1 CPU and 256Mi. The trial start has the data nodes' memory limit.
+  resources: {}
+  # Default for these two: those of the data nodes.
+  nodeSelector: {}
+  tolerations: []
+  affinity: {}
+  podLabels: {}
+  podAnnotations: {}
+  # Omits the trial start of PostgreSQL and PgBouncer before a change. Set it if that needs one of extraVolumes that does
+  # not exist yet, or that only one pod can mount.
+  skipTrialStart: false
 
 # For the data nodes, the witness and the poolers.
 podAnnotations: {}

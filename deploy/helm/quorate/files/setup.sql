@@ -1,5 +1,5 @@
--- Creates the roles and the database that do not exist yet. It changes an application's password only after a
--- restore, and never connects to its database. psql runs it as the superuser after each installation and upgrade.
+-- Creates the roles and the database that do not exist yet, and applies the passwords in the Secrets. It never connects
+-- to the application's database. psql runs it as the superuser after each installation, upgrade and rollback.
 \set ON_ERROR_STOP on
 \getenv pooler_password POOLER_PASSWORD
 \getenv app_password APP_PASSWORD
@@ -7,7 +7,10 @@
 -- Also without a pooler, so that one can be enabled later.
 select 'create role quorate_pooler' where to_regrole('quorate_pooler') is null \gexec
 \if :{?pooler_password}
-  alter role quorate_pooler login password :'pooler_password';
+  alter role quorate_pooler login;
+  \set role quorate_pooler
+  \set variable POOLER_PASSWORD
+  \ir password.sql
 \endif
 -- PgBouncer looks up a password in the database that the client asks for. New databases are copies of template1.
 \connect template1
@@ -16,12 +19,11 @@ select 'create role quorate_pooler' where to_regrole('quorate_pooler') is null \
 \ir pooler.sql
 
 \if :{?app_password}
-  select format('create role %I login password %L', :'username', :'app_password')
+  select format('create role %I login', :'username')
    where not exists (select from pg_roles where rolname = :'username') \gexec
-  -- A restored role has the password of the release that took the backup.
-  \if :{?restored}
-    alter role :"username" password :'app_password';
-  \endif
+  \set role :username
+  \set variable APP_PASSWORD
+  \ir password.sql
   select format('create database %I owner %I', :'database', :'username')
    where not exists (select from pg_database where datname = :'database') \gexec
 \endif

@@ -60,31 +60,6 @@ must not keep PostgreSQL from starting. The sidecar reports it.
 {{- define "quorate.waitsForRestore" -}}
 {{- if .Values.waitForRestore }}true
 {{- else if .Values.restoreFrom }}
-  {{- if not (lookup "v1" "ConfigMap" .Release.Namespace (print .Release.Name "-bootstrap") | dig "data" "system_identifier" "") }}true{{ end }}
-{{- end }}
-{{- end }}
-
-{{/*
-The metadata and deadlines of a Job that needs a leader. Argument: list ROOT COMPONENT HOOK_ANNOTATIONS.
-Helm waits for a hook, so before a restore this is an ordinary Job, which waits for any length of time.
-*/}}
-{{- define "quorate.leaderJob" -}}
-{{- $ := first . }}
-{{- $name := print $.Release.Name "-" (index . 1) -}}
-apiVersion: batch/v1
-kind: Job
-{{- if include "quorate.waitsForRestore" $ }}
-{{- /* A Job cannot be changed, so its name depends on everything that it is rendered from. */}}
-{{- $digest := list $.Values $.Chart.Version $.Release.Revision | toJson | sha256sum | trunc 8 }}
-metadata: {{- include "quorate.metadata" (list $ (print $name "-" $digest) (index . 1)) | nindent 2 }}
-spec:
-{{- else }}
-metadata:
-  {{- include "quorate.metadata" (list $ $name (index . 1)) | nindent 2 }}
-  annotations: {{- set (last .) "helm.sh/hook-delete-policy" "before-hook-creation,hook-succeeded" | toYaml | nindent 4 }}
-spec:
-  # Without Helm, this lets the manifest be applied again.
-  ttlSecondsAfterFinished: 300
-  activeDeadlineSeconds: 1800
+  {{- if not (lookup "v1" "ConfigMap" .Release.Namespace (print (include "quorate.name" .) "-bootstrap") | dig "data" "system_identifier" "") }}true{{ end }}
 {{- end }}
 {{- end }}

@@ -1,6 +1,6 @@
 {{/* The text of quorate.yaml. */}}
 {{- define "quorate.config" -}}
-{{- $name := .Release.Name }}
+{{- $name := include "quorate.name" . }}
 {{- $nodes := dict }}
 {{- range until (int .Values.replicas) }}
   {{- $_ := set $nodes (print $name "-" .) (dict "host" (print $name "-" . "." $.Release.Namespace ".svc")) }}
@@ -25,5 +25,27 @@
 {{- with .Values.restoreFrom }}{{ $_ := set $config "restore_from" (include "quorate.repository" (list . "restore-from") | fromJson) }}{{ end }}
 {{- if .Values.commitGuard }}{{ $_ := set $config.postgres "commit_guard" true }}{{ end }}
 {{- if .Values.waitForRestore }}{{ $_ := set $config "founded" true }}{{ end }}
-{{- mergeOverwrite $config (dict "postgres" (deepCopy .Values.postgres)) (deepCopy .Values.config) | toYaml }}
+{{- if ((.Values.services).rw).selector }}{{ $_ := unset $config.kubernetes "service" }}{{ end }}
+{{- $config = mergeOverwrite $config (dict "postgres" (deepCopy .Values.postgres)) (deepCopy .Values.config) }}
+{{- /* The first matching rule applies, so those of the pooler and the setup Job come first. */}}
+{{- $own := list }}
+{{- range .Values.podNetworks | default (list "all") }}
+  {{- $own = concat $own (list (print "hostssl all quorate_pooler " . " scram-sha-256") (print "hostssl postgres,template1 postgres " . " scram-sha-256")) }}
+{{- end }}
+{{- range append (values $config.nodes) $config }}
+  {{- if and (kindIs "map" .) (.postgres).hba (ne (first .postgres.hba) "hostssl all all all scram-sha-256") }}
+    {{- $_ := set .postgres "hba" (concat $own .postgres.hba) }}
+  {{- end }}
+{{- end }}
+{{- toYaml $config }}
+{{- end }}
+
+{{- define "quorate.pgbouncerConfig" -}}
+[databases]
+%include /var/run/postgresql/quorate.ini
+
+[pgbouncer]
+{{- range $key, $value := mergeOverwrite (.Files.Get "files/pgbouncer.yaml" | fromYaml) .Values.pooler.settings }}
+{{ $key }} = {{ if kindIs "string" $value }}{{ $value }}{{ else }}{{ toJson $value }}{{ end }}
+{{- end }}
 {{- end }}

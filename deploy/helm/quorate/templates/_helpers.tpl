@@ -1,13 +1,23 @@
+{{/*
+helm upgrade --reuse-values keeps the defaults of the previous chart, so the templates must not rely on a default that
+the chart of 0.2.0 lacks.
+*/}}
+
+{{/* The name of the cluster, and the prefix of every object. */}}
+{{- define "quorate.name" -}}
+{{ .Values.fullnameOverride | default .Release.Name }}
+{{- end }}
+
 {{/* Selects the pods of one component. Argument: list ROOT COMPONENT. */}}
 {{- define "quorate.selector" -}}
 app.kubernetes.io/name: quorate
-app.kubernetes.io/instance: {{ (first .).Release.Name }}
+app.kubernetes.io/instance: {{ include "quorate.name" (first .) }}
 app.kubernetes.io/component: {{ last . }}
 {{- end }}
 
 {{/* Selects the data nodes and the witness. */}}
 {{- define "quorate.memberSelector" -}}
-matchLabels: { app.kubernetes.io/name: quorate, app.kubernetes.io/instance: {{ .Release.Name }} }
+matchLabels: { app.kubernetes.io/name: quorate, app.kubernetes.io/instance: {{ include "quorate.name" . }} }
 matchExpressions:
   - { key: app.kubernetes.io/component, operator: In, values: [database, witness] }
 {{- end }}
@@ -57,13 +67,9 @@ terminationMessagePolicy: FallbackToLogsOnError
 securityContext: { readOnlyRootFilesystem: true, allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
 {{- end }}
 
-{{- define "quorate.jobResources" -}}
-resources: { requests: { cpu: 20m, memory: 96Mi }, limits: { memory: 256Mi } }
-{{- end }}
-
 {{/* The name of each Secret, as YAML. */}}
 {{- define "quorate.secrets" -}}
-{{- $name := .Release.Name -}}
+{{- $name := (include "quorate.name" .) -}}
 tls: {{ .Values.tls.existingSecret | default (print $name "-tls") }}
 witnessTls: {{ .Values.witness.existingTlsSecret | default (print $name "-witness-tls") }}
 poolerTls: {{ .Values.pooler.existingTlsSecret | default (print $name "-pooler-tls") }}
@@ -74,7 +80,7 @@ app: {{ .Values.app.existingSecret | default (print $name "-app") }}
 
 {{/* The certificates that the release needs, as a JSON list. */}}
 {{- define "quorate.certificates" -}}
-{{- $name := .Release.Name }}
+{{- $name := include "quorate.name" . }}
 {{- $secrets := include "quorate.secrets" . | fromYaml }}
 {{- $names := dict }}
 {{- range list "rw" "ro" "pooler" }}
@@ -94,7 +100,7 @@ app: {{ .Values.app.existingSecret | default (print $name "-app") }}
 
 {{/* The default address for applications. */}}
 {{- define "quorate.clientHost" -}}
-{{ .Release.Name }}-{{ if .Values.pooler.replicas }}pooler{{ else }}rw{{ end }}.{{ .Release.Namespace }}.svc
+{{ include "quorate.name" . }}-{{ if .Values.pooler.replicas }}pooler{{ else }}rw{{ end }}.{{ .Release.Namespace }}.svc
 {{- end }}
 
 {{/*
@@ -102,7 +108,7 @@ The names of the member pods, as a JSON list. It includes the pods that this upg
 and their permissions until they have left the cluster.
 */}}
 {{- define "quorate.pods" -}}
-{{- $name := .Release.Name }}
+{{- $name := include "quorate.name" . }}
 {{- $running := lookup "apps/v1" "StatefulSet" .Release.Namespace $name | dig "spec" "replicas" 0 }}
 {{- $pods := list }}
 {{- range until (max .Values.replicas $running | int) }}{{ $pods = append $pods (print $name "-" .) }}{{ end }}
@@ -133,4 +139,27 @@ as well as for commits: with k copies of n, that takes n - k + 1. Policies that 
 {{- else }}
   {{- max (sub $members 1) ($policy.zones | default 2) }}
 {{- end }}
+{{- end }}
+
+{{/* The most replicas from which one upgrade may scale down to these values. */}}
+{{- define "quorate.mostReplicasBefore" -}}
+{{- if .Values.hibernate }}{{ .Values.replicas }}
+{{- else }}{{ sub (mul 2 (include "quorate.members" .)) 1 }}
+{{- end }}
+{{- end }}
+
+{{- define "quorate.scaleRefusal" -}}
+{{- if .Values.hibernate -}}
+stopped pods cannot leave the cluster. Hint: change replicas and hibernate in separate upgrades.
+{{- else -}}
+the cluster would lose its quorum if the surplus pods could not leave in time. Hint: remove fewer than half of the members in each upgrade.
+{{- end }}
+{{- end }}
+
+{{/* A quantity in bytes. Kubernetes stores 1.5Gi as 1536Mi. */}}
+{{- define "quorate.bytes" -}}
+{{- $bytes := regexFind "^[0-9.]+" . | float64 }}
+{{- $base := ternary 1024 1000 (hasSuffix "i" .) }}
+{{- range until (get (dict "k" 1 "K" 1 "M" 2 "G" 3 "T" 4 "P" 5) (regexFind "[kKMGTP]" .) | int) }}{{ $bytes = mulf $bytes $base }}{{ end }}
+{{- divf $bytes (ternary 1000 1 (hasSuffix "m" .)) | int64 }}
 {{- end }}

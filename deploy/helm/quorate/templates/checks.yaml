@@ -1,6 +1,7 @@
 {{- /* Rules that values.schema.json cannot express. */}}
-{{- if not (regexMatch "^[a-z]([-a-z0-9]{0,28}[a-z0-9])?$" .Release.Name) }}
-  {{- fail (printf "invalid release name %q: use at most 30 lower-case letters, digits and hyphens, beginning with a letter" .Release.Name) }}
+{{- $name := include "quorate.name" . }}
+{{- if not (regexMatch "^[a-z]([-a-z0-9]{0,28}[a-z0-9])?$" $name) }}
+  {{- fail (printf "invalid release name or fullnameOverride %q: use at most 30 lower-case letters, digits and hyphens, beginning with a letter" $name) }}
 {{- end }}
 {{- if not .Values.tls.certManager.issuerRef }}
   {{- range include "quorate.certificates" . | fromJsonArray }}
@@ -15,10 +16,34 @@
     {{- fail (printf "policy %s needs more than the %d members that replicas and witness provide" (toJson .Values.policy) $members) }}
   {{- end }}
 {{- end }}
-{{- $running := lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name | dig "spec" "replicas" 0 | int }}
-{{- $fewest := add1 (div $running 2) }}
-{{- if and (lt (int .Values.replicas) $running) (lt (include "quorate.members" . | int) $fewest) }}
-  {{- fail (printf "cannot scale from %d to %v replicas at once: the cluster would lose its quorum if the surplus pods could not leave in time. Hint: scale to %d first." $running .Values.replicas $fewest) }}
+{{- $set := lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
+{{- $published := lookup "v1" "ConfigMap" .Release.Namespace $name | dig "data" "quorate.yaml" "" }}
+{{- $listed := regexFindAll (printf "(?m)^  %s-[0-9]+:" $name) $published -1 | len }}
+{{- if gt $listed (include "quorate.mostReplicasBefore" . | int) }}
+  {{- fail (printf "cannot scale from %d to %v replicas: %s" $listed .Values.replicas (include "quorate.scaleRefusal" .)) }}
+{{- end }}
+{{- if and (gt $listed (int .Values.replicas)) (not (dig "spec" "replicas" 0 $set)) }}
+  {{- fail (printf "cannot lower replicas while StatefulSet %s has no pods. Hint: upgrade with replicas=%d first." $name $listed) }}
+{{- end }}
+{{- if and .Release.IsUpgrade (not $published) }}
+  {{- range (lookup "apps/v1" "StatefulSet" .Release.Namespace "").items }}
+    {{- $labels := .metadata.labels | default dict }}
+    {{- $previous := get $labels "app.kubernetes.io/instance" }}
+    {{- $isOwn := eq (dig "annotations" "meta.helm.sh/release-name" "" .metadata) $.Release.Name }}
+    {{- if and $isOwn (regexMatch (printf "^%s-[0-9]+\\." $.Chart.Name) (get $labels "helm.sh/chart")) (ne $previous $name) }}
+      {{- fail (printf "cannot rename cluster %s to %s: an empty cluster would replace it. Hint: set fullnameOverride=%s." $previous $name $previous) }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+{{- with lookup "v1" "Service" .Release.Namespace (print $name "-rw") }}
+  {{- if ne (empty .spec.selector) (empty (($.Values.services).rw).selector) }}
+    {{- fail (printf "cannot change services.rw.selector: the Service would keep its current endpoint forever. Hint: run kubectl -n %s delete service %s-rw, and repeat this upgrade." $.Release.Namespace $name) }}
+  {{- end }}
+{{- end }}
+{{- range $key, $value := .Values.postgres.settings }}
+  {{- if and (eq (lower $key) "ssl") (regexMatch "^(?i)(of|f|n|0)" (toString $value)) }}
+    {{- fail "postgres.settings.ssl must stay on for the pooler and the Jobs. Hint: to admit clients without TLS, add a host line to postgres.hba." }}
+  {{- end }}
 {{- end }}
 {{- if and (contains "zone" (toJson .Values.policy)) (not .Values.zones.report) }}
   {{- fail (printf "policy %s needs zones.report: true" (toJson .Values.policy)) }}

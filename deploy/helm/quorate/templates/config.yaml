@@ -1,4 +1,4 @@
-{{- $name := .Release.Name }}
+{{- $name := include "quorate.name" . }}
 apiVersion: v1
 kind: ConfigMap
 metadata: {{- include "quorate.metadata" (list . $name "database") | nindent 2 }}

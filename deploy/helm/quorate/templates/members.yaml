@@ -1,18 +1,26 @@
 {{- $secrets := include "quorate.secrets" . | fromYaml }}
-{{- $sets := list (dict "component" "database" "name" .Release.Name "replicas" .Values.replicas "size" .Values.storage.size "tls" $secrets.tls "values" .Values) }}
+{{- $sets := list (dict "component" "database" "name" (include "quorate.name" .) "replicas" .Values.replicas "size" .Values.storage.size "tls" $secrets.tls "values" .Values) }}
 {{- if .Values.witness.enabled }}
-  {{- $sets = append $sets (dict "component" "witness" "name" (print .Release.Name "-witness") "replicas" 1 "size" .Values.witness.storageSize "tls" $secrets.witnessTls "values" .Values.witness) }}
+  {{- $sets = append $sets (dict "component" "witness" "name" (print (include "quorate.name" .) "-witness") "replicas" 1 "size" .Values.witness.storageSize "tls" $secrets.witnessTls "values" .Values.witness) }}
 {{- end }}
 {{- $repositories := include "quorate.repositoryVolumes" . | fromJson }}
 {{- range $sets }}
 {{- $hasData := eq .component "database" }}
+{{- $set := . }}
+{{- range lookup "apps/v1" "StatefulSet" $.Release.Namespace .name | dig "spec" "volumeClaimTemplates" list }}
+  {{- $size := .spec.resources.requests.storage }}
+  {{- $class := .spec.storageClassName | default "" }}
+  {{- if or (ne (include "quorate.bytes" $size) (include "quorate.bytes" $set.size)) (ne $class ($.Values.storage.className | default "")) }}
+    {{- fail (printf "cannot change the volumes of StatefulSet %s (size %s, class %q): Kubernetes does not allow it. Hint: grow the existing claims, run kubectl -n %s delete statefulset %s --cascade=orphan, which keeps the pods, and repeat this upgrade." $set.name $size $class $.Release.Namespace $set.name) }}
+  {{- end }}
+{{- end }}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata: {{- include "quorate.metadata" (list $ .name .component) | nindent 2 }}
 spec:
-  serviceName: {{ $.Release.Name }}
-  replicas: {{ .replicas }}
+  serviceName: {{ include "quorate.name" $ }}
+  replicas: {{ if $.Values.hibernate }}0{{ else }}{{ .replicas }}{{ end }}
   # No pod becomes ready before the others run.
   podManagementPolicy: Parallel
   minReadySeconds: 5
@@ -24,7 +32,7 @@ spec:
     matchLabels: {{- include "quorate.selector" (list $ .component) | nindent 6 }}
   # Nothing here depends on replicas, settings or the backup schedule, so changing those replaces no pod.
   template:
-    metadata: {{- include "quorate.podMetadata" (list $ .component dict) | nindent 6 }}
+    metadata: {{- include "quorate.podMetadata" (list $ .component (dict "kubectl.kubernetes.io/default-container" "quorate")) | nindent 6 }}
     spec:
       {{- include "quorate.pod" $ | nindent 6 }}
       {{- include "quorate.scheduling" .values | indent 6 }}
@@ -36,6 +44,9 @@ spec:
           maxSkew: 1
           whenUnsatisfiable: DoNotSchedule
           nodeTaintsPolicy: Honor
+          {{- if gt (int $.Values.minNodes) 1 }}
+          minDomains: {{ $.Values.minNodes }}
+          {{- end }}
           labelSelector: {{- include "quorate.memberSelector" $ | nindent 12 }}
         - topologyKey: topology.kubernetes.io/zone
           maxSkew: 1
@@ -56,8 +67,9 @@ spec:
             - { name: http, containerPort: 8008 }
           startupProbe: { httpGet: { path: /liveness, port: http }, periodSeconds: 1, timeoutSeconds: 3, failureThreshold: 600 }
           livenessProbe: { httpGet: { path: /liveness, port: http }, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6 }
+          # A standby counts toward the quorum and serves reads even while its replay waits.
           readinessProbe:
-            httpGet: { path: "/readiness?member=true&lag=16MB", port: http }
+            httpGet: { path: "/readiness?member=true&mode=write&lag={{ $.Values.readinessMaxLag | default "16MB" }}", port: http }
             periodSeconds: 2
             timeoutSeconds: 3
             failureThreshold: 3
@@ -77,8 +89,11 @@ spec:
             {{- range .values.extraVolumeMounts }}
             - {{ toJson . }}
             {{- end }}
+        {{- range .values.extraContainers }}
+        - {{ toJson . }}
+        {{- end }}
       volumes:
-        - { name: config, configMap: { name: {{ $.Release.Name }} } }
+        - { name: config, configMap: { name: {{ include "quorate.name" $ }} } }
         - { name: tls, secret: { secretName: {{ .tls }}, defaultMode: 288 } } # 0440
         - { name: tmp, emptyDir: {} }
         {{- if $hasData }}
@@ -108,7 +123,7 @@ spec:
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
-metadata: {{- include "quorate.metadata" (list . .Release.Name "database") | nindent 2 }}
+metadata: {{- include "quorate.metadata" (list . (include "quorate.name" .) "database") | nindent 2 }}
 spec:
   minAvailable: {{ include "quorate.minAvailable" . }}
   selector: {{- include "quorate.memberSelector" . | nindent 4 }}

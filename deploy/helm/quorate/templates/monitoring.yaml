@@ -1,4 +1,4 @@
-{{- $metadata := include "quorate.metadata" (list . .Release.Name "database") | fromYaml }}
+{{- $metadata := include "quorate.metadata" (list . (include "quorate.name" .) "database") | fromYaml }}
 {{- $_ := merge $metadata.labels .Values.monitoring.labels }}
 {{- if .Values.monitoring.podMonitor }}
 apiVersion: monitoring.coreos.com/v1
@@ -10,12 +10,15 @@ spec:
     - port: http
       relabelings:
         - { action: replace, targetLabel: job, replacement: quorate }
-        - { action: replace, targetLabel: release, replacement: {{ .Release.Name }} }
+        - { action: replace, targetLabel: release, replacement: {{ include "quorate.name" . }} }
+    {{- range .Values.monitoring.extraEndpoints }}
+    - {{ toJson . }}
+    {{- end }}
 {{- end }}
 {{- if .Values.monitoring.prometheusRule }}
 {{- /* A copy of deploy/quorate.rules.yml, because a chart cannot read files outside its directory. */}}
 {{- $rules := .Files.Get "files/quorate.rules.yml" | fromYaml }}
-{{- $scope := printf "namespace=%q,release=%q" .Release.Namespace .Release.Name }}
+{{- $scope := printf "namespace=%q,release=%q" .Release.Namespace (include "quorate.name" .) }}
 {{- range $rules.groups }}
   {{- range .rules }}
     {{- $scoped := regexReplaceAll "\\b(up|quorate_\\w+)\\b" .expr (printf "${1}{%s}" $scope) | replace "}{" "," }}

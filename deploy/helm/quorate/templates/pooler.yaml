@@ -1,31 +1,25 @@
 {{- if .Values.pooler.replicas }}
-{{- $name := print .Release.Name "-pooler" }}
+{{- $name := print (include "quorate.name" .) "-pooler" }}
 {{- $secrets := include "quorate.secrets" . | fromYaml }}
-{{- $settings := mergeOverwrite (.Files.Get "files/pgbouncer.yaml" | fromYaml) .Values.pooler.settings }}
+{{- $config := include "quorate.pgbouncerConfig" . }}
 {{- $include := "/var/run/postgresql/quorate.ini" }}
 apiVersion: v1
 kind: ConfigMap
 metadata: {{- include "quorate.metadata" (list . $name "pooler") | nindent 2 }}
 data:
   pgbouncer.ini: |
-    [databases]
-    %include {{ $include }}
-
-    [pgbouncer]
-    {{- range $key, $value := $settings }}
-    {{ $key }} = {{ if kindIs "string" $value }}{{ $value }}{{ else }}{{ toJson $value }}{{ end }}
-    {{- end }}
+    {{- $config | nindent 4 }}
 ---
 apiVersion: apps/v1
 kind: Deployment
 metadata: {{- include "quorate.metadata" (list . $name "pooler") | nindent 2 }}
 spec:
-  replicas: {{ .Values.pooler.replicas }}
+  replicas: {{ if .Values.hibernate }}0{{ else }}{{ .Values.pooler.replicas }}{{ end }}
   strategy: { rollingUpdate: { maxUnavailable: 0, maxSurge: 1 } }
   selector:
     matchLabels: {{- include "quorate.selector" (list . "pooler") | nindent 6 }}
   template:
-    metadata: {{- include "quorate.podMetadata" (list . "pooler" (dict "checksum/settings" (toJson $settings | sha256sum))) | nindent 6 }}
+    metadata: {{- include "quorate.podMetadata" (list . "pooler" (dict "checksum/settings" (sha256sum $config))) | nindent 6 }}
     spec:
       {{- include "quorate.pod" . | nindent 6 }}
       {{- include "quorate.scheduling" .Values.pooler | indent 6 }}
@@ -75,8 +69,11 @@ spec:
               exec: { command: [quorate, pooler, --file, {{ $include }}, --drain, {{ int .Values.pooler.drainSeconds }}s] }
           resources: {{ toJson .Values.pooler.resources }}
           volumeMounts: *mounts
+        {{- range .Values.pooler.extraContainers }}
+        - {{ toJson . }}
+        {{- end }}
       volumes:
-        - { name: config, configMap: { name: {{ .Release.Name }} } }
+        - { name: config, configMap: { name: {{ include "quorate.name" . }} } }
         - { name: pgbouncer, configMap: { name: {{ $name }} } }
         - { name: tls, secret: { secretName: {{ $secrets.poolerTls }}, defaultMode: 288 } } # 0440
         - { name: auth, secret: { secretName: {{ $secrets.poolerAuth }}, defaultMode: 288 } }

@@ -1,4 +1,4 @@
-{{- $name := .Release.Name }}
+{{- $name := include "quorate.name" . }}
 {{- $pods := include "quorate.pods" . | fromJsonArray }}
 {{- $witness := print $name "-witness-0" }}
 {{- $accounts := dict $name "database" }}
@@ -22,9 +22,11 @@ rules:
   - { apiGroups: [""], resources: [pods], verbs: [get], resourceNames: [{{ $witness }}] }
   {{- else }}
   - { apiGroups: [""], resources: [pods], verbs: [get, patch], resourceNames: {{ without $pods $witness | toJson }} }
-  - { apiGroups: [""], resources: [services], verbs: [get], resourceNames: [{{ $name }}-rw] }
   - { apiGroups: [""], resources: [configmaps], verbs: [patch], resourceNames: [{{ $name }}-bootstrap] }
+  {{- if not (($.Values.services).rw).selector }}
+  - { apiGroups: [""], resources: [services], verbs: [get], resourceNames: [{{ $name }}-rw] }
   - { apiGroups: [discovery.k8s.io], resources: [endpointslices], verbs: [get, create, patch], resourceNames: [{{ $name }}-rw] }
+  {{- end }}
   {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1

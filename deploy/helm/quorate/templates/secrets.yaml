@@ -1,11 +1,11 @@
 {{- /* Helm cannot write a URI into a certificate, and its random values change with every helm template. */}}
-{{- $name := print .Release.Name "-secrets" }}
+{{- $name := print (include "quorate.name" .) "-secrets" }}
 {{- $secrets := include "quorate.secrets" . | fromYaml }}
 {{- $args := list }}
 {{- $generated := list }}
 {{- if not (or .Values.tls.existingSecret .Values.tls.certManager.issuerRef) }}
-  {{- $args = append $args (print "--ca=" .Release.Name "-ca") }}
-  {{- $generated = append $generated (print .Release.Name "-ca") }}
+  {{- $args = append $args (print "--ca=" (include "quorate.name" .) "-ca") }}
+  {{- $generated = append $generated (print (include "quorate.name" .) "-ca") }}
   {{- range include "quorate.certificates" . | fromJsonArray }}
     {{- $args = append $args (print "--certificate=" .secret "=" (prepend .dnsNames .identity | join ",")) }}
     {{- $generated = append $generated .secret }}
@@ -30,18 +30,13 @@
 {{- define "quorate.secretsJob" -}}
 {{- $ := first . -}}
 template:
-  metadata:
-    labels: {{- include "quorate.selector" (list $ "secrets") | nindent 6 }}
-  spec:
-    {{- include "quorate.pod" $ | nindent 4 }}
-    {{- include "quorate.scheduling" (pick $.Values "tolerations") | indent 4 }}
-    restartPolicy: Never
-    serviceAccountName: {{ $.Release.Name }}-secrets
+  {{- include "quorate.jobPod" (list $ "secrets" dict) | nindent 2 }}
+    serviceAccountName: {{ include "quorate.name" $ }}-secrets
     containers:
       - name: secrets
         {{- include "quorate.container" $ | nindent 8 }}
         {{- include "quorate.jobResources" $ | nindent 8 }}
-        args: {{- concat (list "kubernetes" "secrets" (print "--cluster=" $.Release.Name)) (last .) | toYaml | nindent 10 }}
+        args: {{- concat (list "kubernetes" "secrets" (print "--cluster=" (include "quorate.name" $))) (last .) | toYaml | nindent 10 }}
 {{- end }}
 
 {{- if $generated }}
@@ -92,7 +87,7 @@ metadata: {{- include "quorate.metadata" (list $ .secret "secrets") | nindent 2 
 spec:
   secretName: {{ .secret }}
   issuerRef: {{ toJson $.Values.tls.certManager.issuerRef }}
-  uris: ["quorate://{{ $.Release.Name }}/{{ .identity }}"]
+  uris: ["quorate://{{ include "quorate.name" $ }}/{{ .identity }}"]
   {{- with .dnsNames }}
   dnsNames: {{ toJson . }}
   {{- end }}

@@ -1,19 +1,23 @@
-{{- $name := .Release.Name }}
-# The leader writes the EndpointSlice of this Service.
-apiVersion: v1
-kind: Service
-metadata: {{- include "quorate.metadata" (list . (print $name "-rw") "database") | nindent 2 }}
-spec:
-  ports: [{ name: postgres, port: 5432 }]
+{{- $name := include "quorate.name" . }}
+{{- range $suffix, $role := dict "rw" "primary" "ro" (ternary "primary" "replica" (eq (int .Values.replicas) 1)) }}
+{{- $values := get ($.Values.services | default dict) $suffix | default dict }}
 ---
 apiVersion: v1
 kind: Service
-metadata: {{- include "quorate.metadata" (list . (print $name "-ro") "database") | nindent 2 }}
+metadata:
+  {{- include "quorate.metadata" (list $ (print $name "-" $suffix) "database") | nindent 2 }}
+  {{- with $values.annotations }}
+  annotations: {{ toJson . }}
+  {{- end }}
 spec:
-  ports: [{ name: postgres, port: 5432 }]
+  {{- merge dict ($values.spec | default dict) (dict "ports" (list (dict "name" "postgres" "port" 5432))) | toYaml | nindent 2 }}
+  {{- /* Without a selector, the leader writes the EndpointSlice. */}}
+  {{- if or (eq $suffix "ro") $values.selector }}
   selector:
-    {{- include "quorate.selector" (list . "database") | nindent 4 }}
-    quorate/role: replica
+    {{- include "quorate.selector" (list $ "database") | nindent 4 }}
+    quorate/role: {{ $role }}
+  {{- end }}
+{{- end }}
 ---
 apiVersion: v1
 kind: Service

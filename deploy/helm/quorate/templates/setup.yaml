@@ -1,34 +1,38 @@
-{{- $name := print .Release.Name "-setup" }}
+{{- $name := print (include "quorate.name" .) "-setup" }}
 {{- $secrets := include "quorate.secrets" . | fromYaml }}
 apiVersion: v1
 kind: ConfigMap
 metadata: {{- include "quorate.metadata" (list . $name "setup") | nindent 2 }}
-data: {{- (.Files.Glob "files/*.sql").AsConfig | nindent 2 }}
+data: {{- (.Files.Glob "files/*.{sql,mjs}").AsConfig | nindent 2 }}
+{{- if not .Values.hibernate }}
 ---
-{{ include "quorate.leaderJob" (list . "setup" (dict "helm.sh/hook" "post-install,post-upgrade")) }}
+{{ include "quorate.leaderJob" (list . "setup" 1) }}
   template:
-    metadata:
-      labels: {{- include "quorate.selector" (list . "setup") | nindent 8 }}
-    spec:
-      {{- include "quorate.pod" . | nindent 6 }}
-      {{- include "quorate.scheduling" (pick .Values "tolerations") | indent 6 }}
-      restartPolicy: Never
-      automountServiceAccountToken: false
-      terminationGracePeriodSeconds: 1
+    {{- include "quorate.jobPod" (list . "setup" dict) | nindent 4 }}
       containers:
         - name: setup
           {{- include "quorate.container" . | nindent 10 }}
           {{- include "quorate.jobResources" . | nindent 10 }}
-          command: [sh, -c, 'until psql -Xc ""; do sleep 1; done; exec psql -X "$@"', psql]
+          command:
+            - sh
+            - -c
+            - |
+              # The kubelet may take 90 s to pass a changed Secret to the leader.
+              for attempt in $(seq 90); do
+                {{ include "quorate.awaitPrimary" . }}
+                error=$(psql -Xc "" 2>&1) && exec psql -X "$@"
+                sleep 2
+              done
+              echo "could not log in with the password in Secret {{ $secrets.superuser }}: $error" >&2
+              echo "Hint: check podNetworks. If the password was changed in SQL, put it into the Secret." >&2
+              exit 78
+            - psql
           args:
             - --file=/run/quorate/setup/setup.sql
             - --set=username={{ .Values.app.username }}
             - --set=database={{ .Values.app.database }}
-            {{- if include "quorate.waitsForRestore" . }}
-            - --set=restored=on
-            {{- end }}
           env:
-            - { name: PGHOST, value: {{ .Release.Name }}-rw.{{ .Release.Namespace }}.svc }
+            - { name: PGHOST, value: {{ include "quorate.name" . }}-rw.{{ .Release.Namespace }}.svc }
             - { name: PGUSER, value: postgres }
             - { name: PGPASSWORD, valueFrom: { secretKeyRef: { name: {{ $secrets.superuser }}, key: password } } }
             - { name: PGSSLMODE, value: verify-full }
@@ -40,6 +44,8 @@ data: {{- (.Files.Glob "files/*.sql").AsConfig | nindent 2 }}
               value: >-
                 -c search_path=pg_catalog -c log_statement=none -c log_min_duration_statement=-1
                 -c log_min_error_statement=panic -c pg_stat_statements.track=none
+                -c default_transaction_read_only=off -c statement_timeout=0 -c idle_session_timeout=0
+                -c password_encryption=scram-sha-256
             {{- if .Values.pooler.replicas }}
             - { name: POOLER_PASSWORD, valueFrom: { secretKeyRef: { name: {{ $secrets.poolerAuth }}, key: password } } }
             {{- end }}
@@ -52,3 +58,4 @@ data: {{- (.Files.Glob "files/*.sql").AsConfig | nindent 2 }}
       volumes:
         - { name: setup, configMap: { name: {{ $name }} } }
         - { name: ca, secret: { secretName: {{ $secrets.tls }}, items: [{ key: ca.crt, path: ca.crt }] } }
+{{- end }}

@@ -1,4 +1,4 @@
-{{- $name := .Release.Name }}
+{{- $name := include "quorate.name" . }}
 {{- $secrets := include "quorate.secrets" . | fromYaml }}
 {{- $app := .Values.app }}
 {{- $services := list "rw" "ro" }}
@@ -6,16 +6,11 @@
 # Uses each Service as an application would: commits on the primary, and reads from a standby.
 apiVersion: v1
 kind: Pod
-metadata:
-  {{- include "quorate.metadata" (list . (print $name "-test") "test") | nindent 2 }}
-  annotations:
-    helm.sh/hook: test
-    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+{{- $hook := dict "helm.sh/hook" "test" "helm.sh/hook-delete-policy" "before-hook-creation,hook-succeeded" }}
+{{- $pod := include "quorate.jobPod" (list . "test" $hook) | fromYaml }}
+metadata: {{- merge (include "quorate.metadata" (list . (print $name "-test") "test") | fromYaml) $pod.metadata | toYaml | nindent 2 }}
 spec:
-  {{- include "quorate.pod" . | nindent 2 }}
-  {{- include "quorate.scheduling" (pick .Values "tolerations") | indent 2 }}
-  restartPolicy: Never
-  automountServiceAccountToken: false
+  {{- toYaml $pod.spec | nindent 2 }}
   activeDeadlineSeconds: 120
   containers:
     {{- range $services }}
@@ -33,7 +28,7 @@ spec:
         - { name: PGPASSWORD, valueFrom: { secretKeyRef: { name: {{ ternary $secrets.app $secrets.superuser $app.enabled }}, key: password } } }
         - { name: PGSSLMODE, value: verify-full }
         - { name: PGSSLROOTCERT, value: /run/quorate/tls/ca.crt }
-        - { name: PGTARGETSESSIONATTRS, value: {{ ternary "standby" "any" (eq . "ro") }} }
+        - { name: PGTARGETSESSIONATTRS, value: {{ ternary "standby" "any" (and (eq . "ro") (gt (int $.Values.replicas) 1)) }} }
       volumeMounts: [{ name: ca, mountPath: /run/quorate/tls }]
     {{- end }}
   volumes:
