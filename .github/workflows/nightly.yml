@@ -36,19 +36,23 @@ jobs:
     name: Kubernetes
     # The runner's image includes kind, kubectl and Helm.
     runs-on: ubuntu-24.04
-    timeout-minutes: 60
+    timeout-minutes: 90
     env:
       QUORATE_TEST_KUBERNETES_IMAGE: quorate:test
+      QUORATE_TEST_KUBERNETES_RELEASED_IMAGE: quorate:released
     steps:
       - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0
       - uses: actions/setup-node@v4
         with:
           node-version: 24
           cache: npm
       - run: npm ci --no-audit --no-fund
       - run: docker build -f deploy/docker/Dockerfile -t "$QUORATE_TEST_KUBERNETES_IMAGE" .
+      - run: git archive 0ae1c980 | docker build -f deploy/docker/Dockerfile -t "$QUORATE_TEST_KUBERNETES_RELEASED_IMAGE" -
       # Four nodes on one kernel can exceed the default limits.
       - run: sudo sysctl fs.inotify.max_user_instances=1024 fs.inotify.max_user_watches=524288
       - run: kind create cluster --config test/kubernetes/cluster/kind.yaml --wait 5m
-      - run: kind load docker-image --name quorate "$QUORATE_TEST_KUBERNETES_IMAGE"
+      - run: kind load docker-image --name quorate "$QUORATE_TEST_KUBERNETES_IMAGE" "$QUORATE_TEST_KUBERNETES_RELEASED_IMAGE"
       - run: npm run -s test:kubernetes

@@ -55,3 +55,12 @@ export async function expectEventPasses(testbed: Testbed, event: ClusterEvent): 
   expect(lost).toEqual([]);
   if (event.errorFree) expect(routes.pooler?.errors).toEqual([]);
 }
+
+export function expectNoLoss(
+  testbed: Testbed,
+  { errorFree }: Pick<ClusterEvent, "errorFree">,
+  action: () => Promise<void>,
+): Promise<void> {
+  const run = () => testbed.observe(() => action().then(() => undefined));
+  return expectEventPasses(testbed, { name: "action", errorFree, run });
+}

@@ -45,15 +45,20 @@ describe("helm install", NEEDS_KUBERNETES, () => {
     });
   });
 
-  test("setting-rejected: the upgrade fails, and the settings version stays", async () => {
+  test.each([
+    ["wal_keep_size", { postgres: { settings: { wal_keep_size: "1GB" } } }],
+    ["work_mem", { postgres: { settings: { work_mem: "plenty" } } }],
+    ["pool_mode", { pooler: { ...VALUES.pooler, settings: { pool_mode: "fast" } } }],
+  ])("setting-rejected: the upgrade fails before it changes anything: %s", async (name, values) => {
     const { release } = testbed();
-    const shown = async () => JSON.parse(await run(release.exec("pg-0", "quorate", "config", "show", "--json")));
-    const before = await shown();
-    expect(before.version).toBeGreaterThan(0);
-    await expect(release.upgrade({ postgres: { settings: { work_mem: "plenty" } } })).rejects.toThrow("pg-settings");
-    expect(await release.kubectl("logs", "job/pg-settings")).toContain("settings_invalid");
-    await release.rollBack();
-    expect(await shown()).toEqual(before);
+    const published = async () => [
+      await release.kubectl("get", "configmap", "pg", "pg-pooler", "-o", "json"),
+      await run(release.exec("pg-0", "quorate", "config", "show", "--json")),
+    ];
+    const before = await published();
+    await expect(release.upgrade(values)).rejects.toThrow("pg-validate");
+    expect(await release.kubectl("logs", "job/pg-validate")).toContain(name);
+    expect(await published()).toEqual(before);
   });
 
   test("budget: allows one eviction and refuses a second", async () => {

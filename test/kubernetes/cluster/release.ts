@@ -13,12 +13,15 @@ export const NO_IMAGE =
   "nodes are drained and powered off";
 export const CHART = fileURLToPath(new URL("../../../deploy/helm/quorate", import.meta.url));
 export const TIMEOUT = `--timeout=${DEADLINE_S}s`;
-export const ALL_PODS = "app.kubernetes.io/instance=pg,app.kubernetes.io/component in (database,witness,pooler)";
+const podsOf = (name: string) =>
+  `app.kubernetes.io/instance=${name},app.kubernetes.io/component in (database,witness,pooler)`;
+export const ALL_PODS = podsOf("pg");
 /** Its value is `reusable`, or `spent` after a test has destroyed the data. A namespace without it is never touched. */
 const OWNER_LABEL = "quorate-test";
 
 export interface Values {
   readonly replicas: number;
+  readonly fullnameOverride?: string;
   readonly witness?: { readonly enabled: boolean };
   readonly pooler: { readonly replicas: number; readonly [key: string]: unknown };
   readonly [key: string]: unknown;
@@ -68,9 +71,9 @@ function podOf({ metadata, spec, status }: PodJson): Pod {
   };
 }
 
-function imageValues() {
-  const [, repository, tag] = /^(.+):([^:/]+)$/.exec(IMAGE) ?? [];
-  if (tag === undefined) throw new Error(`QUORATE_TEST_KUBERNETES_IMAGE=${IMAGE}: expected REPOSITORY:TAG`);
+export function imageValues(image = IMAGE) {
+  const [, repository, tag] = /^(.+):([^:/]+)$/.exec(image) ?? [];
+  if (tag === undefined) throw new Error(`invalid image ${image}: expected REPOSITORY:TAG`);
   return { repository, tag };
 }
 
@@ -85,7 +88,9 @@ async function clusterScopedObjects(namespace: string): Promise<readonly string[
 
 export class Release {
   readonly image = IMAGE;
-  secrets = { app: "pg-app", tls: "pg-tls" };
+  /** The prefix of its objects. */
+  readonly name: string;
+  secrets: { readonly app: string; readonly tls: string };
   values: Values;
 
   private constructor(
@@ -93,7 +98,10 @@ export class Release {
     values: Values,
     /** Deletes the namespace, unless it is to be kept. */
     readonly remove: () => Promise<void>,
+    private readonly helmName = "pg",
   ) {
+    this.name = values.fullnameOverride ?? helmName;
+    this.secrets = { app: `${this.name}-app`, tls: `${this.name}-tls` };
     this.values = { image: imageValues(), ...values };
   }
 
@@ -112,6 +120,11 @@ export class Release {
     const labels = { [OWNER_LABEL]: "reusable", "pod-security.kubernetes.io/enforce": "restricted" };
     await release.apply({ apiVersion: "v1", kind: "Namespace", metadata: { name, labels } });
     return release;
+  }
+
+  /** Another release in this namespace. It must create no cluster-scoped object. */
+  beside(helmName: string, values: Values): Release {
+    return new Release(this.namespace, values, this.remove, helmName);
   }
 
   async markSpent(): Promise<void> {
@@ -133,35 +146,39 @@ export class Release {
 
   /** Installs the chart, or upgrades a kept release to the current chart. */
   async install(): Promise<void> {
-    const kept = await attempt(this.command("helm", "get", "values", "pg", "-o", "json"));
+    const kept = await attempt(this.command("helm", "get", "values", this.helmName, "-o", "json"));
     if (kept.code === 0) return this.upgrade({ ...JSON.parse(kept.stdout), image: this.values.image });
-    await run(this.command("helm", "install", "pg", CHART, "-f", "-", "--wait", TIMEOUT), JSON.stringify(this.values));
+    await run(
+      this.command("helm", "install", this.helmName, CHART, "-f", "-", "--wait", TIMEOUT),
+      JSON.stringify(this.values),
+    );
   }
 
   /** Replaces top-level values. Does not wait for the pods. */
   async upgrade(changes: Partial<Values>): Promise<void> {
-    this.values = { ...this.values, ...changes };
-    await run(this.command("helm", "upgrade", "pg", CHART, "-f", "-", TIMEOUT), JSON.stringify(this.values));
+    const values = { ...this.values, ...changes };
+    await run(this.command("helm", "upgrade", this.helmName, CHART, "-f", "-", TIMEOUT), JSON.stringify(values));
+    this.values = values;
   }
 
   /** Undoes the last upgrade. */
   async rollBack(): Promise<void> {
-    await run(this.command("helm", "rollback", "pg", TIMEOUT));
-    this.values = JSON.parse(await run(this.command("helm", "get", "values", "pg", "-o", "json")));
+    await run(this.command("helm", "rollback", this.helmName, TIMEOUT));
+    this.values = JSON.parse(await run(this.command("helm", "get", "values", this.helmName, "-o", "json")));
   }
 
   service(suffix: "pooler" | "rw" | "ro"): Target {
-    return { host: `pg-${suffix}.${this.namespace}.svc` };
+    return { host: `${this.name}-${suffix}.${this.namespace}.svc` };
   }
 
   /** Bypasses the Services and DNS. */
   direct({ address, component }: Pod): Target {
     const [service, port] = component === "pooler" ? ["pooler", 6432] : ["rw", 5432];
-    return { host: address, port, servername: `pg-${service}.${this.namespace}.svc` };
+    return { host: address, port, servername: `${this.name}-${service}.${this.namespace}.svc` };
   }
 
   async pods(component?: "database" | "pooler"): Promise<readonly Pod[]> {
-    const { items } = JSON.parse(await this.kubectl("get", "pods", "-l", ALL_PODS, "-o", "json"));
+    const { items } = JSON.parse(await this.kubectl("get", "pods", "-l", podsOf(this.name), "-o", "json"));
     return (items as PodJson[]).map(podOf).filter((pod) => component === undefined || pod.component === component);
   }
 
@@ -170,7 +187,11 @@ export class Release {
   }
 
   async status(): Promise<StatusJson & { readonly healthy: boolean }> {
-    const { code, stdout, stderr } = await attempt(this.exec("pg-0", "quorate", "status", "-o", "json"), "", 30_000);
+    const { code, stdout, stderr } = await attempt(
+      this.exec(`${this.name}-0`, "quorate", "status", "-o", "json"),
+      "",
+      30_000,
+    );
     if (stdout === "") throw new Error(`quorate status failed: ${stderr}`);
     return { ...statusShape.parse(JSON.parse(stdout)), healthy: code === 0 };
   }
@@ -178,8 +199,8 @@ export class Release {
   /** Waits until the pods and the members are exactly those in the values, and the cluster is healthy. */
   untilHealthy(): Promise<{ readonly status: StatusJson; readonly pods: readonly Pod[] }> {
     const { replicas, witness, pooler } = this.values;
-    const members = Array.from({ length: replicas }, (_, ordinal) => `pg-${ordinal}`);
-    if (witness?.enabled) members.push("pg-witness-0");
+    const members = Array.from({ length: replicas }, (_, ordinal) => `${this.name}-${ordinal}`);
+    if (witness?.enabled) members.push(`${this.name}-witness-0`);
     return eventually("a healthy cluster", async () => {
       const pods = await this.pods();
       const unready = pods.filter(({ ready }) => !ready).map(({ name }) => name);
@@ -206,7 +227,14 @@ export class Release {
 
   /** Any change of a pod makes the kubelet update its mounted ConfigMaps and Secrets at once, not within 90 s. */
   async refreshMounts(): Promise<void> {
-    await this.kubectl("annotate", "--overwrite", "pods", "-l", ALL_PODS, `quorate-test/refreshed=${Date.now()}`);
+    await this.kubectl(
+      "annotate",
+      "--overwrite",
+      "pods",
+      "-l",
+      podsOf(this.name),
+      `quorate-test/refreshed=${Date.now()}`,
+    );
   }
 
   /** Pods, events, status and the end of each log. */
@@ -219,7 +247,7 @@ export class Release {
     const sections = [
       await output(kubectl("get", "nodes,pods,pvc,pdb,endpointslices", "-o", "wide")),
       await output(kubectl("get", "events", "--sort-by=.lastTimestamp"), 30),
-      await output(this.exec("pg-0", "quorate", "status")),
+      await output(this.exec(`${this.name}-0`, "quorate", "status")),
     ];
     const { stdout } = await attempt(kubectl("get", "pods", "-o", "name"), "", 20_000);
     for (const pod of stdout.split("\n").filter((name) => name !== ""))

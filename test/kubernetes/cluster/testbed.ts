@@ -61,7 +61,7 @@ export class Testbed {
     const nodes = await listWorkers();
     assert(new Set(nodes.flatMap(({ zone }) => zone ?? [])).size >= 3, "the cluster needs workers in three zones");
     await release.untilHealthy();
-    const writer = await Client.start(release, faults, "writer", nodes[0]!, writerRoutes(release));
+    const writer = await Client.start(release, faults, `${release.name}-writer`, nodes[0]!, writerRoutes(release));
     return new Testbed(release, faults, nodes, writer);
   }
 
