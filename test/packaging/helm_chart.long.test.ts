@@ -131,6 +131,13 @@ describe("the Helm chart", needsPrograms("helm"), () => {
     expect(objects["StatefulSet/pg"].spec.template.spec.topologySpreadConstraints[0].minDomains).toBe(3);
   });
 
+  test("lets a single node serve readers and be drained, without consent to shrink", async () => {
+    const objects = render({ replicas: 1 });
+    expect((await configOf(objects)).automatic).not.toMatchObject({ shrink_to_single_node: true });
+    expect(objects["Service/pg-ro"].spec.selector["quorate/role"]).toBe("primary");
+    expect(objects["PodDisruptionBudget/pg"]).toBeUndefined();
+  });
+
   test("replaces no pod when replicas or settings change", () => {
     const pods = (values: object) => {
       const objects = render(values);
@@ -302,7 +309,9 @@ describe("the Helm chart", needsPrograms("helm"), () => {
   });
 
   test.each([
-    ["replicas", { replicas: 1 }],
+    ["replicas", { replicas: 0 }],
+    ["witness", { replicas: 1, witness: { enabled: true } }],
+    ["shrinkToSingleNode", { shrinkToSingleNode: true }],
     ["ssl", { postgres: { settings: { ssl: false } } }],
     ["fullnameOverride", { fullnameOverride: "My_db" }],
     ["readinessMaxLag", { readinessMaxLag: "16Mi" }],

@@ -11,8 +11,10 @@ image:
   pullPolicy: IfNotPresent
   pullSecrets: []
 
-# Number of data nodes. Change it with helm upgrade, not with kubectl scale.
+# Number of data nodes. Change it with helm upgrade, not with kubectl scale. A single node tolerates no failure.
 replicas: 3
+# Consent to lowering replicas to 1, which leaves one copy of the data. Remove it afterwards.
+shrinkToSingleNode: false
 # Stops all pods and keeps the volumes.
 hibernate: false
 # Durability policy, such as majority, { at_least: 2 } or { zones: 2 }. See docs/concepts/durability.md.

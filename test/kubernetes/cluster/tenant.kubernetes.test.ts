@@ -55,11 +55,17 @@ describe("two releases in one namespace", NEEDS_KUBERNETES, () => {
   test("tenant-refusals: no upgrade or rollback shrinks, renames or reroutes the cluster by accident", async () => {
     const { release } = second;
     const { pods } = await release.untilHealthy();
-    await expect(release.upgrade({ replicas: 1 })).rejects.toThrow("from 3 to 1");
+    await expect(release.upgrade({ replicas: 1 })).rejects.toThrow("shrinkToSingleNode");
     await expect(release.upgrade({ fullnameOverride: "" })).rejects.toThrow("fullnameOverride=db");
     await expect(release.upgrade({ services: {} })).rejects.toThrow("services.rw.selector");
     await expect(release.rollBack()).rejects.toThrow("db-validate");
     expect((await release.untilHealthy()).pods).toEqual(pods);
+  });
+
+  test("tenant-shrink: with consent, the cluster returns to one node", async () => {
+    await second.placeLeader(({ name }) => name !== "db-0");
+    const shrink = () => second.release.upgrade({ replicas: 1, shrinkToSingleNode: true });
+    await expectNoLoss(second, { errorFree: true }, shrink);
   });
 
   test("tenant-uninstall: the other release is not affected", () =>

@@ -24,6 +24,10 @@
 {{- with .Values.backup }}{{ $_ := set $config "backup" (include "quorate.repository" (list . "backup") | fromJson) }}{{ end }}
 {{- with .Values.restoreFrom }}{{ $_ := set $config "restore_from" (include "quorate.repository" (list . "restore-from") | fromJson) }}{{ end }}
 {{- if .Values.commitGuard }}{{ $_ := set $config.postgres "commit_guard" true }}{{ end }}
+{{- if eq (int .Values.replicas) 1 }}
+  {{- $_ := set $config "single_node" true }}
+  {{- if .Values.shrinkToSingleNode }}{{ $_ := set $config.automatic "shrink_to_single_node" true }}{{ end }}
+{{- end }}
 {{- if .Values.waitForRestore }}{{ $_ := set $config "founded" true }}{{ end }}
 {{- if ((.Values.services).rw).selector }}{{ $_ := unset $config.kubernetes "service" }}{{ end }}
 {{- $config = mergeOverwrite $config (dict "postgres" (deepCopy .Values.postgres)) (deepCopy .Values.config) }}

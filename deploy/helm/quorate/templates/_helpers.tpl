@@ -144,6 +144,7 @@ as well as for commits: with k copies of n, that takes n - k + 1. Policies that 
 {{/* The most replicas from which one upgrade may scale down to these values. */}}
 {{- define "quorate.mostReplicasBefore" -}}
 {{- if .Values.hibernate }}{{ .Values.replicas }}
+{{- else if .Values.shrinkToSingleNode }}3
 {{- else }}{{ sub (mul 2 (include "quorate.members" .)) 1 }}
 {{- end }}
 {{- end }}
@@ -151,6 +152,8 @@ as well as for commits: with k copies of n, that takes n - k + 1. Policies that 
 {{- define "quorate.scaleRefusal" -}}
 {{- if .Values.hibernate -}}
 stopped pods cannot leave the cluster. Hint: change replicas and hibernate in separate upgrades.
+{{- else if and (eq (int .Values.replicas) 1) (not .Values.shrinkToSingleNode) -}}
+a single node has the only copy of the data, and tolerates no failure. Hint: to accept that, upgrade with shrinkToSingleNode=true.
 {{- else -}}
 the cluster would lose its quorum if the surplus pods could not leave in time. Hint: remove fewer than half of the members in each upgrade.
 {{- end }}

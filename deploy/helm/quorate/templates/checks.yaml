@@ -16,6 +16,12 @@
     {{- fail (printf "policy %s needs more than the %d members that replicas and witness provide" (toJson .Values.policy) $members) }}
   {{- end }}
 {{- end }}
+{{- if and (eq (int .Values.replicas) 1) .Values.witness.enabled }}
+  {{- fail "witness.enabled needs at least 2 replicas, because a witness cannot become the primary" }}
+{{- end }}
+{{- if and (gt (int .Values.replicas) 1) .Values.shrinkToSingleNode }}
+  {{- fail "shrinkToSingleNode would permit a later mistake in replicas. Hint: set it only together with replicas=1." }}
+{{- end }}
 {{- $set := lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
 {{- $published := lookup "v1" "ConfigMap" .Release.Namespace $name | dig "data" "quorate.yaml" "" }}
 {{- $listed := regexFindAll (printf "(?m)^  %s-[0-9]+:" $name) $published -1 | len }}

@@ -119,7 +119,8 @@ spec:
         {{- end }}
         resources: { requests: { storage: {{ .size }} } }
 {{- end }}
-{{- if .Values.podDisruptionBudget.enabled }}
+{{- /* A budget for a single node would block every drain. */}}
+{{- if and .Values.podDisruptionBudget.enabled (gt (int .Values.replicas) 1) }}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
