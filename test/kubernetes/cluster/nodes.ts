@@ -88,7 +88,8 @@ export class NodeFaults {
   }
 
   onNode(name: string, script: string, ...args: string[]): Command {
-    return this.command("ON_NODE", name, "bash", "-ec", script, "bash", ...args);
+    // Bash reads ~/.bashrc if its input is a socket, as it is under Node.js.
+    return this.command("ON_NODE", name, "bash", "--norc", "-ec", script, "bash", ...args);
   }
 
   cordoned<T>({ name }: KubernetesNode, body: () => Promise<T>): Promise<T> {

@@ -102,7 +102,8 @@ export class Release {
   ) {
     this.name = values.fullnameOverride ?? helmName;
     this.secrets = { app: `${this.name}-app`, tls: `${this.name}-tls` };
-    this.values = { image: imageValues(), ...values };
+    const detect = process.env.QUORATE_TEST_KUBERNETES_DETECT;
+    this.values = { image: imageValues(), config: detect ? { timings: { detect } } : {}, ...values };
   }
 
   /** Prepares the namespace. With QUORATE_TEST_KUBERNETES_NAMESPACE, it is reused and kept. */

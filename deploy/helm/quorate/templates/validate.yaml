@@ -1,7 +1,7 @@
 {{- $name := include "quorate.name" . }}
 {{- $config := include "quorate.config" . }}
 {{- /* An outage of a backup repository must not block an upgrade, so only the syntax of those sections is checked. */}}
-{{- $files := dict "quorate.yaml" $config "server.yaml" (omit (fromYaml $config) "backup" "restore_from" | toYaml) "pgbouncer.ini" (include "quorate.pgbouncerConfig" .) }}
+{{- $files := dict "quorate.yaml" (omit (fromYaml $config) "kubernetes" | toYaml) "server.yaml" (omit (fromYaml $config) "backup" "restore_from" | toYaml) "pgbouncer.ini" (include "quorate.pgbouncerConfig" .) }}
 {{- $annotations := dict }}
 {{- range $file, $text := $files }}{{ $_ := set $annotations (print "quorate/" $file) $text }}{{ end }}
 {{- $startsServers := not (.Values.jobs).skipTrialStart }}
@@ -30,6 +30,7 @@
                 echo "cannot scale from $listed to {{ .Values.replicas }} replicas: {{ include "quorate.scaleRefusal" . }}" >&2
                 exit 78
               fi
+              # This also checks the whole file. It lacks the section kubernetes, whose certificates belong in Secrets.
               quorate tls init --dir /tmp/tls --node {{ $name }}-0 > /dev/null
               {{- if $startsServers }}
               umask 077
