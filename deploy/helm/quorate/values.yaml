@@ -205,7 +205,7 @@ extraContainers: []
 
 # For all Jobs and helm test.
 jobs:
-  # Default: requests of 20m and 96Mi, limits of 1 CPU and 256Mi. The trial start has the data nodes' memory limit.
+  # Default: requests of 100m and 96Mi, limits of 1 CPU and 256Mi. The trial start has the data nodes' memory limit.
   resources: {}
   # Default for these two: those of the data nodes.
   nodeSelector: {}

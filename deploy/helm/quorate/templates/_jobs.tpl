@@ -15,7 +15,7 @@ spec:
 {{- end }}
 
 {{- define "quorate.jobResources" -}}
-resources: {{ (.Values.jobs).resources | default (fromYaml "{ requests: { cpu: 20m, memory: 96Mi }, limits: { cpu: 1, memory: 256Mi } }") | toJson }}
+resources: {{ (.Values.jobs).resources | default (fromYaml "{ requests: { cpu: 100m, memory: 96Mi }, limits: { cpu: 1, memory: 256Mi } }") | toJson }}
 {{- end }}
 
 {{/* The metadata and deadlines of a Job that Helm waits for. Argument: list ROOT COMPONENT pre|post WEIGHT. */}}
