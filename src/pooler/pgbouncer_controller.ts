@@ -158,7 +158,7 @@ export class PgBouncerController {
     return inspection;
   }
 
-  /** Makes PgBouncer load renewed certificates. During a leader change, this is left to the next call. */
+  /** Makes PgBouncer load new certificates and passwords. During a leader change, this is left to the next call. */
   async reloadTlsFiles(): Promise<void> {
     const console = await this.consoleIfRouted();
     if (console === null || this.pause !== null) return;
@@ -167,7 +167,7 @@ export class PgBouncerController {
       return false;
     });
     if (reloaded)
-      this.options.log.info("reloaded PgBouncer because its TLS files have changed", "pgbouncer_tls_reloaded");
+      this.options.log.info("reloaded PgBouncer because its TLS files or auth_file changed", "pgbouncer_tls_reloaded");
   }
 
   /** Resumes the clients and shuts down. */

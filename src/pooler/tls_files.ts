@@ -1,11 +1,11 @@
-/** Detects changes of the certificate files that PgBouncer has loaded. PgBouncer reads them again only at a RELOAD. */
+/** Detects changes of PgBouncer's certificate files and auth_file, which it reads again only at a RELOAD. */
 import { stat } from "node:fs/promises";
 import { isAbsolute } from "node:path";
 import { deadlineAfter, pollUntil } from "../platform/polling.js";
 import { type Console, tryCommand } from "./console.js";
 import { type Finding, warningFinding } from "./finding.js";
 
-const TLS_FILE_SETTING = /^(client|server)_tls_(ca|cert|key)_file$/;
+const FILE_SETTING = /^((client|server)_tls_(ca|cert|key)|auth)_file$/;
 const LOGIN_POLL_MS = 10;
 const LOGINS_MS = 200;
 
@@ -30,7 +30,7 @@ export class TlsFiles {
     if (seen === this.loaded || seen !== before || !(await awaitNoLogins(console))) return false;
     const refusal = await tryCommand(console, "RELOAD");
     this.loaded = seen;
-    const what = `PgBouncer could not reload its configuration after its TLS files changed: ${refusal}`;
+    const what = `PgBouncer could not reload its configuration after its TLS files or auth_file changed: ${refusal}`;
     this.problem = refusal === null ? null : warningFinding("reload_failed", what, "see PgBouncer's log");
     return refusal === null;
   }
@@ -45,7 +45,7 @@ function awaitNoLogins(console: Console): Promise<boolean> {
 
 async function fingerprint(console: Console, pid: number | null): Promise<string> {
   const settings = (await console.query("SHOW CONFIG")).filter(
-    ({ key, value }) => TLS_FILE_SETTING.test(String(key)) && value,
+    ({ key, value }) => FILE_SETTING.test(String(key)) && value,
   );
   return (await Promise.all(settings.map(({ value }) => versionOf(String(value), pid)))).join("\n");
 }
