@@ -270,7 +270,7 @@ export const LOG_EVENT_MEANINGS: Meanings = {
   },
   Pooler: {
     route_loaded: "PgBouncer has loaded the addresses of the current leader and standbys.",
-    pgbouncer_tls_reloaded: "The pooler reloaded PgBouncer because its TLS files had changed.",
+    pgbouncer_tls_reloaded: "The pooler reloaded PgBouncer because its TLS files or `auth_file` had changed.",
     clients_paused: "The pooler paused PgBouncer's clients.",
     clients_resumed: "The pooler resumed PgBouncer's clients.",
     hold_expired: "There was no leader for the duration of `--hold`. Clients now receive errors.",

@@ -6,7 +6,7 @@ import { expectEventPasses, expectNoLoss, NEEDS_KUBERNETES, sharedTestbed } from
 import { CHART, IMAGE, TIMEOUT } from "./release.js";
 import { Testbed, VALUES } from "./testbed.js";
 
-const resources = { requests: { cpu: "20m", memory: "64Mi" }, limits: { cpu: "2", memory: "1Gi" } };
+const resources = { requests: { cpu: "150m", memory: "64Mi" }, limits: { cpu: "2", memory: "1Gi" } };
 const pooler = { ...VALUES.pooler, replicas: 1, resources, agentResources: resources };
 const exporter = {
   name: "exporter",
