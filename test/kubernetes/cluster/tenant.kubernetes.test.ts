@@ -59,6 +59,8 @@ describe("two releases in one namespace", NEEDS_KUBERNETES, () => {
     await expect(release.upgrade({ fullnameOverride: "" })).rejects.toThrow("fullnameOverride=db");
     await expect(release.upgrade({ services: {} })).rejects.toThrow("services.rw.selector");
     await expect(release.rollBack()).rejects.toThrow("db-validate");
+    // Helm leaves the refused rollback pending. This one returns to the deployed revision.
+    await release.rollBack();
     expect((await release.untilHealthy()).pods).toEqual(pods);
   });
 

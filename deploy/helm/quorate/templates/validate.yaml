@@ -28,6 +28,7 @@
               listed=$(grep -sEc '^  {{ $name }}-[0-9]+:' /etc/published/quorate.yaml) || listed=0
               if [ "$listed" -gt {{ include "quorate.mostReplicasBefore" . }} ]; then
                 echo "cannot scale from $listed to {{ .Values.replicas }} replicas: {{ include "quorate.scaleRefusal" . }}" >&2
+                echo "If this was helm rollback, roll back to the deployed revision next, or Helm refuses upgrades." >&2
                 exit 78
               fi
               # This also checks the whole file. It lacks the section kubernetes, whose certificates belong in Secrets.
