@@ -16,7 +16,7 @@ const backup = z.looseObject({
   size_bytes: count.nullable(),
   /** Whether the cluster's current history contains the backup. Null if the node has no leader. */
   usable: z.boolean().nullable(),
-  /** Whether the tool found corrupt pages. Absent if it does not check them. */
+  /** Whether the tool found corrupt pages, or a verification failed. Absent if unknown. */
   damaged: z.boolean().optional(),
   /** The leader that took the backup, and its term. Null for a backup that Quorate did not take. */
   node: z.string().nullable(),
@@ -113,6 +113,7 @@ export const backupRequestShape = z.discriminatedUnion("kind", [
   z.object({ kind: z.literal("backup"), id: jobId, type: backupType, new_repository: z.boolean().optional(), cause }),
   z.object({ kind: z.literal("expire"), id: jobId, cause }),
   z.object({ kind: z.literal("verify"), id: jobId, label: z.string().max(255).nullable(), cause }),
+  z.object({ kind: z.literal("verdict"), id: jobId, label: z.string().max(255), passed: z.boolean(), cause }),
   z.object({ kind: z.literal("poll"), id: jobId }),
 ]);
 

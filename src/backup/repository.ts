@@ -22,8 +22,9 @@ export interface BaseBackup {
   readonly databaseBytes: number;
   /** What this backup adds to the repository. */
   readonly storedBytes: number;
-  /** The tool found pages with an invalid checksum, and copied them. Absent if it does not check. */
+  /** The tool found pages with an invalid checksum, and copied them, or a verification failed. Absent if unknown. */
   readonly isDamaged?: boolean | undefined;
+  readonly failedVerification?: true;
   readonly annotations: Readonly<Record<string, string>>;
 }
 

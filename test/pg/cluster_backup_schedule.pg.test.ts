@@ -166,8 +166,13 @@ describe("backups with pgBackRest", await needsRepository("directory"), () => {
     cluster.start(follower);
     expect(errorCode(await interrupted)).toBe("outcome_unknown");
     await waitFor("the scratch directory to be removed", HEAL_MS, () => !existsSync(scratch));
+    await untilProblem(cluster, "backup_damaged");
+    expect(await list()).toMatchObject({ backups: [{ damaged: true }], recoverable: null });
+    expect(await job("expire")).toMatchObject({ error: { code: "backups_kept" } });
+    expect(await job("now")).toMatchObject({ exitCode: 0, backup: { type: "full" } });
     await cluster.untilHealthy();
-    expect(await job("verify")).toMatchObject({ exitCode: 0 });
+    expect(await job("verify", "--backup", first)).toMatchObject({ exitCode: 0 });
+    expect((await list()).backups.filter(({ damaged }) => damaged)).toEqual([]);
   });
 
   test(

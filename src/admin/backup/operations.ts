@@ -16,7 +16,7 @@ const POLL_MS = 500;
 const SILENCE_MS = 30_000;
 /** Progress is printed in steps of this many percent. */
 const PROGRESS_STEP = 5;
-const SUBJECTS = { backup: "backup", verify: "verification", expire: "expiration" } as const;
+const SUBJECTS = { backup: "backup", verify: "verification", verdict: "annotation", expire: "expiration" } as const;
 
 export interface StartedJob {
   readonly node: NodeConfig;
@@ -44,6 +44,7 @@ export async function fetchStoredConfiguration(cluster: Cluster, label: string |
 
 type LeaderJob =
   | { readonly kind: "backup"; readonly type: BackupJson["type"]; readonly new_repository?: boolean | undefined }
+  | { readonly kind: "verdict"; readonly label: string; readonly passed: boolean }
   | { readonly kind: "expire" };
 
 export async function startOnLeader(context: AdminContext, cluster: Cluster, job: LeaderJob) {
@@ -101,6 +102,31 @@ export async function awaitJob(
     }
   }
   return job;
+}
+
+/**
+ * Lets the leader, which alone changes the repository, mark a backup that has failed its verification, or clear that
+ * mark. Damaged WAL after the backup's end is no evidence against it.
+ */
+export async function recordVerdict(
+  context: AdminContext,
+  cluster: Cluster,
+  job: JobJson,
+  signal: AbortSignal,
+): Promise<void> {
+  const { kind, backup, state, error, checks } = job;
+  if (kind !== "verify" || backup === null) return;
+  const passed = state === "succeeded";
+  const failed = error?.code === "backup_verification_failed" && checks.at(-1)?.name !== "wal_archive";
+  if (!failed && !(passed && backup.damaged === true)) return;
+  const failure = await startOnLeader(context, cluster, { kind: "verdict", label: backup.label, passed })
+    .then(async (started) => (await awaitJob(context, cluster, started, signal)).error)
+    .catch((cause: unknown) => (cause instanceof CommandFailed ? cause : Promise.reject(cause)));
+  if (failure !== null)
+    writeLines(
+      context.stderr,
+      `warning: could not record the result in the repository, which needs a leader of 0.3.0 or later: ${failure.message}`,
+    );
 }
 
 function formatProgress({ node, phase, percent }: JobJson): string {

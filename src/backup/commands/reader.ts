@@ -18,6 +18,7 @@ import { shellFetchCommand } from "../restore_command.js";
 import type { CommandName, Commands, RepositoryConfig } from "../settings.js";
 import { makeEmptyDirectory, makePrivateDirectory } from "../tool_files.js";
 import { runTool, type ToolCall, type ToolResult } from "../tool_process.js";
+import { withVerdicts } from "../verdicts.js";
 import { MANIFEST_NAME, type Manifest, parseManifest } from "./manifest.js";
 import { hasTablespaceLinks } from "./server_files.js";
 
@@ -54,7 +55,9 @@ export class CommandReader implements ReadOnlyRepository {
     return {
       systemIdentifier: newest?.systemIdentifier ?? null,
       major: newest?.major ?? null,
-      backups: manifests.filter((each) => each.systemIdentifier === newest?.systemIdentifier).map((m) => m.backup),
+      backups: withVerdicts(
+        manifests.filter((each) => each.systemIdentifier === newest?.systemIdentifier).map((m) => m.backup),
+      ),
       archive: first === "" ? null : { first, last },
     };
   }

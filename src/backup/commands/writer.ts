@@ -5,6 +5,7 @@ import { shellQuote } from "../../platform/shell_quote.js";
 import type { BackupRequest, BaseBackup, LocalServer, Repository, ToolHost } from "../repository.js";
 import type { BackupConfig, Commands } from "../settings.js";
 import { writeIfChanged } from "../tool_files.js";
+import { withVerdicts } from "../verdicts.js";
 import { formatManifest, labelAt, type Manifest, manifestName } from "./manifest.js";
 import { CommandReader, failure } from "./reader.js";
 import { backupHistoryFiles, dataBytes, hasTablespaceLinks, readBackupSpan, readIdentity } from "./server_files.js";
@@ -71,7 +72,8 @@ export class CommandRepository extends CommandReader implements Repository {
     const { full } = this.config.retention;
     if (full === null) return;
     const all = await this.manifests(await this.archivedNames(signal), signal);
-    const kept = all.slice(-full);
+    const intact = withVerdicts(all.map(({ backup }) => backup)).flatMap(({ isDamaged }, i) => (isDamaged ? [] : [i]));
+    const kept = all.slice(intact.at(-full) ?? 0);
     const [oldestFile] = kept.map(({ firstSegment }) => firstSegment).sort();
     const [oldest] = kept;
     if (oldest === undefined || oldestFile === undefined || kept.length === all.length) return;

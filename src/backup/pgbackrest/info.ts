@@ -3,6 +3,7 @@
 import * as z from "zod";
 import { parseLsn } from "../../core/wal/lsn.js";
 import type { BaseBackup, RepositoryContents, Tablespace } from "../repository.js";
+import { withVerdicts } from "../verdicts.js";
 import { severalRepositories } from "./setup.js";
 
 const TYPES = { full: "full", diff: "differential", incr: "incremental" } as const;
@@ -74,7 +75,7 @@ export function parseInfo(json: string): Info | null {
     contents: {
       systemIdentifier: db["system-id"],
       major: Number.parseInt(db.version, 10),
-      backups: backups.flatMap(toBaseBackup),
+      backups: withVerdicts(backups.flatMap(toBaseBackup)),
       archive: archive?.min && archive.max ? { first: archive.min, last: archive.max } : null,
       otherRepositories,
     },

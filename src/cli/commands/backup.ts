@@ -3,6 +3,7 @@ import {
   awaitJob,
   fetchStoredConfiguration,
   listBackups,
+  recordVerdict,
   type StartedJob,
   startOnLeader,
   startVerification,
@@ -149,6 +150,7 @@ async function follow({ context, options, cluster, interrupts }: Invocation, sta
   const job = await awaitJob(context, cluster, started, interrupted.signal).finally(() =>
     interrupts.off("SIGINT", interrupt),
   );
+  await recordVerdict(context, cluster, job, interrupted.signal);
   const json: BackupJobJson = { schema: "quorate.backup_job/1", ok: job.state === "succeeded", ...job };
   const text = renderJob(job);
   if (options.output === "json") writeJson(context.stdout, json);

@@ -50,7 +50,7 @@ export function renderBackupList({ backups, recoverable, gaps = [] }: BackupList
     backup.size_bytes === null ? "-" : formatBytes(backup.size_bytes),
     String(backup.timeline),
     backup.node ?? "-",
-    backup.usable === false ? "not in the current history" : backup.damaged === true ? "damaged: corrupt pages" : "",
+    backup.usable === false ? "not in the current history" : backup.damaged === true ? "damaged" : "",
   ]);
   const table = renderTable(["label", "type", "finished", "took", "size", "timeline", "node", ""], rows);
   const isKnown = backups.every(({ usable }) => usable !== null);

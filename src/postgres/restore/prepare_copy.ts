@@ -106,7 +106,7 @@ function warningsOf(marker: CopyMarker, { lsn }: Reached, backups: readonly Base
   if (backups.some(({ label, isDamaged }) => label === marker.backup && isDamaged === true))
     warnings.push({
       code: "backup_damaged",
-      message: `backup ${marker.backup} has corrupt pages, and so may the copy`,
+      message: `backup ${marker.backup} is damaged, and the copy may be too`,
     });
   return warnings;
 }
@@ -254,7 +254,7 @@ async function notReached(job: Preparation, wal: WalSource, dir: string, backups
       `or damaged. The recoverable range is from ${plan.recoverable_from} to LSN ${formatLsn(end)}` +
       (last === null ? "" : `, with the last commit at ${last.time} (transaction ${last.xid})`) +
       (later === undefined ? "" : `, and again from ${timeOf(later.stoppedAtMs)}`) +
-      (later?.isDamaged === true ? ` with --backup ${later.label}, which has corrupt pages` : "") +
+      (later?.isDamaged === true ? ` with --backup ${later.label}, which is damaged` : "") +
       ". Hint: choose a target in this range.",
   );
 }

@@ -84,7 +84,7 @@ export function upcoming(situation: Situation): { type: BackupType; cron: string
 /** The tool builds on the newest backup, which must therefore be part of the current history. */
 export function feasibleType(requested: BackupType, situation: Situation): BackupType {
   const newest = situation.backups.at(-1);
-  const canBuildOn = newest !== undefined && usable(situation).includes(newest);
+  const canBuildOn = newest !== undefined && newest.failedVerification !== true && usable(situation).includes(newest);
   return canBuildOn && whyFullIsRequired(situation) === null ? requested : "full";
 }
 
@@ -95,7 +95,7 @@ export function mayExpire(situation: Pick<Situation, "backups" | "history" | "ga
   return (gapAfter(full, situation.gaps)?.from ?? full.stop.lsn) >= full.stop.lsn;
 }
 
-/** The newest backup or the newest full backup, if it has corrupt pages. */
+/** The newest backup or the newest full backup, if it is damaged. */
 export function damagedBackup(situation: Pick<Situation, "backups" | "history">): BaseBackup | undefined {
   const all = usable(situation);
   return [all[0], all.find(({ type }) => type === "full")].find((backup) => backup?.isDamaged === true);

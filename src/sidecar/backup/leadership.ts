@@ -5,6 +5,7 @@ import type { BackupRequest } from "../../api/backup_schemas.js";
 import { refuseIfReplaced } from "../../backup/forks.js";
 import { type BackupType, type BaseBackup, type Repository, RepositoryError } from "../../backup/repository.js";
 import { describeRepository } from "../../backup/settings.js";
+import { VERDICT } from "../../backup/verdicts.js";
 import type { Blocked } from "../../core/messages/nodes.js";
 import { whyKeep } from "../../core/retention/rule.js";
 import type { Term } from "../../core/wal/position.js";
@@ -60,7 +61,7 @@ export interface LeadershipOptions {
   readonly logger: Pick<Logger, "info" | "warn">;
 }
 
-type Request = Extract<BackupRequest, { kind: "backup" | "expire" }> & { readonly job: Job };
+type Request = Extract<BackupRequest, { kind: "backup" | "expire" | "verdict" }> & { readonly job: Job };
 
 export class BackupLeadership {
   running: Job | null = null;
@@ -127,6 +128,14 @@ export class BackupLeadership {
     logger.info({ mark: "configuration_stored", label }, `stored the current configuration with backup ${label}`);
   }
 
+  private async storeVerdict({ job, label, passed }: Extract<Request, { kind: "verdict" }>): Promise<void> {
+    const { repository, catalog } = this.options;
+    job.progress("recording the result in the repository");
+    await repository.annotate(label, { [VERDICT]: passed ? "passed" : "failed" }, this.ended.signal);
+    await catalog.refresh(this.ended.signal);
+    job.succeed();
+  }
+
   private dueBackup() {
     const due = decideBackup(this.situation());
     return due?.reason === "schedule" && performance.now() - this.beganMs < SETTLE_MS ? null : due;
@@ -156,6 +165,7 @@ export class BackupLeadership {
       this.running?.progress("reading the repository");
       await this.prepare(request?.kind === "backup" && request.new_repository === true);
       if (request?.kind === "expire") return await this.expireNow(request.job);
+      if (request?.kind === "verdict") return await this.storeVerdict(request);
       // The cached contents may have lacked a backup, so the decision is made again.
       const due = this.dueBackup();
       if (request !== null) await this.take(request.job, feasibleType(request.type, this.situation()), request.cause);
@@ -261,7 +271,7 @@ export class BackupLeadership {
     await catalog.refresh(signal);
     this.requireNotReplaced();
     if (backup.isDamaged === true) {
-      const { code, text, next } = damageProblem(label);
+      const { code, text, next } = damageProblem(backup);
       logger.warn({ mark: "backup_damaged", label }, text);
       throw new CodedError(code, `${text}. The log of ${self} names the files. Hint: ${next}.`);
     }

@@ -102,7 +102,7 @@ export class NodeBackups {
     const known = this.jobs.get(request.id);
     if (known !== undefined) return known;
     if (request.kind === "poll") throw new CodedError("job_unknown", "the sidecar was restarted or reloaded");
-    const job = new Job(request.id, request.kind, this.options.self);
+    const job = new Job(request.id, request.kind === "verdict" ? "verify" : request.kind, this.options.self);
     if (request.kind === "verify") await this.verifier.start(job, request.label, request.cause);
     else {
       this.updateLeadership();
@@ -163,7 +163,7 @@ export class NodeBackups {
     const situation = this.leadership === null ? null : this.monitor.situation();
     if (situation === null) return [];
     const [damaged, gap] = [damagedBackup(situation), openGap(situation)];
-    return [...(damaged ? [damageProblem(damaged.label)] : []), ...(gap ? [gapProblem(gap)] : [])];
+    return [...(damaged ? [damageProblem(damaged)] : []), ...(gap ? [gapProblem(gap)] : [])];
   }
 
   /** Only the leader reports a missing backup, because every node would report the same. */

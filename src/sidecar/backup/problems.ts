@@ -1,5 +1,6 @@
 /** What `quorate status` reports about backups. */
 
+import type { BaseBackup } from "../../backup/repository.js";
 import type { Problem } from "../../core/messages/postgres_facts.js";
 import { formatDuration } from "../../platform/format.js";
 import type { Gap } from "../../postgres/restore/continuity.js";
@@ -72,7 +73,13 @@ export function notSharedProblem(label: string): Problem {
   };
 }
 
-export function damageProblem(label: string): Problem {
+export function damageProblem({ label, failedVerification }: BaseBackup): Problem {
+  if (failedVerification)
+    return problem(
+      "backup_damaged",
+      `backup ${label} counts as damaged after a failed verification. No backup expires meanwhile`,
+      "run quorate backup now --type full, and verify that backup",
+    );
   return {
     code: "backup_damaged",
     text: `backup ${label} is damaged: the node that took it has pages with invalid checksums. No backup expires meanwhile`,
