@@ -48,7 +48,7 @@ export function describeUnsatisfiable(context: LeaderContext, rule: Rule, path: 
     return {
       ...at,
       reason: `the policy requires copies on ${least} of ${members.length} nodes`,
-      nextStep: `${lowerHint(members.length)}add nodes`,
+      nextStep: `${members.length === 1 ? "use the policy majority, or " : lowerHint(members.length)}add nodes`,
     };
   const { of } = rule;
   const selected = members.filter((member) => selects(of, member, leader));
