@@ -101,9 +101,14 @@ test("a single node is backed up, restored, and the restore undone", {
   cluster.startAll();
   await cluster.untilStatus("the first backup", (status) => status.backup?.last != null);
   await cluster.queryValue("n1", "create table t as select 1 as n");
+  await waitFor("the backup to end", HEAL_MS, () => cluster.logEvents("n1", "backup_completed").length > 0);
   const xid = await cluster.queryValue("n1", "update t set n = 2 returning pg_current_xact_id()::text");
+  const afterUpdate = new Date().toISOString();
   await expectReplaced(cluster, "--to-xid", String(xid), "--before", "--commit");
   await expectEverywhere(cluster, "select n from t", "1");
+  expect(await succeed(cluster, "restore", "--to", afterUpdate, "--dry-run")).toMatchObject({
+    warnings: [{ code: "target_before_restore" }],
+  });
   await expectReplaced(cluster, "--undo");
   await expectEverywhere(cluster, "select n from t", "2");
 });

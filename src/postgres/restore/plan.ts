@@ -10,6 +10,7 @@ import {
   type RestorePlan,
   type RestoreRequest,
 } from "../../backup/restore_shapes.js";
+import type { RestoreRecord } from "../../core/status/leaderships.js";
 import type { History } from "../../core/wal/history.js";
 import { formatLsn, type Lsn, parseLsn } from "../../core/wal/lsn.js";
 import type { Term } from "../../core/wal/position.js";
@@ -32,6 +33,7 @@ export interface PlanOptions {
     readonly systemIdentifier: string;
     /** As `quorate backup list` shows them. */
     readonly ranges?: readonly { readonly from: string; readonly to: string; readonly to_lsn: string }[];
+    readonly restores?: () => Promise<readonly RestoreRecord[]>;
     readonly flush: () => Promise<LeaderPoint>;
   } | null;
   readonly signal: AbortSignal;
@@ -66,6 +68,9 @@ export async function planRestore(options: PlanOptions): Promise<RestorePlan> {
       `could not restore to the end of the WAL: ${problem}. Hint: run quorate status, or specify an earlier target.`,
     );
   const atMs = request.target.kind === "time" ? Date.parse(request.target.time) : Number.NaN;
+  const restores = request.target.kind === "time" && request.timeline === null ? await leader?.restores?.() : undefined;
+  const warnings = discardedCommitsWarning(restores ?? [], atMs);
+  if (problem !== null) warnings.push({ code: "archive_behind", message: `${problem}, so a recent target may fail` });
   return {
     id: randomBytes(6).toString("hex"),
     request,
@@ -79,8 +84,18 @@ export async function planRestore(options: PlanOptions): Promise<RestorePlan> {
     database_bytes: backup.databaseBytes,
     recoverable_from: from,
     range_end_lsn: leader?.ranges?.find((each) => Date.parse(each.from) <= atMs && atMs <= Date.parse(each.to))?.to_lsn,
-    warnings: problem === null ? [] : [{ code: "archive_behind", message: `${problem}, so a recent target may fail` }],
+    warnings,
   };
+}
+
+/** A second attempt with a later time would otherwise return the same data as the first, without any sign of why. */
+function discardedCommitsWarning(restores: readonly RestoreRecord[], targetMs: number): RestorePlan["warnings"] {
+  const later = restores.find(({ at, previous }) => previous !== null && targetMs < Date.parse(at));
+  if (later?.previous == null) return [];
+  const message =
+    `the copy has none of the commits that the ${later.kind} at ${later.at} discarded, even if they precede the ` +
+    `target. Hint: to include them, add --timeline ${later.previous.timeline}`;
+  return [{ code: "target_before_restore", message }];
 }
 
 /** A timeline whose history file is archived but whose WAL is not still shows where its parent ends. */

@@ -12,6 +12,7 @@ import { CodedError, errorMessage } from "../../platform/errors.js";
 import { currentPoint, flushArchive } from "../../postgres/restore/flush_archive.js";
 import { type PlanOptions, planRestore, type RestoreSource } from "../../postgres/restore/plan.js";
 import { RestoredCopy } from "../../postgres/restore/restored_copy.js";
+import { readRestores } from "../../postgres/rulesets/restore_table.js";
 import type { Instance } from "../../postgres/server/instance.js";
 import type { Log } from "../../telemetry/log.js";
 import { ledTermOf, nodeViewOf } from "../backup/node_view.js";
@@ -99,5 +100,11 @@ function leaderOf(
   };
   const newest = backups?.status()?.recoverable;
   const ranges = newest == null ? [] : [...(newest.earlier ?? []), newest];
-  return { history: view.history, systemIdentifier: view.systemIdentifier, ranges, flush };
+  return {
+    history: view.history,
+    systemIdentifier: view.systemIdentifier,
+    ranges,
+    restores: () => instance.withSession(readRestores),
+    flush,
+  };
 }
