@@ -15,7 +15,12 @@ import type { History } from "../wal/history.js";
 import type { KnownPositions } from "../wal/known_positions.js";
 import { POSITION_EMPTY, type Position, TERM_NONE, type Term } from "../wal/position.js";
 
-export type Deletion = NodeDataDeletion | ReplacedDataDeletion | PreviousDataDeletion | ForceRemovedDataDeletion | BackupExpiry;
+export type Deletion =
+  | NodeDataDeletion
+  | ReplacedDataDeletion
+  | PreviousDataDeletion
+  | ForceRemovedDataDeletion
+  | BackupExpiry;
 
 /** `quorate reinit` */
 export interface NodeDataDeletion {
