@@ -100,7 +100,7 @@ describe("the JSON Schema of quorate.yaml", () => {
     ["nodes.n1.hots", "10.0.0.1"],
     ["nodes.n1.http.prot", "8008"],
     ["nodes.n1", "{ port: 7433 }"],
-    ["nodes", "{ n1: 10.0.0.1 }"],
+    ["nodes", "{}"],
     ["witness", "true"],
     ["port", "70000"],
     ["timings.detect", "1500"],

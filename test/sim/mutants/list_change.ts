@@ -111,7 +111,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
   {
     name: "unenforceable-ruleset-accepted",
     file: "src/core/quorum/validate_ruleset.ts",
-    find: "if (satisfied(ruleset, id, new Set([id])))",
+    find: "if (members.length > 1 && satisfied(ruleset, id, new Set([id])))",
     replace: "if (false)",
     why: "A ruleset that a leader satisfies alone is rejected (docs/development/protocol.md#preconditions)",
     script: "change_of_policy.txt",
