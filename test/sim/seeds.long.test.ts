@@ -51,6 +51,7 @@ describe("runs that once violated an invariant", () => {
     ["backups are kept after a restore attempt that the leader missed", 660_006_142],
     ["a blocked standby without a quorum of its own serves its WAL", 660_003_995],
     ["a blocked standby in the home region is preferred", 660_008_134],
+    ["a failover in a force-removed region reports the other region's leader", 660_010_736],
   ] as const)("%s", { timeout: DEADLINE_MS }, ([, seed]) => {
     expect(runSeed(seed).violation).toBeNull();
   });

@@ -151,7 +151,9 @@ export class AdminRequests {
     // Check after this event. The checker would miss a leader that crashes between two of the event's effects.
     world.after(0, () => {
       if (machine.id === leader && machine.boot !== boot) return;
-      if (world.checkerOf(machine).established.get(term)?.machine.id !== leader)
+      // After a fork, the reported leader may be on the other side.
+      const { established } = world.checkerOf(world.machineById(leader) ?? machine);
+      if (established.get(term)?.machine.id !== leader)
         world.violate("ledger", `${call}: ${leader} never led term ${term}`);
     });
   }
