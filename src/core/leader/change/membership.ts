@@ -47,13 +47,16 @@ function refuseJoinWhileBootstrappingAlone(
   { config, self, volatile }: StepContext,
   join: readonly NodeId[],
 ): AdminRefusal | null {
-  const { nodes, founded } = config.initial;
+  const { nodes, founded, kubernetes } = config.initial;
   if (volatile.leading === null || join.every((id) => id === self) || nodes.length > 1 || founded === true) return null;
   return {
     code: "invalid_ruleset",
     reason: `the configuration of ${self} lists only one member, which would bootstrap a second cluster after losing its disk`,
     missing: [],
-    nextStep: `set \`founded: true\` in the file on ${self}, run quorate reload --all, then retry`,
+    nextStep:
+      kubernetes === true
+        ? "raise `replicas` with helm upgrade instead"
+        : `set \`founded: true\` in the file on ${self}, run quorate reload --all, then retry`,
   };
 }
 
