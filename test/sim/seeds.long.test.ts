@@ -6,7 +6,7 @@ import type { SeedOutcome } from "./running/run_seed.js";
 import { runSeed } from "./running/run_seed.js";
 import type { Action } from "./schedule/action.js";
 import type { SimConfig } from "./schedule/config.js";
-import { drawConfig, FEATURE_DEFAULTS } from "./schedule/config.js";
+import { drawConfig, drawMultiNodeConfig, FEATURE_DEFAULTS } from "./schedule/config.js";
 import { REGION_LOSSES } from "./schedule/regions.js";
 import type { SavedRun } from "./schedule/saved_runs.js";
 import { readSavedRun, SCRIPTS, savedRuns, scriptText } from "./schedule/saved_runs.js";
@@ -53,7 +53,8 @@ describe("runs that once violated an invariant", () => {
     ["a blocked standby in the home region is preferred", 660_008_134],
     ["a failover in a force-removed region reports the other region's leader", 660_010_736],
   ] as const)("%s", { timeout: DEADLINE_MS }, ([, seed]) => {
-    expect(runSeed(seed).violation).toBeNull();
+    const config = drawMultiNodeConfig(seed);
+    expect(runSeed(seed, { config, schedule: drawSchedule(config) }).violation).toBeNull();
   });
 
   for (const { name, kept } of savedRuns()) {

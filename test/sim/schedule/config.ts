@@ -277,12 +277,16 @@ function rare(rng: Rng, odds: number, max: number): number {
 
 /** Each feature has its own generator, so that adding one does not change the runs of existing seeds. */
 export function drawConfig(seed: number): SimConfig {
+  const config = drawMultiNodeConfig(seed);
+  return config.founders === 2 && new Rng(seed, "single node").below(3) === 0 ? asSingleNode(config) : config;
+}
+
+export function drawMultiNodeConfig(seed: number): SimConfig {
   const older = withUnknownNodes(
     withRewinds(withRestarts(withWitnesses(withLeases(withQuorumsPerLeader(withSlowReplay(drawBase(seed))))))),
   );
   const slow = withSlowMachines(withDnsOutages(withFullDisks(withAdoption(withArbitraryRulesets(older)))));
-  const config = withWalLoss(withRegions(withLeaderFault(withUnhealthyServers(withoutSql(slow)))));
-  return config.founders === 2 && new Rng(seed, "single node").below(3) === 0 ? asSingleNode(config) : config;
+  return withWalLoss(withRegions(withLeaderFault(withUnhealthyServers(withoutSql(slow)))));
 }
 
 /** One node bootstraps. Operators add the other machines, and may remove all members but one. */
