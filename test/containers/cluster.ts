@@ -212,8 +212,12 @@ export class ContainerCluster {
   }
 }
 
-const isServing = ({ role, reachable, postgres }: Status["nodes"][number]): boolean =>
-  reachable && postgres === "running" && (role === "leader" || role === "follower");
+/** A node that was cut off may stream for a moment before it restarts with its TCP listener. */
+const isServing = ({ role, reachable, postgres, streaming, troubles }: Status["nodes"][number]): boolean =>
+  reachable &&
+  postgres === "running" &&
+  (role === "leader" || (role === "follower" && streaming !== false)) &&
+  !troubles?.some(({ code }) => ["no_tcp_listener", "crash_recovery"].includes(code));
 
 /** Compose is either a Docker plugin or a standalone binary. */
 async function hasPlugin(): Promise<boolean> {
