@@ -30,7 +30,7 @@ const ENTRIES = {
   base_backup_child: "postgres/clone/base_backup_child.ts",
   pooler_main: "testing/pooler_main.ts",
   supervisor_main: "testing/supervisor_main.ts",
-  feed: "feed/index.ts",
+  feed: "features/feed/index.ts",
   testing: "testing/index.ts",
 };
 /** A nested npm inherits options such as --global through the environment. These options override them. */

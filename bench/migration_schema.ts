@@ -9,10 +9,10 @@ import { basename, join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { promisify } from "node:util";
 import type pg from "pg";
+import type { VerifyResult } from "../src/features/migration/schema.js";
 import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../src/local_cluster/client.js";
 import { HOST } from "../src/local_cluster/plan.js";
 import { until } from "../src/local_cluster/waiting.js";
-import type { VerifyResult } from "../src/migration/api.js";
 import { type Bench, chooseBinaries, runBench, startCluster } from "./bench.js";
 import {
   DATABASE,

@@ -81,7 +81,7 @@ process.exitCode = await runCli(
       const { PGPASSWORD, PGPASSFILE } = originalEnv;
       if (PGPASSWORD !== undefined) process.env.PGPASSWORD = PGPASSWORD;
       if (PGPASSFILE !== undefined) process.env.PGPASSFILE = PGPASSFILE;
-      return (await import("./sidecar/plan_adoption.js")).planAdoption(target, patroniFiles);
+      return (await import("./features/adoption/command/plan_adoption.js")).planAdoption(target, patroniFiles);
     },
     validateNode: async (node, wholeFile) => (await loadValidators()).validateNode(node, wholeFile),
   },
@@ -94,8 +94,8 @@ process.exitCode = await runCli(
     }),
     commandModule(["setup"], async () => {
       const [{ registerSetup }, { systemdHost }] = await Promise.all([
-        import("./cli/commands/setup.js"),
-        import("./admin/installation/host.js"),
+        import("./features/installation/command/setup_command.js"),
+        import("./features/installation/command/host.js"),
       ]);
       const nodeUser = () => import("./sidecar/privileges/node_user.js");
       return registerSetup(
@@ -128,11 +128,14 @@ process.exitCode = await runCli(
     commandModule(["report"], async () => (await import("./cli/commands/report.js")).registerReport),
     commandModule(["switchover"], async () => (await import("./cli/commands/switchover.js")).registerSwitchover),
     commandModule(["failover"], async () => (await import("./cli/commands/switchover.js")).registerFailover),
-    commandModule(["give-up"], async () => (await import("./cli/commands/force_remove.js")).registerForceRemove),
-    commandModule(["lost"], async () => (await import("./cli/commands/lost.js")).registerLost),
-    commandModule(["adopt"], async () => (await import("./cli/commands/adopt.js")).registerAdopt),
-    commandModule(["backup"], async () => (await import("./cli/commands/backup.js")).registerBackup(process)),
-    commandModule(["restore"], async () => (await import("./cli/commands/restore.js")).registerRestore()),
+    commandModule(
+      ["give-up"],
+      async () => (await import("./features/regions/command/force_remove.js")).registerForceRemove,
+    ),
+    commandModule(["lost"], async () => (await import("./features/regions/command/lost.js")).registerLost),
+    commandModule(["adopt"], async () => (await import("./features/adoption/command.js")).registerAdopt),
+    commandModule(["backup"], async () => (await import("./features/backup/command.js")).registerBackup(process)),
+    commandModule(["restore"], async () => (await import("./features/restore/command.js")).registerRestore()),
     commandModule(["fetch-wal"], async () => {
       const { registerFetchWal } = await import("./cli/commands/fetch_wal.js");
       return registerFetchWal((await import("./postgres/server/guarded_fetch.js")).guardedFetch);
@@ -145,10 +148,10 @@ process.exitCode = await runCli(
     commandModule(["maintenance"], async () => (await import("./cli/commands/maintenance.js")).registerMaintenance),
     commandModule(["pause"], async () => (await import("./cli/commands/pause.js")).registerPause),
     commandModule(["resume"], async () => (await import("./cli/commands/pause.js")).registerResume),
-    commandModule(["join"], async () => (await import("./cli/commands/membership.js")).registerJoin),
-    commandModule(["rejoin"], async () => (await import("./cli/commands/rejoin.js")).registerRejoin),
-    commandModule(["remove"], async () => (await import("./cli/commands/membership.js")).registerRemove),
-    commandModule(["policy"], async () => (await import("./cli/commands/policy.js")).registerPolicy),
+    commandModule(["join"], async () => (await import("./features/membership/command.js")).registerJoin),
+    commandModule(["rejoin"], async () => (await import("./features/regions/command/rejoin.js")).registerRejoin),
+    commandModule(["remove"], async () => (await import("./features/membership/command.js")).registerRemove),
+    commandModule(["policy"], async () => (await import("./features/membership/command/policy.js")).registerPolicy),
     commandModule(["reinit"], async () => {
       const [{ registerReinit }, { lockDirectory }, { readStoredState }, { findPostmaster }, { listExternalDirs }] =
         await Promise.all([
@@ -167,8 +170,10 @@ process.exitCode = await runCli(
       });
     }),
     commandModule(["leave"], async () => {
-      const { registerLeave } = await import("./cli/commands/leave.js");
-      return registerLeave(async (request) => (await import("./sidecar/leave/leave_cluster.js")).leaveCluster(request));
+      const { registerLeave } = await import("./features/adoption/command/leave.js");
+      return registerLeave(async (request) =>
+        (await import("./features/adoption/command/leave/leave_cluster.js")).leaveCluster(request),
+      );
     }),
     commandModule(["cancel"], async () => (await import("./cli/commands/cancel.js")).registerCancel),
     commandModule(["password"], async () => {
@@ -186,7 +191,7 @@ process.exitCode = await runCli(
       return registerPsql((await import("./admin/connection/psql_process.js")).createPsqlRunner(originalEnv));
     }),
     commandModule(["feed"], async () => {
-      const { registerFeed } = await import("./cli/commands/feed.js");
+      const { registerFeed } = await import("./features/feed/command.js");
       const { FEED_ROLE, feedPassword } = await import("./postgres/roles/feed_role.js");
       return registerFeed({
         stdin: process.stdin,
@@ -202,17 +207,17 @@ process.exitCode = await runCli(
     }),
     commandModule(["move"], async () => {
       const [{ registerMigration }, { migration }] = await Promise.all([
-        import("./cli/commands/migration.js"),
-        import("./migration/index.js"),
+        import("./features/migration/command.js"),
+        import("./features/migration/service.js"),
       ]);
       return registerMigration({ ...migration, environment: originalEnv, stderr: process.stderr });
     }),
     commandModule(["pooler"], async () => {
       const [{ registerPooler }, { checkPgBouncer }, { drainPgBouncer }, { startAgent }] = await Promise.all([
-        import("./cli/commands/pooler.js"),
-        import("./pooler/check.js"),
-        import("./pooler/drain.js"),
-        import("./pooler/service.js"),
+        import("./features/pooler/command.js"),
+        import("./features/pooler/service/check.js"),
+        import("./features/pooler/service/drain.js"),
+        import("./features/pooler/service.js"),
       ]);
       return registerPooler({ check: checkPgBouncer, drain: drainPgBouncer, start: startAgent });
     }),

@@ -1,5 +1,5 @@
-import { lostShape } from "../../src/api/lost_schemas.js";
 import { forceRemovalShape } from "../../src/api/operation_schemas.js";
+import { lostShape } from "../../src/features/regions/schema/lost.js";
 import { isHealthy } from "../../src/local_cluster/cluster_status.js";
 import { ensure } from "../rto/faults.js";
 import { rounded } from "../statistics.js";

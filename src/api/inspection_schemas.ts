@@ -1,7 +1,7 @@
 import * as z from "zod";
-import { restoreRecordShape } from "./restore_commit_schemas.js";
+import { restoreRecordShape } from "../features/restore/schema/commit.js";
+import { settingsDocumentShape } from "../features/settings/schema.js";
 import { parts, statusShape } from "./schemas.js";
-import { settingsDocumentShape } from "./settings_schemas.js";
 
 /** The JSON output of `watch`, `history`, `explain` and `uri`. The compatibility rules in schemas.ts apply. */
 

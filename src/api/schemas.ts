@@ -1,8 +1,8 @@
 import * as z from "zod";
 import { isNodeName } from "../core/ruleset/node_names.js";
-import { backupStatusShape } from "./backup_schemas.js";
+import { backupStatusShape } from "../features/backup/schema.js";
+import { restoredCopyShape } from "../features/restore/schema.js";
 import { regionsShape } from "./home_json.js";
-import { restoredCopyShape } from "./restore_schemas.js";
 
 /**
  * The JSON output that scripts and dashboards can rely on. Fields may be added, but are never renamed or removed. Null

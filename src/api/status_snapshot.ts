@@ -18,13 +18,13 @@ import { isExpectedBack, knownLeader } from "../core/view/leaders.js";
 import type { Lsn } from "../core/wal/lsn.js";
 import { formatLsn, LSN_ZERO, maxLsn } from "../core/wal/lsn.js";
 import { TERM_NONE } from "../core/wal/position.js";
+import type { BackupStatusJson } from "../features/backup/schema.js";
+import type { RestoredCopyJson } from "../features/restore/schema.js";
 import { failoverEstimateJson, type ReplayRates, replayJson } from "../runtime/failover_estimate.js";
 import { nodeSetsToUnblock, spareFollowers, tolerableFailures } from "../runtime/fault_tolerance.js";
 import { lookUpMembership, type PeerObservation, voteJson } from "../runtime/voter_status.js";
-import type { BackupStatusJson } from "./backup_schemas.js";
 import { forcedRemovalJson, isOutsideHistory } from "./fork_status.js";
 import { homeJson } from "./home_json.js";
-import type { RestoredCopyJson } from "./restore_schemas.js";
 import type { KnownNode } from "./status_snapshot_parts.js";
 import {
   adminRequestsJson,

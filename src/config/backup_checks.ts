@@ -1,7 +1,7 @@
 /** Checks of `backup` and `restore_from` that involve more than one value. */
 import { sep } from "node:path";
-import { describeRepository, type RepositoryConfig } from "../backup/settings.js";
 import { lookUp } from "../core/lookup.js";
+import { describeRepository, type RepositoryConfig } from "../repository/settings.js";
 import type { FileBackup, FileRepository } from "./backup_schema.js";
 import { type CheckInput, isRejected } from "./check_input.js";
 import { nodeDirectories } from "./cluster_config.js";

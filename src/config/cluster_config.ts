@@ -1,8 +1,8 @@
 import { join } from "node:path";
-import type { BackupConfig, RepositoryConfig } from "../backup/settings.js";
 import type { SettingsDocument } from "../core/messages/cluster_settings.js";
 import type { Policy } from "../core/ruleset/policy.js";
 import type { RegionSettings } from "../core/ruleset/ruleset.js";
+import type { BackupConfig, RepositoryConfig } from "../repository/settings.js";
 import type { TlsPaths } from "../tls/material.js";
 import type { Timings } from "./derive.js";
 import type { LogLevel } from "./value_types.js";

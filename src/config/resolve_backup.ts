@@ -1,6 +1,6 @@
 /** Applies the defaults of `backup` and `restore_from`. backup_checks.ts reports missing keys. */
 import { posix } from "node:path";
-import { type BackupConfig, type Location, type RepositoryConfig, TOOLS } from "../backup/settings.js";
+import { type BackupConfig, type Location, type RepositoryConfig, TOOLS } from "../repository/settings.js";
 import { DEFAULT_FULL_BACKUPS, DEFAULT_SCHEDULE, type FileBackup, type FileRepository } from "./backup_schema.js";
 
 type Absolute = (path: string) => string;

@@ -5,7 +5,6 @@
 import { existsSync, realpathSync } from "node:fs";
 import { readFile, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
-import { isOriginalCommand } from "../backup/ownership.js";
 import { type NodeConfig, type NodeDirectories, postgresDirOf } from "../config/cluster_config.js";
 import type { Durable } from "../core/state/durable.js";
 import { swapMarkerPath } from "../datadir/swap.js";
@@ -14,6 +13,7 @@ import type { OsUser } from "../platform/os_user.js";
 import { readControlData } from "../postgres/data_directory/control_data.js";
 import { hasDataOrIsEmpty } from "../postgres/data_directory/data_dir.js";
 import { archiveCommandOf } from "../postgres/server/archiving.js";
+import { isOriginalCommand } from "../repository/ownership.js";
 import { STATE_FILE_NAME } from "../store/state_file.js";
 import { StartRefused } from "./state.js";
 

@@ -3,6 +3,7 @@ import { basename, dirname, join } from "node:path";
 import type { ClusterConfig, NodeConfig } from "../config/cluster_config.js";
 import type { Durable } from "../core/state/durable.js";
 import type { OtherName } from "../core/state/state.js";
+import { completeRenewal } from "../features/regions/service/rejoin/renewal.js";
 import { setSignalLogger } from "../no_debugger.js";
 import { chooseOsUser, type OsUser } from "../platform/os_user.js";
 import {
@@ -21,7 +22,6 @@ import { STATE_FILE_NAME } from "../store/state_file.js";
 import { parseState } from "../store/state_format.js";
 import type { Log } from "../telemetry/log.js";
 import { checkArchiveOfCopy } from "./data_dir_checks.js";
-import { completeRenewal } from "./rejoin/renewal.js";
 import { stateReserve } from "./reserves.js";
 import { findDataDir, newIdentity, openState, StartRefused } from "./state.js";
 

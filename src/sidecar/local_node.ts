@@ -1,13 +1,13 @@
 /** What a sidecar manages: a PostgreSQL server, or the WAL of a witness. Part of the composition root (sidecar.ts). */
 
-import type { BackupStatusJson } from "../api/backup_schemas.js";
 import type { LeadershipLog } from "../core/status/leaderships.js";
+import type { BackupStatusJson } from "../features/backup/schema.js";
+import type { LocalSettings } from "../features/settings/local_settings.js";
 import type { PostgresTimes } from "../http/patroni_metrics.js";
 import type { StartupInspection } from "../postgres/local_options.js";
 import type { Instance } from "../postgres/server/instance.js";
 import type { Loop } from "../runtime/loop.js";
 import type { PostgresPort } from "../runtime/ports.js";
-import type { LocalSettings } from "./cluster_settings/local_settings.js";
 
 /** What happens to PostgreSQL when its sidecar stops. */
 export type ShutdownMode =

@@ -21,12 +21,21 @@ import { probedAs } from "../core/view/health.js";
 import { runningMembers } from "../core/view/membership.js";
 import { leaderBehindRelay } from "../core/view/relays.js";
 import { isRestoreSettled } from "../core/view/restore.js";
+import type { KubernetesNode } from "../features/kubernetes/service.js";
+import type { LostService } from "../features/regions/service/lost/service.js";
+import type { RestoreCommitService } from "../features/restore/service/commit/requests.js";
+import type { RestoredCopy } from "../features/restore/service/copy/restored_copy.js";
+import {
+  type LocalSettings,
+  NodeSettings,
+  type NodeSettingsOptions,
+  withClusterWideHint,
+} from "../features/settings/local_settings.js";
 import type { OsUser } from "../platform/os_user.js";
 import type { BinarySelector } from "../postgres/binaries/selection.js";
 import type { FencingWatchdog } from "../postgres/fencing_watchdog/fencing_watchdog.js";
 import type { LocalPostgresOptions } from "../postgres/local_options.js";
 import { LocalPostgres } from "../postgres/local_postgres.js";
-import type { RestoredCopy } from "../postgres/restore/restored_copy.js";
 import { DEFAULT_LOCALE, type LocaleRequirements } from "../postgres/server/locale.js";
 import type { LogForwarder } from "../postgres/server/log_forwarder.js";
 import type { ServerAddress } from "../postgres/session/server_address.js";
@@ -40,18 +49,9 @@ import type { Log } from "../telemetry/log.js";
 import type { Transport } from "../transport/transport.js";
 import { Walsender } from "../witness/walsender.js";
 import type { ClientRouting } from "./client_routing.js";
-import {
-  type LocalSettings,
-  NodeSettings,
-  type NodeSettingsOptions,
-  withClusterWideHint,
-} from "./cluster_settings/local_settings.js";
-import type { KubernetesNode } from "./kubernetes.js";
 import type { Backups } from "./local_node.js";
-import type { LostService } from "./lost/service.js";
 import type { ReplicationTls } from "./replication_tls/replication_tls.js";
 import { postgresReserve } from "./reserves.js";
-import type { RestoreCommitService } from "./restore_commit/service.js";
 import { buildStartOptions } from "./start_options.js";
 import { StartRefused } from "./state.js";
 

@@ -1,7 +1,7 @@
 import type { NodeConfig, PostgresConfig } from "../config/cluster_config.js";
 import { isLoopback } from "../config/hosts.js";
+import { repositoriesOf, withArchiving } from "../features/backup/repositories.js";
 import type { SafeStartOptions } from "../postgres/server/start_options.js";
-import { repositoriesOf, withArchiving } from "./repositories.js";
 
 /** Crash recovery can take a long time, and fencing would only restart it. */
 const REDO_DEADLINE_MS = 24 * 3_600_000;

@@ -3,13 +3,13 @@ import { join } from "node:path";
 import type { ClusterConfig, NodeConfig } from "../config/cluster_config.js";
 import { isLoopback } from "../config/hosts.js";
 import { lowestDataNodeLsn, streamingDataNodeLsns } from "../core/view/witness_retention.js";
+import { LostService } from "../features/regions/service/lost/service.js";
 import { CodedError, errorMessage, hasCode } from "../platform/errors.js";
 import { historyAt } from "../postgres/data_directory/history_file.js";
 import type { Log } from "../telemetry/log.js";
 import { Witness } from "../witness/witness.js";
 import type { NodeEnvironment } from "./environment.js";
 import type { LocalNode } from "./local_node.js";
-import { LostService } from "./lost/service.js";
 import { type Link, peerAddressResolver } from "./postgres.js";
 import { StartRefused } from "./state.js";
 

@@ -7,9 +7,9 @@ import { spawn } from "node:child_process";
 import { readFile, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { loadConfig } from "../config/load.js";
+import { Agent } from "../features/pooler/agent.js";
 import { bouncerConfig, hostsFile } from "../local_cluster/pgbouncer.js";
 import { PASSWORD_FILE } from "../local_cluster/plan.js";
-import { Agent } from "../pooler/agent.js";
 import { POOLER, type PoolerTask } from "./pooler.js";
 
 const HOLD_MS = 60_000;

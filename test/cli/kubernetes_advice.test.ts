@@ -2,12 +2,12 @@
 import { readdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { registerLeave } from "../../src/cli/commands/leave.js";
 import { registerReinit } from "../../src/cli/commands/reinit.js";
 import { registerReload } from "../../src/cli/commands/reload.js";
-import { registerSetup } from "../../src/cli/commands/setup.js";
 import { registerStatus } from "../../src/cli/commands/status.js";
 import { loadConfig } from "../../src/config/load.js";
+import { registerLeave } from "../../src/features/adoption/command/leave.js";
+import { registerSetup } from "../../src/features/installation/command/setup_command.js";
 import { freePorts } from "../../src/local_cluster/free_ports.js";
 import { tempDir } from "../temp_dir.js";
 import { cli, errorCode } from "./cli_run.js";

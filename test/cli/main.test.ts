@@ -5,10 +5,10 @@ import { requireNode } from "../../src/admin/configuration/lookup.js";
 import { CommandFailed } from "../../src/admin/errors.js";
 import { configShape } from "../../src/api/schemas.js";
 import { addCommonOptions, type CommonOptions, requireConfig } from "../../src/cli/arguments/options.js";
-import { registerRemove } from "../../src/cli/commands/membership.js";
 import { registerReinit } from "../../src/cli/commands/reinit.js";
 import { registerSwitchover } from "../../src/cli/commands/switchover.js";
 import type { RegisterCommand } from "../../src/cli/context.js";
+import { registerRemove } from "../../src/features/membership/command.js";
 import { tempDir } from "../temp_dir.js";
 import { cli, errorCode } from "./cli_run.js";
 

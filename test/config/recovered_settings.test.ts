@@ -1,5 +1,4 @@
 import { describe, expect, test } from "vitest";
-import { renderStoredConfiguration } from "../../src/cli/output/backup_text.js";
 import { bootstrapRuleset } from "../../src/config/policy.js";
 import { recoverSettings } from "../../src/config/recovered_settings.js";
 import {
@@ -10,6 +9,7 @@ import {
   storedVersionOf,
 } from "../../src/config/stored_configuration.js";
 import type { SettingsDocument, SettingsVersion } from "../../src/core/messages/cluster_settings.js";
+import { renderStoredConfiguration } from "../../src/features/backup/text.js";
 import { loadText } from "./config_text.js";
 import { document, withBlocks } from "./shared_block.js";
 

@@ -14,12 +14,12 @@ import {
   benchPeersShape,
   benchScaleShape,
 } from "../../bench/json_schemas.js";
-import { backupListShape } from "../../src/api/backup_schemas.js";
 import { configDiffShape, explainShape, historyShape, uriShape, watchShape } from "../../src/api/inspection_schemas.js";
 import { configShape, demoShape, ledgerLineShape, statusShape, tlsShape, versionShape } from "../../src/api/schemas.js";
 import { reportShape } from "../../src/api/support_bundle_schemas.js";
-import { BACKUP } from "../api/backup_samples.js";
+import { backupListShape } from "../../src/features/backup/schema.js";
 import { cli } from "../cli/cli_run.js";
+import { BACKUP } from "../features/backup/samples.js";
 import { mutantsShape, simShape } from "../sim/json_shapes.js";
 import { tempDir } from "../temp_dir.js";
 

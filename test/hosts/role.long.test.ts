@@ -2,7 +2,7 @@ import { spawnSync } from "node:child_process";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { INSPECT_SQL } from "../../src/admin/installation/host_checks.js";
+import { INSPECT_SQL } from "../../src/features/installation/command/host_checks.js";
 import { skipUnless } from "../setup/skip.js";
 
 const ROLE = join(process.cwd(), "deploy", "ansible", "roles", "quorate");

@@ -1,5 +1,5 @@
 import type { KubernetesConfig } from "../../src/config/cluster_config.js";
-import type { MockApi } from "./mock_api.js";
+import type { MockApi } from "../features/kubernetes/mock_api.js";
 
 export const OBJECTS: KubernetesConfig = { service: "pg-rw", config_map: "pg", bootstrap_config_map: "pg-bootstrap" };
 

@@ -8,7 +8,7 @@ import { initialRuleset } from "../../src/config/initial_ruleset.js";
 import { loadConfig } from "../../src/config/load.js";
 import { buildInitialRuleset } from "../../src/core/proposal/decide.js";
 import { faultToleranceOf } from "../../src/core/quorum/fault_tolerance.js";
-import { NO_LEADER_LINE } from "../../src/pooler/hosts_file.js";
+import { NO_LEADER_LINE } from "../../src/features/pooler/service/hosts_file.js";
 import { scramVerifier } from "../../src/postgres/session/scram_verifier.js";
 import { needsPrograms } from "./prerequisites.js";
 

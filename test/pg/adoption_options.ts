@@ -1,4 +1,4 @@
-import type { AdoptionOptions } from "../../src/postgres/adoption/session.js";
+import type { AdoptionOptions } from "../../src/features/adoption/service/session.js";
 import { type Node, SUPERUSER } from "./replication_node.js";
 
 export const REPLICATION_ROLE = "quorate_replication";

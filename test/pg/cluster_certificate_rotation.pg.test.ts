@@ -10,7 +10,7 @@ import { promisify } from "node:util";
 import { expect, test } from "vitest";
 import { statusShape } from "../../src/api/schemas.js";
 import { cli } from "../cli/cli_run.js";
-import { MockApi } from "../kubernetes/mock_api.js";
+import { MockApi } from "../features/kubernetes/mock_api.js";
 import { HEAL_MS, type TestCluster } from "./cluster/cluster.js";
 import { quorate } from "./cluster/command.js";
 import { dedicatedCluster } from "./cluster/scenarios.js";

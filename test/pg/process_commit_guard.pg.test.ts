@@ -1,7 +1,7 @@
 import { appendFile, readdir, readFile, rename, writeFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
-import { commitGuardShape } from "../../src/api/installation_schemas.js";
+import { commitGuardShape } from "../../src/features/installation/schema.js";
 import { CommitGuard } from "../../src/postgres/commit_guard/commit_guard.js";
 import { proveCommitGuard } from "../../src/postgres/commit_guard/proof.js";
 import { writeAutoConf } from "../../src/postgres/data_directory/auto_conf.js";

@@ -7,12 +7,15 @@ import { appendFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import type { MigrationStatus } from "../../src/core/messages/postgres_facts.js";
-import type { Endpoint } from "../../src/migration/api.js";
-import { SOURCE, TARGET } from "../../src/migration/api.js";
-import { MigrationRefused } from "../../src/migration/error.js";
-import { createApplyRole, createReplicationRole } from "../../src/migration/replication/migration_roles.js";
-import { recordSourceAddress } from "../../src/migration/source_address.js";
-import { createState, readState } from "../../src/migration/state.js";
+import type { Endpoint } from "../../src/features/migration/schema.js";
+import { SOURCE, TARGET } from "../../src/features/migration/schema.js";
+import { MigrationRefused } from "../../src/features/migration/service/error.js";
+import {
+  createApplyRole,
+  createReplicationRole,
+} from "../../src/features/migration/service/replication/migration_roles.js";
+import { recordSourceAddress } from "../../src/features/migration/service/source_address.js";
+import { createState, readState } from "../../src/features/migration/service/state.js";
 import { MigrationMonitor } from "../../src/postgres/monitoring/migration_monitor.js";
 import { repairReplicationRole, repairSidecarRole } from "../../src/postgres/roles/repairs.js";
 import { readLeadershipLog } from "../../src/postgres/rulesets/leadership_table.js";

@@ -11,7 +11,7 @@ describe("log events", () => {
     ["src/core/a.ts", 'function log(name: string) { ctx.logEvent("warn", name, text); } log("planted");'],
     ["src/sidecar/a.ts", 'logger.warn({ mark: "planted" }, text);'],
     ["src/sidecar/a.ts", 'const fields = { mark: "planted" }; logger.warn(fields, text);'],
-    ["src/pooler/a.ts", 'log.warn(text, "planted");'],
+    ["src/features/pooler/a.ts", 'log.warn(text, "planted");'],
     ["src/postgres/a.ts", `const script = \`printf '{"level":"warn","mark":"planted"}'\`;`],
   ] as const)("are found in %s: %s", ([path, text]) => {
     expect(eventsIn(path, text)).toEqual(new Map([["planted", new Set(["warn"])]]));

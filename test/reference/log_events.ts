@@ -82,7 +82,7 @@ function eventsOfCall(call: ts.CallExpression, files: readonly ts.SourceFile[]):
   const callee = calleeOf(call);
   if (second === undefined) return [];
   const { fileName } = call.getSourceFile();
-  if (LEVELS.includes(callee) && fileName.startsWith("src/pooler/"))
+  if (LEVELS.includes(callee) && fileName.startsWith("src/features/pooler/"))
     return stringsOf(second)
       .filter((name) => /^\w+$/.test(name))
       .map((name) => [name, callee]);

@@ -1,12 +1,12 @@
 /** docs/reference/metrics.md, from what the exporters print for a node that has a value for every metric. */
 import { readFileSync } from "node:fs";
 import { parse } from "yaml";
-import { FeedReport } from "../../src/cli/output/cdc_report.js";
-import type { Feed } from "../../src/feed/api.js";
+import type { Feed } from "../../src/features/feed/api.js";
+import { FeedReport } from "../../src/features/feed/text.js";
 import { renderGauges } from "../../src/http/gauges.js";
 import { renderPatroniMetrics } from "../../src/http/patroni_metrics.js";
 import { EventMetrics } from "../../src/telemetry/prometheus.js";
-import { BACKUP_STATUS } from "../api/backup_samples.js";
+import { BACKUP_STATUS } from "../features/backup/samples.js";
 import { leader, row, STATUS } from "../http/fake_view.js";
 import type { Source } from "../tidy/sources.js";
 import { code, codeBlock, escapeMarkdown, page, paragraph, requireNone, table } from "./markdown.js";

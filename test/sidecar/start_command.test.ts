@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { ClusterConfig, NodeConfig } from "../../src/config/cluster_config.js";
-import { hbaLines, nextSteps, startCommand } from "../../src/sidecar/leave/steps.js";
+import { hbaLines, nextSteps, startCommand } from "../../src/features/adoption/command/leave/steps.js";
 
 test("the command that starts a standalone PostgreSQL quotes paths for the shell", () => {
   const user = { name: "postgres", uid: 999, gid: 999, drop: false };

@@ -2,7 +2,7 @@ import { relative } from "node:path";
 import ts from "typescript";
 
 /** The rows of a CDC stream are created without a prototype, so they inherit no properties. */
-const PROTOTYPE_FREE_DIR = "src/feed/";
+const PROTOTYPE_FREE_DIR = "src/features/feed/";
 
 /**
  * Finds reads of an object by a dynamic string key that bypass `lookUp`, and could therefore return an inherited

@@ -14,12 +14,12 @@ const IN_KUBERNETES = /^(inKubernetes\(\)|[\w.]*kubernetes (!== undefined|=== tr
 /** Code that never runs with a configuration that has the section `kubernetes`. */
 const HOSTS_ONLY: readonly RegExp[] = [
   // Commands that src/cli/arguments/host_commands.ts refuses.
-  /^src\/(cli\/commands\/(reinit|leave|setup|tls_init)\.ts|admin\/node\/(reinit|leave)\.ts|sidecar\/leave\/)/,
+  /^src\/(cli\/commands\/(reinit|tls_init)\.ts|admin\/node\/reinit\.ts|features\/adoption\/command\/leave)/,
   /^src\/tls\/authority\.ts/,
   // They write the configuration of a new cluster on hosts.
-  /^src\/(cli\/commands\/(init|config_import)\.ts|admin\/installation\/|sidecar\/plan_adoption\.ts|postgres\/adoption\/plan\.ts)/,
+  /^src\/features\/(installation\/|adoption\/(command\/(config_import|plan_adoption)|service\/plan)\.ts)/,
   // They describe another HA manager or server, which they have found on a host.
-  /^src\/(postgres\/adoption\/(previous_manager|server_blockers)|migration\/replication\/server_log)\.ts/,
+  /^src\/features\/(adoption\/service\/(previous_manager|server_blockers)|migration\/service\/replication\/server_log)\.ts/,
   // In Kubernetes, `quorate reload` asks the sidecar to reload itself.
   /^src\/admin\/(node\/systemd_unit|restart\/reload)\.ts/,
   // Reference texts, which do not depend on a configuration.

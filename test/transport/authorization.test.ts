@@ -8,7 +8,7 @@ import { ADMIN_CALLS, SIDECAR_CALLS, sendAdminRequest } from "../../src/transpor
 import type { Membership } from "../../src/transport/authorizer.js";
 import { RouteClient, type RouteClientOptions } from "../../src/transport/route_client.js";
 import { WIRE_LIMITS } from "../../src/transport/wire/limits.js";
-import { fakeSidecar as deskOnly } from "../pooler/fake_sidecar.js";
+import { fakeSidecar as deskOnly } from "../features/pooler/service/fake_sidecar.js";
 import { ADMIN, authority, material, node, source } from "./certificates.js";
 import { address, closeAll, createPeer, freePort, HOST, sampleStatus, until } from "./test_peers.js";
 

@@ -5,6 +5,7 @@ import type { StatusJson } from "../../api/schemas.js";
 import type { ClusterConfig } from "../../config/cluster_config.js";
 import { isLoopback, isOnThisHost } from "../../config/hosts.js";
 import { UNREPORTED_VERSION } from "../../core/messages/nodes.js";
+import { homeWarnings } from "../../features/regions/text/home_region.js";
 import { inKubernetes } from "../../platform/deployment.js";
 import type { TlsMaterial } from "../../tls/material.js";
 import { describeUpcomingExpiry } from "../../tls/material.js";
@@ -12,7 +13,6 @@ import { rulesetDriftWarnings } from "../configuration/checks.js";
 import type { AdminContext } from "../context.js";
 import { invocationCommand } from "../context.js";
 import { mostCurrentStatus, type StatusResponse, unreachableStatus } from "../sidecars/status_query.js";
-import { homeWarnings } from "./home_region.js";
 
 /** Returns the most current status, or a placeholder if no node responded, with the warnings added. */
 export function statusWithWarnings(

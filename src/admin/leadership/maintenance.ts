@@ -3,11 +3,16 @@
 import type { StatusJson } from "../../api/schemas.js";
 import { membersOf, type NodeConfig } from "../../config/cluster_config.js";
 import type { RulesetChangeRequest } from "../../core/messages/admin_requests.js";
+import {
+  EMPTY_CHANGE_OUTCOME,
+  findLeader,
+  type Outcome,
+  requestRulesetChange,
+} from "../../features/membership/command/change.js";
 import { ADMIN_CALLS, sendAdminRequest } from "../../transport/admin_request_client.js";
 import { whatIf } from "../analysis/what_if.js";
 import type { AdminContext, Cluster, UserTerminal } from "../context.js";
 import { CommandFailed, EXIT } from "../errors.js";
-import { EMPTY_CHANGE_OUTCOME, findLeader, type Outcome, requestRulesetChange } from "../ruleset/change.js";
 import { sendInterruptibly } from "../sidecars/cancellation.js";
 import { requestCause, requestTarget } from "../sidecars/requests.js";
 import { handoverOutcome } from "./handover.js";

@@ -2,6 +2,7 @@
 
 import type { ReloadAllJson } from "../../api/operation_schemas.js";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
+import { diffDocuments } from "../../features/settings/command/changes.js";
 import { inKubernetes } from "../../platform/deployment.js";
 import { deadlineAfter, pollUntil } from "../../platform/polling.js";
 import type { TlsMaterial } from "../../tls/material.js";
@@ -10,7 +11,6 @@ import { pendingSettings, unavailableMembers } from "../analysis/pending_setting
 import { diffConfigs } from "../configuration/differences.js";
 import { fetchRunningConfig } from "../configuration/running_config.js";
 import { CommandFailed, EXIT } from "../errors.js";
-import { diffDocuments } from "../settings/changes.js";
 import { refusalJson, requestTarget } from "../sidecars/requests.js";
 import { fetchAllStatuses, fetchNodeStatus, mostCurrentStatus } from "../sidecars/status_query.js";
 import { ignoredEditsWarning, SIDECAR_RESTART_TIMEOUT_MS, waitForSidecarRestart } from "./reload.js";

@@ -1,7 +1,7 @@
 import { resolve } from "node:path";
 import { writeLines } from "../../admin/context.js";
 import { CommandFailed, EXIT, errorCodeOf } from "../../admin/errors.js";
-import type { CommitGuardJson } from "../../api/installation_schemas.js";
+import type { CommitGuardJson } from "../../features/installation/schema.js";
 import { errorMessage } from "../../platform/errors.js";
 import { addOutputOption, type OutputFormat } from "../arguments/options.js";
 import type { RegisterCommand } from "../context.js";

@@ -11,13 +11,13 @@ import { selectNode } from "../../config/select_node.js";
 import { formatKilobytes } from "../../config/units.js";
 import { failureScenarios, faultToleranceOf } from "../../core/quorum/fault_tolerance.js";
 import { formatPolicyYaml } from "../../core/status/config_drift.js";
+import { addConfigImport } from "../../features/adoption/command/config_import.js";
+import { lossLines } from "../../features/membership/text.js";
+import { addSettingsCommands } from "../../features/settings/command.js";
 import { addCommonOptions, type CommonOptions, loadCommandConfig } from "../arguments/options.js";
 import type { CliContext } from "../context.js";
-import { lossLines } from "../output/policy_text.js";
 import { renderFields, renderTable, writeJson } from "../output/render.js";
 import { addConfigDiff } from "./config_diff.js";
-import { addConfigImport } from "./config_import.js";
-import { addSettingsCommands } from "./config_settings.js";
 
 const EXAMPLES = `
 Examples:

@@ -2,8 +2,8 @@
 
 import { describeSets } from "../../admin/analysis/what_if.js";
 import type { ExplainJson, HistoryJson } from "../../api/inspection_schemas.js";
-import type { RestoreRecordJson } from "../../api/restore_commit_schemas.js";
 import { operatorReason } from "../../core/messages/admin_requests.js";
+import type { RestoreRecordJson } from "../../features/restore/schema/commit.js";
 import { renderFields, renderTable } from "./render.js";
 import type { Paint } from "./terminal.js";
 

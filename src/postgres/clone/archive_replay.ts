@@ -1,12 +1,12 @@
 /** Brings a restored backup up to the leader: from the WAL archive on a private server, and then by streaming. */
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
-import type { FetchCommand } from "../../backup/repository.js";
-import { guardedRestoreCommand } from "../../backup/restore_command.js";
 import type { Lsn } from "../../core/wal/lsn.js";
 import { formatPosition, type Position } from "../../core/wal/position.js";
 import { checkDiskSpace, KEEP_FREE_BYTES } from "../../platform/disk_space.js";
 import { CodedError, errorMessage, hasCode } from "../../platform/errors.js";
+import type { FetchCommand } from "../../repository/repository.js";
+import { guardedRestoreCommand } from "../../repository/restore_command.js";
 import { readControlData } from "../data_directory/control_data.js";
 import { listExternalDirs, WAL_LINK } from "../data_directory/external_dirs.js";
 import { isTablespaceVersionDir } from "../data_directory/missing_disks.js";

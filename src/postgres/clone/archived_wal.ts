@@ -2,12 +2,12 @@
 import { randomBytes } from "node:crypto";
 import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
-import type { ReadOnlyRepository } from "../../backup/repository.js";
-import { guardedRestoreCommand } from "../../backup/restore_command.js";
-import { runTool } from "../../backup/tool_process.js";
 import type { Lsn } from "../../core/wal/lsn.js";
 import { CodedError } from "../../platform/errors.js";
 import type { OsUser } from "../../platform/os_user.js";
+import type { ReadOnlyRepository } from "../../repository/repository.js";
+import { guardedRestoreCommand } from "../../repository/restore_command.js";
+import { runTool } from "../../repository/tool_process.js";
 import { segmentName } from "../data_directory/segment_name.js";
 import { pageHeader } from "../data_directory/wal_records.js";
 import { segmentTimeline } from "../data_directory/wal_scan.js";

@@ -2,11 +2,11 @@
 import { symlinkSync } from "node:fs";
 import { mkdir, readdir, rm, symlink } from "node:fs/promises";
 import { join } from "node:path";
-import type { BaseBackup, ReadOnlyRepository } from "../../backup/repository.js";
-import { shellFetchCommand } from "../../backup/restore_command.js";
 import { POINTER, replaceLink } from "../../datadir/part_exchange.js";
 import { syncDirectory } from "../../platform/durable_files.js";
 import { chownToUser } from "../../platform/os_user.js";
+import type { BaseBackup, ReadOnlyRepository } from "../../repository/repository.js";
+import { shellFetchCommand } from "../../repository/restore_command.js";
 import { readAutoConf } from "../data_directory/auto_conf.js";
 import { readControlData } from "../data_directory/control_data.js";
 import { linkTarget, listExternalDirs, WAL_LINK } from "../data_directory/external_dirs.js";

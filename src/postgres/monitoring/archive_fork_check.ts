@@ -2,12 +2,13 @@
  * With the section `backup`, a leader inspects the repository before it archives, and then periodically:
  * docs/development/protocol.md#forks
  */
-import { archiveForkProblems, isRemovedInRepository, REPLACED_LEADER } from "../../backup/forks.js";
-import type { Repository } from "../../backup/repository.js";
+
 import type { Problem } from "../../core/messages/postgres_facts.js";
 import { removalAlong } from "../../core/view/forks.js";
 import type { History } from "../../core/wal/history.js";
 import { TERM_NONE, type Term } from "../../core/wal/position.js";
+import { archiveForkProblems, isRemovedInRepository, REPLACED_LEADER } from "../../repository/forks.js";
+import type { Repository } from "../../repository/repository.js";
 import { writeAutoConf } from "../data_directory/auto_conf.js";
 import { historyFileName, parseHistoryFile } from "../data_directory/history_file.js";
 import type { LocalPostgresOptions } from "../local_options.js";

@@ -1,11 +1,11 @@
 /** Paces the interim receiver's use of the WAL archive, and reports it: docs/development/postgres.md#wal-from-the-archive */
 import { setTimeout as delay } from "node:timers/promises";
-import type { Repository } from "../../backup/repository.js";
 import type { NodeId } from "../../core/ruleset/ruleset.js";
 import { formatLsn, type Lsn } from "../../core/wal/lsn.js";
 import type { Term } from "../../core/wal/position.js";
 import { errorMessage } from "../../platform/errors.js";
 import { formatBytes } from "../../platform/format.js";
+import type { Repository } from "../../repository/repository.js";
 import { appendWal, segmentStartOf } from "../clone/along_history.js";
 import { fetchSegment } from "../clone/archived_wal.js";
 import { inspectLeader } from "../clone/leader_wal.js";

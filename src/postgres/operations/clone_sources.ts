@@ -1,9 +1,10 @@
 /** Chooses how a clone is built without a base backup: docs/development/postgres.md#clones-without-a-base-backup */
-import { chooseBackup } from "../../backup/choose_backup.js";
-import type { Repository } from "../../backup/repository.js";
+
 import { errorMessage } from "../../platform/errors.js";
 import { deadlineAfter, pollUntil } from "../../platform/polling.js";
 import { readRequestedSource } from "../../platform/requested_source.js";
+import { chooseBackup } from "../../repository/choose_backup.js";
+import type { Repository } from "../../repository/repository.js";
 import type { RepositoryContext } from "../clone/archive_replay.js";
 import { cloneFromBackup, recoverInPlace } from "../clone/backup_clone.js";
 import type { BuildContext, BuiltClone } from "../clone/built_clone.js";

@@ -11,6 +11,7 @@ import {
   swapDirectory,
   swapMarkerPath,
 } from "../../datadir/swap.js";
+import { RestoreCommitter } from "../../features/restore/service/commit/committer.js";
 import { exists } from "../../platform/exists.js";
 import type { OsUser } from "../../platform/os_user.js";
 import { setRequestedSource } from "../../platform/requested_source.js";
@@ -23,7 +24,6 @@ import { hasData } from "../data_directory/data_dir.js";
 import { clearRecoveryMarker } from "../data_directory/restored_backup.js";
 import { DamagedWal } from "../data_directory/wal_damage.js";
 import type { ActionOf, LocalPostgresOptions } from "../local_options.js";
-import { RestoreCommitter } from "../restore_commit/committer.js";
 import type { Sources } from "../session/sources.js";
 import { CloneSources } from "./clone_sources.js";
 import { REVOKE_DEADLINE_MS } from "./following.js";

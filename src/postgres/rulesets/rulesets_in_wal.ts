@@ -1,10 +1,10 @@
 /** Reads the rulesets as of the end of a data directory's WAL, without SQL: docs/development/postgres.md#rulesets-without-sql */
 import type { RulesetRecord } from "../../core/ruleset/ruleset.js";
 import type { Lsn } from "../../core/wal/lsn.js";
+import { RMGR, splitRecord } from "../data_directory/record_formats.js";
 import type { WalFiles } from "../data_directory/wal_end.js";
 import { transactionEnd } from "../data_directory/wal_scan.js";
 import type { WalEvent, WalkedRecord } from "../data_directory/wal_walk.js";
-import { RMGR, splitRecord } from "../lost/record_formats.js";
 import { applyWalRecord, messageText, NO_RULESETS, parseStoredRulesets } from "./ruleset_tracker.js";
 import { TABLE_PREFIX } from "./wal_message.js";
 

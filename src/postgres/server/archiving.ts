@@ -5,9 +5,9 @@
  */
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
-import type { Repository } from "../../backup/repository.js";
 import type { History } from "../../core/wal/history.js";
 import type { OsUser } from "../../platform/os_user.js";
+import type { Repository } from "../../repository/repository.js";
 import { readAutoConf, writeAutoConf } from "../data_directory/auto_conf.js";
 import { readControlData } from "../data_directory/control_data.js";
 import type { SqlRunner } from "../session/runner.js";

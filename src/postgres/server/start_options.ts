@@ -1,7 +1,7 @@
 import { chmod, mkdir, stat } from "node:fs/promises";
 import { join, resolve } from "node:path";
-import type { ReadOnlyRepository, Repository } from "../../backup/repository.js";
 import { chownToUser, findInaccessibleDirectory, type OsUser } from "../../platform/os_user.js";
+import type { ReadOnlyRepository, Repository } from "../../repository/repository.js";
 import type { Binaries } from "../binaries/binaries.js";
 import { socketDirFor } from "../session/socket_dir.js";
 import type { HbaOptions } from "./client_access.js";

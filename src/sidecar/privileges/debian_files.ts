@@ -5,8 +5,8 @@
 import { statSync } from "node:fs";
 import { type FileHandle, open, readdir, readFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
+import { dataDirectoryIn, debianRoot } from "../../features/adoption/config_location.js";
 import { findUnsafeComponent } from "../../platform/path_safety.js";
-import { dataDirectoryIn, debianRoot } from "../../postgres/adoption/config_location.js";
 
 const FILES = ["postgresql.conf", "pg_hba.conf", "pg_ident.conf", "start.conf"];
 

@@ -1,16 +1,16 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
-import { checkHost } from "../../backup/host_check.js";
 import { type NodeConfig, type PostgresConfig, postgresDirOf } from "../../config/cluster_config.js";
 import { effectivePostgres } from "../../config/cluster_settings.js";
 import { lookUp } from "../../core/lookup.js";
+import { readSettingsCache } from "../../features/settings/cache.js";
 import type { OsUser } from "../../platform/os_user.js";
 import { InvalidBinDir, NoBinaries } from "../../postgres/binaries/binaries.js";
 import { findAdoptablePostmaster } from "../../postgres/server/postmaster_record.js";
 import { type Refusal, validateConfiguration } from "../../postgres/validation/validate_configuration.js";
 import { SUPPORTED_MAJORS } from "../../postgres/versions.js";
-import { readSettingsCache } from "../cluster_settings/cache.js";
+import { checkHost } from "../../repository/host_check.js";
 import { resolveUserAndBinaries } from "../privileges/command.js";
 import { findUnreadableFiles, resolveNodeUser } from "../privileges/node_user.js";
 import { buildStartOptions } from "../start_options.js";

@@ -1,12 +1,12 @@
 import type { Command } from "commander";
 import { describe, expect, test } from "vitest";
-import { registerMigration } from "../../../src/cli/commands/migration.js";
-import { registerPooler } from "../../../src/cli/commands/pooler.js";
 import type { RegisterCommand } from "../../../src/cli/context.js";
-import { migration } from "../../../src/migration/index.js";
-import { checkPgBouncer } from "../../../src/pooler/check.js";
-import { drainPgBouncer } from "../../../src/pooler/drain.js";
-import { startAgent } from "../../../src/pooler/service.js";
+import { registerMigration } from "../../../src/features/migration/command.js";
+import { migration } from "../../../src/features/migration/service.js";
+import { registerPooler } from "../../../src/features/pooler/command.js";
+import { checkPgBouncer } from "../../../src/features/pooler/service/check.js";
+import { drainPgBouncer } from "../../../src/features/pooler/service/drain.js";
+import { startAgent } from "../../../src/features/pooler/service.js";
 import { cli } from "../cli_run.js";
 
 const COMMANDS = [

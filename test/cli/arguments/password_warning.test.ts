@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { registerAdopt } from "../../../src/cli/commands/adopt.js";
-import { registerLeave } from "../../../src/cli/commands/leave.js";
+import { registerLeave } from "../../../src/features/adoption/command/leave.js";
+import { registerAdopt } from "../../../src/features/adoption/command.js";
 import { cli, errorCode } from "../cli_run.js";
 
 const leave = registerLeave(() => Promise.reject(new Error("not reached")));

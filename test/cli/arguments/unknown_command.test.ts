@@ -1,13 +1,9 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { registerAdopt } from "../../../src/cli/commands/adopt.js";
 import { registerCancel } from "../../../src/cli/commands/cancel.js";
-import { registerForceRemove } from "../../../src/cli/commands/force_remove.js";
 import { registerHistory } from "../../../src/cli/commands/history.js";
 import { registerMaintenance } from "../../../src/cli/commands/maintenance.js";
-import { registerRemove } from "../../../src/cli/commands/membership.js";
-import { registerMigration } from "../../../src/cli/commands/migration.js";
 import { registerPause, registerResume } from "../../../src/cli/commands/pause.js";
 import { registerPsql } from "../../../src/cli/commands/psql.js";
 import { registerReinit } from "../../../src/cli/commands/reinit.js";
@@ -16,8 +12,12 @@ import { registerRestart } from "../../../src/cli/commands/restart.js";
 import { registerStatus } from "../../../src/cli/commands/status.js";
 import { registerFailover, registerSwitchover } from "../../../src/cli/commands/switchover.js";
 import { registerUri } from "../../../src/cli/commands/uri.js";
+import { registerAdopt } from "../../../src/features/adoption/command.js";
+import { registerRemove } from "../../../src/features/membership/command.js";
+import { registerMigration } from "../../../src/features/migration/command.js";
+import { migration } from "../../../src/features/migration/service.js";
+import { registerForceRemove } from "../../../src/features/regions/command/force_remove.js";
 import { freePorts } from "../../../src/local_cluster/free_ports.js";
-import { migration } from "../../../src/migration/index.js";
 import { tempDir } from "../../temp_dir.js";
 import { cli, errorCode } from "../cli_run.js";
 

@@ -2,9 +2,9 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { registerRemove } from "../../../src/cli/commands/membership.js";
 import { registerReport } from "../../../src/cli/commands/report.js";
 import { registerStatus } from "../../../src/cli/commands/status.js";
+import { registerRemove } from "../../../src/features/membership/command.js";
 import { tempDir } from "../../temp_dir.js";
 import { cli } from "../cli_run.js";
 

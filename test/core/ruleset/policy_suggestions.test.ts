@@ -1,8 +1,8 @@
 import { expect, it } from "vitest";
 import { parse } from "yaml";
-import { readPolicyArgument } from "../../../src/cli/commands/policy.js";
 import { validateRuleset } from "../../../src/core/quorum/validate_ruleset.js";
 import { readPolicy } from "../../../src/core/ruleset/read_policy.js";
+import { readPolicyArgument } from "../../../src/features/membership/command/policy.js";
 import { member } from "../rulesets.js";
 
 const members = ["a", "b", "c", "d"].map((zone, i) => ({ ...member(`n${i + 1}`), labels: { zone, rack: zone } }));

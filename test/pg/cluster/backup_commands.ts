@@ -2,7 +2,7 @@
 import { readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { expect } from "vitest";
-import { backupJobShape, backupListShape } from "../../../src/api/backup_schemas.js";
+import { backupJobShape, backupListShape } from "../../../src/features/backup/schema.js";
 import { HEAL_MS, type TestCluster } from "./cluster.js";
 import { type BackedUpCluster, runJson } from "./restore_commit.js";
 import { waitForValue } from "./waiting.js";

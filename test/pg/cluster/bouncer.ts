@@ -2,6 +2,7 @@ import { type ChildProcess, execFileSync } from "node:child_process";
 import { join } from "node:path";
 import pg from "pg";
 import { onTestFinished } from "vitest";
+import { isPostgresReachable } from "../../../src/features/pooler/service/server_probe.js";
 import { freePorts } from "../../../src/local_cluster/free_ports.js";
 import {
   type BouncerOptions,
@@ -13,7 +14,6 @@ import {
 } from "../../../src/local_cluster/pgbouncer.js";
 import { HOST } from "../../../src/local_cluster/plan.js";
 import { chooseOsUser } from "../../../src/platform/os_user.js";
-import { isPostgresReachable } from "../../../src/pooler/server_probe.js";
 import { skipUnless } from "../../setup/skip.js";
 import type { TestCluster } from "./cluster.js";
 import { waitFor } from "./waiting.js";

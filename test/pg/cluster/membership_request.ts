@@ -1,4 +1,4 @@
-import { membershipShape } from "../../../src/api/ruleset_schemas.js";
+import { membershipShape } from "../../../src/features/membership/schema.js";
 import type { TestCluster } from "./cluster.js";
 import { quorate } from "./command.js";
 

@@ -1,6 +1,6 @@
 import { setTimeout as delay } from "node:timers/promises";
-import type { Change, Feed, FeedOptions, Row, Transaction } from "../../../src/feed/api.js";
-import { feed } from "../../../src/feed/index.js";
+import type { Change, Feed, FeedOptions, Row, Transaction } from "../../../src/features/feed/api.js";
+import { feed } from "../../../src/features/feed/index.js";
 import { HOST } from "../../../src/local_cluster/plan.js";
 import type { TestCluster } from "./cluster.js";
 import { waitFor } from "./waiting.js";

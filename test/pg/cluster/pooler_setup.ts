@@ -6,6 +6,10 @@ import { join } from "node:path";
 import type pg from "pg";
 import { onTestFinished } from "vitest";
 import type { ClusterConfig } from "../../../src/config/cluster_config.js";
+import { Agent, type AgentOptions } from "../../../src/features/pooler/agent.js";
+import { type CheckOptions, checkPgBouncer } from "../../../src/features/pooler/service/check.js";
+import { Console } from "../../../src/features/pooler/service/console.js";
+import { isPostgresReachable } from "../../../src/features/pooler/service/server_probe.js";
 import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../../../src/local_cluster/client.js";
 import { freePorts } from "../../../src/local_cluster/free_ports.js";
 import {
@@ -16,11 +20,7 @@ import {
   runBouncer,
 } from "../../../src/local_cluster/pgbouncer.js";
 import { HOST } from "../../../src/local_cluster/plan.js";
-import { Agent, type AgentOptions } from "../../../src/pooler/agent.js";
-import { type CheckOptions, checkPgBouncer } from "../../../src/pooler/check.js";
-import { Console } from "../../../src/pooler/console.js";
-import { isPostgresReachable } from "../../../src/pooler/server_probe.js";
-import { fakeSidecar } from "../../pooler/fake_sidecar.js";
+import { fakeSidecar } from "../../features/pooler/service/fake_sidecar.js";
 import { tempDir } from "../../temp_dir.js";
 import { testUser } from "../harness/instance.js";
 import { PGBOUNCER } from "./bouncer.js";

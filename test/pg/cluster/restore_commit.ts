@@ -3,7 +3,7 @@ import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeEach, expect } from "vitest";
 import { historyShape } from "../../../src/api/inspection_schemas.js";
-import { removePreviousShape, restoreCommitShape } from "../../../src/api/restore_commit_schemas.js";
+import { removePreviousShape, restoreCommitShape } from "../../../src/features/restore/schema/commit.js";
 import { dataNodes } from "../../../src/local_cluster/plan.js";
 import { addRepository, type RepositoryKind, type TestRepository } from "./backup_repository.js";
 import { type CustomizeNodes, HEAL_MS, TestCluster } from "./cluster.js";

@@ -1,7 +1,7 @@
 /** `quorate restore` and `quorate psql --restored` on a test cluster. */
 import { readdir } from "node:fs/promises";
 import { expect } from "vitest";
-import { restoreShape } from "../../../src/api/restore_schemas.js";
+import { restoreShape } from "../../../src/features/restore/schema.js";
 import type { TestCluster } from "./cluster.js";
 import { quorate } from "./command.js";
 

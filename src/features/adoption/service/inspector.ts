@@ -1,0 +1,255 @@
+/**
+ * Inspects a PostgreSQL server that is not recorded in the state file, without modifying it. The core uses the result
+ * to decide whether the server can be adopted.
+ */
+
+import { existsSync } from "node:fs";
+import { open } from "node:fs/promises";
+import { join } from "node:path";
+import type { AdoptionBlocker, UnmanagedPostgres, WalSample } from "../../../core/messages/unmanaged.js";
+import { type Lsn, parseLsn } from "../../../core/wal/lsn.js";
+import type { Position } from "../../../core/wal/position.js";
+import { errorMessage, hasCode } from "../../../platform/errors.js";
+import { type ControlData, readControlData } from "../../../postgres/data_directory/control_data.js";
+import { findPostmaster, readPostmasterPid } from "../../../postgres/data_directory/postmaster_pid.js";
+import { segmentName } from "../../../postgres/data_directory/segment_name.js";
+import { endOfRecordAt } from "../../../postgres/data_directory/wal_records.js";
+import { DATABASE_REFUSED, MAIN_DATABASE } from "../../../postgres/session/local_connector.js";
+import { oneRow } from "../../../postgres/session/runner.js";
+import type { Session } from "../../../postgres/session/session.js";
+import { ADOPTION_FACTS, type AdoptionFactsRow } from "../../../postgres/sql/adoption.js";
+import { findFileBlockers, highestTimeline } from "./file_blockers.js";
+import { validateFirstRecord } from "./first_record_validation.js";
+import { findServerBlockers } from "./server_blockers.js";
+import type { AdoptionOptions } from "./session.js";
+import { openUnmanagedSession } from "./session.js";
+import { hasQuorateSchema } from "./stopped_schema.js";
+import { compareWalSample, takeWalSample } from "./wal_sample.js";
+
+/** Between full inspections, only the position is read. */
+const FULL_INSPECTION_INTERVAL_MS = 5_000;
+
+/** The flushed end of WAL, on a primary or a standby. */
+const WAL_END = `
+  select (case when pg_is_in_recovery() then greatest(pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn())
+               else pg_current_wal_flush_lsn() end)::text as lsn`;
+
+export class UnmanagedInspector {
+  private session: Session | null = null;
+  private last: UnmanagedPostgres | null = null;
+  private lastFullInspectionMs = Number.NEGATIVE_INFINITY;
+  /** Whether the position is current. Compared with a stale position, every standby would appear to be ahead. */
+  private isExact = false;
+
+  constructor(private readonly options: AdoptionOptions) {}
+
+  /**
+   * @param validate whether a full inspection also validates a leader's first writes. That costs the primary a
+   * transaction, so it is done only after an operator has requested the adoption.
+   * @throws if the directory is not a readable PostgreSQL data directory.
+   */
+  async inspect(validate: boolean): Promise<UnmanagedPostgres> {
+    const { dataDir } = this.options.start;
+    // Take the samples before reading the position, so that no standby's sample can be ahead of it.
+    const samples = this.options.samples();
+    const running = (await findPostmaster(dataDir)) !== null;
+    const isFull =
+      performance.now() - this.lastFullInspectionMs >= FULL_INSPECTION_INTERVAL_MS || this.last?.running !== running;
+    const observed =
+      isFull || this.last === null ? await this.inspectAll(running, validate) : await this.refreshPosition(this.last);
+    if (isFull) this.lastFullInspectionMs = performance.now();
+    this.last = {
+      ...observed,
+      compared: observed.primary && this.isExact ? await this.compared(observed.position, samples) : [],
+    };
+    return this.last;
+  }
+
+  /** Runs a full inspection for an operator's request. A failed inspection blocks the adoption. */
+  async inspectForRequest(): Promise<UnmanagedPostgres> {
+    this.lastFullInspectionMs = Number.NEGATIVE_INFINITY;
+    try {
+      return await this.inspect(true);
+    } catch (error) {
+      if (this.last === null) throw error;
+      const reason = `could not inspect PostgreSQL: ${errorMessage(error)}`;
+      const blocker = { code: "no_look", reason, nextStep: "fix the error, then try again" };
+      return { ...this.last, objections: [...this.last.objections, blocker] };
+    }
+  }
+
+  async close(): Promise<void> {
+    const { session } = this;
+    this.session = null;
+    await session?.close().catch(() => undefined);
+  }
+
+  private async refreshPosition(last: UnmanagedPostgres): Promise<UnmanagedPostgres> {
+    if (!last.running) return last;
+    this.isExact = false;
+    if (this.session === null) return last;
+    try {
+      const { lsn } = await oneRow<{ lsn: string | null }>(this.session, WAL_END);
+      this.isExact = lsn !== null;
+      return lsn === null ? last : { ...last, position: { ...last.position, lsn: parseLsn(lsn) } };
+    } catch {
+      // The server stopped or terminated the session. Force a full inspection next time.
+      await this.close();
+      this.lastFullInspectionMs = Number.NEGATIVE_INFINITY;
+      return last;
+    }
+  }
+
+  private async inspectAll(running: boolean, validate: boolean): Promise<UnmanagedPostgres> {
+    const { start } = this.options;
+    const control = await readControlData(start.dataDir);
+    const observed = running
+      ? await this.inspectRunning(control, validate)
+      : await inspectStopped(start.dataDir, control);
+    const { position, replayed } = observed;
+    this.isExact = observed.isExact;
+    const wal = { dataDir: start.dataDir, segmentBytes: BigInt(control.walSegmentBytes) };
+    return {
+      systemIdentifier: String(control.systemIdentifier),
+      running,
+      primary: observed.primary,
+      position,
+      compared: [],
+      highestTimeline: await highestTimeline(start.dataDir),
+      sample: observed.primary ? null : await this.sample(wal, { ...position, lsn: replayed ?? position.lsn }),
+      objections: [...(await findFileBlockers(start, control)), ...observed.objections],
+    };
+  }
+
+  /** Reuses the previous sample while the WAL still ends in its last segment, which the primary also has. */
+  private async sample(wal: Parameters<typeof takeWalSample>[0], end: Position): Promise<WalSample | null> {
+    const before = this.last?.sample ?? null;
+    const segmentOf = (lsn: bigint) => (lsn - 1n) / wal.segmentBytes;
+    const isNear = before !== null && end.lsn >= before.to && segmentOf(end.lsn) === segmentOf(before.to);
+    return isNear && before.timeline === end.timeline ? before : takeWalSample(wal, end);
+  }
+
+  private async compared(
+    position: Position,
+    samples: ReturnType<AdoptionOptions["samples"]>,
+  ): Promise<UnmanagedPostgres["compared"]> {
+    const { start } = this.options;
+    const segmentBytes = BigInt((await readControlData(start.dataDir)).walSegmentBytes);
+    const before = this.last?.compared ?? [];
+    const compared = samples.map(async ({ node, sample }) => {
+      const known = before.find((c) => c.node === node && c.digest === sample.digest && c.result === "same");
+      if (known !== undefined) return known;
+      const result = await compareWalSample({ dataDir: start.dataDir, segmentBytes }, position, sample);
+      return { node, digest: sample.digest, result };
+    });
+    return Promise.all(compared);
+  }
+
+  private async inspectRunning(control: ControlData, validate: boolean): Promise<ServerState> {
+    const { start } = this.options;
+    const postmaster = await readPostmasterPid(start.dataDir);
+    try {
+      if (postmaster === null) throw new Error("the server is still starting");
+      this.session ??= await openUnmanagedSession(this.options, postmaster);
+      const facts = await oneRow<AdoptionFactsRow>(this.session, ADOPTION_FACTS, [start.hba.replicationUser]);
+      const timeline = facts.received_timeline === null ? controlTimeline(control) : BigInt(facts.received_timeline);
+      const objections = await findServerBlockers(this.options, this.session, facts, postmaster);
+      // Rulesets of an earlier cluster would distort the validation, and are already reported as a blocker.
+      const refused =
+        validate && !facts.in_recovery && !facts.has_rules ? await validateFirstRecord(this.options, postmaster) : null;
+      const lsn = facts.lsn === null ? control.checkpointLsn : parseLsn(facts.lsn);
+      const all = refused === null ? objections : [...objections, refused];
+      const replayed = facts.replayed === null ? null : parseLsn(facts.replayed);
+      const isExact = facts.lsn !== null;
+      return { primary: !facts.in_recovery, position: { timeline, lsn }, replayed, isExact, objections: all };
+    } catch (error) {
+      await this.close();
+      return {
+        ...(await inspectStopped(start.dataDir, control)),
+        isExact: false,
+        objections: [loginBlocker(error, `allow OS user ${start.user.name} to log in as ${start.hba.superuser}`)],
+      };
+    }
+  }
+}
+
+/** Describes why the sidecar cannot connect to a running server. */
+function loginBlocker(error: unknown, hint: string): AdoptionBlocker {
+  const code = "no_login";
+  const refused = error instanceof Error && hasCode(error.cause, ...DATABASE_REFUSED);
+  if (refused)
+    return {
+      code,
+      reason:
+        `could not connect to database ${MAIN_DATABASE}, where the sidecars keep their tables: ` +
+        `${errorMessage(error.cause)}`,
+      nextStep:
+        `run "create database ${MAIN_DATABASE}" or, if the database exists, "alter database ${MAIN_DATABASE} ` +
+        `allow_connections true"`,
+    };
+  const nextStep = `${hint} on the Unix socket (peer authentication), or set postgres.superuser.password_file`;
+  return { code, reason: `could not query PostgreSQL: ${errorMessage(error)}`, nextStep };
+}
+
+interface ServerState {
+  readonly primary: boolean;
+  readonly position: Position;
+  /** A standby's replay LSN. Null if it is unknown or replay is deliberately delayed. */
+  readonly replayed: Lsn | null;
+  readonly isExact: boolean;
+  readonly objections: readonly AdoptionBlocker[];
+}
+
+function controlTimeline({ checkpointTimeline, minRecoveryTimeline }: ControlData): bigint {
+  return checkpointTimeline > minRecoveryTimeline ? checkpointTimeline : minRecoveryTimeline;
+}
+
+/** Uses only pg_control, which is exact only after a clean shutdown. */
+async function inspectStopped(dataDir: string, control: ControlData): Promise<ServerState> {
+  const standby = existsSync(join(dataDir, "standby.signal")) || control.state === "shut down in recovery";
+  const timeline = controlTimeline(control);
+  const objections = uncleanShutdownBlockers(control);
+  const common = { replayed: null, isExact: objections.length === 0, objections };
+  if (standby) {
+    const lsn = control.minRecoveryLsn > control.checkpointLsn ? control.minRecoveryLsn : control.checkpointLsn;
+    return { ...common, primary: false, position: { timeline, lsn } };
+  }
+  const position = { timeline, lsn: await readWalEnd(dataDir, control) };
+  const isFormerNode = common.isExact && (await hasQuorateSchema(dataDir));
+  return { ...common, primary: true, position, objections: isFormerNode ? [OLD_SCHEMA] : objections };
+}
+
+/** An election would find the earlier cluster's rulesets, and wait for its members. */
+const OLD_SCHEMA: AdoptionBlocker = {
+  code: "has_rules",
+  reason: "the data contains schema quorate from an earlier cluster, as after pg_upgrade or a restore",
+  nextStep: 'if that cluster no longer exists, start PostgreSQL, run "drop schema quorate cascade", then try again',
+};
+
+function uncleanShutdownBlockers({ state }: ControlData): readonly AdoptionBlocker[] {
+  if (state === "shut down" || state === "shut down in recovery") return [];
+  const reason = `the server was not shut down cleanly (state "${state}")`;
+  return [
+    {
+      code: "not_clean",
+      reason,
+      nextStep: "start PostgreSQL with its current manager, then stop it cleanly or leave it running",
+    },
+  ];
+}
+
+/** After a clean shutdown, the last record is the shutdown checkpoint. */
+async function readWalEnd(dataDir: string, control: ControlData): Promise<bigint> {
+  const { checkpointLsn, checkpointTimeline: timeline, walSegmentBytes } = control;
+  const size = BigInt(walSegmentBytes);
+  const number = checkpointLsn / size;
+  const handle = await open(join(dataDir, "pg_wal", segmentName({ timeline, number }, size)), "r");
+  try {
+    const bytes = Buffer.alloc(walSegmentBytes);
+    await handle.read(bytes, 0, bytes.length, 0);
+    const slice = { bytes, start: number * size, segmentBytes: walSegmentBytes };
+    return endOfRecordAt(slice, checkpointLsn) ?? checkpointLsn;
+  } finally {
+    await handle.close();
+  }
+}

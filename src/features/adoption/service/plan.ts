@@ -1,0 +1,189 @@
+/** Reads from a PostgreSQL server what the Quorate configuration must preserve so that nothing changes for clients. */
+import pg from "pg";
+import { errorMessage, hasCode } from "../../../platform/errors.js";
+import { findPostmaster, readPostmasterPid } from "../../../postgres/data_directory/postmaster_pid.js";
+import { checkSetting, rejectionReason } from "../../../postgres/managed_settings.js";
+import { isRaised } from "../../../postgres/server/settings.js";
+import { passwordFileOf } from "../../../postgres/session/conninfo.js";
+import { setDatabaseFromUri } from "../../../postgres/session/database_of_uri.js";
+import { DATABASE_REFUSED, FALLBACK_DATABASE } from "../../../postgres/session/local_connector.js";
+import { foreignOptions } from "../../../postgres/session/startup_options.js";
+import { PLAN_FACTS, PLAN_SETTINGS, type PlanFactsRow, type PlanSettingRow } from "../../../postgres/sql/adoption.js";
+import { planLocalAccess } from "./plan_local_access.js";
+import { readStoppedServerConfig } from "./plan_stopped.js";
+
+export interface AdoptionPlan {
+  readonly version: string;
+  /** The cluster name used by PostgreSQL or its manager. It may not be valid in a Quorate configuration. */
+  readonly cluster: string;
+  /** The host that was connected to, or null if the server was inspected locally. */
+  readonly host: string | null;
+  readonly dataDir: string;
+  readonly port: number;
+  /** `dynamic` is Patroni's copy of its dynamic configuration, or null if Patroni does not manage the server. */
+  readonly patroni: { readonly dynamic: string | null; readonly standbys: PlanFactsRow["named_standbys"] };
+  readonly settings: Readonly<Record<string, string>>;
+  /** Parameters that cannot be preserved, each with the reason and a hint. */
+  readonly left: readonly { readonly name: string; readonly value: string; readonly why: string }[];
+  readonly hba: readonly string[];
+  readonly ident: readonly string[];
+  readonly socketDirs: readonly string[];
+  /** The addresses of the server's standbys. */
+  readonly standbys: readonly string[];
+  readonly notes: readonly string[];
+}
+
+const CONNECT_MS = 5_000;
+/** Parameters that appear elsewhere in the plan, or have no meaning once the sidecar starts PostgreSQL. */
+const OMITTED_PARAMETERS: ReadonlySet<string> = new Set([
+  ...["data_directory", "config_file", "hba_file", "external_pid_file", "port", "cluster_name"],
+  "dynamic_shared_memory_type",
+]);
+const LOG_PREFIX_REASON =
+  "the sidecar sets its own prefix in order to parse the server log; configure log analyzers for that prefix";
+
+/** While archive_mode is off, as after a restore, PostgreSQL shows archive_command as `(disabled)`. */
+const NO_ARCHIVE_REASON =
+  "WAL archiving is off; to enable it, set archive_command in postgres.settings, using a separate archive";
+
+/** A superuser's sessions may default to a role with fewer privileges. */
+const RESET_ROLE = `
+  select pg_catalog.set_config('role', 'none', false) from pg_catalog.pg_roles where rolname = session_user and rolsuper`;
+
+const TOO_LOW_REASON = "too low for the followers and the sidecar; the default is sufficient";
+
+/** @param target a data directory, a connection URI, or a connection string such as `host=db1 user=postgres`. */
+export async function readAdoptionPlan(target: string): Promise<AdoptionPlan> {
+  if (!isConnection(target) && (await findPostmaster(target)) === null) {
+    const { facts, rows, notes } = await readStoppedServerConfig(target);
+    const plan = buildAdoptionPlan(facts, rows);
+    return { ...plan, notes: [...notes, ...plan.notes] };
+  }
+  const passwordFile = isConnection(target) ? passwordFileOf(target) : null;
+  // `pg` accepts a password file only through this variable.
+  if (passwordFile !== null) process.env.PGPASSFILE = passwordFile;
+  const config = await clientConfigFor(target);
+  let client = clientFor(config);
+  try {
+    await client.connect().catch(async (error: unknown) => {
+      if (!hasCode(error, ...DATABASE_REFUSED)) throw error;
+      client = clientFor({ ...config, database: FALLBACK_DATABASE });
+      await client.connect();
+    });
+    await client.query(RESET_ROLE);
+    const [facts] = (await client.query<PlanFactsRow>(PLAN_FACTS)).rows;
+    const { rows } = await client.query<PlanSettingRow>(PLAN_SETTINGS);
+    if (facts === undefined) throw new Error("the query returned no row");
+    return { ...buildAdoptionPlan(facts, rows), host: client.host.startsWith("/") ? null : client.host };
+  } catch (cause) {
+    throw new Error(
+      `could not inspect ${isConnection(target) ? `${client.host}:${client.port}` : target}: ${describeFailure(cause)}`,
+      { cause },
+    );
+  } finally {
+    await client.end().catch(() => undefined);
+  }
+}
+
+function clientFor(config: pg.ClientConfig): pg.Client {
+  const client = new pg.Client({ options: foreignOptions(), ...config, connectionTimeoutMillis: CONNECT_MS });
+  if (config.connectionString !== undefined) setDatabaseFromUri(client, config.connectionString);
+  // Connection errors also fail the query, which reports them.
+  client.on("error", () => undefined);
+  return client;
+}
+
+export function buildAdoptionPlan(facts: PlanFactsRow, rows: readonly PlanSettingRow[]): AdoptionPlan {
+  const left: AdoptionPlan["left"][number][] = [];
+  const settings: Record<string, string> = {};
+  const { keepsIdentFile, notes: accessNotes, ...access } = planLocalAccess(facts);
+  for (const { name, value } of rows) {
+    if (OMITTED_PARAMETERS.has(name) || (name === "ident_file" && !keepsIdentFile)) continue;
+    if (name === "unix_socket_directories" && access.socketDirs.length > 0) continue;
+    const refusal = checkSetting(name.toLowerCase(), value, 0);
+    const why =
+      name === "log_line_prefix"
+        ? LOG_PREFIX_REASON
+        : name === "archive_command" && value === "(disabled)"
+          ? NO_ARCHIVE_REASON
+          : isRaised(name, value)
+            ? TOO_LOW_REASON
+            : refusal && rejectionReason(refusal);
+    if (why === undefined) settings[name.toLowerCase()] = value;
+    else left.push({ name, value, why });
+  }
+  if (facts.logical_slots.length > 0) settings.wal_level = "logical";
+  const notes = [
+    ...(settings.ident_file === undefined
+      ? []
+      : [`Copy ${settings.ident_file} to the same path on every host. It contains the user name maps.`]),
+    ...(facts.in_recovery
+      ? ["This server is a standby. Run the command against its primary, whose settings apply."]
+      : []),
+    ...accessNotes,
+    ...slotsNote(facts.standby_slots),
+    ...facts.idle_slots.map(
+      (slot) =>
+        `Replication slot ${slot} is inactive and will continue to retain WAL. Drop it if it is no longer needed.`,
+    ),
+  ];
+  const { version, data_directory: dataDir, port, standbys } = facts;
+  const cluster = rows.find(({ name }) => name === "cluster_name")?.value ?? "";
+  const patroni = { dynamic: facts.patroni_dynamic, standbys: facts.named_standbys };
+  return { version, cluster, patroni, host: null, dataDir, port, settings, left, standbys, notes, ...access };
+}
+
+/**
+ * The sidecar creates its own slot for each follower. The old slot is indistinguishable from a backup tool's, so it is
+ * not dropped automatically.
+ */
+function slotsNote(slots: readonly string[]): readonly string[] {
+  if (slots.length === 0) return [];
+  const drops = slots.map((slot) => `pg_drop_replication_slot('${slot}')`).join(", ");
+  return [
+    "The existing slots of the standbys will continue to retain WAL. After the adoption, run on the leader: select " +
+      `${drops};`,
+  ];
+}
+
+function describeFailure(cause: unknown): string {
+  const message = errorMessage(cause);
+  // The error of `pg` when the server requests a password and none is available.
+  if (/client password must be a string/.test(message))
+    return (
+      "the server requires a password. Hint: specify a password file (passfile=FILE, mode 600), or run this " +
+      "command as the PostgreSQL OS user (sudo -u postgres) and specify the data directory."
+    );
+  if (hasCode(cause, "ECONNREFUSED", "ENOENT"))
+    return `${message}. Hint: check the host and port, and that PostgreSQL is running.`;
+  return `${message}. Hint: run this command as the PostgreSQL OS user (sudo -u postgres), or connect as a superuser.`;
+}
+
+export function isConnection(target: string): boolean {
+  return /^(postgres(ql)?:\/\/|\w+=)/.test(target);
+}
+
+async function clientConfigFor(target: string): Promise<pg.ClientConfig> {
+  if (/^postgres(ql)?:\/\//.test(target)) return { connectionString: target };
+  if (/^\w+=/.test(target)) return parseConnectionString(target);
+  const running = await readPostmasterPid(target);
+  if (running?.socketDir == null || running.port === null)
+    throw new Error(`the server running in ${target} has no Unix socket. Hint: specify a connection string instead.`);
+  return { host: running.socketDir, port: running.port, user: "postgres", database: "postgres" };
+}
+
+/** https://www.postgresql.org/docs/current/libpq-connect.html#LIBPQ-CONNSTRING-KEYWORD-VALUE */
+function parseConnectionString(target: string): pg.ClientConfig {
+  const keywords = new Map(
+    [...target.matchAll(/(\w+)=('[^']*'|\S*)/g)].map(([, key = "", value = ""]) => [key, value]),
+  );
+  const get = (key: string) => keywords.get(key)?.replace(/^'(.*)'$/, "$1");
+  const [host, user, password, port] = [get("host"), get("user"), get("password"), get("port")];
+  return {
+    user: user ?? "postgres",
+    database: get("dbname") ?? "postgres",
+    ...(host === undefined ? {} : { host }),
+    ...(port === undefined ? {} : { port: Number(port) }),
+    ...(password === undefined ? {} : { password }),
+  };
+}

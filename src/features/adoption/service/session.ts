@@ -1,0 +1,40 @@
+import type { WalSample } from "../../../core/messages/unmanaged.js";
+import type { NodeId, Ruleset } from "../../../core/ruleset/ruleset.js";
+import type { PostmasterPid } from "../../../postgres/data_directory/postmaster_pid.js";
+import type { SafeStartOptions } from "../../../postgres/server/start_options.js";
+import { Session } from "../../../postgres/session/session.js";
+
+export interface AdoptionOptions {
+  readonly start: SafeStartOptions;
+  /** The superuser's password, if configured. An unmanaged server may require it. */
+  readonly password: string | null;
+  /** The replication role's password, if configured. In that case the role may already exist. */
+  readonly replicationPassword: string | null;
+  /** The initial ruleset that this node would bootstrap with. */
+  readonly initialRuleset: () => Ruleset;
+  /** The WAL samples reported by the other nodes. */
+  readonly samples: () => readonly { readonly node: NodeId; readonly sample: WalSample }[];
+}
+
+/** Opens a superuser session on an unmanaged server, through the socket listed in its postmaster.pid. */
+export function openUnmanagedSession(
+  { start, password }: Pick<AdoptionOptions, "start" | "password">,
+  { port, socketDir }: PostmasterPid,
+  database = "postgres",
+): Promise<Session> {
+  if (port === null || socketDir === null)
+    throw new Error(
+      "the server has no Unix socket. Hint: set unix_socket_directories so that the sidecar can connect.",
+    );
+  const { binaries, hba } = start;
+  return Session.open({
+    socketDir,
+    port,
+    major: binaries.major,
+    superuser: hba.superuser,
+    database,
+    applicationName: "quorate adopt",
+    synchronousCommit: "local",
+    ...(password === null ? {} : { password }),
+  });
+}

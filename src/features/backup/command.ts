@@ -1,0 +1,162 @@
+import { type Command, Option } from "commander";
+import { requireNode } from "../../admin/configuration/lookup.js";
+import { type Cluster, type Interrupts, writeLines } from "../../admin/context.js";
+import { CommandFailed, EXIT } from "../../admin/errors.js";
+import { requireClientTls } from "../../admin/sidecars/certificates.js";
+import { addCommonOptions, type CommonOptions, requireConfig } from "../../cli/arguments/options.js";
+import type { CliContext } from "../../cli/context.js";
+import { writeJson } from "../../cli/output/render.js";
+import {
+  awaitJob,
+  fetchStoredConfiguration,
+  listBackups,
+  recordVerdict,
+  type StartedJob,
+  startOnLeader,
+  startVerification,
+} from "./command/operations.js";
+import type { BackupJobJson, BackupJson } from "./schema.js";
+import { renderBackupList, renderJob, renderStoredConfiguration } from "./text.js";
+
+const EXIT_CODES = `
+
+Exit codes: 0 success, 1 failure or unknown outcome, 3 no sidecar responded, 4 refused, 130 interrupted.`;
+
+const NOW_HELP = `
+Examples:
+  quorate backup now
+  quorate backup now --type full --json
+
+The leader takes the backup, after any that is running, and then applies backup.retention. The backup is a full one if
+the repository has none to build on. It continues if this command is interrupted, and is aborted if the leader changes.`;
+
+const EXPIRE_HELP = `
+Examples:
+  quorate backup expire
+
+Frees space without taking a backup, also in a repository that is full. After lowering backup.retention.full, first run
+quorate reload --all. No backup expires while the newest full backup is damaged, or while a restore can be undone.`;
+
+const LIST_HELP = `
+Examples:
+  quorate backup list
+  quorate backup list --node n2                 also tests that n2 can read the repository`;
+
+const VERIFY_HELP = `
+Examples:
+  quorate backup verify
+  quorate backup verify --backup 20260301-020000F --on n3
+
+Restores the backup into a scratch directory next to the data directory, replays the WAL archive to its end, checks the
+result, and removes the directory. The node needs free disk space for a copy of the data. Verify the oldest backup to
+check the whole archive. The verification continues if this command is interrupted.`;
+
+const CONFIG_HELP = `
+Examples:
+  quorate backup config
+  quorate backup config --backup 20260301-020000F
+
+Prints the nodes, policy, parameters, and hba and ident lines that are stored with the backups, in the syntax of
+quorate.yaml and without secrets. It also works on nodes without data, which read restore_from if they have no backups
+of their own.`;
+
+const CERTIFICATE_HELP = "node whose certificate to use";
+
+export function registerBackup(interrupts: Interrupts) {
+  return (program: Command, context: CliContext): void => {
+    const group = program.command("backup").description("take, list, verify and expire base backups");
+    const type = new Option("--type <type>", "type of the backup")
+      .choices(["full", "differential", "incremental"])
+      .default("incremental");
+    const now = group.command("now").description("take a base backup").addOption(type);
+    now.option("--new-repository", "create the stanza again, if it has disappeared and its backups are lost for good");
+    addCommonOptions(now.addHelpText("after", NOW_HELP + EXIT_CODES), CERTIFICATE_HELP).action(async () => {
+      const options = now.opts<CommonOptions & { type: BackupJson["type"]; newRepository?: boolean }>();
+      const cluster = await openCluster(context, options);
+      const job = { kind: "backup", type: options.type, new_repository: options.newRepository } as const;
+      await follow({ context, options, cluster, interrupts }, await startOnLeader(context, cluster, job));
+    });
+
+    const expire = group.command("expire").description("apply backup.retention now, and remove incomplete backups");
+    addCommonOptions(expire.addHelpText("after", EXPIRE_HELP + EXIT_CODES), CERTIFICATE_HELP).action(async () => {
+      const options = expire.opts<CommonOptions>();
+      const cluster = await openCluster(context, options);
+      await follow(
+        { context, options, cluster, interrupts },
+        await startOnLeader(context, cluster, { kind: "expire" }),
+      );
+    });
+
+    const list = group.command("list").description("list the base backups and the recoverable time range");
+    list.addHelpText("after", LIST_HELP + EXIT_CODES);
+    addCommonOptions(list, "node that reads the repository (default: the leader)").action(async () => {
+      const options = list.opts<CommonOptions>();
+      const cluster = await openCluster(context, options);
+      const json = await listBackups(cluster, dataNode(context, cluster, options.node));
+      if (options.output === "json") writeJson(context.stdout, json);
+      else writeLines(context.stdout, renderBackupList(json));
+    });
+
+    const config = group
+      .command("config")
+      .description("print the configuration that is stored with the backups")
+      .option("--backup <label>", "backup whose configuration to print (default: the newest)");
+    addCommonOptions(config.addHelpText("after", CONFIG_HELP + EXIT_CODES), CERTIFICATE_HELP).action(async () => {
+      const options = config.opts<CommonOptions & { backup?: string }>();
+      const json = await fetchStoredConfiguration(await openCluster(context, options), options.backup ?? null);
+      if (options.output === "json") writeJson(context.stdout, json);
+      else writeLines(context.stdout, renderStoredConfiguration(json));
+    });
+
+    const verify = group
+      .command("verify")
+      .description("test a restore: restore a backup into a scratch directory, replay the WAL archive and check it")
+      .option("--backup <label>", "backup to verify (default: the newest)")
+      .option("--on <node>", "node on which to restore (default: the follower with the most free disk space)");
+    addCommonOptions(verify.addHelpText("after", VERIFY_HELP + EXIT_CODES), CERTIFICATE_HELP).action(async () => {
+      const options = verify.opts<CommonOptions & { backup?: string; on?: string }>();
+      const cluster = await openCluster(context, options);
+      const node = dataNode(context, cluster, options.on);
+      const started = await startVerification(context, cluster, node, options.backup ?? null);
+      await follow({ context, options, cluster, interrupts }, started);
+    });
+  };
+}
+
+async function openCluster(context: CliContext, options: CommonOptions): Promise<Cluster> {
+  const config = await requireConfig(context, { config: options.config, secrets: "skip" });
+  if (options.node !== undefined) requireNode(context, config, options.node);
+  return { config, tls: await requireClientTls(context, config, options.node) };
+}
+
+function dataNode(context: CliContext, { config }: Cluster, id: string | undefined) {
+  const node = id === undefined ? null : requireNode(context, config, id);
+  if (node?.witness !== true) return node;
+  const message = `${node.id} is a witness, which has no access to the repository. Hint: specify a data node.`;
+  throw new CommandFailed(EXIT.usage, "invalid_argument", message);
+}
+
+interface Invocation {
+  readonly context: CliContext;
+  readonly options: CommonOptions;
+  readonly cluster: Cluster;
+  readonly interrupts: Interrupts;
+}
+
+async function follow({ context, options, cluster, interrupts }: Invocation, started: StartedJob): Promise<void> {
+  const interrupted = new AbortController();
+  const interrupt = () => interrupted.abort();
+  interrupts.once("SIGINT", interrupt);
+  const job = await awaitJob(context, cluster, started, interrupted.signal).finally(() =>
+    interrupts.off("SIGINT", interrupt),
+  );
+  await recordVerdict(context, cluster, job, interrupted.signal);
+  const json: BackupJobJson = { schema: "quorate.backup_job/1", ok: job.state === "succeeded", ...job };
+  const text = renderJob(job);
+  if (options.output === "json") writeJson(context.stdout, json);
+  else if (text !== "") writeLines(context.stdout, text);
+  if (job.error !== null) throw new CommandFailed(EXIT.failed, job.error.code, job.error.message);
+  if (json.ok) return;
+  const message = `interrupted: the job continues on ${job.node}, and quorate status reports it if it fails`;
+  throw new CommandFailed(EXIT.interrupted, "interrupted", message);
+}

@@ -1,0 +1,134 @@
+/** `quorate backup now`, `expire`, `list` and `verify`. A sidecar runs the job, so the command may exit at any time. */
+
+import { randomUUID } from "node:crypto";
+import { type AdminContext, type Cluster, writeLines } from "../../../admin/context.js";
+import { CommandFailed, EXIT } from "../../../admin/errors.js";
+import { NO_RESPONSE } from "../../../admin/sidecars/json_request.js";
+import { requestOrigin } from "../../../admin/sidecars/requests.js";
+import { abortableSleep } from "../../../admin/sidecars/status_polling.js";
+import type { NodeConfig } from "../../../config/cluster_config.js";
+import { deadlineAfter } from "../../../platform/polling.js";
+import type { BackupJson, BackupListJson, JobJson } from "../schema.js";
+import { findCandidates, firstAccepting, sendBackupRequest } from "./requests.js";
+
+const POLL_MS = 500;
+/** How long the sidecar that runs the job may be unreachable. */
+const SILENCE_MS = 30_000;
+/** Progress is printed in steps of this many percent. */
+const PROGRESS_STEP = 5;
+const SUBJECTS = { backup: "backup", verify: "verification", verdict: "annotation", expire: "expiration" } as const;
+
+export interface StartedJob {
+  readonly node: NodeConfig;
+  readonly job: JobJson;
+}
+
+/** @param only the node to ask; by default the leader, whose history is the most current. */
+export async function listBackups(cluster: Cluster, only: NodeConfig | null): Promise<BackupListJson> {
+  const { leader, others } = only === null ? await findCandidates(cluster) : { leader: only, others: [] };
+  return firstAccepting(
+    leader === null ? others : [leader, ...others],
+    async (node) => (await sendBackupRequest(cluster, node, { kind: "list" }, "list")).list,
+  );
+}
+
+/** @param label null for the newest configuration. */
+export async function fetchStoredConfiguration(cluster: Cluster, label: string | null) {
+  const { leader, others } = await findCandidates(cluster);
+  const request = { kind: "configuration", label } as const;
+  return firstAccepting(
+    leader === null ? others : [leader, ...others],
+    async (node) => (await sendBackupRequest(cluster, node, request, "configuration")).stored,
+  );
+}
+
+type LeaderJob =
+  | { readonly kind: "backup"; readonly type: BackupJson["type"]; readonly new_repository?: boolean | undefined }
+  | { readonly kind: "verdict"; readonly label: string; readonly passed: boolean }
+  | { readonly kind: "expire" };
+
+export async function startOnLeader(context: AdminContext, cluster: Cluster, job: LeaderJob) {
+  const { leader } = await findCandidates(cluster);
+  if (leader === null)
+    throw new CommandFailed(
+      EXIT.refused,
+      "no_leader",
+      `could not start the ${SUBJECTS[job.kind]}: no established leader responded. Hint: run quorate status.`,
+    );
+  const request = { ...job, id: randomUUID(), cause: requestOrigin(context) };
+  return { node: leader, job: (await sendBackupRequest(cluster, leader, request, "job")).job };
+}
+
+/** @param only the node to restore on; by default a follower, which spares the primary's disk and CPU. */
+export async function startVerification(
+  context: AdminContext,
+  cluster: Cluster,
+  only: NodeConfig | null,
+  label: string | null,
+): Promise<StartedJob> {
+  const { leader, others } = only === null ? await findCandidates(cluster) : { leader: null, others: [only] };
+  const request = { kind: "verify", id: randomUUID(), label, cause: requestOrigin(context) } as const;
+  return firstAccepting(leader === null ? others : [...others, leader], async (node) => ({
+    node,
+    job: (await sendBackupRequest(cluster, node, request, "job")).job,
+  }));
+}
+
+/** Prints the progress, and returns the job when it has ended, or its last state when the signal aborts. */
+export async function awaitJob(
+  context: AdminContext,
+  cluster: Cluster,
+  started: StartedJob,
+  signal: AbortSignal,
+): Promise<JobJson> {
+  let { job } = started;
+  let printed = "";
+  let silence = deadlineAfter(SILENCE_MS);
+  while (job.state === "queued" || job.state === "running") {
+    const progress = formatProgress(job);
+    if (progress !== printed) writeLines(context.stderr, progress);
+    printed = progress;
+    await abortableSleep(POLL_MS, signal);
+    if (signal.aborted) break;
+    try {
+      ({ job } = await sendBackupRequest(cluster, started.node, { kind: "poll", id: job.id }, "job"));
+      silence = deadlineAfter(SILENCE_MS);
+    } catch (error) {
+      if (!(error instanceof CommandFailed)) throw error;
+      if (error.code === NO_RESPONSE && !silence.hasPassed()) continue;
+      const hint = job.kind === "backup" ? "run quorate backup list to see whether it completed" : "run it again";
+      const message = `the outcome of the ${SUBJECTS[job.kind]} is unknown: ${error.message}. Hint: ${hint}.`;
+      throw new CommandFailed(EXIT.failed, "outcome_unknown", message);
+    }
+  }
+  return job;
+}
+
+/**
+ * Lets the leader, which alone changes the repository, mark a backup that has failed its verification, or clear that
+ * mark. Damaged WAL after the backup's end is no evidence against it.
+ */
+export async function recordVerdict(
+  context: AdminContext,
+  cluster: Cluster,
+  job: JobJson,
+  signal: AbortSignal,
+): Promise<void> {
+  const { kind, backup, state, error, checks } = job;
+  if (kind !== "verify" || backup === null) return;
+  const passed = state === "succeeded";
+  const failed = error?.code === "backup_verification_failed" && checks.at(-1)?.name !== "wal_archive";
+  if (!failed && !(passed && backup.damaged === true)) return;
+  const failure = await startOnLeader(context, cluster, { kind: "verdict", label: backup.label, passed })
+    .then(async (started) => (await awaitJob(context, cluster, started, signal)).error)
+    .catch((cause: unknown) => (cause instanceof CommandFailed ? cause : Promise.reject(cause)));
+  if (failure !== null)
+    writeLines(
+      context.stderr,
+      `warning: could not record the result in the repository, which needs a leader of 0.3.0 or later: ${failure.message}`,
+    );
+}
+
+function formatProgress({ node, phase, percent }: JobJson): string {
+  return `${node}: ${phase}${percent === null ? "" : `, ${percent - (percent % PROGRESS_STEP)} %`}`;
+}

@@ -1,0 +1,74 @@
+/** Selects the sidecar for a request of `quorate backup`, and sends the request. */
+
+import type { Cluster } from "../../../admin/context.js";
+import { CommandFailed, EXIT } from "../../../admin/errors.js";
+import { sendJsonRequest } from "../../../admin/sidecars/json_request.js";
+import { fetchAllStatuses, mostCurrentStatus } from "../../../admin/sidecars/status_query.js";
+import type { StatusJson } from "../../../api/schemas.js";
+import type { NodeConfig } from "../../../config/cluster_config.js";
+import { SIDECAR_CALLS } from "../../../transport/admin_request_client.js";
+import { type BackupRequest, type BackupResponse, backupResponseShape } from "../schema.js";
+
+/** A listing waits for the repository. */
+const DEADLINE_MS = 90_000;
+
+export interface Candidates {
+  /** Null unless the leader is established and responds. */
+  readonly leader: NodeConfig | null;
+  /** The other data nodes that respond, the one with the most free disk space first. */
+  readonly others: readonly NodeConfig[];
+}
+
+/** @throws CommandFailed if no data node responds. */
+export async function findCandidates({ config, tls }: Cluster): Promise<Candidates> {
+  const responses = await fetchAllStatuses(config, tls);
+  const status = mostCurrentStatus(responses);
+  const responding = config.nodes.filter(
+    ({ id, witness }) => !witness && responses.some((response) => response.id === id && response.status !== null),
+  );
+  if (status === null || responding.length === 0) {
+    const reasons = responses.flatMap(({ id, reason }) => (reason === null ? [] : [`${id}: ${reason}`]));
+    throw new CommandFailed(EXIT.unreachable, "unreachable", `no data node responded: ${reasons.join("; ")}`);
+  }
+  const leader = responding.find(({ id }) => status.established && id === status.leader) ?? null;
+  const others = responding.filter((node) => node !== leader);
+  return { leader, others: others.sort((a, b) => freeBytes(status, b) - freeBytes(status, a)) };
+}
+
+function freeBytes({ nodes }: StatusJson, node: NodeConfig): number {
+  return nodes.find(({ id }) => id === node.id)?.free_bytes ?? 0;
+}
+
+/** @throws CommandFailed with the sidecar's code if it refuses, or with `NO_RESPONSE`. */
+export function sendBackupRequest<Kind extends "list" | "job" | "configuration" | "timelines">(
+  cluster: Cluster,
+  node: NodeConfig,
+  request: BackupRequest,
+  expected: Kind,
+): Promise<Extract<BackupResponse, { kind: Kind }>> {
+  const service = {
+    call: SIDECAR_CALLS.backup,
+    responseShape: backupResponseShape,
+    command: "quorate backup",
+    deadlineMs: DEADLINE_MS,
+  };
+  return sendJsonRequest<BackupResponse, Kind>(cluster, node, service, request, expected);
+}
+
+/** Sends the request to each node in turn, until one accepts it. @throws CommandFailed with every node's reason. */
+export async function firstAccepting<T>(
+  nodes: readonly NodeConfig[],
+  send: (node: NodeConfig) => Promise<T>,
+): Promise<T> {
+  const failures: CommandFailed[] = [];
+  for (const node of nodes) {
+    try {
+      return await send(node);
+    } catch (error) {
+      if (!(error instanceof CommandFailed)) throw error;
+      failures.push(error);
+    }
+  }
+  const [{ exitCode, code } = { exitCode: EXIT.unreachable, code: "unreachable" }] = failures;
+  throw new CommandFailed(exitCode, code, [...new Set(failures.map(({ message }) => message))].join("\n"));
+}

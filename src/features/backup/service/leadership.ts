@@ -1,0 +1,334 @@
+/** The backups of one leadership: creates the stanza, takes the due and the requested backups, and expires old ones. */
+
+import { setTimeout as sleep } from "node:timers/promises";
+import type { Blocked } from "../../../core/messages/nodes.js";
+import { whyKeep } from "../../../core/retention/rule.js";
+import type { Term } from "../../../core/wal/position.js";
+import { CodedError, errorMessage, hasCode } from "../../../platform/errors.js";
+import type { Gap } from "../../../repository/continuity.js";
+import { refuseIfReplaced } from "../../../repository/forks.js";
+import { type BackupType, type BaseBackup, type Repository, RepositoryError } from "../../../repository/repository.js";
+import { describeRepository } from "../../../repository/settings.js";
+import { VERDICT } from "../../../repository/verdicts.js";
+import type { Logger } from "../../../telemetry/log.js";
+import type { RecoveryAnnotations } from "../../restore/service/recovery/annotations.js";
+import {
+  ANNOTATION,
+  decideBackup,
+  feasibleType,
+  mayExpire,
+  retryDelayMs,
+  type Situation,
+  usable,
+  whyFullIsRequired,
+} from "../decide.js";
+import type { BackupRequest } from "../schema.js";
+import type { Catalog } from "./catalog.js";
+import { codeOf, Job } from "./job.js";
+import { isOtherSystem, type NodeView, ownBackups } from "./node_view.js";
+import { damageProblem } from "./problems.js";
+import { backupJson } from "./summary.js";
+
+/** A backup of the previous leader that was about to complete has appeared in the repository after this time. */
+export const SETTLE_MS = 10_000;
+const QUORUM_POLL_MS = 200;
+const QUEUE_MAX = 8;
+/** These outcomes are reported from the state that causes them, and a retry would not change them. */
+const NOT_RETRIED = ["backup_needs_restart", "backup_damaged", "backups_kept"];
+const NO_REPLACEMENT = {
+  code: "no_intact_backup",
+  reason: "the newest backup is damaged, lacks its WAL, or precedes a restore",
+  missing: [],
+  nextStep: "check quorate status, then run quorate backup now --type full",
+};
+
+/** `starting`: the leader has not set `archive_command` yet. `off`: `archive_mode` requires a restart. */
+export type Archiving = "on" | "starting" | "off";
+
+export interface LeadershipOptions {
+  readonly self: string;
+  readonly repository: Pick<
+    Repository,
+    "config" | "initialize" | "backup" | "annotate" | "expire" | "removeIncomplete"
+  >;
+  readonly recovery: Pick<RecoveryAnnotations, "current" | "isOutdated">;
+  readonly catalog: Catalog;
+  readonly gaps: () => readonly Gap[];
+  readonly view: () => NodeView | null;
+  readonly archiving: () => Promise<Archiving>;
+  /** PostgreSQL pauses for a minute after archiving has failed, as it does without a stanza. */
+  readonly wakeArchiver: () => Promise<unknown>;
+  readonly logger: Pick<Logger, "info" | "warn">;
+}
+
+type Request = Extract<BackupRequest, { kind: "backup" | "expire" | "verdict" }> & { readonly job: Job };
+
+export class BackupLeadership {
+  running: Job | null = null;
+  failure: { readonly count: number; readonly code: string; readonly message: string } | null = null;
+  needsRestart = false;
+  private readonly ended = new AbortController();
+  private readonly requests: Request[] = [];
+  private readonly beganMs = performance.now();
+  private notBeforeMs = 0;
+  private isPrepared = false;
+  private work: Promise<void> | null = null;
+
+  constructor(
+    readonly term: Term,
+    private readonly options: LeadershipOptions,
+  ) {}
+
+  /** A requested backup waits for a running one, but not for the delay after a failure. */
+  request(request: Request): void {
+    if (this.requests.length >= QUEUE_MAX)
+      throw new CodedError("backup_queue_full", `could not request a backup: ${QUEUE_MAX} others are already waiting.`);
+    this.requests.push(request);
+    this.tick();
+  }
+
+  /** Starts the next piece of work, unless one is running. */
+  tick(): void {
+    if (this.work !== null || this.ended.signal.aborted) return;
+    const request = this.requests.shift() ?? null;
+    if (request === null && !this.hasScheduledWork()) return;
+    this.work = this.attempt(request).finally(() => {
+      this.work = null;
+    });
+  }
+
+  /** Aborts the running backup. Resolves when the tool has exited. */
+  async end(why: string): Promise<void> {
+    const hint = "Hint: a scheduled backup is taken again automatically; repeat quorate backup now.";
+    const reason = new CodedError("backup_aborted", `backup aborted: ${why}. ${hint}`);
+    this.ended.abort(reason);
+    for (const { job } of this.requests.splice(0)) job.fail(reason, reason.code);
+    await this.work;
+  }
+
+  private hasScheduledWork(): boolean {
+    if (performance.now() < this.notBeforeMs || this.options.view() === null) return false;
+    return !this.isPrepared || this.dueBackup() !== null || this.outdatedBackup() !== null;
+  }
+
+  /** The newest backup, if it lacks the current configuration. After a restore, it keeps the original's. */
+  private outdatedBackup(): BaseBackup | null {
+    const newest = this.situation().backups.at(-1);
+    const isOutdated = newest !== undefined && this.options.recovery.isOutdated(newest);
+    return isOutdated && whyFullIsRequired(this.situation()) === null ? newest : null;
+  }
+
+  private async storeConfiguration(): Promise<void> {
+    const { repository, catalog, recovery, logger } = this.options;
+    const backup = this.outdatedBackup();
+    if (backup === null) return;
+    const { label } = backup;
+    await repository.annotate(label, await recovery.current(), this.ended.signal);
+    await catalog.refresh(this.ended.signal);
+    logger.info({ mark: "configuration_stored", label }, `stored the current configuration with backup ${label}`);
+  }
+
+  private async storeVerdict({ job, label, passed }: Extract<Request, { kind: "verdict" }>): Promise<void> {
+    const { repository, catalog } = this.options;
+    job.progress("recording the result in the repository");
+    await repository.annotate(label, { [VERDICT]: passed ? "passed" : "failed" }, this.ended.signal);
+    await catalog.refresh(this.ended.signal);
+    job.succeed();
+  }
+
+  private dueBackup() {
+    const due = decideBackup(this.situation());
+    return due?.reason === "schedule" && performance.now() - this.beganMs < SETTLE_MS ? null : due;
+  }
+
+  private view(): NodeView {
+    this.ended.signal.throwIfAborted();
+    const view = this.options.view();
+    if (view === null)
+      throw new CodedError("backup_aborted", `backup aborted: ${this.options.self} is not the leader.`);
+    return view;
+  }
+
+  private situation(): Situation {
+    const { catalog, repository } = this.options;
+    const view = this.view();
+    const backups = ownBackups(catalog.known?.contents ?? null, view);
+    return { ...view, backups, schedule: repository.config.schedule, gaps: this.options.gaps(), nowMs: Date.now() };
+  }
+
+  private async attempt(request: Request | null): Promise<void> {
+    const { self, logger } = this.options;
+    const { signal } = this.ended;
+    const startedMs = performance.now();
+    this.running = request?.job ?? null;
+    try {
+      this.running?.progress("reading the repository");
+      await this.prepare(request?.kind === "backup" && request.new_repository === true);
+      if (request?.kind === "expire") return await this.expireNow(request.job);
+      if (request?.kind === "verdict") return await this.storeVerdict(request);
+      // The cached contents may have lacked a backup, so the decision is made again.
+      const due = this.dueBackup();
+      if (request !== null) await this.take(request.job, feasibleType(request.type, this.situation()), request.cause);
+      else if (due !== null && (await this.isArchiving())) {
+        this.running = new Job(`scheduled-${Date.now()}`, "backup", self);
+        await this.take(this.running, due.type, due.reason, due.slotMs);
+      } else await this.storeConfiguration();
+      this.failure = null;
+      this.running?.succeed();
+    } catch (cause) {
+      const error = signal.aborted ? signal.reason : cause;
+      const [code, message] = [codeOf(error, "backup_failed"), errorMessage(error)];
+      this.running?.fail(error, code);
+      if (signal.aborted && this.running !== null) logger.warn({ mark: "backup_aborted" }, message);
+      if (signal.aborted || NOT_RETRIED.includes(code)) return;
+      this.failure = { count: (this.failure?.count ?? 0) + 1, code, message };
+      this.notBeforeMs = performance.now() + retryDelayMs(this.failure.count, performance.now() - startedMs);
+      logger.warn({ mark: "backup_failed", code, failures: this.failure.count }, message);
+    } finally {
+      this.running = null;
+    }
+  }
+
+  /** Leaves the catalog current, and the stanza existing and this cluster's. */
+  private async prepare(mayRecreate: boolean): Promise<void> {
+    const { repository, catalog, logger } = this.options;
+    const { signal } = this.ended;
+    const name = describeRepository(repository.config);
+    this.isPrepared = false;
+    let contents = await catalog.refresh(signal).catch((error: unknown) => {
+      if (mayRecreate && hasCode(error, "backup_repository_missing")) return null;
+      throw error;
+    });
+    if (contents === null) {
+      await repository.initialize(signal);
+      contents = await catalog.refresh(signal);
+      if (contents === null)
+        throw new RepositoryError("backup_tool_failed", `could not find ${name} after creating it.`);
+      logger.info({ mark: "backup_repository_created" }, `created ${name}`);
+      await this.options.wakeArchiver();
+    }
+    const view = this.view();
+    if (isOtherSystem(contents, view))
+      throw new RepositoryError(
+        "backup_repository_mismatch",
+        `could not use ${name}: it belongs to the system identifier ${contents.systemIdentifier}, and this cluster ` +
+          `has ${view.systemIdentifier}.`,
+      );
+    this.requireNotReplaced();
+    this.isPrepared = true;
+  }
+
+  private requireNotReplaced(): void {
+    refuseIfReplaced(this.situation().backups, this.view().members ?? []);
+  }
+
+  private async isArchiving(): Promise<boolean> {
+    const archiving = await this.options.archiving();
+    this.needsRestart = archiving === "off";
+    if (archiving !== "on") this.notBeforeMs = performance.now() + (this.needsRestart ? 15_000 : 1_000);
+    return archiving === "on";
+  }
+
+  private async take(job: Job, type: BackupType, cause: string, slotMs: number | null = null): Promise<void> {
+    const { self, repository, catalog, recovery, logger } = this.options;
+    const { signal } = this.ended;
+    while (!(await this.isArchiving())) {
+      if (this.needsRestart)
+        throw new CodedError(
+          "backup_needs_restart",
+          "could not take a backup: archive_mode is off until PostgreSQL restarts. Hint: run quorate restart --all --pending.",
+        );
+      await sleep(QUORUM_POLL_MS, undefined, { signal });
+    }
+    const slot = slotMs === null ? null : new Date(slotMs).toISOString();
+    const annotations: Record<string, string> = {
+      ...(await recovery.current()),
+      [ANNOTATION.node]: self,
+      [ANNOTATION.term]: String(this.term),
+    };
+    if (slot !== null) annotations[ANNOTATION.slot] = slot;
+    logger.info({ mark: "backup_started", type, cause, slot }, `started a backup of type ${type}`);
+    const onProgress = (fraction: number | null) => job.progress(`${type} backup in progress`, fraction);
+    onProgress(null);
+    // The existing backups may be the only copy of a history that a restore has just abandoned, perhaps by mistake.
+    const startsHistory = this.situation().backups.length > 0 && whyFullIsRequired(this.situation()) !== null;
+    const onWarning = (text: string) => logger.warn({ mark: "backup_warning" }, text);
+    const backup = await repository
+      .backup({ type, annotations, signal, onProgress, onWarning })
+      .catch(async (error) => {
+        // Its files may have filled the repository, which stops archiving too.
+        if (!signal.aborted)
+          await this.removeIncomplete(job).catch((err: unknown) =>
+            logger.warn({ err }, "could not remove the failed backup"),
+          );
+        throw error;
+      });
+    await this.awaitQuorum(job, backup);
+    job.backup = backupJson(backup, true);
+    const { label } = backup;
+    if (backup.isDamaged !== true)
+      logger.info({ mark: "backup_completed", label, type: backup.type }, `completed backup ${label}`);
+    await catalog.refresh(signal);
+    this.requireNotReplaced();
+    if (backup.isDamaged === true) {
+      const { code, text, next } = damageProblem(backup);
+      logger.warn({ mark: "backup_damaged", label }, text);
+      throw new CodedError(code, `${text}. The log of ${self} names the files. Hint: ${next}.`);
+    }
+    const kept = startsHistory ? null : await this.expire(job);
+    if (kept !== null) logger.warn({ mark: "backups_kept", code: kept.code, nodes: kept.missing }, describeKept(kept));
+  }
+
+  /** A replaced leader could take the running backup of the other side for an incomplete one. */
+  private async removeIncomplete(job: Job): Promise<void> {
+    job.progress("removing incomplete backups");
+    await this.options.catalog.refresh(this.ended.signal);
+    this.requireNotReplaced();
+    await this.options.repository.removeIncomplete?.(this.ended.signal);
+  }
+
+  private async expireNow(job: Job): Promise<void> {
+    await this.removeIncomplete(job);
+    const [newest] = usable(this.situation());
+    if (newest !== undefined) await this.awaitQuorum(job, newest);
+    const kept = await this.expire(job);
+    if (kept !== null) throw new CodedError("backups_kept", describeKept(kept));
+    if (this.failure?.code === "backup_expire_failed") this.failure = null;
+    // There may be space for the WAL and for a failed backup now.
+    this.notBeforeMs = 0;
+    await this.options.wakeArchiver();
+    job.succeed();
+  }
+
+  /** Until a quorum has its last record, a failover can make the backup useless, so no other may be removed for it. */
+  private async awaitQuorum(job: Job, { stop }: BaseBackup): Promise<void> {
+    while ((this.view().quorumLsn ?? 0n) < stop.lsn) {
+      job.progress("waiting for a quorum to flush the end of the backup");
+      await sleep(QUORUM_POLL_MS, undefined, { signal: this.ended.signal });
+    }
+  }
+
+  /** Applies the retention, or returns why every backup must be kept. */
+  private async expire(job: Job): Promise<Blocked | null> {
+    const { repository, catalog, logger } = this.options;
+    const [before, { expiry }] = [this.situation(), this.view()];
+    const isReplaceable = expiry !== undefined && mayExpire(before) && whyFullIsRequired(before) === null;
+    const refusal = isReplaceable ? whyKeep(expiry) : NO_REPLACEMENT;
+    if (refusal !== null) return refusal;
+    job.progress("removing expired backups");
+    await repository.expire(this.ended.signal).catch((cause: unknown) => {
+      const completed = job.backup === null ? "" : `backup ${job.backup.label} completed, but `;
+      const message = `${completed}expired backups could not be removed: ${errorMessage(cause)}`;
+      throw new CodedError("backup_expire_failed", message, { cause });
+    });
+    const left = new Set((await catalog.refresh(this.ended.signal))?.backups.map(({ label }) => label));
+    const labels = before.backups.map(({ label }) => label).filter((label) => !left.has(label));
+    if (labels.length > 0) logger.info({ mark: "backups_expired", labels }, `expired ${labels.join(", ")}`);
+    job.expired = labels;
+    return null;
+  }
+}
+
+function describeKept({ reason, nextStep }: Blocked): string {
+  return `no backup was expired: ${reason}. Hint: ${nextStep}.`;
+}

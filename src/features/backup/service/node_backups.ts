@@ -1,0 +1,183 @@
+/** The backups of a data node: polls the repository, takes backups while it leads, and serves `quorate backup`. */
+
+import type { Problem } from "../../../core/messages/postgres_facts.js";
+import type { Term } from "../../../core/wal/position.js";
+import { CodedError, errorMessage } from "../../../platform/errors.js";
+import { severalRepositories } from "../../../repository/pgbackrest/setup.js";
+import type { Logger } from "../../../telemetry/log.js";
+import { damagedBackup, openGap } from "../decide.js";
+import type { BackupRequest, BackupResponse, BackupStatusJson } from "../schema.js";
+import type { Catalog } from "./catalog.js";
+import { codeOf, Job } from "./job.js";
+import { BackupLeadership, type LeadershipOptions } from "./leadership.js";
+import { type MonitorOptions, RepositoryMonitor } from "./monitor.js";
+import { damageProblem, failureProblem, gapProblem, NEEDS_RESTART, overdueProblem } from "./problems.js";
+import { type TestRestore, Verifier } from "./verifier.js";
+
+const TICK_MS = 1_000;
+export const POLL_MS = 60_000;
+/** The interval while the repository has no usable backup or cannot be read. */
+export const RETRY_POLL_MS = 10_000;
+/** The number of jobs whose outcome a client can still fetch. It exceeds the number that can be unfinished. */
+const JOBS_KEPT = 32;
+
+export interface NodeBackupsOptions extends Omit<LeadershipOptions, "catalog" | "gaps" | "repository">, MonitorOptions {
+  readonly repository: LeadershipOptions["repository"] & MonitorOptions["repository"];
+  /** The term in which this node is the established leader. */
+  readonly ledTerm: () => Term | null;
+  readonly restore: TestRestore;
+  readonly reportProblems: (problems: readonly Problem[]) => void;
+  readonly logger: Pick<Logger, "info" | "warn">;
+}
+
+export class NodeBackups {
+  private readonly monitor: RepositoryMonitor;
+  private readonly verifier: Verifier;
+  private readonly jobs = new Map<string, Job>();
+  private readonly closed = new AbortController();
+  private leadership: BackupLeadership | null = null;
+  /** Resolves when the tools of all earlier leaderships have exited. */
+  private ending: Promise<unknown> = Promise.resolve();
+  private polling: Promise<void> | null = null;
+  private polledMs = Number.NEGATIVE_INFINITY;
+  private polledEpoch = "";
+  /** Each cause is logged once. */
+  private pollFailure: string | null = null;
+  private timer: NodeJS.Timeout | undefined;
+
+  constructor(private readonly options: NodeBackupsOptions) {
+    this.monitor = new RepositoryMonitor(options);
+    this.verifier = new Verifier({ ...options, monitor: this.monitor });
+  }
+
+  get catalog(): Catalog {
+    return this.monitor.catalog;
+  }
+
+  start(): void {
+    this.verifier.cleanUp();
+    this.timer = setInterval(() => this.tick(), TICK_MS).unref();
+  }
+
+  /** Aborts the backup as soon as this node stops leading. Called after every step of the core, so it must be cheap. */
+  afterStep(): void {
+    if (this.leadership !== null && this.leadership.term !== this.options.ledTerm())
+      this.endLeadership(`${this.options.self} is no longer the leader`);
+  }
+
+  /** Resolves when all tools have exited. */
+  async close(): Promise<void> {
+    const why = `the sidecar of ${this.options.self} was stopped or reloaded`;
+    clearInterval(this.timer);
+    this.closed.abort(new CodedError("sidecar_stopping", why));
+    this.endLeadership(why);
+    await Promise.all([this.ending, this.polling, this.verifier.close(why)]);
+  }
+
+  status(): BackupStatusJson {
+    const running = this.leadership?.running;
+    return {
+      ...this.monitor.status(),
+      failing: this.leadership?.failure != null || this.defects().length > 0,
+      verification_failed: this.verifier.problem() !== null,
+      running: running?.kind === "backup" ? running.json() : null,
+    };
+  }
+
+  async handle(request: Exclude<BackupRequest, { kind: "configuration" | "timelines" }>): Promise<BackupResponse> {
+    try {
+      this.closed.signal.throwIfAborted();
+      if (request.kind !== "list") return { kind: "job", job: (await this.jobFor(request)).json() };
+      await this.monitor.poll(this.closed.signal);
+      return { kind: "list", list: this.monitor.list() };
+    } catch (error) {
+      const message = `${this.options.self}: ${errorMessage(error)}`;
+      return { kind: "refused", code: codeOf(error, "backup_request_failed"), message };
+    }
+  }
+
+  private async jobFor(
+    request: Exclude<BackupRequest, { kind: "list" | "configuration" | "timelines" }>,
+  ): Promise<Job> {
+    const known = this.jobs.get(request.id);
+    if (known !== undefined) return known;
+    if (request.kind === "poll") throw new CodedError("job_unknown", "the sidecar was restarted or reloaded");
+    const job = new Job(request.id, request.kind === "verdict" ? "verify" : request.kind, this.options.self);
+    if (request.kind === "verify") await this.verifier.start(job, request.label, request.cause);
+    else {
+      this.updateLeadership();
+      if (this.leadership === null)
+        throw new CodedError("no_leader", "could not start the job: the leader has changed. Hint: try again.");
+      this.leadership.request({ ...request, job, cause: `requested by ${request.cause}` });
+    }
+    this.jobs.set(job.id, job);
+    const oldest = [...this.jobs.values()].find(({ hasEnded }) => hasEnded);
+    if (this.jobs.size > JOBS_KEPT && oldest !== undefined) this.jobs.delete(oldest.id);
+    return job;
+  }
+
+  private tick(): void {
+    const { monitor } = this;
+    monitor.tick();
+    this.updateLeadership();
+    this.leadership?.tick();
+    const intervalMs = monitor.epoch !== this.polledEpoch ? 0 : monitor.isSettled ? POLL_MS : RETRY_POLL_MS;
+    if (this.polling === null && performance.now() - this.polledMs >= intervalMs) this.polling = this.poll();
+    this.options.reportProblems(this.problems());
+  }
+
+  private async poll(): Promise<void> {
+    this.polledEpoch = this.monitor.epoch;
+    // The monitor keeps the error for `problems`.
+    this.pollFailure = await this.monitor.poll(this.closed.signal).then(
+      () => null,
+      (error: unknown) => {
+        const code = codeOf(error, "backup_tool_failed");
+        if (code !== this.pollFailure && !this.closed.signal.aborted)
+          this.options.logger.warn({ code }, `could not use the backup repository: ${errorMessage(error)}`);
+        return code;
+      },
+    );
+    this.polledMs = performance.now();
+    this.polling = null;
+  }
+
+  private updateLeadership(): void {
+    this.afterStep();
+    const term = this.options.ledTerm();
+    if (term !== null)
+      this.leadership ??= new BackupLeadership(term, {
+        ...this.options,
+        catalog: this.monitor.catalog,
+        gaps: () => this.monitor.gaps,
+      });
+  }
+
+  private endLeadership(why: string): void {
+    this.ending = Promise.all([this.ending, this.leadership?.end(why)]).then(() => undefined);
+    this.leadership = null;
+  }
+
+  /** Why the newest backup does not protect the current data. Empty on a follower. */
+  private defects(): Problem[] {
+    const situation = this.leadership === null ? null : this.monitor.situation();
+    if (situation === null) return [];
+    const [damaged, gap] = [damagedBackup(situation), openGap(situation)];
+    return [...(damaged ? [damageProblem(damaged)] : []), ...(gap ? [gapProblem(gap)] : [])];
+  }
+
+  /** Only the leader reports a missing backup, because every node would report the same. */
+  private problems(): Problem[] {
+    const { leadership, monitor } = this;
+    const problems = monitor.problems();
+    if (leadership?.failure != null && problems.length === 0) problems.push(failureProblem(leadership.failure));
+    if (leadership?.needsRestart === true) problems.push(NEEDS_RESTART);
+    else if (leadership !== null && monitor.overdue !== null)
+      problems.push(overdueProblem(monitor.overdue.due, monitor.overdue.graceMs, leadership.running !== null));
+    const others = this.catalog.known?.contents?.otherRepositories ?? [];
+    if (leadership !== null && others.length > 0) problems.push(failureProblem(severalRepositories(others)));
+    problems.push(...this.defects());
+    const verification = this.verifier.problem();
+    return verification === null ? problems : [...problems, verification];
+  }
+}

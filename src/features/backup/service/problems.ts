@@ -1,0 +1,96 @@
+/** What `quorate status` reports about backups. */
+
+import type { Problem } from "../../../core/messages/postgres_facts.js";
+import { formatDuration } from "../../../platform/format.js";
+import type { Gap } from "../../../repository/continuity.js";
+import type { BaseBackup } from "../../../repository/repository.js";
+import type { DueBackup } from "../decide.js";
+import { isoTime } from "./summary.js";
+
+/** A hint that is part of the message takes precedence. */
+function problem(code: string, message: string, next: string): Problem {
+  const [text = message, hint = next] = message.split(" Hint: ");
+  return { code, text: text.replace(/\.$/, ""), next: hint.replace(/\.$/, "") };
+}
+
+interface Failure {
+  readonly code: string;
+  readonly message: string;
+}
+
+export function unreachableProblem({ code, message }: Failure): Problem {
+  if (["repository_not_owned", "backup_repository_missing", "backup_setup_unsupported"].includes(code))
+    return failureProblem({ code, message });
+  const next = "check that this node can reach the repository, as it must after a failover and for a restore";
+  return problem("backup_repository_unreachable", `could not read the backup repository: ${message}`, next);
+}
+
+export function failureProblem({ code, message }: Failure): Problem {
+  switch (code) {
+    case "backup_repository_mismatch":
+    case "repository_not_owned":
+    case "backup_repository_missing":
+    case "backup_setup_unsupported":
+    case "archive_forked":
+      return problem(code, message, "set backup.stanza to an unused name; the existing backups are left unchanged");
+    case "backup_expire_failed":
+      return problem(code, message, "check that the repository permits deletion; the next backup tries again");
+    default:
+      return problem(
+        "backup_failed",
+        `the last backup failed: ${message}`,
+        "fix the cause, then run quorate backup now; a scheduled backup is retried automatically",
+      );
+  }
+}
+
+export const NEEDS_RESTART: Problem = {
+  code: "backup_needs_restart",
+  text: "no backup can be taken, because archive_mode is off until PostgreSQL restarts",
+  next: "run quorate restart --all --pending",
+};
+
+export function overdueProblem(due: DueBackup, graceMs: number, isRunning: boolean): Problem {
+  const text =
+    due.sinceMs === null
+      ? `the current history has needed a backup for more than ${formatDuration(graceMs)}`
+      : `the backup scheduled for ${isoTime(due.sinceMs)} has not completed`;
+  const next = isRunning
+    ? "a backup is running; if its progress has stopped, check the repository"
+    : "run quorate backup now to see why it fails";
+  return { code: "backup_overdue", text, next };
+}
+
+export function verificationProblem(message: string): Problem {
+  return problem("backup_verification_failed", message, "run quorate backup now --type full, and verify that backup");
+}
+
+export function notSharedProblem(label: string): Problem {
+  return {
+    code: "backup_repository_not_shared",
+    text: `this node's repository lacks the leader's backup ${label}, so a failover would split the WAL archive`,
+    next: "give all data nodes the same repository, on shared storage or S3",
+  };
+}
+
+export function damageProblem({ label, failedVerification }: BaseBackup): Problem {
+  if (failedVerification)
+    return problem(
+      "backup_damaged",
+      `backup ${label} counts as damaged after a failed verification. No backup expires meanwhile`,
+      "run quorate backup now --type full, and verify that backup",
+    );
+  return {
+    code: "backup_damaged",
+    text: `backup ${label} is damaged: the node that took it has pages with invalid checksums. No backup expires meanwhile`,
+    next: "switch over to an intact node, which takes a full backup, then run quorate reinit on the former leader",
+  };
+}
+
+export function gapProblem({ firstSegment, lastSegment }: Gap): Problem {
+  return {
+    code: "archive_gap",
+    text: `the WAL archive has a gap from ${firstSegment} to ${lastSegment}, so later commits cannot be recovered`,
+    next: "wait for the backup that the leader takes automatically; quorate backup list shows the recoverable ranges",
+  };
+}

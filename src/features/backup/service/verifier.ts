@@ -1,0 +1,148 @@
+/** Runs one verification at a time on this node, and keeps a failure for `quorate status`. */
+
+import type { Problem } from "../../../core/messages/postgres_facts.js";
+import type { History } from "../../../core/wal/history.js";
+import { CodedError, errorMessage } from "../../../platform/errors.js";
+import { withTimeout } from "../../../platform/polling.js";
+import type { BaseBackup } from "../../../repository/repository.js";
+import type { Logger } from "../../../telemetry/log.js";
+import { usable } from "../decide.js";
+import { codeOf, type Job } from "./job.js";
+import type { RepositoryMonitor } from "./monitor.js";
+import { verificationProblem } from "./problems.js";
+import { backupJson } from "./summary.js";
+
+/** Removing the scratch directory takes longer with more data, so a stopping sidecar leaves the rest to the next. */
+const CLOSE_MS = 15_000;
+
+export interface Verification {
+  readonly job: Job;
+  readonly backup: BaseBackup;
+  readonly history: History;
+  readonly systemIdentifier: string;
+  readonly signal: AbortSignal;
+}
+
+export interface TestRestore {
+  /** Rejects if the node lacks the disk space. */
+  checkSpace(backup: BaseBackup): Promise<void>;
+  /** Adds its checks to the job, and rejects if one has failed. */
+  run(verification: Verification): Promise<void>;
+  /** Stops the server and removes the files of any test restore, also one of an earlier sidecar. */
+  remove(): Promise<void>;
+}
+
+export interface VerifierOptions {
+  readonly monitor: Pick<RepositoryMonitor, "poll" | "situation">;
+  readonly restore: TestRestore;
+  readonly logger: Pick<Logger, "info" | "warn">;
+}
+
+export class Verifier {
+  private readonly closed = new AbortController();
+  private isBusy = false;
+  private work: Promise<void> = Promise.resolve();
+  private failure: { readonly label: string; readonly message: string; readonly atMs: number } | null = null;
+
+  constructor(private readonly options: VerifierOptions) {}
+
+  /** Removes what a crash has left. */
+  cleanUp(): void {
+    this.work = this.remove();
+  }
+
+  /** Resolves when the job has started, and rejects if it cannot start. @param label null for the newest backup. */
+  async start(job: Job, label: string | null, cause: string): Promise<void> {
+    const { monitor, restore, logger } = this.options;
+    if (this.isBusy) throw new CodedError("verification_running", "another verification is running on this node");
+    this.isBusy = true;
+    try {
+      await Promise.all([monitor.poll(this.closed.signal), this.work]);
+      const chosen = this.choose(label);
+      const { backup } = chosen;
+      await restore.checkSpace(backup);
+      job.backup = backupJson(backup, true);
+      logger.info({ mark: "verification_started", label: backup.label, cause }, `verifying backup ${backup.label}`);
+      this.work = this.run({ ...chosen, job, signal: this.closed.signal });
+    } catch (error) {
+      this.isBusy = false;
+      throw error;
+    }
+  }
+
+  async close(why: string): Promise<void> {
+    this.closed.abort(new CodedError("verification_aborted", `verification aborted: ${why}`));
+    await withTimeout(this.work, CLOSE_MS, () => undefined);
+  }
+
+  /** A failure matters until the backup has expired, or a newer full backup makes recovery independent of it. */
+  problem(): Problem | null {
+    const { failure } = this;
+    if (failure === null) return null;
+    const situation = this.options.monitor.situation();
+    const backups = situation === null ? [] : usable(situation);
+    const isRetained = backups.some(({ label }) => label === failure.label);
+    const isReplaced = backups.some(({ type, stoppedAtMs }) => type === "full" && stoppedAtMs > failure.atMs);
+    return isRetained && !isReplaced ? verificationProblem(failure.message) : null;
+  }
+
+  private choose(label: string | null): Omit<Verification, "job" | "signal"> {
+    const situation = this.options.monitor.situation();
+    if (situation === null)
+      throw new CodedError("no_leader", "could not determine the current history: this node follows no leader");
+    const backup = usable(situation).find((each) => label === null || each.label === label);
+    if (backup !== undefined)
+      return { backup, history: situation.history, systemIdentifier: situation.systemIdentifier };
+    if (label === null)
+      throw new CodedError("no_backup", "the current history has no backup. Hint: run quorate backup now.");
+    const hint = "Hint: run quorate backup list.";
+    throw situation.backups.some((each) => each.label === label)
+      ? new CodedError("backup_not_in_history", `backup ${label} is not part of the current history. ${hint}`)
+      : new CodedError("backup_not_found", `the repository has no backup ${label}. ${hint}`);
+  }
+
+  private async run(verification: Verification): Promise<void> {
+    const { job, backup } = verification;
+    const { restore, logger } = this.options;
+    const { label } = backup;
+    const error = await restore.run(verification).then(
+      () => null,
+      (cause: unknown) => this.classify(job, label, cause),
+    );
+    job.progress("removing the scratch directory");
+    await this.remove();
+    this.isBusy = false;
+    if (error !== null) {
+      logger.warn({ mark: "verification_failed", label, code: error.code }, error.message);
+      return job.fail(error, error.code);
+    }
+    if (this.failure?.label === label) this.failure = null;
+    logger.info({ mark: "verification_passed", label }, `backup ${label} passed all checks`);
+    job.succeed();
+  }
+
+  /** Only a failed check is evidence against the backup. */
+  private async classify(job: Job, label: string, cause: unknown): Promise<CodedError> {
+    const { monitor } = this.options;
+    const { signal } = this.closed;
+    const isReadable = await monitor.poll(signal).then(
+      () => true,
+      () => false,
+    );
+    if (signal.aborted) return signal.reason;
+    if (monitor.situation()?.backups.some((each) => each.label === label) === false)
+      return new CodedError("backup_expired", `backup ${label} expired during the verification. Hint: run it again.`);
+    const detail = errorMessage(cause);
+    if (!isReadable || !job.checks.some(({ result }) => result === "failed"))
+      return new CodedError(codeOf(cause, "verification_incomplete"), `could not verify backup ${label}: ${detail}`);
+    this.failure = { label, message: `backup ${label} failed its verification: ${detail}`, atMs: Date.now() };
+    return new CodedError("backup_verification_failed", this.failure.message);
+  }
+
+  private remove(): Promise<void> {
+    const { restore, logger } = this.options;
+    return restore
+      .remove()
+      .catch((err: unknown) => logger.warn({ err }, "could not remove the files of a verification"));
+  }
+}

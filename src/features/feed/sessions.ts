@@ -1,0 +1,137 @@
+/** Opens a feed's connections to one node. */
+import { Client, type ClientConfig } from "pg";
+import { setDatabaseFromUri } from "../../postgres/session/database_of_uri.js";
+import { ScramClient } from "../../postgres/session/scram_client.js";
+import type { Address, Login } from "./login.js";
+
+const CONNECT_TIMEOUT_MS = 5_000;
+/** SQLSTATE invalid_password. */
+export const WRONG_PASSWORD = "28P01";
+/** No pg_hba.conf entry for the role; wrong password or unknown role; no CONNECT or REPLICATION privilege. */
+const ACCESS_DENIED_CODES = ["28000", WRONG_PASSWORD, "42501"];
+
+/**
+ * Sent in the startup packet, so they override ALTER ROLE and ALTER DATABASE. The first group selects the output format
+ * that pg_dump uses, regardless of the server's defaults.
+ */
+const SETTINGS = [
+  ...[
+    "datestyle=ISO",
+    "intervalstyle=postgres",
+    "extra_float_digits=3",
+    "timezone=UTC",
+    "bytea_output=hex",
+    "search_path=",
+  ],
+  // Commits in this session confirm durability. A warning is the only sign that the wait for a quorum was cancelled.
+  ...["synchronous_commit=on", "client_min_messages=warning", "default_transaction_read_only=off"],
+  // While it skips changes, a walsender responds after half of this timeout.
+  "wal_sender_timeout=30s",
+  ...["statement_timeout=0", "lock_timeout=0", "idle_session_timeout=0", "idle_in_transaction_session_timeout=0"],
+];
+
+/**
+ * An exported snapshot keeps a transaction open for the whole initial copy. This is not a startup setting because
+ * versions before 17 do not have transaction_timeout and would reject the connection.
+ */
+export const DISABLE_TRANSACTION_TIMEOUT = `
+  select pg_catalog.set_config('transaction_timeout', '0', false)
+   where pg_catalog.current_setting('transaction_timeout', true) is not null`;
+
+const URI = /^(postgres(?:ql)?:\/\/)([^@/?]*@)?([^/?]*)([^?]*)(?:\?(.*))?$/;
+
+/** Splits a multi-host connection URI into one URI per host. @throws TypeError if it is malformed. */
+export function addressesOf(uri: string, settings: readonly string[] = SETTINGS): readonly string[] {
+  const [, scheme, login = "", hosts = "", database = "", query = ""] = URI.exec(uri) ?? [];
+  if (scheme === undefined)
+    throw new TypeError("invalid connection URI: expected postgresql://role@host:5432/database");
+  const parameters = new URLSearchParams(query);
+  parameters.delete("target_session_attrs");
+  const options = [parameters.get("options") ?? "", ...settings.map((setting) => `-c ${setting}`)];
+  parameters.set("options", options.join(" ").trim());
+  // `URLSearchParams` encodes a space as +, which is valid only in form data.
+  const queryString = parameters.toString().replaceAll("+", "%20");
+  return hosts.split(",").map((host) => `${scheme}${login}${host}${database}?${queryString}`);
+}
+
+/** Replaces the database in a connection URI. */
+export function uriWithDatabase(uri: string, database: string): string {
+  return uri.replace(URI, (_, scheme, login: string | undefined, hosts, __, query: string | undefined) => {
+    const queryString = query === undefined ? "" : `?${query}`;
+    return `${scheme}${login ?? ""}${hosts}/${encodeURIComponent(database)}${queryString}`;
+  });
+}
+
+/** The host and port of an address, for messages. */
+export function hostPortOf(address: string): string {
+  return URI.exec(address)?.[3] ?? "";
+}
+
+type Kind = "sql" | "walsender";
+
+/** The caller must close the client. If the connection fails later, its queries reject. */
+export async function openSession({ uri, logins }: Address, slot: string, kind: Kind): Promise<Client> {
+  const all = logins === null ? [] : await logins();
+  for (const login of all) {
+    try {
+      return await connect(uriWithLogin(uri, login), slot, kind, login.password === null ? Client : ScramClient);
+    } catch (error) {
+      const denied = error instanceof Error && "code" in error && ACCESS_DENIED_CODES.includes(String(error.code));
+      if (!denied || login === all.at(-1)) throw error;
+    }
+  }
+  return connect(uri, slot, kind, Client);
+}
+
+function uriWithLogin(uri: string, { user, password }: Login): string {
+  const secret = password === null ? "" : `:${encodeURIComponent(password)}`;
+  return uri.replace(URI, (_, scheme, login: string | undefined, hosts, database, query) => {
+    const name = user === null ? (login ?? "").replace(/(:.*)?@$/, "") : encodeURIComponent(user);
+    return `${scheme}${name}${secret}@${hosts}${database}?${query}`;
+  });
+}
+
+async function connect(uri: string, slot: string, kind: Kind, ClientClass: typeof Client): Promise<Client> {
+  // `pg` puts `replication` into the startup packet, although its type declarations lack it.
+  const config: ClientConfig & { replication?: string } = {
+    connectionString: uri,
+    application_name: slot,
+    connectionTimeoutMillis: CONNECT_TIMEOUT_MS,
+    keepAlive: true,
+    types: { getTypeParser: () => asText },
+    ...(kind === "walsender" ? { replication: "database" } : {}),
+  };
+  const client = new ClientClass(config);
+  setDatabaseFromUri(client, uri);
+  client.on("error", () => undefined);
+  try {
+    await client.connect();
+    await client.query(DISABLE_TRANSACTION_TIMEOUT);
+    return client;
+  } catch (error) {
+    destroyClient(client);
+    // The error from `pg` describes a SCRAM protocol step instead of the cause.
+    if (error instanceof Error && /client password must be a/.test(error.message))
+      throw Object.assign(new Error("PostgreSQL requires a password, but none was supplied"), { code: WRONG_PASSWORD });
+    throw error;
+  }
+}
+
+function asText(value: string): string {
+  return value;
+}
+
+/** Closes the connection without waiting for the server, which may be frozen. */
+export function destroyClient(client: Client): void {
+  client.end().catch(() => undefined);
+  client.connection.stream.destroy();
+}
+
+/** All values are text, or null. */
+export async function firstRow<Row extends Record<string, string | null>>(
+  client: Client,
+  sql: string,
+): Promise<Row | null> {
+  const { rows } = await client.query<Row>(sql);
+  return rows[0] ?? null;
+}

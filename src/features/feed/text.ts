@@ -1,0 +1,100 @@
+/** Reports the progress of a CDC stream, as a terminal line and as Prometheus metrics. */
+import { createServer, type Server } from "node:http";
+import { CommandFailed, EXIT } from "../../admin/errors.js";
+import type { CliContext } from "../../cli/context.js";
+import type { Feed, Progress } from "./api.js";
+
+const REDRAW_INTERVAL_MS = 1_000;
+/** Returns the cursor to the start of the line and clears it. */
+export const CLEAR_LINE = `\r${String.fromCharCode(27)}[K`;
+
+export class FeedReport {
+  transactions = 0;
+  changes = 0;
+  readonly #feed: Feed;
+  readonly #slot: string;
+
+  constructor(feed: Feed, slot: string) {
+    this.#feed = feed;
+    this.#slot = slot;
+  }
+
+  /** Returns the Prometheus text format. Metrics with an unknown value are omitted. */
+  async metrics(): Promise<string> {
+    const progress = await this.#feed.progress();
+    const ifAvailable = (read: (of: Progress) => number | bigint | null) => (progress === null ? null : read(progress));
+    const metrics: readonly (readonly [string, string, string, number | bigint | null])[] = [
+      ["streaming", "gauge", "1 if changes are streaming from a leader, otherwise 0", progress === null ? 0 : 1],
+      ["lag_bytes", "gauge", "Bytes of WAL since the last acknowledged transaction", ifAvailable((of) => of.lagBytes)],
+      [
+        "lag_seconds",
+        "gauge",
+        "Age of the oldest unacknowledged transaction, in seconds",
+        ifAvailable((of) => of.lagSeconds),
+      ],
+      [
+        "spared_bytes",
+        "gauge",
+        "Bytes of WAL that can still be written before PostgreSQL invalidates this consumer's slot",
+        ifAvailable((of) => of.sparedBytes),
+      ],
+      ["transactions_total", "counter", "Number of transactions written to the output", this.transactions],
+      ["changes_total", "counter", "Number of changes written to the output", this.changes],
+    ];
+    return metrics
+      .filter(([, , , value]) => value !== null)
+      .map(([name, type, help, value]) => {
+        const full = `quorate_feed_${name}`;
+        return `# HELP ${full} ${help}\n# TYPE ${full} ${type}\n${full}{slot="${this.#slot}"} ${value}\n`;
+      })
+      .join("");
+  }
+
+  /** Redraws a progress line periodically. Returns a function that stops it and leaves the last line visible. */
+  draw(write: (text: string) => void): () => void {
+    let before = 0;
+    const timer = setInterval(async () => {
+      const progress = await this.#feed.progress();
+      const rate = Math.round((this.changes - before) / (REDRAW_INTERVAL_MS / 1000));
+      before = this.changes;
+      const behind =
+        progress === null
+          ? ""
+          : `, lag ${(Number(progress.lagBytes) / 1e6).toFixed(1)} MB, ${progress.lagSeconds.toFixed(1)} s`;
+      write(`${CLEAR_LINE}${this.changes} changes, ${rate}/s${behind}`);
+    }, REDRAW_INTERVAL_MS);
+    return () => {
+      clearInterval(timer);
+      if (this.changes > 0) write("\n");
+    };
+  }
+}
+
+/**
+ * Serves `/metrics`.
+ * @param address a port on the loopback interface, or ADDRESS:PORT.
+ */
+export async function serveMetrics(context: CliContext, report: FeedReport, address: string): Promise<Server> {
+  const [, host = "127.0.0.1", port = ""] = /^(?:(.+):)?(\d{1,5})$/.exec(address) ?? [];
+  if (port === "" || Number(port) > 65_535)
+    throw new CommandFailed(
+      EXIT.usage,
+      "invalid_argument",
+      `invalid --metrics ${address}: expected a port, or an address and port such as 10.0.0.1:9187`,
+    );
+  const server = createServer(async (request, response) => {
+    const isMetricsPath = request.url === "/metrics";
+    response.writeHead(isMetricsPath ? 200 : 404, { "content-type": "text/plain; version=0.0.4" });
+    response.end(isMetricsPath ? await report.metrics() : "");
+  });
+  await new Promise<void>((resolve, reject) => {
+    server.once("error", (error) =>
+      reject(
+        new CommandFailed(EXIT.failed, "listen_failed", `could not listen on --metrics ${address}: ${error.message}`),
+      ),
+    );
+    server.listen(Number(port), host.replace(/^\[(.*)\]$/, "$1"), resolve);
+  });
+  server.on("error", (error) => context.stderr.write(`metrics server error: ${error.message}\n`));
+  return server;
+}

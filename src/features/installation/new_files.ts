@@ -1,0 +1,123 @@
+/** Creates files without replacing any, and removes exactly those again if a later step fails. */
+import { randomBytes } from "node:crypto";
+import { chmod, link, mkdir, open, readFile, rename, rm, rmdir, stat, symlink } from "node:fs/promises";
+import { dirname } from "node:path";
+import type { AdminContext } from "../../admin/context.js";
+import { CommandFailed, EXIT } from "../../admin/errors.js";
+import { syncDirectory } from "../../platform/durable_files.js";
+import { errorMessage, hasCode } from "../../platform/errors.js";
+import { exists } from "../../platform/exists.js";
+import { findUntrustedComponent } from "../../platform/path_safety.js";
+
+export class NewFiles {
+  /** The created paths, oldest first. */
+  readonly paths: string[] = [];
+  private readonly undoSteps: (() => Promise<void>)[] = [];
+
+  /**
+   * Creates the directory and its parents, if missing.
+   * @param undo `recursive` if other code fills the directory, so that its files are not recorded here.
+   */
+  async directory(path: string, mode: number, undo: "if_empty" | "recursive" = "if_empty"): Promise<void> {
+    if (await exists(path)) return;
+    await this.directory(dirname(path), mode);
+    await mkdir(path, { mode });
+    await this.record(path, () => (undo === "recursive" ? rm(path, { recursive: true }) : rmdir(path)));
+    await chmod(path, mode);
+  }
+
+  /** The file appears complete or not at all. @throws EEXIST if the path exists. */
+  async file(path: string, text: string, mode: number, gid?: number): Promise<void> {
+    const owner = gid === undefined ? undefined : { uid: -1, gid };
+    await withTemporaryFile(path, text, mode, (temporary) => link(temporary, path), owner);
+    await this.record(path, () => rm(path));
+  }
+
+  async symlink(path: string, target: string): Promise<void> {
+    await symlink(target, path);
+    await this.record(path, () => rm(path));
+  }
+
+  private async record(path: string, undo: () => Promise<void>): Promise<void> {
+    this.paths.push(path);
+    this.undoSteps.unshift(undo);
+    await syncDirectory(dirname(path));
+  }
+
+  /** Runs `write`, and returns the paths that it created. If it fails, they are removed. */
+  static async allOrNone(write: (files: NewFiles) => Promise<void>): Promise<readonly string[]> {
+    const files = new NewFiles();
+    try {
+      await write(files);
+      return files.paths;
+    } catch (error) {
+      const failure = error instanceof CommandFailed ? error : writeFailed(error);
+      for (const undo of files.undoSteps)
+        await undo().catch((cause: unknown) => {
+          failure.message += `\ncould not remove an incomplete result: ${errorMessage(cause)}`;
+        });
+      throw failure;
+    }
+  }
+}
+
+export function writeFailed(error: unknown): CommandFailed {
+  return new CommandFailed(
+    EXIT.failed,
+    "write_failed",
+    `could not write the files: ${errorMessage(error)}. Hint: check the permissions and the free disk space.`,
+  );
+}
+
+/** Replaces a file atomically, with the same owner and mode. */
+export async function replaceFile(path: string, text: string): Promise<void> {
+  const { mode, uid, gid } = await stat(path);
+  await withTemporaryFile(path, text, mode & 0o777, (temporary) => rename(temporary, path), { uid, gid });
+  await syncDirectory(dirname(path));
+}
+
+async function withTemporaryFile(
+  path: string,
+  text: string,
+  mode: number,
+  publish: (temporary: string) => Promise<void>,
+  owner?: { readonly uid: number; readonly gid: number },
+): Promise<void> {
+  const temporary = `${path}.${randomBytes(6).toString("hex")}.tmp`;
+  const handle = await open(temporary, "wx", mode);
+  try {
+    if (owner !== undefined) await handle.chown(owner.uid, owner.gid);
+    await handle.chmod(mode);
+    await handle.writeFile(text);
+    await handle.sync();
+    await publish(temporary);
+  } finally {
+    await handle.close();
+    await rm(temporary, { force: true });
+  }
+}
+
+export async function readIfExists(path: string): Promise<string | null> {
+  try {
+    return await readFile(path, "utf8");
+  } catch (error) {
+    if (hasCode(error, "ENOENT")) return null;
+    throw error;
+  }
+}
+
+/**
+ * As root, rejects a path that another user could redirect or replace, and so choose what root reads or where it writes
+ * a private key. The user who ran `sudo` is trusted.
+ */
+export function requireTrustedPath({ env }: Pick<AdminContext, "env">, path: string): void {
+  if (process.geteuid?.() !== 0) return;
+  const component = findUntrustedComponent(path, Number(env.SUDO_UID ?? 0));
+  if (component === null) return;
+  throw new CommandFailed(
+    EXIT.refused,
+    "untrusted_path",
+    `refusing to use ${path} as root: another user can modify ${component}. Hint: use a directory that only you can ` +
+      "write to.",
+  );
+}

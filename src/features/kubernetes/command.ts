@@ -1,0 +1,129 @@
+import { type Command, Option } from "commander";
+import { writeLines } from "../../admin/context.js";
+import { CommandFailed, EXIT, errorCodeOf } from "../../admin/errors.js";
+import {
+  addOutputOption,
+  type OutputFormat,
+  parseCertificateDays,
+  parseDurationOption,
+} from "../../cli/arguments/options.js";
+import type { CliContext } from "../../cli/context.js";
+import { renderTable, writeJson } from "../../cli/output/render.js";
+import { errorMessage } from "../../platform/errors.js";
+import { CERTIFICATE_DAYS } from "../installation/layout.js";
+import type { SecretsJson } from "../installation/schema.js";
+import { KubernetesApi } from "./api.js";
+import type { CertificateSecret } from "./command/certificates.js";
+import type { ConnectionSecret, PasswordSecret } from "./command/passwords.js";
+import {
+  parseCertificateSecret,
+  parseClusterLabel,
+  parseConnectionSecret,
+  parsePasswordSecret,
+  parseSecretName,
+} from "./command/secret_options.js";
+
+const TIMEOUT_MS = 120_000;
+
+const EXAMPLES = `
+Examples:
+  quorate kubernetes secrets --cluster pg --certificate pg-tls=nodes,pg-rw.default.svc --password pg-superuser
+  quorate kubernetes secrets --cluster pg --connection pg-app=postgresql://app@pg-pooler.default.svc/app
+
+The Helm chart runs this command in a pod. It needs get, create and patch on the named Secrets, and no configuration
+file. --certificate, --password and --connection can be repeated. They write these keys:
+
+  --ca           ca.crt, ca.key
+  --certificate  ca.crt, tls.crt, tls.key
+  --password     password; with a user also username, and userlist.txt for PgBouncer
+  --connection   username, password, dbname, host, port, uri
+
+The CA and the passwords are never replaced. A certificate is replaced when its names differ or less than a third of its
+validity remains. A Secret is changed only if it has the labels app.kubernetes.io/managed-by=quorate and
+app.kubernetes.io/instance=CLUSTER. It is safe to run the command again, or twice at once.`;
+
+interface SecretsOptions {
+  readonly cluster: string;
+  readonly ca?: string;
+  readonly certificate?: readonly CertificateSecret[];
+  readonly password?: readonly PasswordSecret[];
+  readonly connection?: readonly ConnectionSecret[];
+  readonly days: number;
+  readonly renew?: true;
+  readonly timeout: number;
+  readonly output: OutputFormat;
+}
+
+function repeated<Value>(parse: (text: string) => Value) {
+  return (text: string, earlier: readonly Value[] = []) => [...earlier, parse(text)];
+}
+
+export function registerKubernetesSecrets(program: Command, context: CliContext): void {
+  const secrets = program
+    .command("kubernetes")
+    .description("manage the Kubernetes objects of a cluster")
+    .command("secrets")
+    .description("create and renew the Secrets with a cluster's certificates and passwords")
+    .requiredOption("--cluster <name>", "cluster name", parseClusterLabel)
+    .option("--ca <secret>", "Secret of the CA that signs the certificates (default: CLUSTER-ca)", parseSecretName)
+    .option(
+      "--certificate <secret=identity,names>",
+      "issue a certificate for nodes, node/NAME, pooler or admin, with optional DNS names",
+      repeated(parseCertificateSecret),
+    )
+    .option("--password <secret=user>", "generate a password; the user is optional", repeated(parsePasswordSecret))
+    .option("--connection <secret=uri>", "generate a password for a connection URI", repeated(parseConnectionSecret))
+    .option("--days <n>", "certificate validity in days", parseCertificateDays, CERTIFICATE_DAYS)
+    .option("--renew", "replace the certificates even if they are not due")
+    .addOption(
+      new Option("--timeout <duration>", "retry failed API requests for this long")
+        .argParser(parseDurationOption)
+        .default(TIMEOUT_MS, "2m"),
+    );
+  addOutputOption(secrets)
+    .addHelpText("after", EXAMPLES)
+    .action((options: SecretsOptions) => kubernetesSecrets(context, options));
+}
+
+async function kubernetesSecrets(context: CliContext, options: SecretsOptions): Promise<void> {
+  const { cluster, days, renew = false, timeout: timeoutMs } = options;
+  const secrets = selectSecrets(options);
+  const api = await KubernetesApi.inPod(context.env).catch((error: unknown) => {
+    throw new CommandFailed(EXIT.failed, errorCodeOf(error, "not_in_pod"), errorMessage(error));
+  });
+  // Imported lazily, because the certificate library is large.
+  const { ensureSecrets } = await import("./command/ensure_secrets.js");
+  const onRetry = (problem: string) => writeLines(context.stderr, `${problem}; retrying`);
+  const request = { ...secrets, cluster, days, renew, nowMs: Date.now(), timeoutMs, onRetry };
+  const outcome = await ensureSecrets(api, request).finally(() => api.close());
+  const result: SecretsJson = {
+    schema: "quorate.secrets/1",
+    cluster,
+    namespace: api.namespace,
+    secrets: outcome.secrets.map(({ name, action, notAfterMs }) => ({
+      name,
+      action,
+      until: notAfterMs === null ? null : new Date(notAfterMs).toISOString().slice(0, 10),
+    })),
+    errors: outcome.failures.map(({ code, message }) => ({ code, message })),
+  };
+  const rows = result.secrets.map(({ name, action, until }) => [name, action, until ?? ""]);
+  if (options.output === "json") writeJson(context.stdout, result);
+  else if (rows.length > 0) writeLines(context.stdout, renderTable(["secret", "action", "valid until"], rows));
+  const [first] = result.errors;
+  if (first !== undefined)
+    throw new CommandFailed(EXIT.failed, first.code, result.errors.map(({ message }) => message).join("\n"));
+}
+
+function selectSecrets(options: SecretsOptions) {
+  const { certificate: certificates = [], password: passwords = [], connection: connections = [] } = options;
+  const ca = options.ca ?? `${options.cluster.toLowerCase().replace(/[_.]/g, "-")}-ca`;
+  const names = [...certificates, ...passwords, ...connections].map(({ name }) => name);
+  if (names.length === 0)
+    throw new CommandFailed(EXIT.usage, "no_secrets", "specify --certificate, --password or --connection");
+  if (certificates.length > 0) names.push(ca);
+  const duplicate = names.find((name, index) => names.indexOf(name) !== index);
+  if (duplicate !== undefined)
+    throw new CommandFailed(EXIT.usage, "duplicate_secret", `Secret "${duplicate}" is specified more than once`);
+  return { ca, certificates, passwords, connections };
+}

@@ -1,0 +1,171 @@
+/** Wires up the Kubernetes adapter, and derives its input from the core's state. Part of the composition root. */
+
+import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
+import { lookUp } from "../../core/lookup.js";
+import type { ReloadRequest, ReloadResult } from "../../core/messages/admin_requests.js";
+import type { NodeStatus } from "../../core/messages/nodes.js";
+import type { Durable } from "../../core/state/durable.js";
+import type { State } from "../../core/state/state.js";
+import { statusOf } from "../../core/status/status.js";
+import { isFresh } from "../../core/view/peers.js";
+import { isHealthy } from "../../http/health.js";
+import type { StatusSource, ViewResult } from "../../http/view.js";
+import { type CodedError, errorMessage } from "../../platform/errors.js";
+import type { Loop } from "../../runtime/loop.js";
+import type { ProblemRegistry } from "../../runtime/problem_registry.js";
+import { StartRefused } from "../../sidecar/state.js";
+import type { Log } from "../../telemetry/log.js";
+import { KubernetesApi } from "./api.js";
+import { KubernetesAdapter } from "./service/adapter.js";
+import { lookUpRecord, type RecordLookup } from "./service/bootstrap_record.js";
+import { ProblemError } from "./service/failures.js";
+import type { AdapterContext, NodeState, Role } from "./service/node_state.js";
+import { preferredSuccessor } from "./service/successor.js";
+
+/** Steps come in bursts, which share one check of the role. */
+const AFTER_STEP_MS = 10;
+/** A loop that is stuck runs no steps, and fails the health checks. */
+const WITHOUT_STEP_MS = 2_000;
+/** How long a sidecar that has reattached to a running server may take to confirm its role. */
+const SETTLE_MS = 10_000;
+
+interface Parts {
+  readonly config: ClusterConfig;
+  readonly node: NodeConfig;
+  readonly log: Log;
+  readonly problems: ProblemRegistry;
+  readonly reload: (request: ReloadRequest, observed: null) => Promise<ReloadResult>;
+}
+
+/** Returns null unless the configuration has the section `kubernetes`. Sends no request. */
+export async function openKubernetes(parts: Parts): Promise<KubernetesNode | null> {
+  const { config, node, log } = parts;
+  if (config.kubernetes === undefined) return null;
+  const api = await KubernetesApi.inPod().catch((error: CodedError) => {
+    throw new StartRefused(`${error.message} Outside Kubernetes, remove the section \`kubernetes\`.`, error.code);
+  });
+  return new KubernetesNode(parts, { api, objects: config.kubernetes, config, node, logger: log.logger });
+}
+
+export class KubernetesNode {
+  private lookup: RecordLookup | null = null;
+  private adapter: KubernetesAdapter | null = null;
+  /** Null before the start, and once the published role must no longer change. */
+  private watched: { readonly loop: Loop; readonly source: StatusSource } | null = null;
+  private timer: NodeJS.Timeout | undefined;
+  private isCheckDue = false;
+  private settlesUntilMs = 0;
+
+  constructor(
+    private readonly parts: Parts,
+    private readonly context: AdapterContext,
+  ) {}
+
+  /** Sets `founded` unless the cluster is confirmed to be new. Only a node without data waits for the API server. */
+  async withBootstrapRecord(config: ClusterConfig, { hadData, sawCluster }: Durable): Promise<ClusterConfig> {
+    if (hadData || sawCluster === true || config.founded) return config;
+    this.lookup = await lookUpRecord(this.context);
+    return { ...config, founded: this.lookup !== "absent" };
+  }
+
+  start(loop: Loop, source: StatusSource): void {
+    const { context, lookup, parts } = this;
+    const restart = () => this.restart();
+    this.adapter = new KubernetesAdapter({ ...context, lookup, restart, report: parts.problems.report });
+    this.watched = { loop, source };
+    if (hasRole(loop.state)) this.settlesUntilMs = performance.now() + SETTLE_MS;
+    this.afterStep();
+  }
+
+  afterStep(): void {
+    if (this.watched === null || this.isCheckDue) return;
+    this.isCheckDue = true;
+    this.checkAfter(AFTER_STEP_MS);
+  }
+
+  /** Keeps the published role. A leader that prepares for a sidecar restart reports that it is not leading. */
+  pause(): void {
+    this.watched = null;
+    clearTimeout(this.timer);
+  }
+
+  async stop(withdraws: boolean): Promise<void> {
+    this.pause();
+    await this.adapter?.stop(withdraws);
+  }
+
+  preferredSuccessor(loop: Loop): Promise<string | null> {
+    return preferredSuccessor(this.context.api, () => loop.state);
+  }
+
+  private checkAfter(ms: number): void {
+    clearTimeout(this.timer);
+    this.timer = setTimeout(() => {
+      this.check().catch((err: unknown) =>
+        this.parts.log.logger.error({ err }, `could not publish the role in Kubernetes: ${errorMessage(err)}`),
+      );
+    }, ms).unref();
+  }
+
+  private async check(): Promise<void> {
+    // The read may run a step, which needs no check of its own.
+    this.isCheckDue = true;
+    const result = await this.watched?.source.readView().finally(() => {
+      this.isCheckDue = false;
+    });
+    if (result === undefined || this.watched === null) return;
+    this.checkAfter(WITHOUT_STEP_MS);
+    const { state } = this.watched.loop;
+    const role = roleOf(result, state);
+    if (role !== "none" || !hasRole(state)) this.settlesUntilMs = 0;
+    const isSettling = performance.now() < this.settlesUntilMs;
+    this.adapter?.update(nodeStateOf(state, isSettling ? null : role, this.parts.config));
+  }
+
+  private async restart(): Promise<void> {
+    const cause = `ConfigMap ${this.context.objects.bootstrap_config_map} has no bootstrap record`;
+    const result = await this.parts.reload({ force: true, cause }, null);
+    if (result.kind === "refused")
+      throw new ProblemError(result.refusal.code, result.refusal.reason, result.refusal.nextStep);
+    this.parts.log.logger.info({ mark: "bootstrap_permitted" }, `${cause}; restarting the sidecar to bootstrap`);
+  }
+}
+
+function hasRole({ volatile }: State): boolean {
+  return volatile.leading !== null || volatile.following !== null;
+}
+
+/** The role according to the health checks. */
+export function roleOf(result: ViewResult, { config }: State): Role {
+  if (config.witness === true) return "witness";
+  const passes = (path: string) => result.kind === "current" && isHealthy(path, new URLSearchParams(), result.view);
+  return passes("/primary") ? "primary" : passes("/replica") ? "replica" : "none";
+}
+
+export function nodeStateOf(state: State, role: Role | null, { nodes }: Pick<ClusterConfig, "nodes">): NodeState {
+  const { config, durable, volatile } = state;
+  const own = statusOf(state);
+  const peers = Object.values(volatile.peers).flatMap((peer) => (isFresh(state, peer) ? [peer.status] : []));
+  const statusOfNode = (id: string) => {
+    const peer = lookUp(volatile.peers, id);
+    return id === config.self ? own : isFresh(state, peer) ? peer.status : null;
+  };
+  // A bootstrap may have to be repeated until a second node has the data. A follower's rulesets may be unread.
+  const isComplete = own.established || own.streaming || own.rulesets.some((record) => record.state === "decided");
+  const hasData = durable.hadData && volatile.postgres.data === "present" && config.witness !== true;
+  return {
+    role,
+    term: role === "primary" ? own.term : durable.promise.term,
+    systemIdentifier: durable.systemIdentifier,
+    isBootstrapped: hasData && durable.systemIdentifier !== null && isComplete,
+    isNew: !durable.hadData && durable.sawCluster !== true,
+    areAllEmpty:
+      nodes.every(({ id, witness }) => witness || isEmpty(statusOfNode(id))) &&
+      peers.every((peer) => peer.witness !== undefined || isEmpty(peer)),
+  };
+}
+
+/** False for a node whose data is damaged or unmanaged, which may still be the only copy. */
+function isEmpty(status: NodeStatus | null): boolean {
+  return status?.systemIdentifier === null && status.unadopted === undefined && status.role === "none";
+}

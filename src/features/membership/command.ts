@@ -1,0 +1,128 @@
+import type { Command } from "commander";
+import { type UserTerminal, writeLines } from "../../admin/context.js";
+import { CommandFailed, EXIT } from "../../admin/errors.js";
+import { requireClientTlsForNode } from "../../admin/sidecars/certificates.js";
+import { DEFAULT_REASON, exitCodeOf, requestCause } from "../../admin/sidecars/requests.js";
+import { TERMINAL_OPERATOR } from "../../cli/arguments/confirmation.js";
+import {
+  addCommonOptions,
+  type CommonOptions,
+  EXIT_CODES_HELP,
+  NODE_OR_CERTIFICATE_HELP,
+  requireConfig,
+  requireNodeArgument,
+} from "../../cli/arguments/options.js";
+import type { CliContext } from "../../cli/context.js";
+import { writeJson } from "../../cli/output/render.js";
+import { parseDuration } from "../../config/units.js";
+import { isNodeName, NODE_NAME_HINT } from "../../core/ruleset/node_names.js";
+import { describeChangeFailure } from "./command/change.js";
+import {
+  changeMembership,
+  type MembershipAction,
+  type MembershipChange,
+  type MembershipOutcome,
+} from "./command/membership.js";
+
+const JOIN = {
+  description: "add a node (replica) to the cluster as a voting member",
+  text: `
+Examples:
+  quorate run -c quorate.yaml --node n4       on the new host, before or after the join: n4 starts empty and waits
+  quorate join n4 -c quorate.yaml             clone n4, and add it as a member once it has caught up
+  quorate join n4 -c quorate.yaml --wait 30m  wait up to 30 minutes; after a timeout the clone continues, and you can
+                                              repeat the command
+
+The configuration file on the new host must list all nodes; the other files need not list the new node yet. The command
+finally prints what to add to all files. A wiped member rejoins automatically. Ctrl-C or quorate cancel cancels a
+pending request. A name that is in no configuration file and unknown to all nodes is refused immediately.`,
+  wait: "5m",
+};
+
+const REMOVE = {
+  description: "remove a member from the cluster and its quorum",
+  text: `
+Examples:
+  quorate remove n3 -c quorate.yaml           remove n3, whether or not it is running; its data is not deleted
+  quorate remove n3 --yes -c quorate.yaml     skip the confirmation prompt
+  quorate remove n2 --single-node             remove the last other member; no failure is tolerated afterwards
+
+A removed node no longer receives WAL; stop its sidecar. A removed leader steps down, and another member is elected.`,
+  wait: "10s",
+};
+
+interface MembershipOptions extends CommonOptions {
+  readonly wait: string;
+  readonly reason: string;
+  readonly yes?: boolean;
+  readonly singleNode?: boolean;
+}
+
+export function registerJoin(program: Command, context: CliContext, person = TERMINAL_OPERATOR): void {
+  register(program, context, "join", JOIN, person);
+}
+
+export function registerRemove(program: Command, context: CliContext, person = TERMINAL_OPERATOR): void {
+  register(program, context, "remove", REMOVE, person);
+}
+
+function register(
+  program: Command,
+  context: CliContext,
+  verb: MembershipAction,
+  help: typeof JOIN,
+  person: UserTerminal,
+): void {
+  const command = program
+    .command(verb)
+    .argument(verb === "join" ? "[node]" : "<node>", "node name")
+    .description(help.description)
+    .option("--wait <duration>", "time to wait for the nodes that the change requires", help.wait)
+    .option("--reason <text>", "reason to record in the history", DEFAULT_REASON)
+    .addHelpText("after", `${help.text}${EXIT_CODES_HELP}`);
+  if (verb === "remove")
+    command
+      .option("-y, --yes", "skip the confirmation prompt, which appears only on a terminal")
+      .option("--single-node", "accept that only one member remains, which tolerates no failure");
+  // For `remove`, --node never names the node to remove: `quorate remove $EMPTY --node n1` must not remove n1.
+  const nodeHelp =
+    verb === "join" ? NODE_OR_CERTIFICATE_HELP : "node whose certificate to use; the request goes to the leader";
+  addCommonOptions(command, nodeHelp).action(async (argument: string | undefined, _: unknown, self: Command) => {
+    const options = self.opts<MembershipOptions>();
+    const node = requireNodeArgument(argument, options.node);
+    const waitMs = parseDuration(options.wait);
+    if (waitMs === undefined)
+      throw new CommandFailed(
+        EXIT.usage,
+        "invalid_argument",
+        `invalid --wait ${options.wait}: expected a duration such as 30s, 5m or 0s`,
+      );
+    if (!isNodeName(node))
+      throw new CommandFailed(
+        EXIT.usage,
+        "invalid_node_id",
+        `invalid node name ${node}: expected a name such as n4; ${NODE_NAME_HINT}`,
+      );
+    const config = await requireConfig(context, { config: options.config, secrets: "skip" });
+    const tls = await requireClientTlsForNode(context, config, options.node === node ? undefined : options.node);
+    const cause = `${verb} ${node}: ${requestCause(context, options.reason)}`;
+    const request = { config, tls, verb, node, waitMs, cause, singleNode: options.singleNode };
+    const outcome = await changeMembership(context, request, options.yes === true, person);
+    if (outcome === null) return context.exitWith(EXIT.interrupted);
+    report(context, options, request, outcome);
+  });
+}
+
+function report(
+  context: CliContext,
+  { output }: MembershipOptions,
+  { verb, node }: MembershipChange,
+  outcome: MembershipOutcome,
+): void {
+  const { ok, took_ms, next_step } = outcome;
+  context.exitWith(outcome.refusal?.code === "member_unknown" ? EXIT.usage : exitCodeOf(outcome));
+  if (output === "json") writeJson(context.stdout, { schema: `quorate.${verb}/1`, node, ...outcome });
+  const done = verb === "join" ? `${node} is now a member` : `${node} is no longer a member`;
+  const message = ok ? `${done} (took ${took_ms} ms)\nnext: ${next_step}` : describeChangeFailure(outcome);
+  writeLines(output === "json" || !ok ? context.stderr : context.stdout, message);
+}

@@ -1,0 +1,198 @@
+/** Sends a ruleset change to the leader, prints its progress, and returns the outcome. */
+
+import { setTimeout as sleep } from "node:timers/promises";
+import type { AdminContext, Cluster, Interrupts } from "../../../admin/context.js";
+import { CommandFailed, EXIT } from "../../../admin/errors.js";
+import { sendInterruptibly } from "../../../admin/sidecars/cancellation.js";
+import { formatRefusal, refusalJson, requestTarget, withHint } from "../../../admin/sidecars/requests.js";
+import { abortableSleep } from "../../../admin/sidecars/status_polling.js";
+import { fetchAllStatuses, mostCurrentStatus } from "../../../admin/sidecars/status_query.js";
+import type { StatusJson } from "../../../api/schemas.js";
+import type { NodeConfig } from "../../../config/cluster_config.js";
+import type { ChangeResult, RulesetChangePlan } from "../../../core/messages/admin_requests.js";
+import { deadlineAfter } from "../../../platform/polling.js";
+import type { AdminRequestReply, AdminRequestTarget } from "../../../transport/admin_request_client.js";
+import { rejoinProgress } from "../../regions/text/rejoin_progress.js";
+import type { MembershipJson } from "../schema.js";
+
+/** Longer than a leader needs to finish a change that can no longer be rolled back. */
+const RESPONSE_MARGIN_MS = 120_000;
+const LEADER_TIMEOUT_MS = 10_000;
+const POLL_INTERVAL_MS = 500;
+
+export interface RulesetChangeOptions extends Cluster {
+  /** Describes the change in the progress message. Null suppresses the message. */
+  readonly description: string | null;
+  readonly waitMs: number;
+  readonly cause: string;
+  /** The joining node, whose clone progress is printed. */
+  readonly joiningNode: string | null;
+  readonly send: (to: AdminRequestTarget, signal: AbortSignal) => Promise<AdminRequestReply<ChangeResult>>;
+}
+
+export type Outcome = Pick<MembershipJson, "ok" | "asked" | "number" | "took_ms" | "refusal" | "reason">;
+
+interface ChangeResponse {
+  readonly outcome: Outcome;
+  /** The result of a dry run. */
+  readonly plan: RulesetChangePlan | null;
+}
+
+/**
+ * Sends the request to the leader. A node that lost leadership in the meantime changes nothing, so the request is
+ * retried on its successor. Returns null if interrupted by Ctrl-C.
+ */
+export async function requestRulesetChange(
+  context: AdminContext,
+  options: RulesetChangeOptions,
+  interrupts: Interrupts,
+): Promise<ChangeResponse | null> {
+  const startedMs = performance.now();
+  for (;;) {
+    const { leader } = await findLeader(options);
+    if (options.description !== null)
+      context.stderr.write(`requesting leader ${leader.id} to ${options.description}\n`);
+    const reply = await sendWithProgress(context, options, leader, interrupts);
+    if (reply === null) return null;
+    const leaderChanged = reply.ok && reply.result.kind === "refused" && reply.result.refusal.code === "not_leader";
+    const took_ms = Math.round(performance.now() - startedMs);
+    if (!leaderChanged || took_ms > LEADER_TIMEOUT_MS) {
+      const plan = reply.ok && reply.result.kind === "planned" ? reply.result.plan : null;
+      return { outcome: { asked: leader.id, took_ms, ...outcomeOf(reply) }, plan };
+    }
+    await sleep(POLL_INTERVAL_MS);
+  }
+}
+
+export async function findLeader({ config, tls }: Cluster): Promise<{ leader: NodeConfig; status: StatusJson }> {
+  const deadline = deadlineAfter(LEADER_TIMEOUT_MS);
+  for (;;) {
+    const responses = await fetchAllStatuses(config, tls);
+    const observed = mostCurrentStatus(responses);
+    if (observed === null) {
+      const reasons = responses.map(({ id, reason }) => `${id}: ${reason}`).join("; ");
+      throw new CommandFailed(EXIT.unreachable, "no_sidecar_answered", `could not reach any sidecar: ${reasons}`);
+    }
+    if (observed.leader !== null && observed.established) {
+      const leaderNode = config.nodes.find(({ id }) => id === observed.leader);
+      if (leaderNode !== undefined) return { leader: leaderNode, status: observed };
+      throw new CommandFailed(
+        EXIT.failed,
+        "leader_not_in_config",
+        `leader ${observed.leader} is not listed in ${config.file}. Hint: add it to the file.`,
+      );
+    }
+    if (deadline.hasPassed())
+      throw new CommandFailed(
+        EXIT.refused,
+        "no_leader",
+        "cannot change the members or the policy: there is no leader. Hint: run quorate explain to see why.",
+      );
+    await sleep(POLL_INTERVAL_MS);
+  }
+}
+
+/**
+ * Waits for the leader's response and prints the progress of the change to stderr. Returns null if interrupted by
+ * Ctrl-C.
+ */
+async function sendWithProgress(
+  context: AdminContext,
+  { config, tls, waitMs, cause, joiningNode, send }: RulesetChangeOptions,
+  leader: NodeConfig,
+  interrupts: Interrupts,
+): Promise<AdminRequestReply<ChangeResult> | null> {
+  const to = requestTarget(config, leader, tls);
+  const finished = new AbortController();
+  const reply = sendInterruptibly({
+    context,
+    interrupts,
+    to,
+    cause,
+    send: (signal) => send({ ...to, deadlineMs: waitMs + RESPONSE_MARGIN_MS }, signal),
+  }).finally(() => finished.abort());
+  let lastPrinted = "";
+  while (!finished.signal.aborted) {
+    await abortableSleep(POLL_INTERVAL_MS, finished.signal);
+    const status = finished.signal.aborted
+      ? null
+      : mostCurrentStatus(await fetchAllStatuses(config, tls, finished.signal));
+    const text = finished.signal.aborted ? "" : formatProgress(status, joiningNode);
+    if (text !== "" && text !== lastPrinted) context.stderr.write(`${text}\n`);
+    lastPrinted = text;
+  }
+  return reply;
+}
+
+function formatProgress(status: StatusJson | null, joiningNode: string | null): string {
+  const change = status?.change;
+  if (change == null) return "";
+  const { line } = rejoinProgress(status?.nodes.find(({ id }) => id === joiningNode)?.rejoin);
+  return [`${change.stage}${change.waits_for === null ? "" : `: ${change.waits_for}`}`, line]
+    .filter((part) => part !== null)
+    .join("; ");
+}
+
+export const EMPTY_CHANGE_OUTCOME = { ok: false, number: null, refusal: null, reason: null };
+
+function outcomeOf(reply: AdminRequestReply<ChangeResult>): Omit<Outcome, "asked" | "took_ms"> {
+  const refusal = reply.ok ? null : olderLeaderRefusal(reply);
+  if (refusal !== null) return { ...EMPTY_CHANGE_OUTCOME, refusal };
+  if (!reply.ok)
+    return {
+      ...EMPTY_CHANGE_OUTCOME,
+      reason: `the leader did not report the outcome of the change: ${reply.reason}. ${CHECK_STATUS_HINT}`,
+    };
+  return { ...EMPTY_CHANGE_OUTCOME, ...resultOf(reply.result) };
+}
+
+const CHECK_STATUS_HINT =
+  "Hint: check with quorate status whether the change was applied, and run the command again if not.";
+
+function resultOf(result: ChangeResult): Partial<Outcome> {
+  switch (result.kind) {
+    case "done":
+      return { ok: true, number: [Number(result.number.term), result.number.subterm] };
+    case "refused":
+      return { refusal: refusalJson(result.refusal) };
+    case "voided":
+      return { reason: withHint(result.refusal) };
+    case "unknown":
+      return { reason: withHint(result) };
+    case "planned": {
+      const { refusal } = result.plan;
+      return refusal === null ? { ok: true } : { refusal: refusalJson(refusal) };
+    }
+  }
+}
+
+/** Describes a change that was refused, failed, or has an unknown outcome. */
+export function describeChangeFailure({ refusal, reason }: Pick<Outcome, "refusal" | "reason">): string {
+  return refusal === null ? (reason ?? "") : formatRefusal(refusal, "nothing was changed");
+}
+
+/**
+ * Recognizes the errors of a leader that runs an older version: it does not implement policy changes, and it rejects
+ * node names that only newer versions allow. The command has already validated the name, so there is no other cause.
+ */
+export function olderLeaderRefusal({
+  reason,
+  unimplemented,
+}: Extract<AdminRequestReply<never>, { ok: false }>): MembershipJson["refusal"] {
+  if (unimplemented)
+    return {
+      code: "earlier_version",
+      reason: "the leader runs an older version of Quorate that does not support policy changes",
+      missing: [],
+      next_step: "upgrade all nodes, then try again",
+    };
+  // This matches the error text of 0.1.0 sidecars, which send no code. Do not reword the pattern.
+  const name = /(?:join|remove)\[\d+\] is no node id: "(.*)"/.exec(reason)?.[1];
+  if (name === undefined) return null;
+  return {
+    code: "invalid_ruleset",
+    reason: `the leader runs an older version of Quorate that does not allow the node name ${name}`,
+    missing: [],
+    next_step: "upgrade all nodes, then try again",
+  };
+}

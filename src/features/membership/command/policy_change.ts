@@ -1,0 +1,97 @@
+/** Changes the durability policy, optionally together with the members. */
+
+import { type AdminContext, type Cluster, type Interrupts, writeLines } from "../../../admin/context.js";
+import { requestCause } from "../../../admin/sidecars/requests.js";
+import { type ClusterConfig, membersOf } from "../../../config/cluster_config.js";
+import type { RulesetChangePlan, RulesetChangeRequest } from "../../../core/messages/admin_requests.js";
+import { ADMIN_CALLS, sendAdminRequest } from "../../../transport/admin_request_client.js";
+import { checkAutomaticMembership } from "./automatic_guard.js";
+import {
+  EMPTY_CHANGE_OUTCOME,
+  findLeader,
+  type Outcome,
+  type RulesetChangeOptions,
+  requestRulesetChange,
+} from "./change.js";
+import { rulesetChangeFromFile } from "./file_settings.js";
+import { requireKnownNodes } from "./membership.js";
+
+interface PolicyChange extends Pick<RulesetChangeRequest, "policy" | "join" | "remove" | "waitMs" | "dryRun"> {
+  /** The configuration file that supplies the member settings. */
+  readonly file: ClusterConfig | null;
+  /** The policy or file name as the user typed it, for messages and the history. */
+  readonly argument: string;
+  readonly reason: string;
+}
+
+/** Returns null if interrupted by Ctrl-C. */
+export async function setPolicy(
+  context: AdminContext,
+  { config, tls }: Cluster,
+  change: PolicyChange,
+  interrupts: Interrupts,
+): Promise<{ outcome: Outcome; plan: RulesetChangePlan | null } | null> {
+  const { policy, file, argument, join, remove, waitMs, reason, dryRun } = change;
+  const { leader, status } = await findLeader({ config, tls });
+  requireKnownNodes(config, [status], remove);
+  const memberIds = [...(status.ruleset?.cohort ?? []).filter((id) => !remove.includes(id)), ...join];
+  if (file !== null) for (const line of membershipWarnings(file, memberIds)) writeLines(context.stderr, line);
+  const cause = `policy set ${argument}: ${requestCause(context, reason)}`;
+  const request: RulesetChangeRequest = {
+    ...(file === null ? { policy, members: [] } : rulesetChangeFromFile(file, memberIds)),
+    join,
+    remove,
+    waitMs,
+    cause,
+    dryRun,
+  };
+  // A dry run remains useful before the file is edited.
+  const refusal = dryRun ? null : await checkAutomaticMembership({ config, tls }, leader, request);
+  if (refusal !== null)
+    return { outcome: { ...EMPTY_CHANGE_OUTCOME, asked: leader.id, took_ms: 0, refusal }, plan: null };
+  const changeOptions = (what: string | null, sent: RulesetChangeRequest): RulesetChangeOptions => ({
+    config,
+    tls,
+    description: what,
+    waitMs: sent.waitMs,
+    cause,
+    joiningNode: join[0] ?? null,
+    send: (to, signal) => sendAdminRequest(to, ADMIN_CALLS.changeRules, sent, signal),
+  });
+  const planned = await requestRulesetChange(
+    context,
+    changeOptions(null, { ...request, dryRun: true, waitMs: 0 }),
+    interrupts,
+  );
+  if (planned?.plan != null && file?.regions !== undefined && planned.plan.after.home === undefined)
+    return { outcome: { ...planned.outcome, ok: false, refusal: OLDER_LEADER }, plan: null };
+  const changeResponse =
+    dryRun || planned === null
+      ? planned
+      : await requestRulesetChange(context, changeOptions(`apply ${argument}`, request), interrupts);
+  if (planned === null || changeResponse === null) return null;
+  return { outcome: changeResponse.outcome, plan: planned.plan };
+}
+
+/** An older leader ignores the section `regions`, and would apply the rest of the file without it. */
+const OLDER_LEADER = {
+  code: "earlier_version",
+  reason: "the leader runs an older version of Quorate that does not support a home region",
+  missing: [],
+  next_step: "upgrade all nodes, then try again",
+};
+
+/** Membership changes must be explicit: omitting a node from the file must not remove it. */
+function membershipWarnings({ file, nodes }: ClusterConfig, memberIds: readonly string[]): string[] {
+  const listed = membersOf(nodes).map(({ id }) => id);
+  const extra = listed.filter((id) => !memberIds.includes(id));
+  const unlisted = memberIds.filter((id) => !listed.includes(id));
+  return [
+    ...extra.map(
+      (id) => `${file} lists ${id}, which is not a member and will not be added. Hint: use --join ${id} to add it.`,
+    ),
+    ...unlisted.map(
+      (id) => `${file} does not list ${id}, which will remain a member. Hint: use --remove ${id} to remove it.`,
+    ),
+  ];
+}

@@ -1,0 +1,311 @@
+import { hostname } from "node:os";
+import { join, resolve } from "node:path";
+import { type Command, Option } from "commander";
+import { missingConfigMessage } from "../../admin/configuration/lookup.js";
+import { writeLines } from "../../admin/context.js";
+import { CommandFailed, EXIT } from "../../admin/errors.js";
+import { addCommonOptions, type CommonOptions, requireConfig } from "../../cli/arguments/options.js";
+import type { CliContext } from "../../cli/context.js";
+import { writeJson } from "../../cli/output/render.js";
+import type { ClusterConfig } from "../../config/cluster_config.js";
+import { PGBOUNCER_LINES } from "../../config/pgbouncer_settings.js";
+import { parseDuration } from "../../config/units.js";
+import { inKubernetes } from "../../platform/deployment.js";
+import type { TlsMaterial } from "../../tls/material.js";
+import { PoolerCluster } from "./command/config.js";
+
+const EXAMPLES = `
+Examples:
+  quorate pooler --check                      check the PgBouncer configuration
+  quorate pooler                              run with the defaults for Debian's PgBouncer
+  quorate pooler --databases cluster.ini      point these database entries at the leader, keeping their options
+  quorate pooler --reads shop_ro=shop         route database shop_ro to database shop on the standbys
+  quorate pooler --drain 30s                  wait until PgBouncer can be stopped, for example in a preStop hook
+  quorate pooler --target-config new.yaml     follow a quorate move cutover to this cluster
+
+Run one agent next to each PgBouncer, as the same user. Before a leader change, the agent lets open transactions finish
+and pauses all clients; it then resumes them on the new leader. Add these lines to the existing sections of
+pgbouncer.ini:
+
+  [databases]
+  %include /etc/pgbouncer/quorate.ini
+  [pgbouncer]
+  ${PGBOUNCER_LINES.join("\n  ")}
+
+With TLS, configure the certificate from \`quorate tls init --pooler\`, which cannot send administrative requests.
+On SIGTERM or Ctrl-C, the agent resumes the clients and exits.
+
+--drain runs in addition to the agent, and waits at least 5 s. After the duration, it closes the remaining clients
+between their transactions, which takes at most another 20 s. Stop PgBouncer afterwards: databases may stay paused.`;
+
+/** The interval at which the configuration and certificates are reloaded. */
+const RELOAD_INTERVAL_MS = 3_000;
+
+export interface PoolerSettings {
+  readonly console: { readonly directory: string; readonly port: number };
+  readonly file: string;
+  readonly holdMs: number;
+  readonly databases: string | undefined;
+  readonly pinned: readonly string[];
+  readonly from: { readonly host: string; readonly port: number } | undefined;
+}
+
+export interface Finding {
+  /** `wrong` is an error and `better` a recommendation. The values appear in the JSON output. */
+  readonly kind: "wrong" | "better";
+  readonly code: string;
+  readonly what: string;
+  readonly next: string;
+}
+
+export interface PoolerCheckResult {
+  readonly version: string;
+  readonly findings: readonly Finding[];
+  /** The databases whose address the agent does not control. */
+  readonly fixed: readonly { readonly name: string; readonly host: string; readonly port: number }[];
+}
+
+/** The adapters that main.ts injects. */
+export interface PoolerParts {
+  readonly check: (
+    settings: PoolerSettings & { readonly clusters: readonly ClusterConfig[] },
+  ) => Promise<PoolerCheckResult>;
+  readonly drain: (
+    settings: PoolerSettings & { readonly drainMs: number; readonly report: (text: string) => void },
+  ) => Promise<{ readonly remaining: number; readonly unfinished: readonly string[] }>;
+  readonly start: (
+    settings: PoolerSettings & {
+      readonly config: ClusterConfig;
+      readonly name: string;
+      readonly reads: readonly { readonly name: string; readonly database: string }[];
+      readonly tls: () => TlsMaterial | null;
+      readonly targetCluster: { readonly config: ClusterConfig; readonly tls: () => TlsMaterial | null } | undefined;
+    },
+  ) => {
+    close(): Promise<void>;
+    /** Replaces the cluster configurations after a reload. */
+    setClusters(config: ClusterConfig, also?: ClusterConfig): void;
+  };
+}
+
+interface PoolerOptions extends CommonOptions {
+  readonly check?: true;
+  readonly drain?: string;
+  readonly console: string;
+  readonly port: string;
+  readonly file: string;
+  readonly hold: string;
+  readonly name: string;
+  readonly reads?: readonly string[];
+  readonly databases?: string;
+  readonly pinned?: readonly string[];
+  readonly targetConfig?: string;
+  readonly from?: string;
+}
+
+export function registerPooler({ check, drain, start }: PoolerParts) {
+  return (program: Command, context: CliContext): void => {
+    const command = program
+      .command("pooler")
+      .description("run the PgBouncer agent, which pauses clients during a switchover or failover")
+      .option("--check", "check PgBouncer's settings, databases and roles, and exit")
+      .addOption(
+        new Option("--drain <duration>", "wait this long for PgBouncer's clients to disconnect, and exit").conflicts(
+          "check",
+        ),
+      )
+      .option("--console <directory>", "directory of PgBouncer's Unix socket", "/var/run/postgresql")
+      .option("--port <port>", "PgBouncer port", "6432")
+      .option(
+        "--file <file>",
+        "write the leader's address to this file, which pgbouncer.ini must include",
+        "/etc/pgbouncer/quorate.ini",
+      )
+      .option("--hold <duration>", "time that clients wait for a leader before they receive errors", "60s")
+      .option("--databases <file>", "read database entries from this file, and point them at the leader")
+      .option("--pinned <name...>", "do not report these databases, which intentionally point at one node")
+      .option("--reads <name=database...>", "route these databases to the standbys")
+      .option("--target-config <file>", "configuration of the target cluster of quorate move")
+      .addOption(new Option("--also <file>").hideHelp())
+      .option("--from <host:port>", "address of the standalone PostgreSQL server that is the source of quorate move")
+      .addOption(
+        new Option("--name <name>", "name of this pooler in quorate status").default(hostname(), "the host name"),
+      )
+      .addHelpText("after", EXAMPLES);
+    command.on("option:also", (file: string) => command.setOptionValue("targetConfig", file));
+    addCommonOptions(command, "node whose certificate to use").action(async (_: unknown, self: Command) => {
+      const options = self.opts<PoolerOptions>();
+      const settings = parseSettings(options);
+      if (options.check === true) {
+        const clusters = await clustersToCheck(context, options);
+        return report(context, options, await check({ ...settings, clusters }).catch(consoleErrorHandler(settings)));
+      }
+      if (options.drain !== undefined) return runDrain(context, options, drain);
+      return runAgent(context, options, start);
+    });
+  };
+}
+
+async function runAgent(context: CliContext, options: PoolerOptions, start: PoolerParts["start"]): Promise<void> {
+  const first = await PoolerCluster.load(context, options.config, options.node);
+  const target =
+    options.targetConfig === undefined ? undefined : await PoolerCluster.load(context, options.targetConfig);
+  const agent = start({
+    ...parseSettings(options),
+    config: first.config,
+    name: options.name,
+    reads: parseReadDatabases(options),
+    tls: first.tls,
+    targetCluster: target && { config: target.config, tls: target.tls },
+  });
+  let isRunning = true;
+  const reloadTimer = setInterval(async () => {
+    await Promise.all([first.reload(), target?.reload()]);
+    if (isRunning) agent.setClusters(first.config, target?.config);
+  }, RELOAD_INTERVAL_MS);
+  const signal = await new Promise<NodeJS.Signals>((done) => {
+    for (const each of ["SIGTERM", "SIGINT", "SIGHUP"] as const) process.once(each, () => done(each));
+  });
+  isRunning = false;
+  clearInterval(reloadTimer);
+  await agent.close();
+  context.exitWith(signal === "SIGINT" ? EXIT.interrupted : EXIT.done);
+}
+
+async function runDrain(context: CliContext, options: PoolerOptions, drain: PoolerParts["drain"]): Promise<void> {
+  const settings = parseSettings(options);
+  const drainMs = requireDuration("--drain", options.drain ?? "");
+  const report = (text: string) => writeLines(context.stderr, text);
+  const { remaining, unfinished } = await drain({ ...settings, drainMs, report }).catch(consoleErrorHandler(settings));
+  if (unfinished.length > 0)
+    report(`warning: the clients of these databases did not finish in time: ${unfinished.join(", ")}`);
+  if (options.output === "json")
+    return writeJson(context.stdout, { schema: "quorate.pooler_drain/1", remaining, unfinished });
+  writeLines(context.stdout, "PgBouncer can be stopped");
+}
+
+/** The check needs no certificate, and also runs on a host without a configuration. */
+async function clustersToCheck(context: CliContext, { config, targetConfig }: PoolerOptions): Promise<ClusterConfig[]> {
+  if (missingConfigMessage(config, context) !== null) return [];
+  const files = targetConfig === undefined ? [config] : [config, targetConfig];
+  return Promise.all(files.map((file) => requireConfig(context, { config: file, secrets: "skip" })));
+}
+
+function requireDuration(option: string, text: string): number {
+  const ms = parseDuration(text);
+  if (ms !== undefined) return ms;
+  throw new CommandFailed(
+    EXIT.usage,
+    "invalid_argument",
+    `invalid ${option} ${text}: expected a duration such as 60s, 1500ms or 2m`,
+  );
+}
+
+function parseSettings(options: PoolerOptions): PoolerSettings {
+  const { console: socketDir, port, file, hold, pinned = [] } = options;
+  const holdMs = requireDuration("--hold", hold);
+  if (!/^[1-9]\d{0,4}$/.test(port))
+    throw new CommandFailed(
+      EXIT.usage,
+      "invalid_argument",
+      `invalid --port ${port}: expected a port number such as 6432`,
+    );
+  const databases = options.databases === undefined ? undefined : resolve(options.databases);
+  if (databases === resolve(file))
+    throw new CommandFailed(
+      EXIT.usage,
+      "conflicting_arguments",
+      "--databases and --file name the same file, which the agent would overwrite",
+    );
+  const console = { directory: resolve(socketDir), port: Number(port) };
+  return { console, file: resolve(file), holdMs, databases, pinned, from: parseSourceAddress(options) };
+}
+
+function parseSourceAddress({
+  from,
+  targetConfig,
+}: PoolerOptions): { readonly host: string; readonly port: number } | undefined {
+  if (from === undefined) return undefined;
+  if (targetConfig !== undefined)
+    throw new CommandFailed(
+      EXIT.usage,
+      "conflicting_arguments",
+      "--from and --target-config cannot be used together: the source is either a standalone server or a Quorate " +
+        "cluster",
+    );
+  // Validate strictly, because the value is written to PgBouncer's configuration unescaped.
+  const [, host = "", port = "5432"] = /^([a-z0-9._-]+|\[[0-9a-f:.]+\])(?::([1-9]\d{0,4}))?$/i.exec(from) ?? [];
+  if (host === "" || Number(port) > 65_535)
+    throw new CommandFailed(
+      EXIT.usage,
+      "invalid_argument",
+      `invalid --from ${from}: expected HOST:PORT, such as 10.0.0.9:5432`,
+    );
+  return { host: host.replace(/^\[|\]$/g, ""), port: Number(port) };
+}
+
+function parseReadDatabases({ reads = [] }: PoolerOptions) {
+  return reads.map((text) => {
+    const [name = "", database = "", ...more] = text.split("=");
+    if (name === "" || database === "" || more.length > 0)
+      throw new CommandFailed(
+        EXIT.usage,
+        "invalid_argument",
+        `invalid --reads ${text}: expected NAME=DATABASE, such as shop_ro=shop`,
+      );
+    if (/['\p{Cc}]/u.test(name) || /\p{Cc}/u.test(database))
+      throw new CommandFailed(
+        EXIT.usage,
+        "unsupported_name",
+        `invalid --reads ${text}: the name cannot be represented in PgBouncer's configuration`,
+      );
+    return { name, database };
+  });
+}
+
+/**
+ * Explains a failed console connection. If PgBouncer listens on an unexpected socket, the usual cause is a second
+ * [pgbouncer] section, which resets the first.
+ */
+function consoleErrorHandler({ console: { directory, port } }: PoolerSettings) {
+  const socket = join(directory, `.s.PGSQL.${port}`);
+  return (error: NodeJS.ErrnoException): never => {
+    // The text comes from the driver, for a connection that PgBouncer has closed.
+    const isAbsent = /ENOENT|ECONNREFUSED|ECONNRESET|Connection terminated|not queryable/.test(
+      `${error.code} ${error.message}`,
+    );
+    throw new CommandFailed(
+      EXIT.failed,
+      isAbsent ? "pgbouncer_unreachable" : "pgbouncer_login_failed",
+      isAbsent
+        ? `could not connect to PgBouncer at ${socket}. Hint: start PgBouncer, or specify its socket with ` +
+            "--console and --port. If it is running, check its configuration for a second [pgbouncer] section, which " +
+            "overrides the first"
+        : `could not log in to the PgBouncer admin console at ${socket}: ${error.message}. Hint: run this command ` +
+            `as PgBouncer's user, for example: ${inKubernetes() ? "kubectl exec POD -c agent" : "runuser -u postgres"} -- quorate pooler --check`,
+    );
+  };
+}
+
+function report(context: CliContext, { output }: PoolerOptions, { version, findings, fixed }: PoolerCheckResult): void {
+  const errors = findings.filter(({ kind }) => kind === "wrong");
+  context.exitWith(errors.length === 0 ? EXIT.done : EXIT.configuration);
+  if (output === "json")
+    return writeJson(context.stdout, {
+      schema: "quorate.pooler_check/1",
+      version,
+      ok: errors.length === 0,
+      findings,
+      fixed,
+    });
+  const lines = findings.map(
+    ({ kind, what, next }) => `${kind === "wrong" ? "error" : "recommendation"}: ${what}\n  next: ${next}`,
+  );
+  const names = fixed.map(({ name, host, port }) => `${name} (${host}:${port})`);
+  const others = names.length === 0 ? [] : [`databases with a fixed address: ${names.join(", ")}`];
+  const summary =
+    errors.length === 0
+      ? `PgBouncer ${version} is configured to pause clients during a leader change`
+      : `PgBouncer ${version} is not configured correctly: clients will receive errors during a leader change`;
+  writeLines(context.stdout, [summary, ...lines, ...others].join("\n"));
+}

@@ -1,0 +1,114 @@
+/** Repeats `quorate pooler --check` in the running agent: PgBouncer's configuration can change at any time. */
+
+import { PGBOUNCER_SETTINGS } from "../../../config/pgbouncer_settings.js";
+import { errorMessage } from "../../../platform/errors.js";
+import { DatabasesFile } from "./databases_file.js";
+import { errorFinding, type Finding } from "./finding.js";
+import { type Inspection, inspect } from "./inspect.js";
+import { type NodeAddress, NodeAddresses } from "./node_addresses.js";
+import type { HostPort } from "./node_view.js";
+import type { PgBouncerController, PoolerLog } from "./pgbouncer_controller.js";
+import { PrimaryCheck } from "./primary_check.js";
+import { probeServer } from "./server_probe.js";
+import { readServerTls } from "./server_tls.js";
+
+export interface MonitorOptions {
+  readonly file: string;
+  readonly holdMs: number;
+  /** The file with the administrator's database lines. */
+  readonly databases?: string | undefined;
+  /** Databases that are meant to stay at their address. */
+  readonly pinned?: readonly string[] | undefined;
+  readonly log: PoolerLog;
+  readonly nodes: () => readonly NodeAddress[];
+  readonly changed: (problems: readonly Finding[]) => void;
+}
+
+const INSPECT_EVERY_MS = 2_000;
+/** Advice on tuning and versions, which only `--check` prints. */
+const ADVICE = [
+  "old_version",
+  "max_prepared_statements",
+  "server_connect_timeout",
+  "server_check",
+  "tcp_keepalive",
+  "startup_parameters",
+];
+
+export class Monitor {
+  readonly primaryCheck = new PrimaryCheck();
+  private readonly databases: DatabasesFile | null;
+  private readonly addresses = new NodeAddresses();
+  private readonly timer: NodeJS.Timeout;
+  private inspected: readonly Finding[] = [];
+  private latest: Inspection | null = null;
+  private tlsFindings: readonly Finding[] = [];
+  private reported: readonly Finding[] = [];
+  private inspecting = false;
+
+  constructor(
+    private readonly bouncer: PgBouncerController,
+    private readonly options: MonitorOptions,
+  ) {
+    this.databases = options.databases === undefined ? null : new DatabasesFile(options.databases);
+    if (this.databases !== null) bouncer.useLines(this.databases.lines);
+    this.timer = setInterval(() => this.poll(), INSPECT_EVERY_MS);
+  }
+
+  close(): void {
+    clearInterval(this.timer);
+  }
+
+  private poll(): void {
+    this.databases?.poll();
+    if (this.databases !== null) this.bouncer.useLines(this.databases.lines);
+    void this.inspect();
+    const { latest } = this;
+    if (latest !== null) void this.primaryCheck.poll((primary) => this.probe(primary, latest));
+  }
+
+  private async probe(primary: HostPort, { config, pid }: Inspection): Promise<string | null> {
+    const { tls, findings } = await readServerTls(config, pid);
+    this.tlsFindings = findings;
+    return probeServer(primary, tls, PGBOUNCER_SETTINGS.server_connect_timeout * 1000);
+  }
+
+  async inspect(): Promise<void> {
+    if (this.inspecting) return;
+    this.inspecting = true;
+    const { file, holdMs, pinned = [], nodes } = this.options;
+    try {
+      await this.bouncer.reloadTlsFiles();
+      const result = await this.bouncer.observe((console, pid) =>
+        inspect({ console, pid, file, holdMs, pinned, nodes: nodes(), addresses: this.addresses }),
+      );
+      this.latest = result ?? this.latest;
+      if (result !== null) this.inspected = result.findings.filter(({ code }) => !ADVICE.includes(code));
+    } catch (error) {
+      const what = `could not inspect PgBouncer: ${errorMessage(error)}`;
+      this.inspected = [errorFinding("inspection_failed", what, "run quorate pooler --check")];
+    }
+    this.inspecting = false;
+    this.report();
+  }
+
+  private report(): void {
+    const { log, changed } = this.options;
+    const problem = this.databases?.problem;
+    const all = [
+      ...this.primaryCheck.problems,
+      ...this.bouncer.problems,
+      ...(problem ? [problem] : []),
+      ...this.inspected,
+      ...this.tlsFindings,
+    ];
+    const now = [...new Map(all.map((finding) => [finding.what, finding])).values()];
+    const missingIn = (others: readonly Finding[]) => (finding: Finding) =>
+      !others.some(({ what }) => what === finding.what);
+    const [added, resolved] = [now.filter(missingIn(this.reported)), this.reported.filter(missingIn(now))];
+    this.reported = now;
+    for (const { what, next } of added) log.warn(`${what}. Hint: ${next}`);
+    for (const { what } of resolved) log.info(`resolved: ${what}`);
+    if (added.length + resolved.length > 0) changed(now);
+  }
+}

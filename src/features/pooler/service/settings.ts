@@ -1,0 +1,112 @@
+/** Checks the PgBouncer version and global settings needed for a leader change without client errors. */
+import { PGBOUNCER_SETTINGS } from "../../../config/pgbouncer_settings.js";
+import { errorFinding, type Finding, warningFinding } from "./finding.js";
+
+/** Limitations and the versions that removed them, from PgBouncer's changelog. */
+const FIXED_IN: readonly (readonly [string, string])[] = [
+  ["1.21", "named prepared statements fail in transaction mode"],
+  ["1.24", "a transaction that hangs on a dead server can only be ended by disconnecting all clients of its database"],
+];
+
+const KEEPALIVE_MAX_S = 10;
+
+const recommended = (name: keyof typeof PGBOUNCER_SETTINGS) => `${name} = ${PGBOUNCER_SETTINGS[name]}`;
+
+export function checkVersion(version: string): readonly Finding[] {
+  const limitations = FIXED_IN.filter(([since]) => isBefore(version, since)).map(([, what]) => what);
+  if (limitations.length === 0) return [];
+  return [
+    warningFinding("old_version", `PgBouncer ${version}: ${limitations.join("; ")}`, "install PgBouncer 1.24 or newer"),
+  ];
+}
+
+function isBefore(version: string, since: string): boolean {
+  const [a, b] = [version, since].map((each) => each.split(".").map(Number));
+  const [major = 0, minor = 0] = a ?? [];
+  const [sinceMajor = 0, sinceMinor = 0] = b ?? [];
+  return major !== sinceMajor ? major < sinceMajor : minor < sinceMinor;
+}
+
+/**
+ * @param config from SHOW CONFIG, with times in seconds.
+ * @param pooled whether a database of the cluster sets transaction or statement mode for itself.
+ */
+export function checkSettings(
+  config: ReadonlyMap<string, unknown>,
+  holdMs: number,
+  pooled = false,
+): readonly Finding[] {
+  const seconds = (key: string) => Number(config.get(key));
+  const findings: Finding[] = [];
+  if (config.get("pool_mode") === "session") {
+    const what =
+      "pool_mode is session: a switchover closes the connections of all clients whose database or role sets no " +
+      "other mode";
+    findings.push((pooled ? warningFinding : errorFinding)("pool_mode", what, recommended("pool_mode")));
+  }
+  if (seconds("server_login_retry") > 1) {
+    const what = `server_login_retry is ${seconds("server_login_retry")} s: clients wait that long after a failed login`;
+    findings.push(errorFinding("server_login_retry", what, recommended("server_login_retry")));
+  }
+  const wait = seconds("query_wait_timeout");
+  const holdS = holdMs / 1000;
+  if (wait !== 0 && wait < holdS) {
+    const what =
+      `query_wait_timeout is ${wait} s, less than --hold (${holdS} s): paused clients get errors before the pause ` +
+      "ends";
+    findings.push(errorFinding("query_wait_timeout", what, `query_wait_timeout = ${holdS}`));
+  }
+  if (seconds("server_connect_timeout") > 5) {
+    const what = `server_connect_timeout is ${seconds("server_connect_timeout")} s: a connection attempt to a dead host takes that long`;
+    findings.push(warningFinding("server_connect_timeout", what, recommended("server_connect_timeout")));
+  }
+  // The setting exists since 1.21. Its default is 0 before 1.24.
+  if (config.get("max_prepared_statements") === "0") {
+    const what = "max_prepared_statements is 0: named prepared statements fail in transaction mode";
+    findings.push(warningFinding("max_prepared_statements", what, "max_prepared_statements = 200"));
+  }
+  return [...findings, ...checkServerCheck(config), ...checkKeepalive(config), ...checkStartupParameters(config)];
+}
+
+/**
+ * The agent detects a crash some milliseconds late, and a frozen leader after seconds. Clients that begin meanwhile
+ * wait only if PgBouncer tests each connection before it assigns it.
+ */
+function checkServerCheck(config: ReadonlyMap<string, unknown>): readonly Finding[] {
+  const consequence =
+    "a client that begins a transaction just after the leader fails gets a dead connection and an error";
+  const delayS = Number(config.get("server_check_delay"));
+  const findings: Finding[] = [];
+  if (delayS !== 0)
+    findings.push(
+      warningFinding(
+        "server_check",
+        `server_check_delay is ${delayS} s: ${consequence}`,
+        recommended("server_check_delay"),
+      ),
+    );
+  if ((config.get("server_check_query") ?? "") === "")
+    findings.push(
+      warningFinding("server_check", `server_check_query is empty: ${consequence}`, "server_check_query = select 1"),
+    );
+  return findings;
+}
+
+function checkKeepalive(config: ReadonlyMap<string, unknown>): readonly Finding[] {
+  const names = ["tcp_keepalive", "tcp_keepidle", "tcp_keepintvl", "tcp_keepcnt"] as const;
+  const values = names.map((name) => Number(config.get(name)));
+  const [, idleS = 0, intervalS = 0, count = 0] = values;
+  // 0 selects the kernel's default, which is over two hours in total.
+  if (!values.includes(0) && idleS + intervalS * count <= KEEPALIVE_MAX_S) return [];
+  const what = `TCP keepalives are not set to detect a dead host within ${KEEPALIVE_MAX_S} s: its connections stay in the pool`;
+  return [warningFinding("tcp_keepalive", what, names.map(recommended).join(", "))];
+}
+
+function checkStartupParameters(config: ReadonlyMap<string, unknown>): readonly Finding[] {
+  const listed = (key: string): readonly string[] => String(config.get(key) ?? "").match(/[\w.]+/g) ?? [];
+  const ignored = listed("ignore_startup_parameters");
+  const needed = PGBOUNCER_SETTINGS.ignore_startup_parameters;
+  if ([...ignored, ...listed("track_extra_parameters")].includes(needed)) return [];
+  const what = `ignore_startup_parameters lacks ${needed}: JDBC drivers that send it cannot log in`;
+  return [warningFinding("startup_parameters", what, `ignore_startup_parameters = ${[...ignored, needed].join(",")}`)];
+}

@@ -1,0 +1,177 @@
+/** Force-removes lost members, so that the remaining ones can elect a leader. */
+
+import type { AdminContext, Cluster, Interrupts, TextPrompter } from "../../../admin/context.js";
+import { CommandFailed, EXIT } from "../../../admin/errors.js";
+import { handoverOutcome, outcomeFromStatus } from "../../../admin/leadership/handover.js";
+import { sendInterruptibly } from "../../../admin/sidecars/cancellation.js";
+import { requestCause, requestTarget } from "../../../admin/sidecars/requests.js";
+import { fetchAllStatuses } from "../../../admin/sidecars/status_query.js";
+import type { ForceRemovalJson } from "../../../api/operation_schemas.js";
+import { applyDelayOf } from "../../../config/apply_delay.js";
+import { type ClusterConfig, membersOf } from "../../../config/cluster_config.js";
+import type { Policy } from "../../../core/ruleset/policy.js";
+import { inKubernetes } from "../../../platform/deployment.js";
+import { ADMIN_CALLS, sendAdminRequest } from "../../../transport/admin_request_client.js";
+import { requireKnownNodes } from "../../membership/command/membership.js";
+import { highestArchivedTimeline } from "./archived_timelines.js";
+import { type ForceRemovalPlan, planForceRemoval } from "./force_removal_plan.js";
+import { findMissingAfter, later } from "./lost/missing_after.js";
+
+/** Exceeds the time that the sidecar may still wait after its deadline for a leader to be established. */
+const RESPONSE_MARGIN_MS = 30_000;
+
+/** The user's terminal, or a test's substitute. */
+export interface TextTerminal {
+  readonly interrupts: Interrupts;
+  readonly prompter: TextPrompter;
+}
+
+interface ForceRemovalOptions {
+  readonly nodes: readonly string[];
+  readonly policy: Policy | null;
+  /** The node that receives the request. */
+  readonly node?: string;
+  readonly deadlineMs: number;
+  readonly reason: string;
+  readonly dryRun?: boolean;
+  readonly yes?: boolean;
+  /** Called before the confirmation prompt. */
+  readonly showPlan: (plan: ForceRemovalPlan) => void;
+}
+
+/** Returns null if interrupted by Ctrl-C. */
+export async function forceRemove(
+  context: AdminContext,
+  { config, tls }: Cluster,
+  options: ForceRemovalOptions,
+  terminal: TextTerminal,
+): Promise<ForceRemovalJson | null> {
+  const { nodes, policy, deadlineMs } = options;
+  const responses = await fetchAllStatuses(config, tls);
+  if (responses.every(({ id, status }) => status === null || nodes.includes(id)))
+    throw new CommandFailed(
+      EXIT.unreachable,
+      "no_sidecar_answered",
+      "could not reach the sidecar of any remaining node: " +
+        `${responses.map(({ id, reason }) => `${id}: ${reason ?? "is to be force-removed"}`).join("; ")}`,
+    );
+  requireKnownNodes(
+    config,
+    responses.flatMap(({ status }) => status ?? []),
+    nodes,
+  );
+  const configured = membersOf(config.nodes).map(({ id }) => id);
+  const observers = config.nodes.filter((node) => node.observer && applyDelayOf(node) === 0).map(({ id }) => id);
+  const planned = planForceRemoval(responses, { nodes, policy, configured, observers });
+  const head = { schema: "quorate.give_up/1" as const, nodes: [...nodes], dry_run: options.dryRun === true };
+  const nothing = { ...EMPTY_OUTCOME, asked: null, took_ms: 0 };
+  if (!planned.ok) return { ...head, ...nothing, refusal: planned.refusal, plan: null };
+  const plan = await withMissingAfter({ config, tls }, planned.plan);
+  options.showPlan(plan);
+  if (head.dry_run) return { ...head, ...nothing, ok: true, plan: plan.json };
+  await requireConfirmation(options, terminal.prompter, nodes);
+  const asked = requireConfiguredNode(config, options.node ?? plan.asked);
+  const { id } = asked;
+  const to = { ...requestTarget(config, asked, tls), deadlineMs: deadlineMs + RESPONSE_MARGIN_MS };
+  const cause = requestCause(context, options.reason);
+  const archivedTimeline = await highestArchivedTimeline(context, { config, tls }, responses, nodes);
+  const giveUp = { nodes: plan.gone, policy, archivedTimeline, stranded: plan.json.stranded };
+  const startedMs = performance.now();
+  const reply = await sendInterruptibly({
+    context,
+    interrupts: terminal.interrupts,
+    to,
+    cause,
+    send: (signal) => sendAdminRequest(to, ADMIN_CALLS.giveUp, { to: null, deadlineMs, cause, giveUp }, signal),
+  });
+  if (reply === null) return null;
+  const outcome = reply.ok
+    ? handoverOutcome(reply.result)
+    : reply.unimplemented
+      ? { ...EMPTY_OUTCOME, refusal: unsupportedVersionRefusal(id) }
+      : await outcomeFromStatus(config, tls, id, reply);
+  const took_ms = Math.round(performance.now() - startedMs);
+  const next_step = outcome.ok ? recoveryHint(plan) : null;
+  const missing_after = outcome.ok ? await finalMissingAfter({ config, tls }, plan, outcome) : null;
+  return { ...head, ...outcome, asked: id, took_ms, plan: plan.json, missing_after, next_step };
+}
+
+/** Only members count, because the election proceeds without an observer whose WAL no candidate can fetch. */
+async function withMissingAfter(cluster: Cluster, plan: ForceRemovalPlan): Promise<ForceRemovalPlan> {
+  const missing_after =
+    plan.json.lost_with.length === 0 ? null : await findMissingAfter(cluster, plan.onNewestTimeline);
+  return { ...plan, json: { ...plan.json, missing_after } };
+}
+
+async function finalMissingAfter(
+  cluster: Cluster,
+  { json }: ForceRemovalPlan,
+  { leader, term }: Pick<ForceRemovalJson, "leader" | "term">,
+) {
+  const planned = json.missing_after ?? null;
+  if (json.lost_with.length === 0 || leader === null || term === null) return planned;
+  return later(planned, await findMissingAfter(cluster, [leader], term));
+}
+
+const EMPTY_OUTCOME = { ok: false, leader: null, term: null, refusal: null, reason: null };
+
+function requireConfiguredNode(config: ClusterConfig, id: string) {
+  const configured = config.nodes.find((node) => node.id === id);
+  if (configured === undefined)
+    throw new CommandFailed(
+      EXIT.usage,
+      "unknown_node",
+      `node ${id} is not listed in ${config.file}. Hint: add it to the file.`,
+    );
+  return configured;
+}
+
+/** @throws unless the user retypes the node names or has passed --yes. */
+async function requireConfirmation(
+  { yes }: ForceRemovalOptions,
+  prompter: TextPrompter,
+  nodes: readonly string[],
+): Promise<void> {
+  if (yes === true) return;
+  if (!prompter.isTty)
+    throw new CommandFailed(
+      EXIT.usage,
+      "confirmation_required",
+      "confirmation required, but there is no terminal; nothing was changed. Hint: add --yes.",
+    );
+  const input = await prompter.readLine(
+    `to confirm that these nodes will never run again, type their names (${nodes.join(" ")}):`,
+  );
+  const typed = input.split(/[\s,]+/).filter((word) => word !== "");
+  if ([...new Set(typed)].sort().join() !== [...new Set(nodes)].sort().join())
+    throw new CommandFailed(
+      EXIT.refused,
+      "not_confirmed",
+      "the names that you typed do not match the nodes to force-remove; nothing was changed",
+    );
+}
+
+function unsupportedVersionRefusal(id: string): NonNullable<ForceRemovalJson["refusal"]> {
+  return {
+    code: "earlier_version",
+    reason: `${id} runs an older version of Quorate that does not support force-removal`,
+    missing: [],
+    next_step: "upgrade the remaining nodes, then try again",
+  };
+}
+
+function recoveryHint({ gone, json }: ForceRemovalPlan): string {
+  const names = gone.join(" and ");
+  const copies = json.remaining.length === 1 ? "only one copy of the data remains, so act now: " : "";
+  if (inKubernetes()) {
+    const claims = gone.map((id) => `data-${id}`).join(" ");
+    return (
+      `${copies}replace ${names} with empty nodes, and never start them with their old volumes: kubectl delete pvc ` +
+      `${claims} --wait=false && kubectl delete pod ${gone.join(" ")}`
+    );
+  }
+  return (
+    `${copies}start new nodes and add them with quorate join. If ${names} can be repaired, start them only where ` +
+    "they can reach the leader, then run quorate rejoin; otherwise remove them from all configuration files"
+  );
+}

@@ -1,0 +1,58 @@
+/** The calls that `quorate rejoin` makes. */
+
+import type { Cluster } from "../../../../admin/context.js";
+import { CommandFailed } from "../../../../admin/errors.js";
+import { sendJsonRequest } from "../../../../admin/sidecars/json_request.js";
+import { requestTarget } from "../../../../admin/sidecars/requests.js";
+import { fetchAllStatuses, mostCurrentStatus } from "../../../../admin/sidecars/status_query.js";
+import type { NodeConfig } from "../../../../config/cluster_config.js";
+import type { ChangeResult, RulesetChangeRequest } from "../../../../core/messages/admin_requests.js";
+import {
+  ADMIN_CALLS,
+  type AdminRequestReply,
+  SIDECAR_CALLS,
+  sendAdminRequest,
+} from "../../../../transport/admin_request_client.js";
+import { type RejoinRequest, type RejoinStateJson, rejoinStateShape } from "../../schema/rejoin.js";
+
+const DEADLINE_MS = 120_000;
+/** Deleting takes one system call per file. */
+const DISCARD_DEADLINE_MS = 3_600_000;
+
+export type RejoinReply =
+  | { readonly state: RejoinStateJson }
+  | { readonly state: null; readonly reason: string; readonly isOlder: boolean };
+
+/** Returns the error instead of throwing it, because nodes are expected to be down or restarting. */
+export async function askNode(cluster: Cluster, node: NodeConfig, body: RejoinRequest): Promise<RejoinReply> {
+  const deadlineMs = body.action === "discard" ? DISCARD_DEADLINE_MS : DEADLINE_MS;
+  const service = {
+    call: SIDECAR_CALLS.rejoin,
+    responseShape: rejoinStateShape,
+    command: "quorate rejoin",
+    deadlineMs,
+  };
+  try {
+    return { state: await sendJsonRequest<RejoinStateJson, "state">(cluster, node, service, body, "state") };
+  } catch (error) {
+    if (!(error instanceof CommandFailed)) throw error;
+    return { state: null, reason: error.message, isOlder: error.code === "old_sidecar" };
+  }
+}
+
+/** Only a leader's own status counts, because force-removed nodes may have reached a higher term among themselves. */
+export async function fetchLeader({ config, tls }: Cluster) {
+  const responses = await fetchAllStatuses(config, tls);
+  const status = mostCurrentStatus(responses.filter(({ id, status }) => status?.established && status.leader === id));
+  const leader = config.nodes.find(({ id }) => id === status?.leader);
+  return status === null || leader === undefined ? null : { leader, status };
+}
+
+export function askLeader(
+  { config, tls }: Cluster,
+  leader: NodeConfig,
+  request: RulesetChangeRequest,
+): Promise<AdminRequestReply<ChangeResult>> {
+  const to = { ...requestTarget(config, leader, tls), deadlineMs: request.waitMs + DEADLINE_MS };
+  return sendAdminRequest(to, ADMIN_CALLS.changeRules, request);
+}

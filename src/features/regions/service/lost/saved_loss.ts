@@ -1,0 +1,81 @@
+/** The directories in which a node keeps its discarded commits: docs/development/protocol.md#lost-commits */
+import { type FileHandle, open, readdir, readFile, rename, rm } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { checkDiskSpace, KEEP_FREE_BYTES } from "../../../../platform/disk_space.js";
+import { syncDirectory } from "../../../../platform/durable_files.js";
+import { errorMessage, hasCode } from "../../../../platform/errors.js";
+import { exists } from "../../../../platform/exists.js";
+import { lostRowShape, type SavedReport, savedReportShape } from "../../schema/lost.js";
+
+export const FILES = {
+  report: "report.json",
+  transactions: "transactions.jsonl",
+  /** Where the rows of each transaction are. */
+  locations: "locations.jsonl",
+  rows: "rows.jsonl",
+} as const;
+
+/** Returns null if no report has been completed in the directory. */
+export async function readReport(directory: string): Promise<SavedReport | null> {
+  const path = join(directory, FILES.report);
+  try {
+    return { ...savedReportShape.parse(JSON.parse(await readFile(path, "utf8"))), directory };
+  } catch (cause) {
+    if (hasCode(cause, "ENOENT", "ENOTDIR")) return null;
+    throw new Error(`could not read ${path}: ${errorMessage(cause)}`, { cause });
+  }
+}
+
+/** Whether the directory has everything that could be recovered from the node's data. */
+export async function isLossSaved(directory: string, isWitness: boolean): Promise<boolean> {
+  const report = await readReport(directory);
+  // A witness has only WAL, which it has copied with its report.
+  if (report === null || isWitness) return report !== null;
+  if (report.problems.length > 0) return false;
+  if (report.transactions === 0) return true;
+  if (!(await exists(join(directory, FILES.rows)))) return false;
+  const rows = await open(join(directory, FILES.rows));
+  try {
+    for await (const line of rows.readLines())
+      if (line.includes('"unread"') && lostRowShape.parse(JSON.parse(line)).unread !== undefined) return false;
+    return true;
+  } finally {
+    await rows.close();
+  }
+}
+
+/** @param root has one directory for each force-removed incarnation of the node. */
+export async function readReports(root: string): Promise<SavedReport[]> {
+  const names = await readdir(root).catch((error: unknown) => {
+    if (hasCode(error, "ENOENT")) return [];
+    throw error;
+  });
+  return (await Promise.all(names.map((name) => readReport(join(root, name))))).flatMap((report) => report ?? []);
+}
+
+/** Appends to a file, and rejects before the disk is full. */
+export type Append = (content: string | Uint8Array) => Promise<void>;
+
+/** Writes a large file in pieces. It has its name only once it is complete and durable. */
+export async function writeInPieces<T>(path: string, write: (append: Append) => Promise<T>): Promise<T> {
+  const [temporary, directory] = [`${path}.tmp`, dirname(path)];
+  const handle: FileHandle = await open(temporary, "w", 0o600);
+  try {
+    const result = await write(async (content) => {
+      if (content.length === 0) return;
+      checkDiskSpace([{ directory, bytes: content.length }], KEEP_FREE_BYTES);
+      await handle.writeFile(content);
+    });
+    await handle.sync();
+    await rename(temporary, path);
+    await syncDirectory(directory);
+    return result;
+  } finally {
+    await handle.close();
+    await rm(temporary, { force: true });
+  }
+}
+
+export function jsonLines(values: readonly unknown[]): string {
+  return values.map((value) => `${JSON.stringify(value)}\n`).join("");
+}

@@ -1,0 +1,228 @@
+/** Executes the requests of `quorate lost`, and the query of `quorate give-up` for the last surviving commit. */
+import { open } from "node:fs/promises";
+import { join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
+import { applyDelayOf } from "../../../../config/apply_delay.js";
+import type { NodeConfig } from "../../../../config/cluster_config.js";
+import { isLoopback } from "../../../../config/hosts.js";
+import type { State } from "../../../../core/state/state.js";
+import { formatLsn, type Lsn, parseLsn } from "../../../../core/wal/lsn.js";
+import { CodedError, errorMessage } from "../../../../platform/errors.js";
+import { exists } from "../../../../platform/exists.js";
+import { formatBytes, formatMicros } from "../../../../platform/format.js";
+import { deadlineAfter } from "../../../../platform/polling.js";
+import { readRemovals } from "../../../../postgres/rulesets/force_removed_table.js";
+import type { Instance } from "../../../../postgres/server/instance.js";
+import { nodeViewOf } from "../../../backup/service/node_view.js";
+import { type LostRequest, type LostResponse, lostRequestShape, type SavedReport } from "../../schema/lost.js";
+import { findRelations, type WithDatabase } from "../lost_wal/catalog.js";
+import { type LocalWal, lastTransactionTime } from "../lost_wal/local_wal.js";
+import { Job, type Progress } from "./job.js";
+import { saveReport } from "./save_report.js";
+import { saveRows } from "./save_rows.js";
+import { FILES, readReport, readReports } from "./saved_loss.js";
+
+/** `give-up` waits for this search. */
+const LAST_COMMIT_MS = 2_000;
+const READ_BYTES = 2 ** 20;
+const WAIT_POLL_MS = 100;
+const REPLAY_STALL_MS = 60_000;
+/** After this many failed operations, PostgreSQL is assumed not to start. */
+const FAILURES_MAX = 3;
+
+export interface LostParts {
+  readonly node: NodeConfig;
+  /** Undefined until the loop exists. */
+  readonly state: () => State | undefined;
+  readonly wal: () => Promise<LocalWal>;
+  readonly instance: () => Instance | null;
+}
+
+type Request<Kind> = Extract<LostRequest, { kind: Kind }>;
+
+/** Whether a force-removed node's server has finished recovery, and the restart that stops its TCP listener. */
+function isSettled({ config, volatile: { postgres } }: State): boolean {
+  const { finalPosition, sql, listener, delay: applyDelay } = postgres;
+  if (finalPosition === null) return false;
+  if (config.witness === true || applyDelay !== "none" || sql === "blocked") return true;
+  return sql === "accepted" && (listener !== "on" || config.timings.rejectMs === 0);
+}
+
+export class LostService {
+  private readonly job = new Job();
+  private readonly root: string;
+
+  constructor(private readonly parts: LostParts) {
+    this.root = join(parts.node.data_dir, "lost");
+  }
+
+  /** Rejects if the request is malformed. */
+  readonly handle = async (json: string): Promise<string> => {
+    const refusal = (error: unknown): LostResponse => {
+      return {
+        kind: "refused",
+        code: error instanceof CodedError ? error.code : "failed",
+        message: `${this.parts.node.id}: ${errorMessage(error)}`,
+      };
+    };
+    return JSON.stringify(await this.execute(lostRequestShape.parse(JSON.parse(json))).catch(refusal));
+  };
+
+  /** Null until the report and the WAL of this incarnation are durable. */
+  saved(): Promise<SavedReport | null> {
+    return readReport(join(this.root, this.state.durable.incarnation));
+  }
+
+  close(): Promise<void> {
+    return this.job.close();
+  }
+
+  private get state(): State {
+    const state = this.parts.state();
+    if (state === undefined) throw new CodedError("not_ready", "the sidecar is still starting");
+    return state;
+  }
+
+  private async execute(request: LostRequest): Promise<LostResponse> {
+    switch (request.kind) {
+      case "last_commit":
+        return this.lastCommit(request.before_term);
+      case "removals":
+        return this.removals();
+      case "relations":
+        return { kind: "relations", databases: await findRelations(this.withDatabase, request.wanted) };
+      case "reports": {
+        const { incarnation, givenUp } = this.state.durable;
+        return { kind: "reports", incarnation, is_removed: givenUp === true, reports: await readReports(this.root) };
+      }
+      case "save":
+        return this.job.poll(JSON.stringify(request), (progress) => this.save(request, progress));
+      case "save_rows":
+        return this.job.poll(JSON.stringify(request), (progress) => this.saveRows(request.incarnation, progress));
+      case "read":
+        return this.read(request);
+    }
+  }
+
+  private readonly withDatabase: WithDatabase = async (database, use) => {
+    const instance = this.parts.instance();
+    if (instance === null) throw new CodedError("postgres_not_running", "PostgreSQL is not running");
+    return instance.withSession(use, { database, lockTimeoutMs: 5_000 });
+  };
+
+  private async lastCommit(beforeTerm: number | null): Promise<LostResponse> {
+    const deadline = deadlineAfter(LAST_COMMIT_MS);
+    const wal = await this.parts.wal();
+    const isPast = beforeTerm !== null && wal.history.timeline >= beforeTerm;
+    const to = isPast ? wal.history.ancestors.findLast(({ timeline }) => timeline < beforeTerm)?.end : wal.end.lsn;
+    const micros = to === undefined ? null : await lastTransactionTime(wal, to, () => deadline.hasPassed());
+    return { kind: "last_commit", time: micros === null ? null : formatMicros(micros) };
+  }
+
+  private async removals(): Promise<LostResponse> {
+    const view = this.state.volatile.leading === null ? null : nodeViewOf(this.state);
+    if (view === null) throw new CodedError("not_leader", "the node is not an established leader");
+    const ancestors = view.history.ancestors.map(({ timeline, end }) => ({
+      timeline: Number(timeline),
+      end: formatLsn(end),
+    }));
+    const history = { timeline: Number(view.history.timeline), ancestors };
+    return { kind: "removals", history, removals: await this.withDatabase("postgres", readRemovals) };
+  }
+
+  private async save(request: Request<"save">, progress: Progress): Promise<LostResponse> {
+    const { incarnation, history, relations } = request;
+    const directory = join(this.root, incarnation);
+    const report = await readReport(directory);
+    if (report !== null) return { kind: "saved", report };
+    const { wal, hasCatalog } = await this.untilFinal(incarnation, progress);
+    const ancestors = history.ancestors.map(({ timeline, end }) => ({
+      timeline: BigInt(timeline),
+      end: parseLsn(end),
+    }));
+    const result = await saveReport({
+      node: this.parts.node.id,
+      incarnation,
+      directory,
+      wal,
+      cluster: { timeline: BigInt(history.timeline), ancestors },
+      term: BigInt(request.term),
+      withDatabase: hasCatalog ? this.withDatabase : null,
+      relations,
+      progress,
+    });
+    if ("report" in result) return { kind: "saved", report: result.report };
+    return { kind: "unnamed", wanted: result.wanted.map((each) => ({ ...each, numbers: [...each.numbers] })) };
+  }
+
+  private async saveRows(incarnation: string, progress: Progress): Promise<LostResponse> {
+    const directory = join(this.root, incarnation);
+    const report = await readReport(directory);
+    if (report === null) throw new CodedError("not_saved", `${directory} contains no report`);
+    if (await exists(join(directory, FILES.rows))) return { kind: "saved", report };
+    if (!report.has_catalog || !(await this.untilFinal(incarnation, progress)).hasCatalog)
+      throw new CodedError("rows_unavailable", "no PostgreSQL server has replayed its WAL, so the rows cannot be read");
+    await saveRows(directory, this.withDatabase, progress);
+    return { kind: "saved", report };
+  }
+
+  /** Waits until the node writes and receives no WAL, and its PostgreSQL has replayed all or cannot start. */
+  private async untilFinal(incarnation: string, progress: Progress) {
+    if (this.state.durable.incarnation !== incarnation)
+      throw new CodedError("data_replaced", "the node has rejoined, and its former data has been replaced");
+    if (this.state.durable.givenUp !== true)
+      throw new CodedError(
+        "not_notified",
+        "no member has notified the node of its removal yet. Hint: restore its network connection to the members.",
+      );
+    const isDown = ({ data, failures, process }: State["volatile"]["postgres"]) =>
+      data !== "present" || (process === "stopped" && failures >= FAILURES_MAX);
+    while (!isSettled(this.state) && !isDown(this.state.volatile.postgres)) {
+      const { fault } = this.state.volatile.postgres;
+      progress(`waiting for PostgreSQL to start as a standby${fault === null ? "" : `: ${fault}`}`);
+      await delay(WAIT_POLL_MS);
+    }
+    const wal = await this.parts.wal();
+    const { node } = this.parts;
+    const { postgres } = this.state.volatile;
+    const hasCatalog = !node.witness && applyDelayOf(node) === 0 && !isDown(postgres) && postgres.sql === "accepted";
+    if (hasCatalog) await this.untilReplayed(wal.end.lsn, progress);
+    return { wal, hasCatalog };
+  }
+
+  private untilReplayed(end: Lsn, progress: Progress): Promise<void> {
+    return this.withDatabase("postgres", async (session) => {
+      let [last, stall] = [0n, deadlineAfter(REPLAY_STALL_MS)];
+      for (;;) {
+        const [row] = await session.query<{ lsn: string | null }>("select pg_last_wal_replay_lsn() as lsn");
+        const replayed = parseLsn(row?.lsn ?? "0/0");
+        if (replayed >= end) return;
+        if (replayed > last) [last, stall] = [replayed, deadlineAfter(REPLAY_STALL_MS)];
+        if (stall.hasPassed())
+          throw new CodedError(
+            "replay_stalled",
+            `WAL replay has stopped at ${formatLsn(replayed)}, before ${formatLsn(end)}. Hint: check the server log.`,
+          );
+        progress(`replaying, ${formatBytes(Number(end - replayed))} of WAL remaining`);
+        await delay(WAIT_POLL_MS);
+      }
+    });
+  }
+
+  private async read({ incarnation, file, offset }: Request<"read">): Promise<LostResponse> {
+    const { node } = this.parts;
+    const path = join(this.root, incarnation, FILES[file]);
+    if (file === "rows" && node.tls === null && !(isLoopback(node.host) && process.platform === "linux"))
+      throw new CodedError(
+        "not_authenticated",
+        `rows are not sent to a client that cannot be authenticated. Hint: enable TLS, or read ${path} on the node.`,
+      );
+    const handle = await open(path, "r");
+    try {
+      const { buffer, bytesRead } = await handle.read(Buffer.alloc(READ_BYTES), 0, READ_BYTES, offset);
+      return { kind: "bytes", base64: buffer.toString("base64", 0, bytesRead) };
+    } finally {
+      await handle.close();
+    }
+  }
+}

@@ -1,0 +1,172 @@
+import { type Command, InvalidArgumentError, Option } from "commander";
+import { requireNode, requireNodeByName } from "../../admin/configuration/lookup.js";
+import { type Cluster, writeLines } from "../../admin/context.js";
+import { CommandFailed, EXIT } from "../../admin/errors.js";
+import { requireClientTls } from "../../admin/sidecars/certificates.js";
+import { terminalPrompter } from "../../cli/arguments/confirmation.js";
+import { addCommonOptions, type CommonOptions, requireConfig } from "../../cli/arguments/options.js";
+import type { CliContext, RegisterCommand } from "../../cli/context.js";
+import { writeJson } from "../../cli/output/render.js";
+import type { NodeConfig } from "../../config/cluster_config.js";
+import { TERM_MAX } from "../../core/wal/position.js";
+import { type RestoreTerminal, requireTerminal } from "./command/commit.js";
+import {
+  addCommitOptions,
+  type CommitFlags,
+  commitOptionsOf,
+  runCommit,
+  runRemovePrevious,
+} from "./command/commit_actions.js";
+import { copyStatus, dataNodes, discardCopies } from "./command/copies.js";
+import { prepareCopies } from "./command/prepare.js";
+import { parseTarget, type TargetFlags } from "./command/prepare_target.js";
+import type { RecoveryTarget } from "./schema/shapes.js";
+import type { RestoreJson } from "./schema.js";
+import { NEXT_STEP, renderRestore } from "./text.js";
+
+const HELP = `
+Examples:
+  quorate restore --to '2026-03-01 14:05:09+01'   prepare a read-only copy as of that time
+  quorate restore --to-xid 7412 --before          the same, just before this transaction committed
+  quorate restore --commit                        replace the cluster's data with the copy
+  quorate restore --to-name upgrade --commit      both steps in one command
+  quorate restore --undo                          return to the data that was replaced
+  quorate restore --status
+  quorate restore --discard
+
+A target prepares a restored copy next to the data of every data node that has the disk space, and replaces an earlier
+copy. The cluster keeps running unchanged. A later target continues the replay. The work goes on if this command is
+interrupted or a sidecar restarts; repeat the command to follow it. Inspect the copy with quorate psql --restored.
+
+--commit and --undo need every member. They show what is discarded and ask for confirmation. The nodes keep the replaced
+data until --remove-previous, so a second --undo reverses the first. After a crash at any step, the cluster continues
+with either the old or the new data, and quorate history shows which.
+
+If no node has data, --to latest --commit bootstraps the cluster from its backups, with the parameters and hba rules
+that are stored with them (quorate backup config). With restore_from, the result is a copy of another cluster. The same
+command refreshes a copy that has no section backup.
+
+Exit codes: 0 success, 1 failure or unknown outcome, 3 no sidecar responded, 4 refused, 130 interrupted.`;
+
+interface RestoreFlags extends CommitFlags, TargetFlags {
+  readonly timeline?: number;
+  readonly backup?: string;
+  readonly on?: string;
+  readonly status?: boolean;
+  readonly discard?: boolean;
+}
+
+export function registerRestore(
+  terminal: RestoreTerminal = { interrupts: process, prompter: terminalPrompter() },
+): RegisterCommand {
+  return (program, context) => {
+    const command = program
+      .command("restore")
+      .description(
+        "point-in-time recovery: restore a copy from the backups, inspect it, and make it the cluster's data",
+      )
+      .option("--to <target>", "recovery target: a time with its zone, an LSN, or latest")
+      .option("--to-lsn <lsn>", "recover up to the WAL record at this LSN")
+      .option("--to-xid <xid>", "recover up to the commit of this transaction")
+      .option("--to-name <name>", "recover up to the last restore point with this name")
+      .option("--before", "stop just before the time, record or transaction instead of including it")
+      .addOption(new Option("--exclusive").implies({ before: true }).hideHelp())
+      .option("--timeline <number>", "follow this timeline, such as one that a restore abandoned", parseTimeline)
+      .option("--backup <label>", "base backup to begin with (default: the newest before the target)")
+      .option("--on <nodes>", "use the copies or previous data of only these nodes, separated by commas")
+      .option("--status", "show the restored copies, or the progress of their preparation")
+      .option("--discard", "remove the restored copies, and stop their preparation")
+      .option("--dry-run", "check the request and change nothing")
+      .addHelpText("after", HELP);
+    addCommitOptions(command);
+    addCommonOptions(command, "node whose certificate to use; to act on only some nodes, use --on").action(() =>
+      run(context, command, terminal),
+    );
+  };
+}
+
+function parseTimeline(text: string): number {
+  if (/^[1-9]\d{0,9}$/.test(text) && BigInt(text) <= TERM_MAX) return Number(text);
+  throw new InvalidArgumentError("Expected a positive integer.");
+}
+
+function checkAction(flags: RestoreFlags, target: RecoveryTarget | null): void {
+  const given = [target !== null || flags.commit, flags.undo, flags.status, flags.discard, flags.removePrevious];
+  const actions = given.filter((isGiven) => isGiven === true).length;
+  if (actions !== 1)
+    throw new CommandFailed(
+      EXIT.usage,
+      actions === 0 ? "missing_argument" : "conflicting_arguments",
+      "specify a recovery target, --commit or both, or else one of --undo, --status, --discard and --remove-previous. " +
+        "Hint: see quorate restore --help.",
+    );
+  if (target === null && (flags.timeline ?? flags.backup) !== undefined)
+    throw new CommandFailed(EXIT.usage, "conflicting_arguments", "--timeline and --backup require a recovery target");
+}
+
+async function run(context: CliContext, command: Command, terminal: RestoreTerminal): Promise<void> {
+  const flags = command.opts<RestoreFlags>();
+  const target = parseTarget(flags);
+  checkAction(flags, target);
+  const config = await requireConfig(context, { config: flags.config, secrets: "skip" });
+  if (flags.node !== undefined) requireNode(context, config, flags.node);
+  const cluster = { config, tls: await requireClientTls(context, config, flags.node) };
+  const nodes = selectedNodes(cluster, flags) ?? dataNodes(cluster);
+  if (flags.status === true) return print(context, flags, await copyStatus(cluster, nodes));
+  if (flags.node !== undefined && flags.on === undefined && nodes.length > 1 && (flags.discard || flags.removePrevious))
+    writeLines(
+      context.stderr,
+      `warning: --node selects only the certificate, so this deletes on ${nodes.map(({ id }) => id).join(", ")}. ` +
+        `Hint: to delete on one node, use --on ${flags.node}.`,
+    );
+  if (flags.discard === true)
+    return print(context, flags, await discardCopies(context, cluster, nodes, flags.dryRun === true));
+  const options = { ...commitOptionsOf(context, flags), nodes: nodes.map(({ id }) => id), output: flags.output };
+  if (flags.removePrevious === true) return runRemovePrevious(context, cluster, options, terminal);
+  if (target === null) return runCommit(context, cluster, options, terminal);
+  if (flags.commit === true) requireTerminal(options, terminal.prompter);
+  const prepared = await prepare(context, cluster, { ...flags, target }, terminal);
+  const commits = flags.commit === true && !options.dryRun && prepared.error === null;
+  // With `-o json`, stdout carries only the result of the last step.
+  if (commits && flags.output === "json") print({ ...context, stdout: context.stderr }, { output: "text" }, prepared);
+  else print(context, flags, prepared);
+  if (commits) return runCommit(context, cluster, { ...options, copyId: prepared.plan?.id }, terminal);
+  if (flags.output === "text" && !options.dryRun) writeLines(context.stdout, `\n${NEXT_STEP}`);
+}
+
+function selectedNodes({ config }: Cluster, { on }: RestoreFlags): NodeConfig[] | null {
+  if (on === undefined) return null;
+  const nodes = [...new Set(on.split(","))].map((id) => requireNodeByName(config, id.trim()));
+  const witness = nodes.find((node) => node.witness);
+  if (witness === undefined) return nodes;
+  const message = `${witness.id} is a witness, which stores no data. Hint: specify data nodes.`;
+  throw new CommandFailed(EXIT.usage, "invalid_argument", message);
+}
+
+async function prepare(
+  context: CliContext,
+  cluster: Cluster,
+  flags: RestoreFlags & { readonly target: RecoveryTarget },
+  { interrupts }: RestoreTerminal,
+): Promise<RestoreJson> {
+  const request = { target: flags.target, timeline: flags.timeline ?? null, backup: flags.backup ?? null };
+  const options = { request, nodes: selectedNodes(cluster, flags), dryRun: flags.dryRun === true };
+  const interrupted = new AbortController();
+  const interrupt = () => interrupted.abort();
+  interrupts.once("SIGINT", interrupt);
+  return prepareCopies(context, cluster, options, interrupted.signal).finally(() =>
+    interrupts.off("SIGINT", interrupt),
+  );
+}
+
+/** @throws CommandFailed after printing the result, if that is a failure. */
+function print(context: CliContext, { output }: Pick<CommonOptions, "output">, json: RestoreJson): void {
+  const text = renderRestore(json);
+  if (output === "json") writeJson(context.stdout, json);
+  else if (text !== "") writeLines(context.stdout, text);
+  for (const { message } of json.warnings) writeLines(context.stderr, `warning: ${message}`);
+  if (json.error === null) return;
+  const isUnreachable = json.action !== "prepare" && json.nodes.every(({ error }) => error?.code === "no_response");
+  const exitCode = isUnreachable ? EXIT.unreachable : json.dry_run ? EXIT.refused : EXIT.failed;
+  throw new CommandFailed(exitCode, json.error.code, json.error.message);
+}

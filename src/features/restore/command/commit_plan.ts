@@ -1,0 +1,186 @@
+/** Chooses the node and the directory for `quorate restore --commit` or `--undo`, and lists what is discarded. */
+import type { Refusal } from "../../../api/operation_schemas.js";
+import type { RestoreSource } from "../../../core/messages/restore.js";
+import { parseLsn } from "../../../core/wal/lsn.js";
+import { comparePositions, POSITION_EMPTY, type Position } from "../../../core/wal/position.js";
+import { formatBytes } from "../../../platform/format.js";
+import type { DiscardedJson, RestoreCommitJson, RestoreStateJson } from "../schema/commit.js";
+import { leaderOf, type StateResponse, statesOf } from "./restore_states.js";
+
+export type CommitAction = "commit" | "undo";
+
+export interface CommitPlan {
+  readonly action: CommitAction;
+  /** The nodes that have the directory, best first. Only the nodes themselves can tell whether they may lead. */
+  readonly candidates: readonly RestoreStateJson[];
+  readonly source: RestoreSource;
+  readonly target: string;
+  /** Null if all nodes are empty. */
+  readonly discarded: DiscardedJson | null;
+  /** The data nodes without such a directory, which are cloned afterwards. */
+  readonly cloned: readonly string[];
+  readonly notes: RestoreCommitJson["notes"];
+}
+
+export type Planned = { readonly plan: CommitPlan } | { readonly refusal: Refusal };
+
+function refuse(code: string, reason: string, next_step: string, missing: readonly string[] = []): Planned {
+  return { refusal: { code, reason, missing: [...missing], next_step } };
+}
+
+/** @param only restricts the candidates to these nodes, and to those with this copy. */
+export function planCommit(
+  action: CommitAction,
+  responses: readonly StateResponse[],
+  only: { readonly nodes?: readonly string[] | undefined; readonly copyId?: string | undefined },
+  now: Date,
+): Planned {
+  const older = responses.filter((each) => each.state === null && each.isOlder).map(({ id }) => id);
+  if (older.length > 0) {
+    const reason = `the version of Quorate on ${older.join(" and ")} does not support restores`;
+    return refuse("earlier_version", reason, "upgrade Quorate on all nodes, then retry", older);
+  }
+  const states = statesOf(responses);
+  const current = leaderOf(states) ?? [...states].sort((a, b) => comparePositions(positionOf(b), positionOf(a)))[0];
+  // The leader comes first, because it has the newest WAL when it is fenced.
+  const ordered = [...states].sort((a, b) => Number(b === current) - Number(a === current));
+  const offered = ordered.filter(
+    ({ node, copy }) => only.nodes?.includes(node) !== false && (only.copyId ?? copy?.id) === copy?.id,
+  );
+  const silent = responses.filter(({ state }) => state === null).map(({ id }) => id);
+  const facts = { states, offered, current: current?.database ?? null, silent, until: now.toISOString() };
+  return action === "commit" ? planRestore(facts) : planUndo(facts);
+}
+
+interface Facts {
+  readonly states: readonly RestoreStateJson[];
+  readonly offered: readonly RestoreStateJson[];
+  /** The database of the leader, or else of the node with the newest WAL. */
+  readonly current: RestoreStateJson["database"];
+  readonly silent: readonly string[];
+  readonly until: string;
+}
+
+function planRestore(facts: Facts): Planned {
+  const { states, offered, silent } = facts;
+  const copy = offered.find((state) => state.copy !== null)?.copy;
+  if (copy == null)
+    return refuse(
+      "no_restored_copy",
+      `no restored copy is ready${silent.length === 0 ? "" : `, and ${silent.join(" and ")} did not respond`}`,
+      "prepare one with quorate restore --to, or check quorate restore --status",
+      silent,
+    );
+  const hasCopy = (state: RestoreStateJson) =>
+    state.copy?.id === copy.id && state.copy.position.lsn === copy.position.lsn;
+  const others = offered.filter((state) => state.copy !== null && !hasCopy(state)).map(({ node }) => node);
+  if (others.length > 0)
+    return refuse(
+      "copies_differ",
+      `the restored copy on ${others.join(" and ")} differs from the one on the other nodes`,
+      "check quorate restore --status, then choose a copy with --on",
+      others,
+    );
+  const isEmpty = states.every(({ is_empty }) => is_empty);
+  // An empty node of a cluster that has data reviews a bootstrap, which is not going to happen.
+  const reviews = offered.flatMap((state) => (state.is_empty === isEmpty ? (state.copy ?? []) : []));
+  const refusal = reviews.find((each) => each.refusal != null)?.refusal;
+  if (refusal) return { refusal };
+  return {
+    plan: {
+      action: "commit",
+      candidates: offered.filter(hasCopy),
+      source: { kind: "restored", id: copy.id },
+      target: copy.target,
+      notes: reviews[0]?.notes ?? [],
+      discarded: isEmpty ? null : discardedAfter(facts, copy.last_commit_at, copy.shared_lsn),
+      cloned: states.filter((state) => !hasCopy(state)).map(({ node }) => node),
+    },
+  };
+}
+
+function planUndo(facts: Facts): Planned {
+  const { states, offered, current, silent } = facts;
+  if (current === null)
+    return refuse("no_cluster", "no reachable node has a running PostgreSQL server", "check quorate status", silent);
+  const record = current.last_restore;
+  if (record?.previous == null) {
+    const reason =
+      record === null ? "the cluster has not been restored" : "all nodes were empty before the last restore";
+    return refuse("nothing_to_undo", reason, "check quorate history");
+  }
+  const candidates = offered.filter(({ previous }) =>
+    previous.some(({ term, undoes }) => undoes && term === record.term),
+  );
+  if (candidates.length === 0)
+    return refuse(
+      "no_previous_data",
+      `no reachable node has all data from before the restore of term ${record.term}`,
+      "wait until quorate status shows all nodes as streaming. If the previous data was removed, restore it from " +
+        `the archive: quorate restore --to latest --timeline ${record.previous.timeline}`,
+      silent,
+    );
+  return {
+    plan: {
+      action: "undo",
+      candidates,
+      source: { kind: "previous", term: BigInt(record.term) },
+      target: `before term ${record.term}`,
+      notes: [],
+      discarded: discardedAfter(facts, record.at, record.position.lsn),
+      cloned: states
+        .filter(({ previous }) => !previous.some(({ term }) => term === record.term))
+        .map(({ node }) => node),
+    },
+  };
+}
+
+function positionOf({ database }: RestoreStateJson): Position {
+  if (database === null) return POSITION_EMPTY;
+  return { timeline: BigInt(database.position.timeline), lsn: parseLsn(database.position.lsn) };
+}
+
+/** Users may also have created slots on followers. */
+function discardedAfter({ states, current, until }: Facts, after: string | null, from: string | null): DiscardedJson {
+  const onAnyNode = (key: "physical_slots" | "logical_slots") =>
+    [...new Set(states.flatMap(({ database }) => database?.[key] ?? []))].sort();
+  const bytes = current === null || from === null ? null : Number(parseLsn(current.position.lsn) - parseLsn(from));
+  return {
+    after,
+    until,
+    wal_bytes: bytes === null ? null : Math.max(0, bytes),
+    physical_slots: onAnyNode("physical_slots"),
+    logical_slots: onAnyNode("logical_slots"),
+    subscriptions: current?.subscriptions ?? [],
+  };
+}
+
+/** The text of the confirmation and of a dry run. */
+export function formatCommitPlan(
+  { action, target, discarded, cloned, notes }: CommitPlan,
+  cluster: string,
+  node: string,
+): string {
+  const source =
+    action === "undo" ? `the previous data on ${node} (${target})` : `the restored copy on ${node} (${target})`;
+  const waits = cloned.length === 0 ? [] : [`  - ${cloned.join(", ")} must be cloned, and commits may wait for that`];
+  const remarks = [...notes.map(({ text }) => `  - ${text}`), ...waits];
+  if (discarded === null) return [`Cluster ${cluster} is bootstrapped from ${source}.`, ...remarks].join("\n");
+  const { after, until, wal_bytes } = discarded;
+  const since = after !== null ? after : action === "undo" ? "the restore" : "the recovery target";
+  const amount = wal_bytes === null ? "" : ` (${formatBytes(wal_bytes)} of WAL at ${until})`;
+  const list = (label: string, names: readonly string[]) =>
+    names.length === 0 ? [] : [`  - ${label}: ${names.join(", ")}`];
+  return [
+    `The data of cluster ${cluster} is replaced with ${source}.`,
+    `  - every transaction committed after ${since} is discarded, up to the moment of the replacement${amount}`,
+    "  - roles and passwords, except Quorate's, return to that state too; unlogged tables are emptied",
+    ...list("logical slots are dropped, and their feeds and subscribers must resynchronize", discarded.logical_slots),
+    ...list("physical slots are dropped", discarded.physical_slots),
+    ...list("subscriptions are disabled", discarded.subscriptions),
+    "  - all client connections are closed, and writes stop until a new leader is established",
+    ...remarks,
+    "Members, durability policy, cluster-wide settings and the archive stay as they are.",
+    "The replaced data is kept on the nodes, and quorate restore --undo returns to it.",
+  ].join("\n");
+}

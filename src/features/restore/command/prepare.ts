@@ -1,0 +1,153 @@
+/** `quorate restore --to`. The sidecars do the work, so the command may exit at any time and attach again. */
+
+import { isDeepStrictEqual } from "node:util";
+import { type AdminContext, type Cluster, writeLines } from "../../../admin/context.js";
+import { CommandFailed, EXIT } from "../../../admin/errors.js";
+import { NO_RESPONSE } from "../../../admin/sidecars/json_request.js";
+import { requestOrigin } from "../../../admin/sidecars/requests.js";
+import { abortableSleep } from "../../../admin/sidecars/status_polling.js";
+import type { NodeConfig } from "../../../config/cluster_config.js";
+import { formatMegabytes } from "../../../platform/format.js";
+import { deadlineAfter } from "../../../platform/polling.js";
+import { findCandidates, firstAccepting } from "../../backup/command/requests.js";
+import { describeTarget, type RestorePlan, type RestoreRequest } from "../schema/shapes.js";
+import type { RestoreJson } from "../schema.js";
+import { describePreparation } from "../text/progress.js";
+import {
+  askNode,
+  copyWarnings,
+  dataNodes,
+  fetchCopies,
+  joinErrors,
+  type NodeCopy,
+  restoreJson,
+  sendCopyRequest,
+} from "./copies.js";
+
+const POLL_MS = 300;
+/** How long a sidecar may be unreachable, for example while it restarts. */
+const SILENCE_MS = 60_000;
+/** Within a phase, a node's progress is printed at most this often. */
+const PRINT_MS = 5_000;
+
+export interface PrepareOptions {
+  readonly request: RestoreRequest;
+  /** All of them must succeed. With null, one of the data nodes is enough. */
+  readonly nodes: readonly NodeConfig[] | null;
+  readonly dryRun: boolean;
+}
+
+/**
+ * Prints the progress, and returns when no node is working any more.
+ * @throws CommandFailed if nothing was started, or with the code `interrupted` when the signal aborts.
+ */
+export async function prepareCopies(
+  context: AdminContext,
+  cluster: Cluster,
+  options: PrepareOptions,
+  signal: AbortSignal,
+): Promise<RestoreJson> {
+  const { request, dryRun } = options;
+  const nodes = options.nodes ?? dataNodes(cluster);
+  const running = (await fetchCopies(cluster)).find((copy) => isDeepStrictEqual(copy.running?.request, request));
+  const plan = running?.running ?? (await makePlan(cluster, options));
+  if (signal.aborted) throw new CommandFailed(EXIT.interrupted, "interrupted", "interrupted: nothing was started");
+  const cause = requestOrigin(context);
+  const ask = (node: NodeConfig) => askNode(cluster, node, { kind: "prepare", plan, dry_run: dryRun, cause });
+  const started = await Promise.all(nodes.map(async (node) => ({ node, first: await ask(node) })));
+  const refusal = started.every(({ first }) => first.error) ? joinErrors(started.map(({ first }) => first)) : null;
+  if (refusal !== null)
+    throw new CommandFailed(
+      refusal.code === NO_RESPONSE ? EXIT.unreachable : EXIT.refused,
+      refusal.code,
+      refusal.message,
+    );
+  writeLines(context.stderr, describePlan(plan, running !== undefined));
+  const copies = await Promise.all(
+    started.map(({ node, first }) => (dryRun ? first : follow({ context, cluster, plan, signal }, node, first))),
+  );
+  if (signal.aborted)
+    throw new CommandFailed(
+      EXIT.interrupted,
+      "interrupted",
+      "interrupted: the restore continues. Hint: repeat the command to follow it, or run quorate restore --discard.",
+    );
+  return outcome(plan, copies, options);
+}
+
+/** Only the leader can archive the newest WAL, and only its history is certainly the current one. */
+async function makePlan(cluster: Cluster, { request, dryRun }: PrepareOptions): Promise<RestorePlan> {
+  const { leader, others } = await findCandidates(cluster);
+  return firstAccepting(
+    leader === null ? others : [leader],
+    async (node) => (await sendCopyRequest(cluster, node, { kind: "plan", request, dry_run: dryRun }, "plan")).plan,
+  );
+}
+
+function describePlan(plan: RestorePlan, isRunning: boolean): string {
+  const { request, history, backup, database_bytes, source } = plan;
+  const isSearched = request.target.kind === "name" || request.target.kind === "xid";
+  const notArchived = request.target.kind === "latest" && plan.leader === null;
+  return (
+    `${isRunning ? "following the running restore" : "restore"} to ${describeTarget(request.target)}, along timeline ` +
+    `${history.timeline}, from backup ${backup}${source === "restore_from" ? " in restore_from" : ""} ` +
+    `(${formatMegabytes(database_bytes, Math.ceil)})${isSearched && request.backup === null ? " or an older one" : ""}` +
+    (notArchived ? "; commits that were not archived are left out" : "")
+  );
+}
+
+interface Following {
+  readonly context: AdminContext;
+  readonly cluster: Cluster;
+  readonly plan: RestorePlan;
+  readonly signal: AbortSignal;
+}
+
+async function follow({ context, cluster, plan, signal }: Following, node: NodeConfig, first: NodeCopy) {
+  let current = first;
+  let silence = deadlineAfter(SILENCE_MS);
+  let printed = { phase: "", quiet: deadlineAfter(0) };
+  while (current.running?.id === plan.id && current.preparation !== null && !signal.aborted) {
+    const { phase } = current.preparation;
+    if (phase !== printed.phase || printed.quiet.hasPassed()) {
+      writeLines(context.stderr, `${node.id}: ${describePreparation(current.preparation)}`);
+      printed = { phase, quiet: deadlineAfter(PRINT_MS) };
+    }
+    await abortableSleep(POLL_MS, signal);
+    const next = await askNode(cluster, node, { kind: "status" });
+    if (next.error === null) silence = deadlineAfter(SILENCE_MS);
+    if (next.error === null || silence.hasPassed()) current = next;
+  }
+  return current;
+}
+
+function outcome(plan: RestorePlan, copies: readonly NodeCopy[], { nodes, dryRun }: PrepareOptions): RestoreJson {
+  const discarded = { code: "restore_discarded", message: "the restore was discarded or replaced by another command" };
+  const errorOf = ({ error, copy, preparation }: NodeCopy) =>
+    error ?? (dryRun || copy?.id === plan.id ? null : (preparation?.id === plan.id && preparation.error) || discarded);
+  const failures = copies.map((copy) => ({ node: copy.node, error: errorOf(copy) })).filter(({ error }) => error);
+  const isFatal = nodes === null ? failures.length === copies.length : failures.length > 0;
+  const skipped = failures.flatMap(({ node, error }) =>
+    isFatal || error === null ? [] : [{ code: error.code, message: `no copy on ${node}: ${error.message}` }],
+  );
+  const { id, request, history, backup, database_bytes: size_bytes, recoverable_from } = plan;
+  return restoreJson("prepare", copies, {
+    dry_run: dryRun,
+    plan: { id, target: request.target, timeline: history.timeline, backup, size_bytes, recoverable_from },
+    warnings: [...plan.warnings, ...copyWarnings(copies.filter(({ copy }) => copy?.id === id)), ...skipped],
+    error: isFatal ? joinErrors(failures) : differingPositions(plan, copies),
+  });
+}
+
+/** Without a leader, the archive may have grown between the searches of two nodes. */
+function differingPositions(plan: RestorePlan, copies: readonly NodeCopy[]): RestoreJson["error"] {
+  const ends = copies.flatMap(({ node, copy }) =>
+    copy?.id === plan.id ? [{ node, at: `${copy.timeline}:${copy.lsn}` }] : [],
+  );
+  if (new Set(ends.map(({ at }) => at)).size <= 1) return null;
+  const list = ends.map(({ node, at }) => `${node} at ${at}`).join(", ");
+  return {
+    code: "copies_differ",
+    message: `the restored copies end at different positions: ${list}. Hint: repeat the command.`,
+  };
+}

@@ -1,0 +1,63 @@
+/** Asks the sidecars what `quorate restore --commit` and `--undo` could use and would discard. */
+
+import type { Cluster } from "../../../admin/context.js";
+import { CommandFailed, EXIT } from "../../../admin/errors.js";
+import { requestTarget } from "../../../admin/sidecars/requests.js";
+import { parseResponse } from "../../../admin/sidecars/status_query.js";
+import type { NodeConfig } from "../../../config/cluster_config.js";
+import { SIDECAR_CALLS, sendAdminRequest } from "../../../transport/admin_request_client.js";
+import { type RestoreStateJson, restoreStateShape } from "../schema/commit.js";
+
+/** A node without data also lists the repository. */
+const INSPECT_DEADLINE_MS = 75_000;
+/** Deleting takes one system call per file. */
+const REMOVE_DEADLINE_MS = 3_600_000;
+
+export type StateResponse =
+  | { readonly id: string; readonly state: RestoreStateJson }
+  | { readonly id: string; readonly state: null; readonly reason: string; readonly isOlder: boolean };
+
+/** @param remove the ids of previous data to remove first. */
+export async function fetchRestoreState(
+  { config, tls }: Cluster,
+  node: NodeConfig,
+  remove: readonly string[] = [],
+): Promise<StateResponse> {
+  const { id } = node;
+  const deadlineMs = remove.length === 0 ? INSPECT_DEADLINE_MS : REMOVE_DEADLINE_MS;
+  const to = { ...requestTarget(config, node, tls), deadlineMs };
+  const reply = await sendAdminRequest(to, SIDECAR_CALLS.restoreState, JSON.stringify({ remove }));
+  if (!reply.ok) return { id, state: null, reason: reply.reason, isOlder: reply.unimplemented === true };
+  const parsed = parseResponse(restoreStateShape, reply.result);
+  return parsed.success
+    ? { id, state: parsed.data }
+    : { id, state: null, reason: "unrecognized response format", isOlder: false };
+}
+
+/** A witness has no directory to offer. */
+export function fetchRestoreStates(cluster: Cluster): Promise<StateResponse[]> {
+  return Promise.all(cluster.config.nodes.filter(({ witness }) => !witness).map((n) => fetchRestoreState(cluster, n)));
+}
+
+export function statesOf(responses: readonly StateResponse[]): RestoreStateJson[] {
+  return responses.flatMap(({ state }) => state ?? []);
+}
+
+/** @throws if no sidecar is reachable. */
+export function requireAnyResponse(responses: readonly StateResponse[]): void {
+  const failures = responses.flatMap((each) =>
+    each.state === null && !each.isOlder ? `${each.id}: ${each.reason}` : [],
+  );
+  if (failures.length === responses.length)
+    throw new CommandFailed(
+      EXIT.unreachable,
+      "no_sidecar_answered",
+      `could not reach any sidecar: ${failures.join("; ")}`,
+    );
+}
+
+/** The established leader of the highest term, if it has responded. */
+export function leaderOf(states: readonly RestoreStateJson[]): RestoreStateJson | undefined {
+  const leaders = states.filter(({ leads_term }) => leads_term !== null);
+  return leaders.sort((a, b) => (b.leads_term ?? 0) - (a.leads_term ?? 0))[0];
+}

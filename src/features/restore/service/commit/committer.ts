@@ -1,0 +1,168 @@
+/**
+ * Executes the core's actions for `quorate restore --commit` and `--undo`, and offers the same directories to the
+ * clones of the other nodes: docs/development/postgres.md#committing-a-restore
+ */
+import type { OpId, PostgresReport } from "../../../../core/messages/postgres.js";
+import type { KeepPrevious, PromoteCopy, RestoreSource, SwapCopy } from "../../../../core/messages/restore.js";
+import { contains, type History } from "../../../../core/wal/history.js";
+import type { Position, Term } from "../../../../core/wal/position.js";
+import { swapMarkerPath } from "../../../../datadir/swap.js";
+import { errorMessage } from "../../../../platform/errors.js";
+import { exists } from "../../../../platform/exists.js";
+import { readDataMajorVersion } from "../../../../postgres/binaries/selection.js";
+import { readHistory } from "../../../../postgres/data_directory/history_file.js";
+import type { LocalPostgresOptions } from "../../../../postgres/local_options.js";
+import type { Instance } from "../../../../postgres/server/instance.js";
+import type { Session } from "../../../../postgres/session/session.js";
+import { PreviousDataManager } from "./previous_data_manager.js";
+import { type PromotedDirectory, promoteDirectory } from "./promote_directory.js";
+import { type ClusterRows, NO_CLUSTER_ROWS, readClusterRows, rewriteState } from "./rewrite_state.js";
+import { RestoreSources, type TakenSource } from "./sources.js";
+
+export interface CommitterPorts {
+  readonly instance: () => Instance | null;
+  readonly closing: AbortSignal;
+  /** Stops PostgreSQL and replaces its data directory. */
+  readonly swapIn: (dir: string, keepPrevious: KeepPrevious | null) => Promise<void>;
+}
+
+interface Job {
+  readonly term: Term;
+  readonly abort: AbortController;
+  /** Never rejects. Null after a failure, when the directory has been released. */
+  readonly promoted: Promise<TakenSource | null>;
+}
+
+export class RestoreCommitter {
+  readonly previous: PreviousDataManager;
+  readonly sources: RestoreSources;
+  private job: Job | null = null;
+  /** Settles when all cancelled jobs have released their directories. */
+  private cleanup: Promise<void> = Promise.resolve();
+
+  constructor(
+    readonly options: LocalPostgresOptions,
+    private readonly ports: CommitterPorts,
+  ) {
+    this.previous = new PreviousDataManager(options, ports.instance, ports.closing);
+    this.sources = new RestoreSources(options.start, options.restoredCopy, this.previous, ports.instance);
+  }
+
+  /** Runs in the background, and reports the outcome to the core. */
+  promote(op: OpId, action: PromoteCopy): void {
+    void this.cancel();
+    const abort = new AbortController();
+    const signal = AbortSignal.any([abort.signal, this.ports.closing]);
+    this.job = { term: action.term, abort, promoted: this.cleanup.then(() => this.run(op, action, signal)) };
+  }
+
+  /** Never rejects. */
+  cancel(): Promise<void> {
+    const { job } = this;
+    this.job = null;
+    if (job === null) return this.cleanup;
+    job.abort.abort(new Error("the restore was cancelled"));
+    this.cleanup = job.promoted.then((source) => this.release(source));
+    return this.cleanup;
+  }
+
+  async swap(op: OpId, { term, keepPrevious }: SwapCopy): Promise<PostgresReport> {
+    const { job } = this;
+    this.job = null;
+    const source = (await job?.promoted) ?? null;
+    if (source === null || job?.term !== term) throw new Error(`no directory has been promoted to timeline ${term}`);
+    try {
+      await this.ports.swapIn(source.dir, keepPrevious);
+    } catch (error) {
+      // A swap that has begun is completed before the next start, so nothing else may use the directory.
+      if (!(await exists(swapMarkerPath(this.options.start.dataDir)))) await this.release(source);
+      throw error;
+    }
+    await this.release(source);
+    return { kind: "copy_swapped", op };
+  }
+
+  /** Returns why the directory cannot be used, or null. */
+  check(source: RestoreSource): Promise<string | null> {
+    return this.sources.find(source).then(() => null, errorMessage);
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([this.cancel(), this.previous.stopArchiving()]);
+  }
+
+  private async release(source: TakenSource | null): Promise<void> {
+    await source
+      ?.release()
+      .catch((error: unknown) => this.options.warn(`could not clean up ${source.dir} after a restore`, error));
+  }
+
+  private async run(op: OpId, action: PromoteCopy, signal: AbortSignal): Promise<TakenSource | null> {
+    const { report } = this.options;
+    let source: TakenSource | null = null;
+    try {
+      source = await this.sources.take(action.source);
+      const promoted = await this.promoteSource(source, action, signal, () => report({ kind: "copy_progress", op }));
+      report({ kind: "copy_promoted", op, ...promoted });
+      return source;
+    } catch (error) {
+      await this.release(source);
+      if (!signal.aborted) report({ kind: "copy_promotion_failed", op, reason: errorMessage(error) });
+      return null;
+    }
+  }
+
+  private async promoteSource(
+    source: TakenSource,
+    action: PromoteCopy,
+    signal: AbortSignal,
+    onProgress: () => void,
+  ): Promise<PromotedDirectory> {
+    const { start, self, credentials, selectBinaries } = this.options;
+    const { term, records, replaced, cause, bootstrap } = action;
+    onProgress();
+    if (bootstrap) await selectBinaries?.(readDataMajorVersion(source.dir));
+    const rows = bootstrap ? NO_CLUSTER_ROWS : await this.readClusterRows();
+    const timelines = replaced === null ? [] : await this.timelinesUpTo(replaced.position);
+    const current = bootstrap ? await credentials.ensure() : credentials.current();
+    if (current === null) throw new Error("this node has not received the cluster's passwords");
+    const passwords = { ...current, replicationGenerated: credentials.replicationGenerated };
+    const write = async (session: Session, history: History, position: Position) => {
+      const holders = replaced?.holders ?? [];
+      const restore = {
+        term,
+        kind: action.source.kind === "previous" ? ("undo" as const) : ("restore" as const),
+        node: self,
+        at: new Date().toISOString(),
+        cause,
+        target: source.target,
+        position,
+        previous: replaced?.position ?? null,
+        previousOn: holders.includes(self) ? self : (holders[0] ?? null),
+        abandoned: timelines.filter((timeline) => !contains(history, { timeline, lsn: 0n })),
+      };
+      await rewriteState(session, { records, rows, restore, roles: start.hba, credentials: passwords });
+      await this.options.afterPrivatePromotion?.(session, { term, bootstrap, isForeign: source.isForeign === true });
+    };
+    const beforePromotion = () => source.markPromoting(term);
+    return promoteDirectory({ ...source, start, term, signal, onProgress, beforePromotion, write });
+  }
+
+  /** The rows are informational, or are written again by the leader, so their loss must not prevent a restore. */
+  private async readClusterRows(): Promise<ClusterRows> {
+    try {
+      const instance = this.ports.instance();
+      if (instance === null) throw new Error("PostgreSQL is not running");
+      return await instance.withSession(readClusterRows);
+    } catch (error) {
+      this.options.warn(`could not copy the cluster's history into the restored data: ${errorMessage(error)}`, error);
+      return NO_CLUSTER_ROWS;
+    }
+  }
+
+  /** A node that lags may lack the history file. */
+  private async timelinesUpTo({ timeline }: Position): Promise<Term[]> {
+    const file = await readHistory(this.options.start.dataDir, timeline);
+    return [...(file.kind === "history" ? file.history.ancestors.map((ancestor) => ancestor.timeline) : []), timeline];
+  }
+}

@@ -1,0 +1,162 @@
+/** The sidecar's side of `quorate restore --commit` and `--undo`: the checks that need I/O, and what the command shows. */
+
+import type { AdminRefusal } from "../../../../core/messages/admin_requests.js";
+import type { CommitRestoreRequest } from "../../../../core/messages/restore.js";
+import { previousDataDeletionOf } from "../../../../core/retention/facts.js";
+import type { State } from "../../../../core/state/state.js";
+import { statusOf } from "../../../../core/status/status.js";
+import { interlocksOf } from "../../../../core/view/interlocks.js";
+import { isFresh } from "../../../../core/view/peers.js";
+import { formatLsn } from "../../../../core/wal/lsn.js";
+import type { Term } from "../../../../core/wal/position.js";
+import { errorMessage } from "../../../../platform/errors.js";
+import { deadlineAfter, pollUntil } from "../../../../platform/polling.js";
+import type { LocalPostgres } from "../../../../postgres/local_postgres.js";
+import { checkpoint } from "../../../../postgres/replication/promote.js";
+import { positionJson, restoreJson } from "../../../../runtime/history_json.js";
+import { type RestoreStateJson, restoreStateRequestShape } from "../../schema/commit.js";
+import type { ClusterRecovery, RecoveryRefusal } from "../recovery/cluster_recovery.js";
+import { inspectDatabase, sharedEnd } from "./inspection.js";
+import { undoes } from "./sources.js";
+
+const LIST_DEADLINE_MS = 60_000;
+/** A new leader checks for a migration within a few seconds. */
+const MIGRATION_CHECK_MS = 15_000;
+const POLL_INTERVAL_MS = 100;
+
+export type CheckedRestore = { readonly request: CommitRestoreRequest } | { readonly refusal: AdminRefusal };
+
+export class RestoreCommitService {
+  /** @param state undefined until the loop exists. */
+  constructor(
+    private readonly postgres: Pick<LocalPostgres, "restores" | "instance">,
+    private readonly state: () => State | undefined,
+    private readonly recovery: Pick<ClusterRecovery, "review" | "minTerm">,
+  ) {}
+
+  /** Runs before the core receives the request. Never rejects. */
+  async check(request: CommitRestoreRequest): Promise<CheckedRestore> {
+    const refuse = (code: AdminRefusal["code"], reason: string, nextStep: string) => ({
+      refusal: { code, reason, missing: [], nextStep },
+    });
+    const isMigrating = await this.isMigrating(request);
+    if (isMigrating === null)
+      return refuse(
+        "not_possible",
+        "the leader has not reported whether an online migration is in progress, which a restore would corrupt",
+        "retry shortly. If the leader is too damaged to check, add --assume-no-migration",
+      );
+    if (isMigrating)
+      return refuse("migration_under_way", "an online migration is in progress", "end it with quorate move end");
+    const fault = await this.postgres.restores.check(request.source);
+    if (fault !== null) return refuse("source_not_ready", fault, "check quorate restore --status");
+    const copy = request.source.kind === "restored" ? this.postgres.restores.sources.copies?.ready() : null;
+    const obstacle = copy && (await this.recovery.review(copy, request.bootstrap)).refusal;
+    if (obstacle) return refuse("not_possible", obstacle.reason, obstacle.nextStep);
+    if (!request.dryRun) await this.checkpointLeader();
+    try {
+      const forCopy = copy ? await this.recovery.minTerm(copy, request.bootstrap) : 0n;
+      const terms = [request.minTerm, forCopy, (await this.highestArchivedTimeline()) + 1n];
+      return { request: { ...request, minTerm: terms.reduce((a, b) => (a > b ? a : b)) } };
+    } catch (error) {
+      // Every timeline of this cluster was promised by a member, so an undo does not depend on the repository.
+      if (request.source.kind === "previous") return { request };
+      const reason = `could not list the timelines in the WAL archive: ${errorMessage(error)}`;
+      return refuse("source_not_ready", reason, "make the repository reachable, then retry");
+    }
+  }
+
+  /** Null if unknown. Empty nodes take part in no migration. */
+  private async isMigrating({ bootstrap, assumeNoMigration }: CommitRestoreRequest): Promise<boolean | null> {
+    if (bootstrap || assumeNoMigration === true) return reportsMigration(this.state()) === true;
+    await pollUntil(deadlineAfter(MIGRATION_CHECK_MS), POLL_INTERVAL_MS, () => reportsMigration(this.state()) !== null);
+    return reportsMigration(this.state());
+  }
+
+  /** The restore fences the leader, and then waits for its crash recovery. */
+  private async checkpointLeader(): Promise<void> {
+    if (this.state()?.volatile.leading?.stage !== "established") return;
+    await this.postgres.instance
+      ?.withSession(checkpoint)
+      .catch((error: unknown) => this.postgres.restores.options.warn("could not checkpoint before the restore", error));
+  }
+
+  private async highestArchivedTimeline(): Promise<Term> {
+    const listed = await this.postgres.restores.options.start.repository?.timelines(
+      AbortSignal.timeout(LIST_DEADLINE_MS),
+    );
+    const [history = 0n, wal = 0n] = [listed?.withHistory.at(-1), listed?.withWal.at(-1)];
+    return history > wal ? history : wal;
+  }
+
+  /** Handles the call RestoreState. */
+  readonly handle = async (json: string): Promise<string> => {
+    for (const id of restoreStateRequestShape.parse(JSON.parse(json), { jitless: true }).remove)
+      await this.postgres.restores.previous.remove(id, () => previousDataDeletionOf(this.state() ?? null));
+    return JSON.stringify(await this.inspect());
+  };
+
+  private requireState(): State {
+    const state = this.state();
+    if (state === undefined) throw new Error("the sidecar is still starting");
+    return state;
+  }
+
+  private async inspect(): Promise<RestoreStateJson> {
+    const committer = this.postgres.restores;
+    const { start } = committer.options;
+    // Read before the database, so that a restore in between makes the command's request outdated.
+    const { config, durable, volatile } = this.requireState();
+    const database = await inspectDatabase(this.postgres.instance);
+    const { leading, following, postgres } = volatile;
+    const timeline = (leading?.history ?? following?.ready?.history ?? postgres.position).timeline;
+    const isStillLeading = leading?.stage === "established" && this.requireState().volatile.leading?.term === timeline;
+    const record = database?.lastRestore ?? null;
+    const copy = committer.sources.copies?.ready() ?? null;
+    const shared = copy === null ? null : await sharedEnd(copy, start.dataDir, timeline);
+    const review = copy === null ? null : await this.recovery.review(copy, postgres.data === "absent");
+    const previous = [];
+    for (const each of await committer.previous.list()) {
+      const [bytes, isUndo] = [committer.previous.sizeOf(each), record !== null && (await undoes(each, record))];
+      previous.push({ id: each.id, term: Number(each.term), directory: each.dir, bytes, undoes: isUndo });
+    }
+    return {
+      node: config.self,
+      restore_term: Number(durable.restoreTerm ?? 0n),
+      is_empty: postgres.data === "absent",
+      leads_term: isStillLeading && database !== null ? Number(timeline) : null,
+      copy: copy && {
+        id: copy.id,
+        target: copy.target,
+        position: positionJson(copy.position),
+        last_commit_at: copy.lastCommit?.time ?? null,
+        shared_lsn: shared === null ? null : formatLsn(shared),
+        notes: review?.notes.map(({ code, text }) => ({ code, text })),
+        refusal: review?.refusal ? refusalOf(review.refusal) : null,
+      },
+      previous,
+      database: database && {
+        position: positionJson({ timeline, lsn: database.lsn }),
+        physical_slots: database.physicalSlots,
+        logical_slots: database.logicalSlots,
+        subscriptions: database.subscriptions,
+        last_restore: record && restoreJson(record),
+      },
+    };
+  }
+}
+
+function refusalOf({ code, reason, nextStep }: RecoveryRefusal) {
+  return { code, reason, missing: [], next_step: nextStep };
+}
+
+/** Null while a reachable, established leader has not checked. A restore may be the only way to regain a leader. */
+function reportsMigration(state: State | undefined): boolean | null {
+  if (state === undefined) return null;
+  const peers = Object.values(state.volatile.peers);
+  const all = [statusOf(state), ...peers.flatMap(({ status }) => status ?? [])];
+  if (all.some((status) => interlocksOf(status).isMigrating === true)) return true;
+  const reachable = [statusOf(state), ...peers.flatMap((peer) => (isFresh(state, peer) ? [peer.status] : []))];
+  const leaders = reachable.filter(({ established }) => established);
+  return leaders.every((status) => interlocksOf(status).isMigrating === false) ? false : null;
+}

@@ -1,0 +1,126 @@
+/** Decides which of this node's directories may become its data: the restored copy, or previous data. */
+import type { RestoreSource } from "../../../../core/messages/restore.js";
+import type { RestoreRecord } from "../../../../core/status/leaderships.js";
+import { contains, type History } from "../../../../core/wal/history.js";
+import { comparePositions, formatPosition, type Position, type Term } from "../../../../core/wal/position.js";
+import { type PreviousData, writePreviousMarker } from "../../../../datadir/previous_data.js";
+import { CodedError } from "../../../../platform/errors.js";
+import type { LocalCopy } from "../../../../postgres/clone/local_copy.js";
+import { readHistory } from "../../../../postgres/data_directory/history_file.js";
+import type { LocalPostgresOptions } from "../../../../postgres/local_options.js";
+import { readRestores } from "../../../../postgres/rulesets/restore_table.js";
+import type { Instance } from "../../../../postgres/server/instance.js";
+import type { SafeStartOptions } from "../../../../postgres/server/start_options.js";
+import type { PreviousDataManager } from "./previous_data_manager.js";
+import { removeSlots } from "./promote_directory.js";
+
+interface FoundSource {
+  readonly id: string;
+  readonly dir: string;
+  /** For the restore record. */
+  readonly target: string;
+  readonly position: Position;
+  /** Whether later WAL in the directory is dispensable. */
+  readonly isExact: boolean;
+  /** It was restored from `restore_from`. */
+  readonly isForeign?: boolean;
+}
+
+/** Its server is stopped, and nothing else uses the directory until `release`. */
+export interface TakenSource extends FoundSource {
+  /** Durably records that the directory no longer ends at its position. */
+  markPromoting(term: Term): Promise<void>;
+  release(): Promise<void>;
+}
+
+export class RestoreSources {
+  constructor(
+    private readonly start: SafeStartOptions,
+    readonly copies: LocalPostgresOptions["restoredCopy"],
+    private readonly previous: PreviousDataManager,
+    private readonly instance: () => Instance | null,
+  ) {}
+
+  /** @throws with the reason if this node has no such directory. */
+  async find(source: RestoreSource): Promise<FoundSource> {
+    if (source.kind === "restored") {
+      const copy = this.copies?.ready();
+      if (copy?.id === source.id) return { ...copy, isExact: true };
+      throw new CodedError("source_not_ready", `the restored copy ${source.id} is not ready`);
+    }
+    const record = (await this.instance()?.withSession(readRestores))?.at(-1);
+    if (record?.term !== source.term || record.previous === null)
+      throw new CodedError("source_not_ready", `term ${source.term} is not the last restore in this node's data`);
+    for (const previous of await this.previous.list()) {
+      if (!(await undoes(previous, record))) continue;
+      const target = `before term ${record.term}`;
+      return { id: previous.id, dir: previous.dir, target, position: record.previous, isExact: false };
+    }
+    throw new CodedError("source_not_ready", `no previous data reaches ${formatPosition(record.previous)}`);
+  }
+
+  async take(source: RestoreSource): Promise<TakenSource> {
+    const found = await this.find(source);
+    const { id } = found;
+    if (source.kind === "restored") {
+      await this.copies?.take(id);
+      // The copy's own checks detect a promotion.
+      return { ...found, markPromoting: async () => undefined, release: async () => this.copies?.release() };
+    }
+    const previous = await this.previous.take(id);
+    const replacedAt = previous.replacedAt ?? found.position;
+    return {
+      ...found,
+      markPromoting: (promotedTo) => writePreviousMarker({ ...previous, replacedAt, promotedTo }, this.start.user),
+      release: async () => this.previous.release(id),
+    };
+  }
+
+  /**
+   * A copy that is only being inspected is contained in the history too, so it is offered only if a timeline forks at
+   * its position. Previous data is not offered while the restore that replaced it is in effect, since `--undo` needs it.
+   */
+  async localCopies(history: History): Promise<readonly LocalCopy[]> {
+    const offers: LocalCopy[] = [];
+    const copy = this.copies?.ready() ?? null;
+    const forks = history.ancestors.map(({ timeline, end }) => ({ timeline, lsn: end }));
+    if (copy !== null && forks.some((fork) => comparePositions(fork, copy.position) === 0))
+      offers.push({
+        name: "the restored copy",
+        dir: copy.dir,
+        endsAt: copy.position,
+        take: async () => void (await this.copies?.take(copy.id)),
+        release: async () => this.copies?.release(),
+      });
+    for (const { id, dir, term, position } of await this.previous.list()) {
+      if (position === null || !contains(history, position) || contains(history, { timeline: term, lsn: 0n })) continue;
+      offers.push({
+        name: "previous data",
+        dir,
+        endsAt: null,
+        take: () => this.takeWithoutSlots(id),
+        release: async () => this.previous.release(id),
+      });
+    }
+    return offers;
+  }
+
+  /** No leader has these slots any more, so the node would never advance or drop them. */
+  private async takeWithoutSlots(id: string): Promise<void> {
+    const { dir } = await this.previous.take(id);
+    await removeSlots(dir).catch((error: unknown) => {
+      this.previous.release(id);
+      throw error;
+    });
+  }
+}
+
+/** Whether the directory has all WAL of the state that this restore replaced. The promotion verifies that. */
+export async function undoes({ term, dir, replacedAt }: PreviousData, record: RestoreRecord): Promise<boolean> {
+  const { previous } = record;
+  if (term !== record.term || previous === null || replacedAt === null) return false;
+  if (replacedAt.timeline === previous.timeline) return replacedAt.lsn >= previous.lsn;
+  // A leader that was never established may have added a timeline.
+  const file = await readHistory(dir, replacedAt.timeline);
+  return file.kind === "history" && contains(file.history, previous);
+}

@@ -1,0 +1,114 @@
+/** `<pgdata>.restored.json` records a node's restored copy, and how far its preparation got before a crash. */
+import { readFile, rm } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import * as z from "zod";
+import { parseLsn } from "../../../../core/wal/lsn.js";
+import type { Position } from "../../../../core/wal/position.js";
+import { swapMarkerPath } from "../../../../datadir/swap.js";
+import { syncDirectory, writeFileDurably } from "../../../../platform/durable_files.js";
+import { CodedError, errorMessage, hasCode } from "../../../../platform/errors.js";
+import { exists } from "../../../../platform/exists.js";
+import type { OsUser } from "../../../../platform/os_user.js";
+import { readControlData } from "../../../../postgres/data_directory/control_data.js";
+import { exactTargetShape, planShape, reachedShape } from "../../schema/shapes.js";
+import { removeRestored } from "./restore_backup.js";
+
+const MARKER = z.object({
+  /** The end of the directory's name. It outlives the plan if a later one continues the replay. */
+  suffix: z.string().regex(/^[0-9a-f]{12}$/),
+  plan: planShape,
+  /** Null until all files of the base backup are restored. */
+  backup: z.string().nullable(),
+  /** Null until replay begins. */
+  stop: exactTargetShape.nullable(),
+  /** The LSN of the last record before which no exclusive lock was held. */
+  unlocked_before: z.string().optional(),
+  /** The archive has no commit after the target time. */
+  ends_with_archive: z.boolean().optional(),
+  /** Null until the copy is complete and checked. */
+  reached: reachedShape.nullable(),
+  /** Set before the first file is removed. */
+  removing: z.boolean(),
+});
+export type CopyMarker = z.infer<typeof MARKER>;
+
+export function copyMarkerPath(dataDir: string): string {
+  return `${dataDir}.restored.json`;
+}
+
+export function copyDirOf(dataDir: string, { suffix }: Pick<CopyMarker, "suffix">): string {
+  return `${dataDir}.restored.${suffix}`;
+}
+
+export function positionOf({ timeline, lsn }: NonNullable<CopyMarker["reached"]>): Position {
+  return { timeline: BigInt(timeline), lsn: parseLsn(lsn) };
+}
+
+/** The marker of one node, with its last known contents. */
+export class CopyStore {
+  marker: CopyMarker | null = null;
+
+  constructor(
+    readonly dataDir: string,
+    private readonly user: OsUser,
+    /** Once it aborts, the marker belongs to the next sidecar. */
+    private readonly closed: AbortSignal,
+  ) {}
+
+  async load(): Promise<void> {
+    const path = copyMarkerPath(this.dataDir);
+    try {
+      this.marker = MARKER.parse(JSON.parse(await readFile(path, "utf8")));
+    } catch (error) {
+      this.marker = null;
+      if (hasCode(error, "ENOENT")) return;
+      throw new CodedError(
+        "restore_marker_damaged",
+        `could not read ${path}: ${error instanceof z.ZodError ? z.prettifyError(error) : errorMessage(error)}. ` +
+          `Hint: remove this file and the directory ${this.dataDir}.restored.*, then repeat the command.`,
+      );
+    }
+  }
+
+  async write(marker: CopyMarker): Promise<CopyMarker> {
+    this.closed.throwIfAborted();
+    const content = `${JSON.stringify(marker)}\n`;
+    await writeFileDurably({ path: copyMarkerPath(this.dataDir), content, user: this.user });
+    this.marker = marker;
+    return marker;
+  }
+
+  /** Removes the copy and then the marker. Safe to repeat. */
+  async remove(): Promise<void> {
+    const { marker, dataDir } = this;
+    if (marker === null) return;
+    if (await exists(swapMarkerPath(dataDir)))
+      throw new CodedError(
+        "restored_copy_in_use",
+        `could not remove the restored copy: a swap of ${dataDir} is unfinished. Hint: restart the sidecar.`,
+      );
+    const dir = copyDirOf(dataDir, marker);
+    // A full disk must not prevent the removal. Without pg_control, the copy does not count as complete either.
+    await this.write({ ...marker, reached: null, removing: true }).catch(async (error: Error) => {
+      if (!hasCode(error.cause, "ENOSPC", "EDQUOT")) throw error;
+      await rm(join(dir, "global", "pg_control"), { force: true });
+    });
+    await removeRestored(dir);
+    this.closed.throwIfAborted();
+    await rm(copyMarkerPath(dataDir), { force: true });
+    await syncDirectory(dirname(dataDir));
+    this.marker = null;
+  }
+
+  /** Whether the copy is complete, and has been neither promoted nor replayed further since. */
+  async isIntact(): Promise<boolean> {
+    const { marker } = this;
+    if (marker?.reached == null) return false;
+    const dir = copyDirOf(this.dataDir, marker);
+    if (!(await exists(join(dir, "global", "pg_control")))) return false;
+    const { timeline, lsn } = positionOf(marker.reached);
+    const control = await readControlData(dir);
+    const isInRecovery = control.state === "in archive recovery" || control.state === "shut down in recovery";
+    return isInRecovery && control.minRecoveryLsn <= lsn && control.minRecoveryTimeline <= timeline;
+  }
+}

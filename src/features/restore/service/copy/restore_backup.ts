@@ -1,0 +1,142 @@
+/** Restores a base backup next to the node's data, for a private server to replay, and removes such a directory. */
+import { accessSync, constants, readdirSync } from "node:fs";
+import { readdir, rm, symlink } from "node:fs/promises";
+import { basename, dirname, isAbsolute, join } from "node:path";
+import { isTablespacesDir, newTablespacesDir } from "../../../../datadir/clone_marker.js";
+import { removeIfEmpty } from "../../../../datadir/part_exchange.js";
+import { syncDirectory } from "../../../../platform/durable_files.js";
+import { CodedError } from "../../../../platform/errors.js";
+import { exists } from "../../../../platform/exists.js";
+import type { OsUser } from "../../../../platform/os_user.js";
+import { readAutoConf, writeAutoConf } from "../../../../postgres/data_directory/auto_conf.js";
+import {
+  type ExternalDir,
+  isInside,
+  listExternalDirs,
+  listOtherLinks,
+  tablespaceLink,
+  WAL_LINK,
+} from "../../../../postgres/data_directory/external_dirs.js";
+import { isTablespaceVersionDir } from "../../../../postgres/data_directory/missing_disks.js";
+import { directoryKeyAt, tablespacesOfOtherServers } from "../../../../postgres/data_directory/other_postgres.js";
+import { killPrivateServer } from "../../../../postgres/private_server/launch.js";
+import { makeOwnDirectory, RESTORED_SUBDIR_PREFIX } from "../../../../postgres/private_server/tablespaces.js";
+import { archiveCommandOf } from "../../../../postgres/server/archiving.js";
+import { recordOriginalCommand } from "../../../../repository/ownership.js";
+import type { ReadOnlyRepository, Tablespace, Transfer } from "../../../../repository/repository.js";
+
+export interface RestoreBackupOptions extends Transfer {
+  readonly repository: ReadOnlyRepository;
+  readonly label: string;
+  /** The backup is from `restore_from`. */
+  readonly isForeign?: boolean;
+  /** Must not exist. If it is swapped in later, its name must never be used again. */
+  readonly dir: string;
+  readonly user: OsUser;
+  /** The data directory that the result may replace, whose disks it uses. With null, everything is next to `dir`. */
+  readonly nodeDataDir: string | null;
+}
+
+/** Parameters with which the backed-up node, or the tool, reached other servers and the archive. */
+const REMOVED_PARAMETERS = [
+  ...["primary_conninfo", "primary_slot_name", "archive_command", "synchronized_standby_slots"],
+  ...["restore_command", "recovery_end_command", "archive_cleanup_command", "recovery_target"],
+  ...["action", "inclusive", "lsn", "name", "time", "timeline", "xid"].map((name) => `recovery_target_${name}`),
+];
+
+/** The result has no link to anything that another server uses. After a failure nothing is left. */
+export async function restoreBackup(options: RestoreBackupOptions): Promise<void> {
+  const { repository, label, dir, user, nodeDataDir, signal, onProgress } = options;
+  if (await exists(dir))
+    throw new CodedError("foreign_directory", `could not restore into ${dir}: it exists. Hint: move it away.`);
+  const tablespacesDir = newTablespacesDir(dir);
+  const subdirectory = `${RESTORED_SUBDIR_PREFIX}${tablespacesDir.slice(-12)}`;
+  const own = nodeDataDir === null ? [] : await listExternalDirs(nodeDataDir);
+  const parts: ExternalDir[] = [];
+  const tablespaceDirectory = (tablespace: Tablespace): string => {
+    const disk = nodeDataDir === null ? null : diskFor(tablespace, nodeDataDir, own);
+    const path = disk === null ? join(tablespacesDir, tablespace.oid) : join(disk, subdirectory);
+    parts.push({ link: tablespaceLink(tablespace.oid), path });
+    return path;
+  };
+  try {
+    await makeOwnDirectory(tablespacesDir, user);
+    await repository.restore({ label, directory: dir, tablespaceDirectory, signal, onProgress });
+    await removeIfEmpty(tablespacesDir);
+    await checkLinks(dir, parts);
+    // PostgreSQL would replace the links with those that this file lists.
+    await rm(join(dir, "tablespace_map"), { force: true });
+    const original = options.isForeign === true ? archiveCommandOf(await readAutoConf(dir)) : null;
+    if (original !== null) await recordOriginalCommand(dir, original, user);
+    await writeAutoConf(dir, Object.fromEntries(REMOVED_PARAMETERS.map((name) => [name, null])), user);
+    const wal = own.find(({ link, path }) => link === WAL_LINK && !isInside(path, nodeDataDir));
+    if (wal !== undefined) await linkWal(dir, join(wal.path, subdirectory), user);
+    await makeOwnDirectory(join(dir, WAL_LINK, "archive_status"), user);
+    for (const path of [dir, dirname(dir)]) await syncDirectory(path);
+  } catch (error) {
+    await removeRestored(dir);
+    for (const path of [...parts.map((part) => part.path), tablespacesDir]) await removeTree(path);
+    throw error;
+  }
+}
+
+/**
+ * As for a clone, a tablespace keeps its local path, or otherwise takes the original one if that is prepared and
+ * unused. Returns null if it must be next to the data.
+ */
+function diskFor({ oid, path }: Tablespace, nodeDataDir: string, own: readonly ExternalDir[]): string | null {
+  const local = own.find(({ link }) => link === tablespaceLink(oid))?.path;
+  const disk = local ?? path;
+  if (!isAbsolute(disk) || isTablespacesDir(dirname(disk)) || isInside(disk, nodeDataDir)) return null;
+  if (tablespacesOfOtherServers(nodeDataDir).has(directoryKeyAt(disk) ?? "")) return null;
+  return local !== undefined || isVacant(disk) ? disk : null;
+}
+
+function isVacant(path: string): boolean {
+  try {
+    accessSync(path, constants.R_OK | constants.W_OK | constants.X_OK);
+    return !readdirSync(path).some((name) => isTablespaceVersionDir(name) || name.startsWith("quorate_"));
+  } catch {
+    return false;
+  }
+}
+
+/** The backup's own links point to the files of the node that took it, which may be this one. */
+async function checkLinks(dir: string, expected: readonly ExternalDir[]): Promise<void> {
+  const isExpected = (part: ExternalDir) => expected.some(({ link, path }) => link === part.link && path === part.path);
+  const others = [...(await listOtherLinks(dir))].map(([link, path]) => ({ link, path }));
+  const [foreign] = [...(await listExternalDirs(dir)).filter((part) => !isExpected(part)), ...others];
+  if (foreign !== undefined)
+    throw new CodedError(
+      "foreign_link",
+      `could not use the restored backup: ${foreign.link} is a symbolic link to ${foreign.path}, which another ` +
+        "server may use. Hint: make the backup tool restore links as ordinary files and directories.",
+    );
+}
+
+async function linkWal(dir: string, path: string, user: OsUser): Promise<void> {
+  await removeTree(join(dir, WAL_LINK));
+  await symlink(path, join(dir, WAL_LINK));
+  await makeOwnDirectory(path, user);
+}
+
+/** Stops the private server of a restored directory, and removes it with its tablespaces and WAL. Safe to repeat. */
+export async function removeRestored(dir: string): Promise<void> {
+  await killPrivateServer(dir);
+  for (const { path } of await listExternalDirs(dir)) {
+    const isNextToData = dirname(path).startsWith(`${dir}.tablespaces.`);
+    if (!isNextToData && !basename(path).startsWith(RESTORED_SUBDIR_PREFIX)) continue;
+    await removeTree(path);
+    if (isNextToData) await removeIfEmpty(dirname(path));
+  }
+  // A crash before the first link leaves this directory empty.
+  for (const name of await readdir(dirname(dir)))
+    if (name.startsWith(`${basename(dir)}.tablespaces.`)) await removeIfEmpty(join(dirname(dir), name));
+  await removeTree(dir);
+  await syncDirectory(dirname(dir));
+}
+
+/** The tool of a killed sidecar may still be writing, until it finds its directories gone. */
+function removeTree(path: string): Promise<void> {
+  return rm(path, { recursive: true, force: true, maxRetries: 10, retryDelay: 200 });
+}

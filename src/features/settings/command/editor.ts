@@ -1,0 +1,77 @@
+/** Lets the operator edit the settings in a temporary file, which is kept unless its content was stored. */
+
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import type { AdminContext } from "../../../admin/context.js";
+import { CommandFailed, EXIT } from "../../../admin/errors.js";
+import type { Base, Proposer } from "./change.js";
+import { isSameDocument } from "./changes.js";
+import { parseDocumentFile, readDocumentText } from "./document_file.js";
+import { formatDocument, parseDocumentText } from "./document_text.js";
+import type { Session } from "./session.js";
+
+export class SettingsEditor implements Proposer {
+  readonly merges = true;
+  private draft: { readonly file: string; readonly original: string } | null = null;
+
+  constructor(
+    private readonly context: Pick<AdminContext, "env">,
+    private readonly session: Pick<Session, "config">,
+  ) {}
+
+  readonly states = () => false;
+
+  readonly propose = async (base: Base) => {
+    const { context, session } = this;
+    const original =
+      `# The settings of cluster ${session.config.cluster}, version ${base.version}. Comments are not stored.\n` +
+      `# To cancel, exit without changes.\n${formatDocument(base.document)}`;
+    const file = await createDraft(context.env.TMPDIR || tmpdir(), original);
+    this.draft = { file, original };
+    await runEditor(context.env.VISUAL || context.env.EDITOR || "vi", file);
+    const text = await readDocumentText(file);
+    if (parseDocumentText(file, text).kind === "empty") return null;
+    const { document } = await parseDocumentFile(context, session.config, file, text);
+    return isSameDocument(document, base.document) ? null : { document };
+  };
+
+  /**
+   * Removes the file, unless it holds changes that would be lost.
+   * @returns the file if it is kept.
+   */
+  async finish(isStored: boolean): Promise<string | null> {
+    if (this.draft === null) return null;
+    const { file, original } = this.draft;
+    // An unreadable file is kept, too.
+    if (!isStored && (await readFile(file, "utf8").catch(() => null)) !== original) return file;
+    await rm(dirname(file), { recursive: true, force: true });
+    return null;
+  }
+}
+
+async function createDraft(parent: string, text: string): Promise<string> {
+  try {
+    const file = join(await mkdtemp(join(parent, "quorate-edit-")), "settings.yaml");
+    await writeFile(file, text, { mode: 0o600 });
+    return file;
+  } catch (error) {
+    const message = `could not create a temporary file: ${(error as Error).message}. Hint: set TMPDIR.`;
+    throw new CommandFailed(EXIT.failed, "editor_failed", message);
+  }
+}
+
+/** As in Git, the shell runs the editor, which may have arguments. Standard output is reserved for the result. */
+async function runEditor(editor: string, file: string): Promise<void> {
+  const child = spawn("/bin/sh", ["-c", `${editor} "$1"`, "sh", file], { stdio: ["inherit", 2, "inherit"] });
+  const [code, signal] = await once(child, "exit");
+  if (code === 0) return;
+  throw new CommandFailed(
+    EXIT.failed,
+    "editor_failed",
+    `editor "${editor}" ended with ${signal ?? `exit code ${code}`}; nothing was changed. Hint: check VISUAL and ` +
+      "EDITOR, or use quorate config set or quorate config apply.",
+  );
+}

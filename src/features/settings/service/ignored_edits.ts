@@ -1,0 +1,61 @@
+/**
+ * Finds edits of the file's top-level block that have no effect under cluster-wide settings. A mere difference is
+ * normal, since `quorate config set` does not change the file. So each key is also compared with its baseline: its
+ * value in the file when the node received its first version, or when the file last agreed with the version.
+ */
+import { createHash } from "node:crypto";
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
+import * as z from "zod";
+import type { NodeConfig } from "../../../config/cluster_config.js";
+import { effectivePostgres } from "../../../config/cluster_settings.js";
+import type { SettingsDocument } from "../../../core/messages/cluster_settings.js";
+import { writeFileDurably } from "../../../platform/durable_files.js";
+import { hasCode } from "../../../platform/errors.js";
+import type { SafeStartOptions } from "../../../postgres/server/start_options.js";
+
+/** Digests by key, since a value in the file may be a secret. */
+type Values = ReadonlyMap<string, string>;
+
+const fileShape = z.array(z.tuple([z.string(), z.string()]));
+
+/** Returns the parameters and lists that were edited without effect, and updates the baseline of the others. */
+export async function findIgnoredEdits(
+  { stateDir, user }: Pick<SafeStartOptions, "stateDir" | "user">,
+  shared: SettingsDocument,
+  node: NodeConfig,
+  document: SettingsDocument,
+): Promise<readonly string[]> {
+  const path = join(stateDir, "settings_baseline.json");
+  const stored = await readBaseline(path);
+  const file = valuesOf(shared);
+  const baseline = stored ?? file;
+  const [fromFile, inEffect] = [valuesOf(node.postgres), valuesOf(effectivePostgres(node, document))];
+  const keys = [...new Set([...file.keys(), ...baseline.keys()])].sort();
+  const ignored = keys.filter((key) => file.get(key) !== baseline.get(key) && fromFile.get(key) !== inEffect.get(key));
+  const next = keys.flatMap((key) => {
+    const value = (ignored.includes(key) ? baseline : file).get(key);
+    return value === undefined ? [] : [[key, value]];
+  });
+  if (stored === null || JSON.stringify(next) !== JSON.stringify([...stored]))
+    await writeFileDurably({ path, content: `${JSON.stringify(next)}\n`, user, sync: "file" });
+  return ignored;
+}
+
+function valuesOf({ settings, hba, ident }: SettingsDocument): Values {
+  const entries = [...Object.entries(settings), ["hba", hba ?? []], ["ident", ident ?? []]] as const;
+  return new Map(
+    entries.map(([key, value]) => [key, createHash("sha256").update(JSON.stringify(value)).digest("hex")]),
+  );
+}
+
+/** A missing or damaged file starts a new baseline. */
+async function readBaseline(path: string): Promise<Values | null> {
+  try {
+    const { data } = fileShape.safeParse(JSON.parse(await readFile(path, "utf8")), { jitless: true });
+    return data === undefined ? null : new Map(data);
+  } catch (error) {
+    if (error instanceof SyntaxError || hasCode(error, "ENOENT")) return null;
+    throw error;
+  }
+}
