@@ -6,11 +6,15 @@
 const MAY_IMPORT = {
   core: [],
   runtime: ["core"],
-  // The drivers of the backup tools.
-  backup: ["core/(wal|lookup|messages/(forks|postgres_facts)|ruleset/ruleset)", "platform"],
+  // The adapter for the backup repository, from which standbys also clone and fetch WAL.
+  repository: [
+    "core/(wal|lookup|messages/(forks|postgres_facts)|ruleset/ruleset)",
+    "platform",
+    "postgres/data_directory/(segment_name|wal_scan)",
+  ],
   // Swaps, keeps, lists and deletes a node's data. It starts no process.
   datadir: ["core", "platform", "postgres/data_directory/(data_dir|external_dirs|missing_disks)"],
-  postgres: ["backup", "core", "datadir", "runtime/ports", "platform", "no_debugger"],
+  postgres: ["repository", "core", "datadir", "runtime/ports", "platform", "no_debugger"],
   // The operating system: processes, users, files, systemd.
   platform: [],
   // Certificate identities, loading and generation, shared by the configuration and the transport.
@@ -19,7 +23,7 @@ const MAY_IMPORT = {
   store: ["core", "platform/(durable_files|os_user)", "runtime/ports"],
   telemetry: ["core", "runtime/ports"],
   config: [
-    "backup/settings",
+    "repository/settings",
     "core",
     "platform/(deployment|shell_quote)",
     "postgres/(ident_lines|managed_settings)",
@@ -29,11 +33,11 @@ const MAY_IMPORT = {
   drawing: ["core"],
   http: ["core", "drawing", "telemetry", "api/status_snapshot"],
   // The public JSON schemas, and the status snapshot that fills them.
-  api: ["backup/restore_shapes", "core", "runtime/(fault_tolerance|failover_estimate|voter_status)"],
+  api: ["features/[^/]+/schema", "core", "runtime/(fault_tolerance|failover_estimate|voter_status)"],
   // The logic of the administrative commands, without argument parsing.
   admin: [
     "api",
-    "backup/restore_shapes",
+    "features",
     "core",
     "config",
     "datadir/deletion",
@@ -46,37 +50,15 @@ const MAY_IMPORT = {
   cli: [
     "admin",
     "api",
-    "backup/restore_shapes",
+    "features",
     "core",
     "config",
     "drawing",
-    "feed/(api|login|running_feed)",
-    "kubernetes/(api|secrets)",
-    "migration/api",
-    "patroni_import",
     "platform",
     "telemetry",
     "tls",
     "transport/admin_(request_)?client",
   ],
-  // Online migration. It is a client of both clusters, and needs no sidecar.
-  migration: [
-    "core/lookup",
-    "feed/(login|sessions)",
-    "postgres/roles/login_check",
-    "postgres/session/scram_verifier",
-    "postgres/sql/(authentication|migration_state)",
-  ],
-  // The translation of a Patroni configuration, for `config import` and `adopt --plan`.
-  patroni_import: [
-    "config",
-    "core/lookup",
-    "platform",
-    "postgres/(ident_lines|managed_settings|server/settings)",
-    "telemetry/redact",
-  ],
-  // `quorate pooler`, which controls a PgBouncer.
-  pooler: ["core", "config", "platform", "telemetry/log", "tls", "transport/route_client"],
   // The adapter for a witness, which stores recent WAL and runs no PostgreSQL server.
   witness: [
     "core",
@@ -92,22 +74,19 @@ const MAY_IMPORT = {
     "postgres/monitoring/disk_space",
     "tls/(certificate_reloader|channel_binding)",
   ],
-  // The Kubernetes API client, and the objects that a sidecar maintains with it.
-  kubernetes: ["config/cluster_config", "core", "platform", "telemetry/log", "tls"],
+  // Everything but the composition root and the local clusters. FEATURE_RULES restricts this further.
+  features: ["(?!sidecar|main|demo|local_cluster|testing)[^/]+"],
   // The composition root of a node, and the only directory that imports all adapters.
   sidecar: [
-    "api/lost_schemas",
     "api/status_snapshot(_parts)?",
-    "backup",
-    "api/(backup|rejoin|restore_commit)_schemas",
+    "repository",
     "core",
     "runtime",
     "config",
     "datadir",
     "http",
-    "kubernetes",
+    "features",
     "no_debugger",
-    "patroni_import",
     "postgres",
     "store",
     "platform",
@@ -132,13 +111,11 @@ const MAY_IMPORT = {
     "transport/(admin_)?client",
     "api/schemas",
   ],
-  // `quorate/feed`: a PostgreSQL client that needs no sidecar and no configuration.
-  feed: ["core/wal/lsn", "postgres/session/(scram_client|database_of_uri)"],
   // `quorate/testing`: local clusters for application tests.
   testing: [
     "local_cluster",
     "no_debugger",
-    "pooler/agent",
+    "features/pooler/agent",
     "config/(units|load)",
     "core/(messages/admin_requests|ruleset/policy)",
     "platform/os_user",
@@ -174,16 +151,14 @@ const POSTGRES_LAYERS = [
   ["versions"],
   ["data_directory", "ident_lines", "managed_settings", "sql"],
   ["binaries", "session"],
-  ["server", "lost"],
+  ["server"],
   ["fencing_watchdog", "private_server", "replication", "rulesets", "validation"],
   ["commit_guard", "roles", "wal_stream"],
   ["clone"],
-  ["restore"],
   ["local_options"],
   ["monitoring"],
-  ["restore_commit"],
-  ["adoption", "operations"],
-  ["uninstall", "local_postgres"],
+  ["operations"],
+  ["local_postgres"],
 ];
 
 const layerRules = (directory, layers) =>
@@ -211,9 +186,65 @@ const directoryRules = Object.entries(MAY_IMPORT).map(([directory, allowed]) => 
   to: { path: "^src/", pathNot: [directory, SHARED, ...allowed].map(target) },
 }));
 
+/** These run outside a sidecar, and need neither its adapters nor the command line. */
+const STANDALONE = {
+  feed: ["core/wal/lsn", "postgres/session/(scram_client|database_of_uri)"],
+  migration: [
+    "core/lookup",
+    "features/feed",
+    "platform",
+    "postgres/roles/login_check",
+    "postgres/session/scram_verifier",
+    "postgres/sql/(authentication|migration_state)",
+  ],
+  pooler: ["core", "config", "platform", "telemetry/log", "tls", "transport/route_client"],
+};
+
+const part = (names) => target(`features/[^/]+/(${names})`);
+const FEATURE_INTERNALS = "^src/features/[^/]+/[^/]+/";
+
+/** The files directly in a feature's directory are its entry points. Its subdirectories are private. */
+const FEATURE_RULES = [
+  {
+    name: "feature-entry-points",
+    comment: "a feature may import only the entry points of another feature",
+    from: { path: "^src/features/([^/]+)/" },
+    to: { path: FEATURE_INTERNALS, pathNot: "^src/features/$1/" },
+  },
+  {
+    name: "feature-internals",
+    comment: "other directories may import only the entry points of a feature",
+    from: { path: "^src/", pathNot: "^src/features/" },
+    to: { path: FEATURE_INTERNALS },
+  },
+  {
+    name: "decisions-are-pure",
+    comment:
+      "a feature's decide module performs no I/O: it may run only the core, other decisions and error constructors",
+    from: { path: part("decide") },
+    to: {
+      dependencyTypesNot: ["type-only"],
+      pathNot: [part("decide|schema"), target("(core|admin/errors|platform/(errors|format|shell_quote))")],
+    },
+  },
+  {
+    name: "service-imports-no-command",
+    comment: "a feature's service must not depend on the command line",
+    from: { path: part("service") },
+    to: { path: [part("command"), target("cli")] },
+  },
+  ...Object.entries(STANDALONE).map(([feature, allowed]) => ({
+    name: `${feature}-is-standalone`,
+    comment: `apart from its command, src/features/${feature} may import only ${allowed.join(", ")}`,
+    from: { path: `^src/features/${feature}/`, pathNot: part("command|text|schema") },
+    to: { path: "^src/", pathNot: [`features/${feature}`, SHARED, ...allowed].map(target) },
+  })),
+].map((rule) => ({ ...rule, severity: "error" }));
+
 module.exports = {
   forbidden: [
     ...directoryRules,
+    ...FEATURE_RULES,
     ...layerRules("core", CORE_LAYERS),
     ...layerRules("postgres", POSTGRES_LAYERS),
     {

@@ -19,7 +19,16 @@ export interface ImportReport {
 const ROOT = fileURLToPath(new URL("../../", import.meta.url));
 const PLANTED = fileURLToPath(new URL("./planted/", import.meta.url));
 /** The rules that the planted files violate. */
-const PLANTED_RULES = ["core-imports", "core-is-pure", "core-wal", "no-cycles"];
+const PLANTED_RULES = [
+  "core-imports",
+  "core-is-pure",
+  "core-wal",
+  "decisions-are-pure",
+  "feature-entry-points",
+  "feature-internals",
+  "postgres-imports",
+  "no-cycles",
+];
 const MODULES_MIN = 10;
 
 /**

@@ -1,0 +1,3 @@
+import { hidden } from "../a/service/private.js";
+
+export const decision = hidden;

@@ -1,0 +1,3 @@
+import { hidden } from "../features/a/service/private.js";
+
+export const used = hidden;
