@@ -28,9 +28,28 @@ jobs:
         with:
           node: ${{ matrix.node }}
           postgres: ${{ matrix.postgres }}
-      - uses: ./.github/actions/packaging
       # As root, so that the tests of mounts, loop devices and privileges are not skipped.
-      - run: sudo -E env "PATH=$PATH" npm run -s test:all -- --shard ${{ matrix.shard }}
+      - run: sudo -E env "PATH=$PATH" npm run -s test:all -- --project smoke --project pg --project alone --shard ${{ matrix.shard }}
+
+  # These do not depend on the installed PostgreSQL.
+  once:
+    name: Project ${{ matrix.project }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 180
+    strategy:
+      fail-fast: false
+      matrix:
+        project: [unit, long, containers]
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0
+      - uses: ./.github/actions/setup
+        with:
+          node: 24
+          postgres: 18
+      - uses: ./.github/actions/packaging
+      - run: sudo -E env "PATH=$PATH" npm run -s test:all -- --project ${{ matrix.project }}
 
   kubernetes:
     name: Kubernetes

@@ -1,0 +1,12 @@
+/** The reasons for which a test does not apply to the versions or the user under test. A missing program is not one. */
+const NOT_APPLICABLE: readonly RegExp[] = [
+  /requires PostgreSQL \d+$/,
+  /^applies only before PostgreSQL \d+$/,
+  /^no 0\.1\.0 build runs on PostgreSQL 17/,
+  /^root can write anywhere$/,
+];
+
+/** Every skip needs a reason. `test:all` accepts only the listed ones, whereas other runs must pass on any machine. */
+export function isAllowedSkip(reason: string, isTestAll: boolean): boolean {
+  return isTestAll ? NOT_APPLICABLE.some((pattern) => pattern.test(reason)) : reason !== "";
+}
