@@ -43,6 +43,11 @@ export async function evaluate(mutant: Mutant, { seeds, seedsMs }: Budget = NO_S
   }
 }
 
-export function isKilled({ result, seeds }: Evaluation): boolean {
-  return result === "invariant" || result === "trace" || (seeds?.killing.length ?? 0) > 0;
+/** The stronger result: a golden trace can be regenerated, whereas an invariant violation cannot be accepted. */
+export function breaksInvariant({ result, seeds }: Evaluation): boolean {
+  return result === "invariant" || (seeds?.killing.length ?? 0) > 0;
+}
+
+export function isKilled(evaluation: Evaluation): boolean {
+  return breaksInvariant(evaluation) || evaluation.result === "trace";
 }

@@ -3,7 +3,7 @@ import { parseArgs } from "node:util";
 import type { Evaluation } from "./evaluate.js";
 import { evaluate, isKilled } from "./evaluate.js";
 import { MUTANTS } from "./list.js";
-import { formatReport, formatRow, toJson } from "./table.js";
+import { formatCounts, formatReport, formatRow, toJson } from "./table.js";
 import { typeErrors } from "./type_errors.js";
 
 const USAGE = `Disables each guard of the protocol in turn and reports whether the tests detect it.
@@ -49,7 +49,9 @@ for (const mutant of chosen) {
 }
 const killed = evaluations.filter(isKilled).length;
 process.stdout.write(
-  json ? `${JSON.stringify(toJson(evaluations), null, 2)}\n` : `${evaluations.length} mutants, ${killed} killed\n`,
+  json
+    ? `${JSON.stringify(toJson(evaluations), null, 2)}\n`
+    : `${evaluations.length} mutants: ${formatCounts(evaluations)}\n`,
 );
 if (values.report !== undefined) writeFileSync(values.report, formatReport(evaluations));
 process.exitCode = killed < evaluations.length ? 1 : 0;

@@ -1,6 +1,6 @@
 import { commit } from "../commit.js";
 import type { Evaluation } from "./evaluate.js";
-import { isKilled } from "./evaluate.js";
+import { breaksInvariant, isKilled } from "./evaluate.js";
 import { MUTANTS } from "./list.js";
 
 function seedsText({ seeds }: Evaluation): string {
@@ -16,6 +16,12 @@ function by(evaluation: Evaluation): string {
 
 export function formatRow(evaluation: Evaluation): string {
   return `${isKilled(evaluation) ? "killed " : "ALIVE  "} ${evaluation.mutant.name.padEnd(48)} ${by(evaluation)}`;
+}
+
+export function formatCounts(evaluations: readonly Evaluation[]): string {
+  const byInvariant = evaluations.filter(breaksInvariant).length;
+  const killed = evaluations.filter(isKilled).length;
+  return `${byInvariant} killed by an invariant, ${killed - byInvariant} only by a changed trace, ${evaluations.length - killed} alive`;
 }
 
 /** The JSON of `mutantsShape` in test/sim/json_shapes.ts. */
@@ -51,7 +57,7 @@ other events than expected (\`trace\`), or if a random run of the simulator brea
 
 - command: \`npm run -s sim:mutants -- ${process.argv.slice(2).join(" ")}\`
 - commit ${commit()}, Node ${process.version}
-- ${evaluations.length} of ${MUTANTS.length} mutants ran, ${evaluations.filter(isKilled).length} were killed
+- ${evaluations.length} of ${MUTANTS.length} mutants ran: ${formatCounts(evaluations)}
 
 | mutant | guard | script | result | random runs that fail |
 |---|---|---|---|---|
