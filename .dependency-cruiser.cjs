@@ -74,6 +74,23 @@ const MAY_IMPORT = {
     "postgres/monitoring/disk_space",
     "tls/(certificate_reloader|channel_binding)",
   ],
+  // What every service needs of its node, and the parts of a node that belong to no feature.
+  node: [
+    "api/status_snapshot(_parts)?",
+    "config",
+    "core",
+    "datadir",
+    "http",
+    "no_debugger",
+    "platform",
+    "postgres",
+    "repository",
+    "runtime",
+    "store",
+    "telemetry",
+    "tls",
+    "transport",
+  ],
   // Everything but the composition root and the local clusters. FEATURE_RULES restricts this further.
   features: ["(?!sidecar|main|demo|local_cluster|testing)[^/]+"],
   // The composition root of a node, and the only directory that imports all adapters.
@@ -87,6 +104,7 @@ const MAY_IMPORT = {
     "http",
     "features",
     "no_debugger",
+    "node",
     "postgres",
     "store",
     "platform",
@@ -201,6 +219,8 @@ const STANDALONE = {
 };
 
 const part = (names) => target(`features/[^/]+/(${names})`);
+/** Modules outside the core that perform no I/O. */
+const PURE_HELPERS = ["config/(automatic_zone|cron|desired_ruleset)", "repository/choose_backup"];
 const FEATURE_INTERNALS = "^src/features/[^/]+/[^/]+/";
 
 /** The files directly in a feature's directory are its entry points. Its subdirectories are private. */
@@ -224,7 +244,11 @@ const FEATURE_RULES = [
     from: { path: part("decide") },
     to: {
       dependencyTypesNot: ["type-only"],
-      pathNot: [part("decide|schema"), target("(core|admin/errors|platform/(errors|format|shell_quote))")],
+      pathNot: [
+        part("decide|schema"),
+        ...PURE_HELPERS.map(target),
+        target("(core|admin/errors|platform/(errors|format|shell_quote))"),
+      ],
     },
   },
   {

@@ -45,12 +45,12 @@ function localHostNames(): readonly string[] {
  * Loads both functions at once: the first switches from root to the PostgreSQL user, who may be unable to read modules.
  */
 async function loadValidators() {
-  const { validateNode, postgresRestartReason } = await import("./sidecar/reload/dry_run.js");
+  const { validateNode, postgresRestartReason } = await import("./features/reload/dry_run.js");
   return { validateNode, postgresRestartReason };
 }
 
 async function dropRoot(node: NodeConfig): Promise<void> {
-  await (await import("./sidecar/privileges/command.js")).dropPrivilegesForNode(node);
+  await (await import("./node/privileges/command.js")).dropPrivilegesForNode(node);
 }
 
 // A reader that closes the pipe early (`quorate status | head -1`) is not an error.
@@ -75,7 +75,7 @@ process.exitCode = await runCli(
     hosts: localHostNames(),
     version: await readVersion(),
     nodeVersion: process.versions.node,
-    readNodeFile: async (node, path) => (await import("./sidecar/privileges/command.js")).readNodeFile(node, path),
+    readNodeFile: async (node, path) => (await import("./node/privileges/command.js")).readNodeFile(node, path),
     planAdoption: async (target, patroniFiles) => {
       // `pg` reads the password from these variables if the connection string has none.
       const { PGPASSWORD, PGPASSFILE } = originalEnv;
@@ -97,7 +97,7 @@ process.exitCode = await runCli(
         import("./features/installation/command/setup_command.js"),
         import("./features/installation/command/host.js"),
       ]);
-      const nodeUser = () => import("./sidecar/privileges/node_user.js");
+      const nodeUser = () => import("./node/privileges/node_user.js");
       return registerSetup(
         systemdHost({
           findUser: async (node) => (await nodeUser()).resolveNodeUser(node),

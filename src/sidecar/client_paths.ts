@@ -1,12 +1,12 @@
 /** Wires up the probes that take a client's path, on data nodes and witnesses. Part of the composition root. */
 import type { ClusterConfig, NodeConfig } from "../config/cluster_config.js";
 import { pathTargets } from "../core/view/client_path.js";
+import type { NodeEnvironment } from "../node/environment.js";
+import type { LocalNode } from "../node/local_node.js";
 import { ClientPathMonitor, type PathResult } from "../postgres/monitoring/client_path_monitor.js";
 import { FilesProbe } from "../postgres/monitoring/files_probe.js";
 import { loginProbe } from "../postgres/monitoring/login_probe.js";
 import type { Loop } from "../runtime/loop.js";
-import type { NodeEnvironment } from "./environment.js";
-import type { LocalNode } from "./local_node.js";
 import { type Link, peerAddressResolver } from "./postgres.js";
 
 interface Parts {

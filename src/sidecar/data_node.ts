@@ -8,21 +8,21 @@ import { createAdoptedPostgres, inspectUnmanaged } from "../features/adoption/se
 import { LostService } from "../features/regions/service/lost/service.js";
 import { startWalHold } from "../features/regions/service/lost/wal_hold.js";
 import { dataNodeWal } from "../features/regions/service/lost_wal/local_wal.js";
+import { ClusterRecovery } from "../features/restore/service/commit/cluster_recovery.js";
 import { RestoreCommitService } from "../features/restore/service/commit/requests.js";
-import { ClusterRecovery } from "../features/restore/service/recovery/cluster_recovery.js";
 import { createRestoredCopy } from "../features/restore/service.js";
+import { callbacksAfterFencing } from "../node/callbacks/events.js";
+import { containsUnknownData } from "../node/data_dir_checks.js";
+import type { DataNodeEnvironment } from "../node/environment.js";
+import type { LocalNode } from "../node/local_node.js";
+import { forwardPostgresLog } from "../node/postgres_log.js";
+import { prepareRestart } from "../node/shutdown.js";
 import { repairDataDirMode } from "../postgres/data_directory/modes.js";
 import { FencingWatchdog } from "../postgres/fencing_watchdog/fencing_watchdog.js";
 import type { LocalPostgres } from "../postgres/local_postgres.js";
 import type { Loop } from "../runtime/loop.js";
 import type { Log } from "../telemetry/log.js";
-import { callbacksAfterFencing } from "./callbacks/events.js";
-import { containsUnknownData } from "./data_dir_checks.js";
-import type { DataNodeEnvironment } from "./environment.js";
-import type { LocalNode } from "./local_node.js";
 import { createLocalPostgres, createNodeSettings, type Link } from "./postgres.js";
-import { forwardPostgresLog } from "./postgres_log.js";
-import { prepareRestart } from "./shutdown.js";
 
 interface Parts {
   readonly config: ClusterConfig;

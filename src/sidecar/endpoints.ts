@@ -17,6 +17,13 @@ import { type PostgresTimes, renderPatroniMetrics } from "../http/patroni_metric
 import { type RouteOptions, routeRequest } from "../http/routes.js";
 import { ResponseCache } from "../http/scheduling.js";
 import type { View, ViewResult } from "../http/view.js";
+import type { Callback } from "../node/callbacks/callback.js";
+import { createCallbacks } from "../node/callbacks/events.js";
+import type { Backups, LocalNode } from "../node/local_node.js";
+import type { OpenPorts } from "../node/privileges/privileged_ports.js";
+import type { RecentHistory } from "../node/recent_history.js";
+import { httpHost, startResponder, stopResponder } from "../node/restart_responder.js";
+import { LoopSource, snapshotOptions } from "../node/status_source.js";
 import { withTimeout } from "../platform/polling.js";
 import { isRunning, type ProcessId } from "../platform/proc_table.js";
 import { ServiceManager, SystemdWatchdog } from "../platform/systemd/notify.js";
@@ -24,13 +31,6 @@ import type { Loop } from "../runtime/loop.js";
 import type { ClockPort, StorePort } from "../runtime/ports.js";
 import type { Logger } from "../telemetry/log.js";
 import type { EventMetrics } from "../telemetry/prometheus.js";
-import type { Callback } from "./callbacks/callback.js";
-import { createCallbacks } from "./callbacks/events.js";
-import type { Backups, LocalNode } from "./local_node.js";
-import type { OpenPorts } from "./privileges/privileged_ports.js";
-import type { RecentHistory } from "./recent_history.js";
-import { startResponder, stopResponder } from "./restart_responder.js";
-import { LoopSource, snapshotOptions } from "./status_source.js";
 
 /** Queries reject if PostgreSQL is unavailable, and block for as long as it hangs. */
 interface PostgresQueries extends Pick<LocalNode, "instance" | "onDisk"> {
@@ -61,10 +61,6 @@ export interface EndpointsOptions {
 
 /** After this timeout, the metrics that require a PostgreSQL query are omitted. */
 const TIMES_QUERY_TIMEOUT_MS = 500;
-
-export function httpHost({ host, http }: NodeConfig): string {
-  return http.host ?? (isLoopback(host) ? host : "::");
-}
 
 export class Endpoints {
   private readonly options: EndpointsOptions;

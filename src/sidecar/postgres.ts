@@ -31,6 +31,12 @@ import {
   type NodeSettingsOptions,
   withClusterWideHint,
 } from "../features/settings/local_settings.js";
+import type { ClientRouting } from "../node/client_routing.js";
+import type { Backups } from "../node/local_node.js";
+import type { ReplicationTls } from "../node/replication_tls/replication_tls.js";
+import { postgresReserve } from "../node/reserves.js";
+import { buildStartOptions } from "../node/start_options.js";
+import { StartRefused } from "../node/state.js";
 import type { OsUser } from "../platform/os_user.js";
 import type { BinarySelector } from "../postgres/binaries/selection.js";
 import type { FencingWatchdog } from "../postgres/fencing_watchdog/fencing_watchdog.js";
@@ -48,12 +54,6 @@ import type { Reserve } from "../store/reserve.js";
 import type { Log } from "../telemetry/log.js";
 import type { Transport } from "../transport/transport.js";
 import { Walsender } from "../witness/walsender.js";
-import type { ClientRouting } from "./client_routing.js";
-import type { Backups } from "./local_node.js";
-import type { ReplicationTls } from "./replication_tls/replication_tls.js";
-import { postgresReserve } from "./reserves.js";
-import { buildStartOptions } from "./start_options.js";
-import { StartRefused } from "./state.js";
 
 export interface SettingsLink {
   afterStep(): void;

@@ -4,14 +4,14 @@ import type { ClusterConfig, NodeConfig } from "../config/cluster_config.js";
 import { isLoopback } from "../config/hosts.js";
 import { lowestDataNodeLsn, streamingDataNodeLsns } from "../core/view/witness_retention.js";
 import { LostService } from "../features/regions/service/lost/service.js";
+import type { NodeEnvironment } from "../node/environment.js";
+import type { LocalNode } from "../node/local_node.js";
+import { StartRefused } from "../node/state.js";
 import { CodedError, errorMessage, hasCode } from "../platform/errors.js";
 import { historyAt } from "../postgres/data_directory/history_file.js";
 import type { Log } from "../telemetry/log.js";
 import { Witness } from "../witness/witness.js";
-import type { NodeEnvironment } from "./environment.js";
-import type { LocalNode } from "./local_node.js";
 import { type Link, peerAddressResolver } from "./postgres.js";
-import { StartRefused } from "./state.js";
 
 const TLS_CHECK_INTERVAL_MS = 2_000;
 

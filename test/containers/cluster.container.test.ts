@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, onTestFailed, test } from "vitest";
-import { shutdownCause } from "../../src/sidecar/shutdown.js";
+import { shutdownCause } from "../../src/node/shutdown.js";
 import { byDepth } from "../depth.js";
 import { FIRST_RELEASED, hasReleased } from "../pg/cluster/released.js";
 import { ContainerCluster } from "./cluster.js";

@@ -2,8 +2,8 @@ import { chmod, chown, link, mkdir, mkdtemp, rm, symlink, writeFile } from "node
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
+import { openDebianFiles } from "../../src/features/adoption/command/leave/debian_files.js";
 import { findUnsafeComponent } from "../../src/platform/path_safety.js";
-import { openDebianFiles } from "../../src/sidecar/privileges/debian_files.js";
 import { NEEDS_ROOT } from "../setup/skip.js";
 
 const OTHER = 12_345;

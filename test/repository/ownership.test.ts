@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { checkArchiveOfCopy } from "../../src/node/data_dir_checks.js";
 import { chooseOsUser } from "../../src/platform/os_user.js";
 import {
   findOtherOwner,
@@ -11,7 +12,6 @@ import {
 } from "../../src/repository/ownership.js";
 import type { Repository } from "../../src/repository/repository.js";
 import type { BackupConfig } from "../../src/repository/settings.js";
-import { checkArchiveOfCopy } from "../../src/sidecar/data_dir_checks.js";
 import { loadText, VALID_CONFIG } from "../config/config_text.js";
 import { withBlocks } from "../config/shared_block.js";
 import { tempDir } from "../temp_dir.js";

@@ -1,12 +1,12 @@
 import { mkdir, readFile, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, expect, test, vi } from "vitest";
+import { checkBackupTools } from "../../src/features/reload/dry_run.js";
 import { readEntry } from "../../src/local_cluster/proc_files.js";
 import { chooseOsUser } from "../../src/platform/os_user.js";
 import { checkHost } from "../../src/repository/host_check.js";
 import { openRepository } from "../../src/repository/open.js";
 import { runTool } from "../../src/repository/tool_process.js";
-import { checkBackupTools } from "../../src/sidecar/reload/dry_run.js";
 import { loadText, VALID_CONFIG } from "../config/config_text.js";
 
 const user = await chooseOsUser({ root: false });

@@ -6,11 +6,11 @@
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
 import { initialRuleset } from "../../config/initial_ruleset.js";
 import { buildInitialRuleset } from "../../core/proposal/decide.js";
+import type { DataNodeEnvironment } from "../../node/environment.js";
+import { buildStartOptions } from "../../node/start_options.js";
 import type { StartupInspection } from "../../postgres/local_options.js";
 import type { PostgresPort } from "../../runtime/ports.js";
-import type { DataNodeEnvironment } from "../../sidecar/environment.js";
 import type { Link } from "../../sidecar/postgres.js";
-import { buildStartOptions } from "../../sidecar/start_options.js";
 import type { Log } from "../../telemetry/log.js";
 import { AdoptedPostgres } from "./service/adopted_postgres.js";
 import { isUnmanagedServerRunning } from "./service/take_over.js";

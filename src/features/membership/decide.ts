@@ -8,8 +8,8 @@ import { type DesiredRuleset, desiredRulesetText } from "../../config/desired_ru
 import { sufficesForAny } from "../../core/quorum/sufficiency.js";
 import { allowsLeader } from "../../core/ruleset/policy.js";
 import { memberOf, type NodeId, type Ruleset, sameRuleset } from "../../core/ruleset/ruleset.js";
+import { type Blocker, findHazard, isRunning, listNodes, nodeOf, type Step, targetOf } from "./decide/step.js";
 import type { Observation, ObservedNode } from "./service/observation.js";
-import { type Blocker, findHazard, isRunning, listNodes, nodeOf, type Step, targetOf } from "./service/step.js";
 
 export type Action =
   /** Lets nodes clone, without holding up other requests while they do. */

@@ -1,15 +1,15 @@
 /** Wires up a node's restored copy, and executes the requests of `quorate restore` for it. */
 
 import type { NodeConfig } from "../../config/cluster_config.js";
+import type { DataNodeEnvironment } from "../../node/environment.js";
+import { ledTermOf, nodeViewOf } from "../../node/node_view.js";
+import { repositoriesOf } from "../../node/repositories.js";
 import { CodedError, errorMessage } from "../../platform/errors.js";
 import { readRestores } from "../../postgres/rulesets/restore_table.js";
 import type { Instance } from "../../postgres/server/instance.js";
 import { chooseSource } from "../../repository/source.js";
-import type { DataNodeEnvironment } from "../../sidecar/environment.js";
 import type { Link } from "../../sidecar/postgres.js";
 import type { Log } from "../../telemetry/log.js";
-import { repositoriesOf } from "../backup/repositories.js";
-import { ledTermOf, nodeViewOf } from "../backup/service/node_view.js";
 import { type CopyRequest, type CopyResponse, copyRequestShape, type RestorePlan } from "./schema/shapes.js";
 import { currentPoint, flushArchive } from "./service/copy/flush_archive.js";
 import { type PlanOptions, planRestore, type RestoreSource } from "./service/copy/plan.js";

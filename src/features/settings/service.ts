@@ -15,6 +15,8 @@ import type { LogEvent } from "../../core/messages/effects.js";
 import type { Problem } from "../../core/messages/postgres_facts.js";
 import type { NodeId } from "../../core/ruleset/ruleset.js";
 import { stampOf } from "../../core/view/cluster_settings.js";
+import type { NodeEnvironment } from "../../node/environment.js";
+import type { LocalNode } from "../../node/local_node.js";
 import { errorMessage } from "../../platform/errors.js";
 import { withTimeout } from "../../platform/polling.js";
 import { appendSettings, readNewestSettings, readSettingsHistory } from "../../postgres/rulesets/settings_table.js";
@@ -23,8 +25,6 @@ import type { Done, SettingsPorts } from "../../runtime/cluster_settings/ports.j
 import { notLeader } from "../../runtime/cluster_settings/refusals.js";
 import { SettingsStore } from "../../runtime/cluster_settings/store.js";
 import type { Loop } from "../../runtime/loop.js";
-import type { NodeEnvironment } from "../../sidecar/environment.js";
-import type { LocalNode } from "../../sidecar/local_node.js";
 import type { Link } from "../../sidecar/postgres.js";
 import type { Log } from "../../telemetry/log.js";
 import type { CertificateReloader } from "../../tls/certificate_reloader.js";

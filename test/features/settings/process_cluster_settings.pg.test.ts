@@ -7,11 +7,11 @@ import type { PostgresAction, PostgresReport } from "../../../src/core/messages/
 import type { Problem } from "../../../src/core/messages/postgres_facts.js";
 import { POSITION_EMPTY } from "../../../src/core/wal/position.js";
 import { NodeSettings } from "../../../src/features/settings/local_settings.js";
+import { buildStartOptions } from "../../../src/node/start_options.js";
 import { writeAutoConf } from "../../../src/postgres/data_directory/auto_conf.js";
 import { LocalPostgres } from "../../../src/postgres/local_postgres.js";
 import { findAdoptablePostmaster } from "../../../src/postgres/server/postmaster_record.js";
 import { type SafeStartOptions, serverPaths } from "../../../src/postgres/server/start_options.js";
-import { buildStartOptions } from "../../../src/sidecar/start_options.js";
 import { document, withBlocks } from "../../config/shared_block.js";
 import { binaries, Instance, testUser, until } from "../../pg/harness/instance.js";
 import { fixedPasswords } from "../../pg/harness/passwords.js";

@@ -8,8 +8,8 @@ import type {
   SettingsValidation,
   SettingsVersion,
 } from "../../../src/core/messages/cluster_settings.js";
+import { configurationText } from "../../../src/features/reload/reloadable.js";
 import { settingsChangeShape } from "../../../src/features/settings/schema.js";
-import { configurationText } from "../../../src/sidecar/reload/reloadable.js";
 import { cli } from "../../cli/cli_run.js";
 import { servedCluster } from "../../cli/served_cluster.js";
 import { type NodeJson, statusOf } from "../../cli/statuses.js";

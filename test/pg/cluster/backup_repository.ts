@@ -5,7 +5,7 @@ import { join } from "node:path";
 import type { TestOptions } from "vitest";
 import { parseDocument } from "yaml";
 import { loadConfig } from "../../../src/config/load.js";
-import { repositoriesOf } from "../../../src/features/backup/repositories.js";
+import { repositoriesOf } from "../../../src/node/repositories.js";
 import { chooseOsUser, chownToUser } from "../../../src/platform/os_user.js";
 import { checkBackrest } from "../../../src/repository/pgbackrest/version.js";
 import { type Repository, RepositoryError } from "../../../src/repository/repository.js";

@@ -4,6 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { Blocked } from "../../../core/messages/nodes.js";
 import { whyKeep } from "../../../core/retention/rule.js";
 import type { Term } from "../../../core/wal/position.js";
+import { isOtherSystem, type NodeView, ownBackups } from "../../../node/node_view.js";
 import { CodedError, errorMessage, hasCode } from "../../../platform/errors.js";
 import type { Gap } from "../../../repository/continuity.js";
 import { refuseIfReplaced } from "../../../repository/forks.js";
@@ -11,7 +12,9 @@ import { type BackupType, type BaseBackup, type Repository, RepositoryError } fr
 import { describeRepository } from "../../../repository/settings.js";
 import { VERDICT } from "../../../repository/verdicts.js";
 import type { Logger } from "../../../telemetry/log.js";
-import type { RecoveryAnnotations } from "../../restore/service/recovery/annotations.js";
+import type { RecoveryAnnotations } from "../annotations.js";
+import { damageProblem } from "../decide/problems.js";
+import { backupJson } from "../decide/summary.js";
 import {
   ANNOTATION,
   decideBackup,
@@ -25,9 +28,6 @@ import {
 import type { BackupRequest } from "../schema.js";
 import type { Catalog } from "./catalog.js";
 import { codeOf, Job } from "./job.js";
-import { isOtherSystem, type NodeView, ownBackups } from "./node_view.js";
-import { damageProblem } from "./problems.js";
-import { backupJson } from "./summary.js";
 
 /** A backup of the previous leader that was about to complete has appeared in the repository after this time. */
 export const SETTLE_MS = 10_000;

@@ -5,18 +5,18 @@ import { join } from "node:path";
 import type { Problem } from "../../../core/messages/postgres_facts.js";
 import type { History } from "../../../core/wal/history.js";
 import { type Lsn, maxLsn, minLsn } from "../../../core/wal/lsn.js";
+import { type NodeView, ownBackups } from "../../../node/node_view.js";
 import { errorMessage, hasCode } from "../../../platform/errors.js";
 import { readControlData } from "../../../postgres/data_directory/control_data.js";
 import { ArchiveContinuity, type Gap } from "../../../repository/continuity.js";
 import type { Repository, RepositoryContents } from "../../../repository/repository.js";
 import { repositoryId } from "../../../repository/settings.js";
+import { notSharedProblem, unreachableProblem } from "../decide/problems.js";
+import { backupJson, type CheckedArchive, isoTime, recoverableJson, repositorySummary } from "../decide/summary.js";
 import { type DueBackup, decideBackup, graceMs, type Situation, usable } from "../decide.js";
 import type { BackupListJson, BackupStatusJson } from "../schema.js";
 import { archiveEndLsn, WalClock } from "./archive_end.js";
 import { Catalog } from "./catalog.js";
-import { type NodeView, ownBackups } from "./node_view.js";
-import { notSharedProblem, unreachableProblem } from "./problems.js";
-import { backupJson, type CheckedArchive, isoTime, recoverableJson, repositorySummary } from "./summary.js";
 
 /** A single failure of a remote repository is not worth a problem. */
 const FAILURES_REPORTED = 2;

@@ -5,13 +5,13 @@ import type { Term } from "../../../core/wal/position.js";
 import { CodedError, errorMessage } from "../../../platform/errors.js";
 import { severalRepositories } from "../../../repository/pgbackrest/setup.js";
 import type { Logger } from "../../../telemetry/log.js";
+import { damageProblem, failureProblem, gapProblem, NEEDS_RESTART, overdueProblem } from "../decide/problems.js";
 import { damagedBackup, openGap } from "../decide.js";
 import type { BackupRequest, BackupResponse, BackupStatusJson } from "../schema.js";
 import type { Catalog } from "./catalog.js";
 import { codeOf, Job } from "./job.js";
 import { BackupLeadership, type LeadershipOptions } from "./leadership.js";
 import { type MonitorOptions, RepositoryMonitor } from "./monitor.js";
-import { damageProblem, failureProblem, gapProblem, NEEDS_RESTART, overdueProblem } from "./problems.js";
 import { type TestRestore, Verifier } from "./verifier.js";
 
 const TICK_MS = 1_000;

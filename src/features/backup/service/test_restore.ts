@@ -6,6 +6,7 @@
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { formatLsn } from "../../../core/wal/lsn.js";
+import { checkFreeSpace, whileSpaceRemains } from "../../../node/free_space.js";
 import { errorMessage, hasCode } from "../../../platform/errors.js";
 import { formatBytes } from "../../../platform/format.js";
 import type { OsUser } from "../../../platform/os_user.js";
@@ -16,7 +17,6 @@ import { readLogPart } from "../../../postgres/server/collector_log.js";
 import type { BaseBackup, ReadOnlyRepository } from "../../../repository/repository.js";
 import { guardedRestoreCommand } from "../../../repository/restore_command.js";
 import { runTool } from "../../../repository/tool_process.js";
-import { checkFreeSpace, whileSpaceRemains } from "../../restore/service/copy/free_space.js";
 import type { CheckJson } from "../schema.js";
 import { type ArchiveRange, archiveRange } from "./archive_range.js";
 import type { Job } from "./job.js";

@@ -6,11 +6,11 @@ import { CodedError, errorMessage } from "../../../platform/errors.js";
 import { withTimeout } from "../../../platform/polling.js";
 import type { BaseBackup } from "../../../repository/repository.js";
 import type { Logger } from "../../../telemetry/log.js";
+import { verificationProblem } from "../decide/problems.js";
+import { backupJson } from "../decide/summary.js";
 import { usable } from "../decide.js";
 import { codeOf, type Job } from "./job.js";
 import type { RepositoryMonitor } from "./monitor.js";
-import { verificationProblem } from "./problems.js";
-import { backupJson } from "./summary.js";
 
 /** Removing the scratch directory takes longer with more data, so a stopping sidecar leaves the rest to the next. */
 const CLOSE_MS = 15_000;

@@ -10,12 +10,12 @@ import { priorityOf, type Ruleset } from "../../../core/ruleset/ruleset.js";
 import type { Leading } from "../../../core/state/leading.js";
 import type { State } from "../../../core/state/state.js";
 import { formatPolicyYaml } from "../../../core/status/config_drift.js";
+import type { LocalRequests } from "../../../node/local_requests.js";
 import type { Loop } from "../../../runtime/loop.js";
 import type { Log } from "../../../telemetry/log.js";
+import { listNodes } from "../decide/step.js";
 import { type Action, decide } from "../decide.js";
-import type { LocalRequests } from "./local_requests.js";
 import { type MembershipReport, observe, reachablePeers } from "./observation.js";
-import { listNodes } from "./step.js";
 
 /** How often the local state is checked. The other nodes are asked only if it has changed, or after an interval. */
 const POLL_MS = 250;

@@ -2,8 +2,8 @@
 import type { NodeConfig } from "../../../../config/cluster_config.js";
 import { regionOf } from "../../../../core/ruleset/regions.js";
 import type { State } from "../../../../core/state/state.js";
+import type { NodeEnvironment } from "../../../../node/environment.js";
 import { errorMessage } from "../../../../platform/errors.js";
-import type { NodeEnvironment } from "../../../../sidecar/environment.js";
 import type { Log } from "../../../../telemetry/log.js";
 import { holdWal, releaseWal } from "../lost_wal/held_wal.js";
 

@@ -15,7 +15,7 @@ import type { LocalPostgres } from "../../../../postgres/local_postgres.js";
 import { checkpoint } from "../../../../postgres/replication/promote.js";
 import { positionJson, restoreJson } from "../../../../runtime/history_json.js";
 import { type RestoreStateJson, restoreStateRequestShape } from "../../schema/commit.js";
-import type { ClusterRecovery, RecoveryRefusal } from "../recovery/cluster_recovery.js";
+import type { ClusterRecovery, RecoveryRefusal } from "./cluster_recovery.js";
 import { inspectDatabase, sharedEnd } from "./inspection.js";
 import { undoes } from "./sources.js";
 

@@ -2,6 +2,7 @@
 
 import type { History } from "../../../../core/wal/history.js";
 import type { Position } from "../../../../core/wal/position.js";
+import { checkFreeSpace, whileSpaceRemains } from "../../../../node/free_space.js";
 import { CodedError, errorMessage } from "../../../../platform/errors.js";
 import { exists } from "../../../../platform/exists.js";
 import { withTimeout } from "../../../../platform/polling.js";
@@ -20,7 +21,6 @@ import {
   type RestorePlan,
 } from "../../schema/shapes.js";
 import { type CopyMarker, CopyStore, copyDirOf, positionOf } from "./copy_marker.js";
-import { checkFreeSpace, whileSpaceRemains } from "./free_space.js";
 import { inspectCopy } from "./inspect_copy.js";
 import type { RestoreSource } from "./plan.js";
 import { type CopyHost, prepareCopy, sealCopy, startCopy } from "./prepare_copy.js";

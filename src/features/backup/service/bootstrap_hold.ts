@@ -1,0 +1,36 @@
+/** Tells the core of a node without data whether there is a backup to restore, which prevents an empty bootstrap. */
+
+import { setTimeout as sleep } from "node:timers/promises";
+import type { RepositoryState } from "../../../core/ruleset/ruleset.js";
+import type { Loop } from "../../../runtime/loop.js";
+import type { Catalog } from "./catalog.js";
+
+const POLL_MS = 2_000;
+
+/**
+ * Runs until the node has had data. The check is repeated, because a file system may be mounted late.
+ * @param catalog null with `restore_from`, whose cluster never starts empty.
+ */
+export async function reportRepositoryState(
+  loop: Pick<Loop, "state" | "deliver">,
+  catalog: Pick<Catalog, "refresh"> | null,
+  signal: AbortSignal,
+): Promise<void> {
+  while (!signal.aborted && !loop.state.durable.hadData) {
+    const { following, postgres } = loop.state.volatile;
+    const repository = following === null ? await inspect(catalog, signal) : postgres.repository;
+    if (!signal.aborted && repository !== postgres.repository)
+      loop.deliver({ kind: "postgres", report: { kind: "repository_observed", repository } });
+    await sleep(POLL_MS, undefined, { ref: false });
+  }
+}
+
+/** The catalog keeps an error, and `quorate status` shows it as a problem. */
+async function inspect(catalog: Pick<Catalog, "refresh"> | null, signal: AbortSignal): Promise<RepositoryState> {
+  if (catalog === null) return "restorable";
+  return catalog.refresh(signal).then(
+    (contents) =>
+      contents !== null && (contents.backups.length > 0 || contents.archive !== null) ? "restorable" : "empty",
+    () => "unchecked",
+  );
+}

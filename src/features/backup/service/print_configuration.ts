@@ -1,0 +1,37 @@
+/** The sidecar's part of `quorate backup config`. */
+
+import type { NodeConfig } from "../../../config/cluster_config.js";
+import { asFileKeys } from "../../../config/stored_configuration.js";
+import type { NodeEnvironment } from "../../../node/environment.js";
+import { repositoriesOf } from "../../../node/repositories.js";
+import { errorMessage } from "../../../platform/errors.js";
+import { describeRepository } from "../../../repository/settings.js";
+import { chooseSource } from "../../../repository/source.js";
+import { storedConfigurationIn } from "../annotations.js";
+import type { BackupResponse } from "../schema.js";
+import { codeOf } from "./job.js";
+
+/** @param label null for the newest configuration. */
+export async function readStoredConfiguration(
+  { node, environment }: { readonly node: NodeConfig; readonly environment: Pick<NodeEnvironment, "user"> },
+  label: string | null,
+  signal: AbortSignal,
+): Promise<BackupResponse> {
+  const refused = (code: string, message: string) =>
+    ({ kind: "refused", code, message: `${node.id}: ${message}` }) as const;
+  try {
+    const { repository } = await chooseSource(repositoriesOf(node, environment.user), signal);
+    const contents = await repository.list(signal);
+    const name = describeRepository(repository.config);
+    const backups = (contents?.backups ?? []).filter((backup) => label === null || backup.label === label);
+    if (backups.length === 0)
+      return refused("backup_not_found", `${name} has no backup${label === null ? "" : ` ${label}`}.`);
+    const stored = storedConfigurationIn(backups);
+    if (stored === null)
+      return refused("configuration_not_stored", `no readable configuration is stored with ${label ?? name}.`);
+    const schema = "quorate.backup_configuration/1";
+    return { kind: "configuration", stored: { schema, label: stored.label, ...asFileKeys(stored.configuration) } };
+  } catch (error) {
+    return refused(codeOf(error, "backup_request_failed"), errorMessage(error));
+  }
+}

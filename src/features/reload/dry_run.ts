@@ -1,0 +1,118 @@
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { isDeepStrictEqual } from "node:util";
+import { type NodeConfig, type PostgresConfig, postgresDirOf } from "../../config/cluster_config.js";
+import { effectivePostgres } from "../../config/cluster_settings.js";
+import { lookUp } from "../../core/lookup.js";
+import { resolveUserAndBinaries } from "../../node/privileges/command.js";
+import { findUnreadableFiles, resolveNodeUser } from "../../node/privileges/node_user.js";
+import { buildStartOptions } from "../../node/start_options.js";
+import type { OsUser } from "../../platform/os_user.js";
+import { InvalidBinDir, NoBinaries } from "../../postgres/binaries/binaries.js";
+import { findAdoptablePostmaster } from "../../postgres/server/postmaster_record.js";
+import { type Refusal, validateConfiguration } from "../../postgres/validation/validate_configuration.js";
+import { SUPPORTED_MAJORS } from "../../postgres/versions.js";
+import { checkHost } from "../../repository/host_check.js";
+import { readSettingsCache } from "../settings/cache.js";
+
+/**
+ * Validates a node's configuration on this host: first that a sidecar started as root can read the TLS files, then that
+ * PostgreSQL accepts the settings, combined with the cluster-wide ones that the node has cached.
+ * On a data node, permanently drops root privileges, if any.
+ * @param wholeFile also validate the values that cluster-wide settings override. `quorate config apply` would use them.
+ * @param running the configuration that a reload replaces.
+ * @throws if no PostgreSQL binaries are available.
+ */
+export async function validateNode(
+  node: NodeConfig,
+  wholeFile = false,
+  running?: NodeConfig,
+): Promise<readonly Refusal[]> {
+  const unreadable = await checkTlsFileAccess(node);
+  // A witness host may have no PostgreSQL.
+  if (unreadable.length > 0 || node.witness) return unreadable;
+  const installation = await resolveUserAndBinaries(node).catch(refuseUnsupportedVersion);
+  if ("code" in installation) return [installation];
+  const { user, binaries } = installation;
+  const directories = { dataDir: postgresDirOf(node), stateDir: join(node.data_dir, "state") };
+  // A sidecar whose cache is damaged reports that itself, and fetches the settings again.
+  const { version } = await readSettingsCache(directories);
+  const postgres = effectivePostgres(node, version?.document ?? null);
+  const validate = (block: PostgresConfig) =>
+    validateConfiguration(
+      buildStartOptions({ ...node, postgres: block }, { binaries: () => binaries, user, ...directories }),
+    );
+  const inEffect = await validate(postgres);
+  const inFile = inEffect.length === 0 && wholeFile && version !== null;
+  const refused = inFile ? await validate(node.postgres) : inEffect;
+  const settings = refused.map((each) =>
+    version === null || inFile || valueAt(postgres, each.key) === valueAt(node.postgres, each.key)
+      ? { ...each, key: ["postgres", ...each.key] }
+      : {
+          ...each,
+          key: ["postgres"],
+          next: `the value is from settings version ${version.version}; change it with quorate config edit`,
+        },
+  );
+  return [...settings, ...(await checkBackupTools(node, user, binaries.major, running))];
+}
+
+function refuseUnsupportedVersion(error: unknown): Refusal {
+  if (!(error instanceof NoBinaries && error.unsupported)) throw error;
+  const next = `use PostgreSQL ${SUPPORTED_MAJORS}`;
+  if (error instanceof InvalidBinDir)
+    return { code: error.code, text: error.problem, next, key: ["postgres", "bin_dir"] };
+  return { code: error.code, text: error.message.replace(/\. Hint: .*/, ""), next, key: ["postgres"] };
+}
+
+/** Skips a section that is already in use: an outage of the repository must not block a change of other keys. */
+export async function checkBackupTools(
+  node: NodeConfig,
+  user: OsUser,
+  major: number,
+  running?: NodeConfig,
+): Promise<readonly Refusal[]> {
+  const refusals: Refusal[] = [];
+  for (const name of ["backup", "restore_from"] as const) {
+    const config = node[name];
+    if (config === undefined || isDeepStrictEqual(config, running?.[name])) continue;
+    for (const { key, code, message } of await checkHost(config, {
+      user,
+      major,
+      access: name === "backup" ? "write" : "read",
+    })) {
+      const [text = message, next = "check the installation of the tool"] = message
+        .replace(/\.$/, "")
+        .split(". Hint: ");
+      refusals.push({ code, text, next, key: [name, ...key] });
+    }
+  }
+  return refusals;
+}
+
+function valueAt(postgres: PostgresConfig, [block, name]: Refusal["key"]): unknown {
+  if (block === "hba" || block === "ident") return postgres[block];
+  return lookUp(postgres.settings, String(name));
+}
+
+async function checkTlsFileAccess(node: NodeConfig): Promise<readonly Refusal[]> {
+  if (process.geteuid?.() !== 0 || node.tls === null) return [];
+  // A node that has never been started can run as any user, depending on its unit.
+  if (!existsSync(join(node.data_dir, "state"))) return [];
+  const unreadable = await findUnreadableFiles(node.tls, await resolveNodeUser(node));
+  return unreadable.flatMap(({ name, problem }) => (problem === null ? [] : [{ ...problem, key: ["tls", name] }]));
+}
+
+/**
+ * Returns why the next sidecar would restart the running PostgreSQL server, or null if it would not. On a data node,
+ * permanently drops root privileges, if any.
+ */
+export async function postgresRestartReason(node: NodeConfig): Promise<string | null> {
+  if (node.witness) return null;
+  const { user, binaries } = await resolveUserAndBinaries(node);
+  const directories = { dataDir: postgresDirOf(node), stateDir: join(node.data_dir, "state") };
+  const postmaster = await findAdoptablePostmaster(
+    buildStartOptions(node, { binaries: () => binaries, user, ...directories }),
+  );
+  return typeof postmaster === "string" ? postmaster : null;
+}

@@ -1,0 +1,235 @@
+/**
+ * What a restore needs in addition if all nodes are empty, or if it reads `restore_from`:
+ * docs/development/postgres.md#recovery-from-an-empty-cluster
+ */
+
+import type { ClusterConfig, NodeConfig } from "../../../../config/cluster_config.js";
+import { documentOf } from "../../../../config/cluster_settings.js";
+import { type RecoveredSettings, type RecoveryNote, recoverSettings } from "../../../../config/recovered_settings.js";
+import { type StoredVersion, storedVersionOf } from "../../../../config/stored_configuration.js";
+import type { SettingsVersion } from "../../../../core/messages/cluster_settings.js";
+import type { Term } from "../../../../core/wal/position.js";
+import type { Backups } from "../../../../node/local_node.js";
+import { repositoriesOf } from "../../../../node/repositories.js";
+import { CodedError, errorMessage } from "../../../../platform/errors.js";
+import { formatDuration } from "../../../../platform/format.js";
+import type { OsUser } from "../../../../platform/os_user.js";
+import { readControlData } from "../../../../postgres/data_directory/control_data.js";
+import type { PromotedRestore } from "../../../../postgres/local_options.js";
+import { readRestores } from "../../../../postgres/rulesets/restore_table.js";
+import { readNewestSettings } from "../../../../postgres/rulesets/settings_table.js";
+import type { Instance } from "../../../../postgres/server/instance.js";
+import type { SqlRunner } from "../../../../postgres/session/runner.js";
+import { readCopyId } from "../../../../repository/ownership.js";
+import type { ReadOnlyRepository } from "../../../../repository/repository.js";
+import { describeRepository } from "../../../../repository/settings.js";
+import type { Repositories } from "../../../../repository/source.js";
+import type { Logger } from "../../../../telemetry/log.js";
+import { storedConfigurationIn } from "../../../backup/annotations.js";
+import type { ReadyCopy } from "../copy/restored_copy.js";
+
+const LIST_DEADLINE_MS = 60_000;
+/** A running cluster archives at least this often: an idle leader writes every minute, and archive_timeout is one. */
+const ARCHIVE_INTERVAL_MS = 150_000;
+/** Also allows for a longer archive_timeout, and for the difference between clocks. */
+const RECENT_WAL_MS = 15 * 60_000;
+/** The timelines that a copy leaves to its original, so that a refresh never meets one number with two meanings. */
+const RESERVED_TIMELINES = 100n;
+
+export interface RecoveryRefusal {
+  readonly code: string;
+  readonly reason: string;
+  readonly nextStep: string;
+}
+
+export interface RecoveryReview {
+  readonly notes: readonly RecoveryNote[];
+  readonly refusal: RecoveryRefusal | null;
+}
+
+type Copy = Pick<ReadyCopy, "dir" | "position" | "isForeign" | "lastCommit">;
+
+interface Parts {
+  readonly config: ClusterConfig;
+  readonly node: NodeConfig;
+  readonly environment: { readonly dataDir: string; readonly user: OsUser };
+  readonly link: {
+    readonly backups?: Pick<Backups, "archiveGrewAgoMs">;
+    readonly settings: {
+      readonly decided: SettingsVersion | null;
+      seed(version: SettingsVersion): Promise<void>;
+    } | null;
+  };
+  readonly log: { readonly logger: Pick<Logger, "info"> };
+}
+
+/** Without a slot name, DROP SUBSCRIPTION leaves the publisher's slot alone, and ENABLE fails. */
+const DETACH_SUBSCRIPTIONS = "update pg_subscription set subenabled = false, subslotname = null";
+
+export class ClusterRecovery {
+  private readonly repositories: Repositories;
+
+  constructor(
+    private readonly parts: Parts,
+    private readonly instance: () => Instance | null,
+  ) {
+    this.repositories = repositoriesOf(parts.node, parts.environment.user);
+  }
+
+  /** What the operator must know before the copy is committed, or why it must not be. Never rejects. */
+  async review(copy: Copy, isEmpty: boolean): Promise<RecoveryReview> {
+    try {
+      if (isEmpty) return await this.reviewBootstrap(copy, AbortSignal.timeout(LIST_DEADLINE_MS));
+      return copy.isForeign
+        ? { notes: this.copyNotes(), refusal: await this.checkRefresh(copy) }
+        : { notes: [], refusal: null };
+    } catch (error) {
+      const [reason = "", nextStep = "fix the cause, then retry"] = errorMessage(error)
+        .replace(/\.$/, "")
+        .split(". Hint: ");
+      return {
+        notes: [],
+        refusal: { code: error instanceof CodedError ? error.code : "source_not_ready", reason, nextStep },
+      };
+    }
+  }
+
+  /** The lowest term that is above every timeline of the copy's source. */
+  async minTerm({ isForeign, position }: Copy, isEmpty: boolean): Promise<Term> {
+    if (!isForeign || !isEmpty) return position.timeline + 1n;
+    const { withHistory, withWal } = await this.sourceOf(true).timelines(AbortSignal.timeout(LIST_DEADLINE_MS));
+    const highest = [...withHistory, ...withWal].reduce((a, b) => (a > b ? a : b), position.timeline);
+    // A copy with its own archive is never refreshed, and would archive a history file for each skipped number.
+    return highest + 1n + (this.repositories.repository === undefined ? RESERVED_TIMELINES : 0n);
+  }
+
+  /** Runs on the privately promoted copy, before it replaces the node's data. */
+  readonly afterPrivatePromotion = async (session: SqlRunner, restore: PromotedRestore): Promise<void> => {
+    const {
+      config,
+      link: { settings },
+      log: { logger },
+    } = this.parts;
+    if (restore.isForeign) await session.query(DETACH_SUBSCRIPTIONS);
+    if (!restore.bootstrap) return;
+    if (settings === null) throw new Error("the sidecar is still starting");
+    const term = Number(restore.term);
+    const { newest } = await readNewestSettings(session, term);
+    const signal = AbortSignal.timeout(LIST_DEADLINE_MS);
+    const { recovered, version } = await this.recover(restore.isForeign, newest && storedVersionOf(newest), signal);
+    if (recovered.kind === "refused") throw new Error(`${recovered.reason}. Hint: ${recovered.nextStep}`);
+    for (const { code, text } of recovered.notes) logger.info({ mark: "restore_note", code }, text);
+    // The settings of an earlier, abandoned attempt must be superseded.
+    const fromFile = settings.decided && { ...documentOf(config).document, hba: null, ident: null };
+    const document = recovered.document ?? fromFile;
+    if (document === null) return;
+    // A new leader accepts clients before it reads the table, so the version goes into the cache. The leader stores it.
+    await settings.seed({
+      version: Math.max(version, settings.decided?.version ?? 0) + 1,
+      term,
+      document,
+      author: "quorate",
+      reason: "restored from a backup",
+      createdAt: new Date().toISOString(),
+      confirmBy: null,
+    });
+  };
+
+  private sourceOf(isForeign: boolean): ReadOnlyRepository {
+    const source = isForeign ? this.repositories.restoreFrom : this.repositories.repository;
+    if (source !== undefined) return source;
+    const section = isForeign ? "restore_from" : "backup";
+    throw new CodedError(
+      "backup_not_configured",
+      `the restored copy was prepared from the section ${section}, which has been removed. Hint: add it again.`,
+    );
+  }
+
+  private async recover(
+    isForeign: boolean,
+    inTable: StoredVersion | null,
+    signal: AbortSignal,
+  ): Promise<{ readonly recovered: RecoveredSettings; readonly version: number }> {
+    const contents = await this.sourceOf(isForeign).list(signal);
+    const stored = storedConfigurationIn(contents?.backups ?? [])?.configuration ?? null;
+    return {
+      recovered: recoverSettings(this.parts.config, stored, inTable),
+      version: Math.max(stored?.cluster_wide?.version ?? 0, inTable?.version ?? 0),
+    };
+  }
+
+  private async reviewBootstrap(copy: Copy, signal: AbortSignal): Promise<RecoveryReview> {
+    const obstacle = copy.isForeign ? await this.checkOwnArchiveIsEmpty(signal) : this.checkOriginalHasStopped();
+    if (obstacle !== null) return { notes: [], refusal: obstacle };
+    const { recovered } = await this.recover(copy.isForeign, null, signal);
+    if (recovered.kind === "refused") return { notes: [], refusal: recovered };
+    const { user, password } = this.parts.node.postgres.superuser;
+    const notes = [
+      ...(copy.isForeign ? this.copyNotes() : await this.recentWalNotes(copy, signal)),
+      ...recovered.notes,
+      {
+        code: "superuser_password",
+        text: `role ${user} gets ${password === null ? "a new password, which quorate password prints" : "the password in password_file"}; other roles keep theirs`,
+      },
+    ];
+    return { notes, refusal: null };
+  }
+
+  private copyNotes(): RecoveryNote[] {
+    const text =
+      `${describeRepository(this.sourceOf(true).config)} is only read. Subscriptions are disabled and lose their slot ` +
+      "names; foreign servers and scheduled jobs still point to the original's targets";
+    return [{ code: "copy_of_other_cluster", text }];
+  }
+
+  private checkOriginalHasStopped(): RecoveryRefusal | null {
+    const agoMs = this.parts.link.backups?.archiveGrewAgoMs() ?? null;
+    if (agoMs === null || agoMs >= ARCHIVE_INTERVAL_MS) return null;
+    return {
+      code: "original_running",
+      reason: `the original cluster is still running: new WAL arrived in the archive ${formatDuration(agoMs)} ago`,
+      nextStep:
+        `stop it, wait ${formatDuration(ARCHIVE_INTERVAL_MS)}, and repeat the command with --to. For a copy beside ` +
+        "the original, name its repository in restore_from instead of backup",
+    };
+  }
+
+  private async recentWalNotes({ lastCommit }: Copy, signal: AbortSignal): Promise<RecoveryNote[]> {
+    const archivedMs = (await this.sourceOf(false).lastArchivedMs?.(signal)) ?? Date.parse(lastCommit?.time ?? "");
+    const agoMs = Date.now() - archivedMs;
+    if (!(agoMs < RECENT_WAL_MS)) return [];
+    const text =
+      `the original cluster may still be running: the archive has WAL from ${formatDuration(Math.max(0, agoMs))} ago. ` +
+      "Make sure that it is stopped, or two clusters write to one archive";
+    return [{ code: "original_may_run", text }];
+  }
+
+  /** The WAL of an earlier copy may have the same names as the original's, with other contents. */
+  private async checkOwnArchiveIsEmpty(signal: AbortSignal): Promise<RecoveryRefusal | null> {
+    const { repository } = this.repositories;
+    if (repository === undefined || (await repository.list(signal))?.archive == null) return null;
+    return {
+      code: "repository_not_empty",
+      reason: `a copy needs an empty repository of its own, but ${describeRepository(repository.config)} has WAL`,
+      nextStep: "set backup to an unused stanza or repository on every node, and run quorate reload --all",
+    };
+  }
+
+  private async checkRefresh({ dir, position }: Copy): Promise<RecoveryRefusal | null> {
+    const { dataDir } = this.parts.environment;
+    const refuse = (why: string) => ({
+      code: "refresh_not_possible",
+      reason: `cannot replace this cluster's data from restore_from: ${why}`,
+      nextStep: "to make a new copy, start all nodes with empty data directories, and repeat the command",
+    });
+    const [own, restored] = await Promise.all([readControlData(dataDir), readControlData(dir)]);
+    if ((await readCopyId(dataDir)) === null || own.systemIdentifier !== restored.systemIdentifier)
+      return refuse("it is not a copy of that cluster");
+    if (this.repositories.repository !== undefined) return refuse("its own archive would hold two different histories");
+    const [first] = (await this.instance()?.withSession(readRestores)) ?? [];
+    if (first === undefined) return refuse(`could not read its restore history on ${this.parts.node.id}`);
+    return position.timeline < first.term
+      ? null
+      : refuse(`the original has reached this copy's timeline ${first.term}`);
+  }
+}

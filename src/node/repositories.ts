@@ -1,0 +1,58 @@
+/** Opens a node's backup repositories, and derives the PostgreSQL parameters that archive to one. */
+
+import { join } from "node:path";
+import { type NodeConfig, type PostgresConfig, postgresDirOf } from "../config/cluster_config.js";
+import type { OsUser } from "../platform/os_user.js";
+import type { SafeStartOptions } from "../postgres/server/start_options.js";
+import { socketDirFor } from "../postgres/session/socket_dir.js";
+import { openReadOnly, openRepository } from "../repository/open.js";
+import { withOwnershipCheck } from "../repository/ownership.js";
+import { withPresenceCheck } from "../repository/presence.js";
+import type { LocalServer, Repository } from "../repository/repository.js";
+
+/** Bounds the commits that are lost together with all nodes. Each switch uses up one segment of `rejoin.keep_wal`. */
+const ARCHIVE_TIMEOUT = "60s";
+
+export function repositoriesOf(node: NodeConfig, user: OsUser): Pick<SafeStartOptions, "repository" | "restoreFrom"> {
+  const { backup, restore_from } = node;
+  if (backup === undefined && restore_from === undefined) return {};
+  const host = { user, stateDir: join(node.data_dir, "state") };
+  const server = localServer(node);
+  const claimant = { ...host, dataDir: server.dataDir, hasRestoreFrom: restore_from !== undefined };
+  return {
+    repository:
+      backup &&
+      withOwnershipCheck(withPresenceCheck(openRepository(backup, host, server), host), {
+        ...claimant,
+        cluster: backup.owner,
+      }),
+    restoreFrom: restore_from && openReadOnly(restore_from, host),
+  };
+}
+
+function localServer(node: NodeConfig): LocalServer {
+  const { port, superuser } = node.postgres;
+  const socketDir = socketDirFor(join(node.data_dir, "state"));
+  return { dataDir: postgresDirOf(node), socketDir, port, superuser: superuser.user };
+}
+
+/** The repository of a node that leaves. Its tool's configuration is in `data_dir`, since the state is moved aside. */
+export function standaloneRepository(node: NodeConfig, user: OsUser): Repository | undefined {
+  const stateDir = join(node.data_dir, "standalone");
+  return node.backup && openRepository(node.backup, { user, stateDir }, localServer(node));
+}
+
+type Settings = PostgresConfig["settings"];
+
+/** The function returns the same object for the same argument, because validation results are cached by identity. */
+export function withArchiving(repository: Repository | undefined): (settings: Settings) => Settings {
+  const derived = new WeakMap<Settings, Settings>();
+  return (settings) => {
+    if (repository === undefined) return settings;
+    const hasTimeout = Object.keys(settings).some((name) => name.toLowerCase() === "archive_timeout");
+    const defaults: Settings = hasTimeout ? {} : { archive_timeout: ARCHIVE_TIMEOUT };
+    const result = derived.get(settings) ?? { ...defaults, ...settings, archive_command: repository.archiveCommand };
+    derived.set(settings, result);
+    return result;
+  };
+}
