@@ -128,10 +128,7 @@ process.exitCode = await runCli(
     commandModule(["report"], async () => (await import("./cli/commands/report.js")).registerReport),
     commandModule(["switchover"], async () => (await import("./cli/commands/switchover.js")).registerSwitchover),
     commandModule(["failover"], async () => (await import("./cli/commands/switchover.js")).registerFailover),
-    commandModule(
-      ["give-up"],
-      async () => (await import("./features/regions/command/force_remove.js")).registerForceRemove,
-    ),
+    commandModule(["give-up"], async () => (await import("./features/regions/command.js")).registerForceRemove),
     commandModule(["lost"], async () => (await import("./features/regions/command/lost.js")).registerLost),
     commandModule(["adopt"], async () => (await import("./features/adoption/command.js")).registerAdopt),
     commandModule(["backup"], async () => (await import("./features/backup/command.js")).registerBackup(process)),

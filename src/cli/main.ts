@@ -32,7 +32,7 @@ Exit codes: 0 success, 1 failure, 3 no sidecar responded, 4 refused as currently
 
 /** Commands that need no adapters. */
 const BUILTIN_COMMANDS: readonly CommandModule[] = [
-  commandModule(["init"], async () => (await import("../features/installation/command/init_command.js")).registerInit),
+  commandModule(["init"], async () => (await import("../features/installation/command.js")).registerInit),
   commandModule(["config"], async () => (await import("./commands/config_check.js")).registerConfigCheck),
   commandModule(["tls"], async () => (await import("./commands/tls_init.js")).registerTlsInit),
   commandModule(

@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { rejoinProgress } from "../../src/features/regions/text/rejoin_progress.js";
+import { rejoinProgress } from "../../src/admin/analysis/rejoin_progress.js";
 import { HOST } from "../../src/local_cluster/plan.js";
 import { sendSignal } from "../../src/local_cluster/proc_files.js";
 import { HEAL_MS, type TestCluster } from "./cluster/cluster.js";

@@ -6,10 +6,10 @@
 import type { ExplainJson } from "../../api/inspection_schemas.js";
 import type { StatusJson } from "../../api/schemas.js";
 import { clusterState, follows, hasPostgres } from "../../core/status/cluster_state.js";
-import { rejoinProgress } from "../../features/regions/text/rejoin_progress.js";
 import { formatSeconds } from "../../platform/format.js";
 import { mostCurrentStatus, type StatusResponse } from "../sidecars/status_query.js";
 import { poolerLines, problemLines, restartHint, settingLines } from "./pending_settings.js";
+import { rejoinProgress } from "./rejoin_progress.js";
 import { adminRequestLines, describeDataCopies } from "./status_summary.js";
 
 type NodeJson = StatusJson["nodes"][number];

@@ -5,7 +5,7 @@ import type { StatusJson } from "../../api/schemas.js";
 import type { ClusterConfig } from "../../config/cluster_config.js";
 import { isLoopback, isOnThisHost } from "../../config/hosts.js";
 import { UNREPORTED_VERSION } from "../../core/messages/nodes.js";
-import { homeWarnings } from "../../features/regions/text/home_region.js";
+import { homeWarnings } from "../../features/regions/decide.js";
 import { inKubernetes } from "../../platform/deployment.js";
 import type { TlsMaterial } from "../../tls/material.js";
 import { describeUpcomingExpiry } from "../../tls/material.js";

@@ -6,7 +6,7 @@ import type { StatusJson } from "../../api/schemas.js";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
 import type { HandoverResult } from "../../core/messages/admin_requests.js";
 import type { LeaderTransfer } from "../../core/state/operations.js";
-import { memberRegion } from "../../features/regions/text/home_region.js";
+import { memberRegion } from "../../features/regions/decide.js";
 import { deadlineAfter } from "../../platform/polling.js";
 import type { TlsMaterial } from "../../tls/material.js";
 import { ADMIN_CALLS, type AdminRequestReply, sendAdminRequest } from "../../transport/admin_request_client.js";

@@ -3,12 +3,6 @@
 import type { StatusJson } from "../../api/schemas.js";
 import { membersOf, type NodeConfig } from "../../config/cluster_config.js";
 import type { RulesetChangeRequest } from "../../core/messages/admin_requests.js";
-import {
-  EMPTY_CHANGE_OUTCOME,
-  findLeader,
-  type Outcome,
-  requestRulesetChange,
-} from "../../features/membership/command/change.js";
 import { ADMIN_CALLS, sendAdminRequest } from "../../transport/admin_request_client.js";
 import { whatIf } from "../analysis/what_if.js";
 import type { AdminContext, Cluster, UserTerminal } from "../context.js";
@@ -16,6 +10,7 @@ import { CommandFailed, EXIT } from "../errors.js";
 import { sendInterruptibly } from "../sidecars/cancellation.js";
 import { requestCause, requestTarget } from "../sidecars/requests.js";
 import { handoverOutcome } from "./handover.js";
+import { EMPTY_CHANGE_OUTCOME, findLeader, type Outcome, requestRulesetChange } from "./ruleset_change.js";
 
 const WAIT_MS = 10_000;
 /** The leader may respond to a switchover some time after its deadline. */

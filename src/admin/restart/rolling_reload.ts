@@ -2,7 +2,7 @@
 
 import type { ReloadAllJson } from "../../api/operation_schemas.js";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
-import { diffDocuments } from "../../features/settings/command/changes.js";
+import { diffDocuments } from "../../features/settings/decide.js";
 import { inKubernetes } from "../../platform/deployment.js";
 import { deadlineAfter, pollUntil } from "../../platform/polling.js";
 import type { TlsMaterial } from "../../tls/material.js";

@@ -11,7 +11,7 @@ import { selectNode } from "../../config/select_node.js";
 import { formatKilobytes } from "../../config/units.js";
 import { failureScenarios, faultToleranceOf } from "../../core/quorum/fault_tolerance.js";
 import { formatPolicyYaml } from "../../core/status/config_drift.js";
-import { addConfigImport } from "../../features/adoption/command/config_import.js";
+import { addConfigImport } from "../../features/adoption/config_import.js";
 import { lossLines } from "../../features/membership/text.js";
 import { addSettingsCommands } from "../../features/settings/command.js";
 import { addCommonOptions, type CommonOptions, loadCommandConfig } from "../arguments/options.js";

@@ -6,7 +6,7 @@ import { localSuperuserPassword } from "../../admin/connection/passwords.js";
 import type { RunPsql } from "../../admin/connection/psql_process.js";
 import { CommandFailed, EXIT, type ExitCode } from "../../admin/errors.js";
 import type { ClusterConfig } from "../../config/cluster_config.js";
-import { restoredCopyUri } from "../../features/restore/command/copy_uri.js";
+import { restoredCopyUri } from "../../features/restore/copy_uri.js";
 import { addClientOptions, type CommonOptions, requireConfig } from "../arguments/options.js";
 import type { CliContext, RegisterCommand } from "../context.js";
 

@@ -1,6 +1,7 @@
 /** The text output of `quorate status`. */
 
 import { poolerLines, problemLines, restartHint, settingLines } from "../../admin/analysis/pending_settings.js";
+import { rejoinProgress } from "../../admin/analysis/rejoin_progress.js";
 import { adminRequestLines, describeDataCopies } from "../../admin/analysis/status_summary.js";
 import type { StatusResponse } from "../../admin/sidecars/status_query.js";
 import type { StatusJson } from "../../api/schemas.js";
@@ -10,7 +11,6 @@ import { regionOf } from "../../core/ruleset/regions.js";
 import { clusterState, hasPostgres, headline } from "../../core/status/cluster_state.js";
 import { formatPolicyYaml } from "../../core/status/config_drift.js";
 import { backupFields } from "../../features/backup/text.js";
-import { rejoinProgress } from "../../features/regions/text/rejoin_progress.js";
 import { restoredCopyFields } from "../../features/restore/text.js";
 import { formatBytes, formatDuration, formatMegabytes, formatSeconds } from "../../platform/format.js";
 import { renderFields, renderTable } from "./render.js";

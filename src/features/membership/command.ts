@@ -1,6 +1,7 @@
 import type { Command } from "commander";
 import { type UserTerminal, writeLines } from "../../admin/context.js";
 import { CommandFailed, EXIT } from "../../admin/errors.js";
+import { describeChangeFailure } from "../../admin/leadership/ruleset_change.js";
 import { requireClientTlsForNode } from "../../admin/sidecars/certificates.js";
 import { DEFAULT_REASON, exitCodeOf, requestCause } from "../../admin/sidecars/requests.js";
 import { TERMINAL_OPERATOR } from "../../cli/arguments/confirmation.js";
@@ -16,7 +17,6 @@ import type { CliContext } from "../../cli/context.js";
 import { writeJson } from "../../cli/output/render.js";
 import { parseDuration } from "../../config/units.js";
 import { isNodeName, NODE_NAME_HINT } from "../../core/ruleset/node_names.js";
-import { describeChangeFailure } from "./command/change.js";
 import {
   changeMembership,
   type MembershipAction,

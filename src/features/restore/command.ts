@@ -19,7 +19,7 @@ import {
 } from "./command/commit_actions.js";
 import { copyStatus, dataNodes, discardCopies } from "./command/copies.js";
 import { prepareCopies } from "./command/prepare.js";
-import { parseTarget, type TargetFlags } from "./command/prepare_target.js";
+import { parseTarget, type TargetFlags } from "./decide/prepare_target.js";
 import type { RecoveryTarget } from "./schema/shapes.js";
 import type { RestoreJson } from "./schema.js";
 import { NEXT_STEP, renderRestore } from "./text.js";

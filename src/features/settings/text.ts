@@ -2,8 +2,8 @@
 
 import { formatRefusal } from "../../admin/sidecars/requests.js";
 import type { Base } from "./command/change.js";
-import { diffLines, LINE_KEYS } from "./command/changes.js";
 import { formatDocument, formatValue } from "./command/document_text.js";
+import { diffLines, LINE_KEYS } from "./decide.js";
 import type { SettingsChangeJson, SettingsChangesJson, SettingsHistoryJson, SettingsShowJson } from "./schema.js";
 
 type Validation = SettingsChangeJson["validations"][number];

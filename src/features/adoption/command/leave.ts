@@ -14,7 +14,7 @@ import {
 } from "../../../cli/arguments/options.js";
 import type { CliContext } from "../../../cli/context.js";
 import { writeJson } from "../../../cli/output/render.js";
-import { type LeaveCluster, type LeaveSettings, leaveNode } from "./leave/plan.js";
+import { type LeaveCluster, type LeaveSettings, leaveNode } from "./leave/leave_node.js";
 
 const EXAMPLES = `
 Examples:

@@ -8,8 +8,8 @@ import { requestOrigin } from "../../../admin/sidecars/requests.js";
 import { abortableSleep } from "../../../admin/sidecars/status_polling.js";
 import type { NodeConfig } from "../../../config/cluster_config.js";
 import { deadlineAfter } from "../../../platform/polling.js";
+import { findCandidates, firstAccepting, sendBackupRequest } from "../client.js";
 import type { BackupJson, BackupListJson, JobJson } from "../schema.js";
-import { findCandidates, firstAccepting, sendBackupRequest } from "./requests.js";
 
 const POLL_MS = 500;
 /** How long the sidecar that runs the job may be unreachable. */

@@ -3,6 +3,12 @@
 import { bootstrappedHint } from "../../../admin/analysis/warnings.js";
 import type { AdminContext, Cluster, Interrupts, UserTerminal } from "../../../admin/context.js";
 import { CommandFailed, EXIT } from "../../../admin/errors.js";
+import {
+  EMPTY_CHANGE_OUTCOME,
+  findLeader,
+  type Outcome,
+  requestRulesetChange,
+} from "../../../admin/leadership/ruleset_change.js";
 import { fetchAllStatuses, mostCurrentStatus } from "../../../admin/sidecars/status_query.js";
 import type { StatusJson } from "../../../api/schemas.js";
 import type { ClusterConfig } from "../../../config/cluster_config.js";
@@ -12,7 +18,6 @@ import { describeFaultTolerance, rulesetFromStatus } from "../../../core/status/
 import { ADMIN_CALLS, sendAdminRequest } from "../../../transport/admin_request_client.js";
 import type { MembershipJson } from "../schema.js";
 import { checkAutomaticMembership } from "./automatic_guard.js";
-import { EMPTY_CHANGE_OUTCOME, findLeader, type Outcome, requestRulesetChange } from "./change.js";
 
 /**
  * Refuses a name that is neither configured nor known to any node. It is probably a typo, and waiting for it would

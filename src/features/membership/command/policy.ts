@@ -3,6 +3,7 @@ import type { Command } from "commander";
 import { parse } from "yaml";
 import { writeLines } from "../../../admin/context.js";
 import { CommandFailed, EXIT } from "../../../admin/errors.js";
+import { describeChangeFailure, type Outcome } from "../../../admin/leadership/ruleset_change.js";
 import { requireClientTlsForNode } from "../../../admin/sidecars/certificates.js";
 import { DEFAULT_REASON, exitCodeOf } from "../../../admin/sidecars/requests.js";
 import { TERMINAL_OPERATOR } from "../../../cli/arguments/confirmation.js";
@@ -24,7 +25,6 @@ import { formatPolicyYaml } from "../../../core/status/config_drift.js";
 import { inKubernetes } from "../../../platform/deployment.js";
 import type { PolicyJson } from "../schema.js";
 import { planJson, planText } from "../text.js";
-import { describeChangeFailure, type Outcome } from "./change.js";
 import { setPolicy } from "./policy_change.js";
 
 const SET = `

@@ -1,18 +1,18 @@
 /** Changes the durability policy, optionally together with the members. */
 
 import { type AdminContext, type Cluster, type Interrupts, writeLines } from "../../../admin/context.js";
-import { requestCause } from "../../../admin/sidecars/requests.js";
-import { type ClusterConfig, membersOf } from "../../../config/cluster_config.js";
-import type { RulesetChangePlan, RulesetChangeRequest } from "../../../core/messages/admin_requests.js";
-import { ADMIN_CALLS, sendAdminRequest } from "../../../transport/admin_request_client.js";
-import { checkAutomaticMembership } from "./automatic_guard.js";
 import {
   EMPTY_CHANGE_OUTCOME,
   findLeader,
   type Outcome,
   type RulesetChangeOptions,
   requestRulesetChange,
-} from "./change.js";
+} from "../../../admin/leadership/ruleset_change.js";
+import { requestCause } from "../../../admin/sidecars/requests.js";
+import { type ClusterConfig, membersOf } from "../../../config/cluster_config.js";
+import type { RulesetChangePlan, RulesetChangeRequest } from "../../../core/messages/admin_requests.js";
+import { ADMIN_CALLS, sendAdminRequest } from "../../../transport/admin_request_client.js";
+import { checkAutomaticMembership } from "./automatic_guard.js";
 import { rulesetChangeFromFile } from "./file_settings.js";
 import { requireKnownNodes } from "./membership.js";
 

@@ -11,7 +11,6 @@ import type { ClusterConfig } from "../../../config/cluster_config.js";
 import { parseDuration } from "../../../config/units.js";
 import { hasPostgres } from "../../../core/status/cluster_state.js";
 import { errorMessage } from "../../../platform/errors.js";
-import { eligibleSuccessors, setLeaderEligibility } from "../../membership/command/migration_guard.js";
 import type { CheckRequest, CutoverVerification, Endpoint, FinishResult, PossibleLoss, Progress } from "../schema.js";
 import {
   cutoverText,
@@ -32,6 +31,7 @@ import {
   sourceAt,
   targetOf,
 } from "./invocation.js";
+import { eligibleSuccessors, setLeaderEligibility } from "./leader_eligibility.js";
 import { withProgress } from "./verify.js";
 
 const POLL_INTERVAL_MS = 1_000;

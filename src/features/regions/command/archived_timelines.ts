@@ -2,7 +2,7 @@ import type { AdminContext, Cluster } from "../../../admin/context.js";
 import { CommandFailed } from "../../../admin/errors.js";
 import type { StatusResponse } from "../../../admin/sidecars/status_query.js";
 import type { Term } from "../../../core/wal/position.js";
-import { sendBackupRequest } from "../../backup/command/requests.js";
+import { sendBackupRequest } from "../../backup/client.js";
 
 /** Undefined without the section `backup`, or if the repository is unreadable: it may have been lost with the nodes. */
 export async function highestArchivedTimeline(

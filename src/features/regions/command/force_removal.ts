@@ -13,8 +13,8 @@ import type { Policy } from "../../../core/ruleset/policy.js";
 import { inKubernetes } from "../../../platform/deployment.js";
 import { ADMIN_CALLS, sendAdminRequest } from "../../../transport/admin_request_client.js";
 import { requireKnownNodes } from "../../membership/command/membership.js";
+import { type ForceRemovalPlan, planForceRemoval } from "../decide/force_removal.js";
 import { highestArchivedTimeline } from "./archived_timelines.js";
-import { type ForceRemovalPlan, planForceRemoval } from "./force_removal_plan.js";
 import { findMissingAfter, later } from "./lost/missing_after.js";
 
 /** Exceeds the time that the sidecar may still wait after its deadline for a leader to be established. */

@@ -8,8 +8,8 @@ import type { Refusal } from "../../../api/operation_schemas.js";
 import type { CommitRestoreRequest, CommitRestoreResult } from "../../../core/messages/restore.js";
 import { deadlineAfter } from "../../../platform/polling.js";
 import { ADMIN_CALLS, type AdminRequestReply, sendAdminRequest } from "../../../transport/admin_request_client.js";
+import { type CommitAction, type CommitPlan, formatCommitPlan, planCommit } from "../decide/commit_plan.js";
 import type { RestoreCommitJson, RestoreStateJson } from "../schema/commit.js";
-import { type CommitAction, type CommitPlan, formatCommitPlan, planCommit } from "./commit_plan.js";
 import { fetchRestoreStates, leaderOf, requireAnyResponse, statesOf } from "./restore_states.js";
 
 /** The sidecar limits each stage, and replay takes as long as it advances. A dead sidecar ends the call earlier. */

@@ -9,7 +9,7 @@ import { abortableSleep } from "../../../admin/sidecars/status_polling.js";
 import type { NodeConfig } from "../../../config/cluster_config.js";
 import { formatMegabytes } from "../../../platform/format.js";
 import { deadlineAfter } from "../../../platform/polling.js";
-import { findCandidates, firstAccepting } from "../../backup/command/requests.js";
+import { findCandidates, firstAccepting } from "../../backup/client.js";
 import { describeTarget, type RestorePlan, type RestoreRequest } from "../schema/shapes.js";
 import type { RestoreJson } from "../schema.js";
 import { describePreparation } from "../text/progress.js";

@@ -9,7 +9,7 @@ import { ConfigSource, type Path } from "../../../config/source.js";
 import { unmaskVariables } from "../../../config/text.js";
 import type { SettingsDocument } from "../../../core/messages/cluster_settings.js";
 import { nearestWord } from "../../../core/nearest_word.js";
-import { LINE_KEYS } from "./changes.js";
+import { LINE_KEYS } from "../decide.js";
 
 export function formatDocument(document: SettingsDocument): string {
   const entries = Object.entries(document.settings).sort(([a], [b]) => (a < b ? -1 : 1));

@@ -4,7 +4,7 @@ import { CommandFailed, EXIT } from "../../../admin/errors.js";
 import type { NodeConfig } from "../../../config/cluster_config.js";
 import { lookUp } from "../../../core/lookup.js";
 import type { SettingsDocument } from "../../../core/messages/cluster_settings.js";
-import { changedNames, LINE_KEYS } from "./changes.js";
+import { changedNames, LINE_KEYS } from "../decide.js";
 import { dataNodesIn } from "./propagation.js";
 import { olderSidecar, requireStatuses, type Session } from "./session.js";
 

@@ -3,8 +3,8 @@
 import { CommandFailed, EXIT } from "../../../admin/errors.js";
 import type { NodeConfig } from "../../../config/cluster_config.js";
 import type { SettingsVersion } from "../../../core/messages/cluster_settings.js";
+import { diffDocuments, documentJson } from "../decide.js";
 import type { SettingsHistoryJson, SettingsShowJson } from "../schema.js";
-import { diffDocuments, documentJson } from "./changes.js";
 import { readFileSettings } from "./file_settings.js";
 import { unknownVersion } from "./proposers.js";
 import { leaderIn, olderSidecar, requireStatuses, type Session } from "./session.js";

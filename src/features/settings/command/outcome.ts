@@ -2,9 +2,9 @@
 
 import { CommandFailed, EXIT, type ExitCode } from "../../../admin/errors.js";
 import type { SettingsDocument, SettingsValidation } from "../../../core/messages/cluster_settings.js";
+import { retainedSettings, unusedSettings } from "../decide/running_values.js";
 import type { SettingsChangeJson } from "../schema.js";
 import { pendingRestarts, untilApplied } from "./propagation.js";
-import { retainedSettings, unusedSettings } from "./running_values.js";
 import { type Session, SettingsRefused } from "./session.js";
 import { OutcomeUnknown, type Refused } from "./submit.js";
 

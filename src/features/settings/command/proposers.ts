@@ -4,8 +4,8 @@ import { pendingSettings } from "../../../admin/analysis/pending_settings.js";
 import { walSendersNeeded } from "../../../config/derive.js";
 import { lookUp } from "../../../core/lookup.js";
 import type { SettingsDocument } from "../../../core/messages/cluster_settings.js";
+import { withSettings } from "../decide.js";
 import type { Proposer } from "./change.js";
-import { withSettings } from "./changes.js";
 import { dataNodesIn } from "./propagation.js";
 import { readVersion, type Session, SettingsRefused } from "./session.js";
 

@@ -7,7 +7,7 @@ import type {
   SettingsVersion,
 } from "../../../core/messages/cluster_settings.js";
 import { deadlineAfter } from "../../../platform/polling.js";
-import { isSameDocument } from "./changes.js";
+import { isSameDocument } from "../decide.js";
 import { type Leader, noLeader, olderSidecar, pollLeader, type Session, SettingsRefused } from "./session.js";
 
 export type Submitted = Exclude<ChangeSettingsResult, { kind: "unknown" }>;

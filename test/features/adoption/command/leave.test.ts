@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { leaveShape } from "../../../../src/api/operation_schemas.js";
 import type { StatusJson } from "../../../../src/api/schemas.js";
-import type { LeaveCluster } from "../../../../src/features/adoption/command/leave/plan.js";
+import type { LeaveCluster } from "../../../../src/features/adoption/command/leave/leave_node.js";
 import { registerLeave } from "../../../../src/features/adoption/command/leave.js";
 import { cli, errorCode } from "../../../cli/cli_run.js";
 import { servedCluster } from "../../../cli/served_cluster.js";

@@ -1,11 +1,11 @@
 import { describe, expect, test } from "vitest";
 import { outcomeOf, requireConfirmation } from "../../../../src/features/restore/command/commit.js";
+import type { StateResponse } from "../../../../src/features/restore/command/restore_states.js";
 import {
   type CommitAction,
   formatCommitPlan,
   planCommit,
-} from "../../../../src/features/restore/command/commit_plan.js";
-import type { StateResponse } from "../../../../src/features/restore/command/restore_states.js";
+} from "../../../../src/features/restore/decide/commit_plan.js";
 import type { RestoreRecordJson, RestoreStateJson } from "../../../../src/features/restore/schema/commit.js";
 
 const NOW = new Date("2026-03-01T12:00:00Z");

@@ -1,5 +1,6 @@
 /** Waits until the returning nodes have cloned, and has the leader add them. */
 import { setTimeout as sleep } from "node:timers/promises";
+import { rejoinProgress } from "../../../../admin/analysis/rejoin_progress.js";
 import type { AdminContext, Cluster } from "../../../../admin/context.js";
 import { CommandFailed, EXIT } from "../../../../admin/errors.js";
 import { withHint } from "../../../../admin/sidecars/requests.js";
@@ -8,7 +9,6 @@ import { OBSERVERS_MAX } from "../../../../core/limits.js";
 import { policyText } from "../../../../core/ruleset/policy.js";
 import { readPolicy } from "../../../../core/ruleset/read_policy.js";
 import { deadlineAfter } from "../../../../platform/polling.js";
-import { rejoinProgress } from "../../text/rejoin_progress.js";
 import type { RejoinPlan, ReturningNode } from "./plan.js";
 import { askLeader, fetchLeader } from "./requests.js";
 

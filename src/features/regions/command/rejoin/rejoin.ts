@@ -2,10 +2,10 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { type AdminContext, type Cluster, type Prompter, writeLines } from "../../../../admin/context.js";
 import { CommandFailed, EXIT } from "../../../../admin/errors.js";
+import { findLeader } from "../../../../admin/leadership/ruleset_change.js";
 import type { NodeConfig } from "../../../../config/cluster_config.js";
 import { regionOf } from "../../../../core/ruleset/regions.js";
 import { deadlineAfter } from "../../../../platform/polling.js";
-import { findLeader } from "../../../membership/command/change.js";
 import type { RejoinJson, RejoinStateJson } from "../../schema/rejoin.js";
 import { type OnProgress, type SavedLoss, saveLostCommits } from "../lost/save.js";
 import { catchUp, RESUME_HINT } from "./catch_up.js";

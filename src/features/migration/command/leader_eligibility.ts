@@ -5,11 +5,11 @@
 
 import type { AdminContext, Cluster } from "../../../admin/context.js";
 import { CommandFailed, EXIT } from "../../../admin/errors.js";
+import { describeChangeFailure, findLeader, requestRulesetChange } from "../../../admin/leadership/ruleset_change.js";
 import { requestCause } from "../../../admin/sidecars/requests.js";
 import type { StatusJson } from "../../../api/schemas.js";
 import type { RulesetChangeRequest } from "../../../core/messages/admin_requests.js";
 import { ADMIN_CALLS, sendAdminRequest } from "../../../transport/admin_request_client.js";
-import { describeChangeFailure, findLeader, requestRulesetChange } from "./change.js";
 
 const WAIT_MS = 10_000;
 

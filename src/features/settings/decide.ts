@@ -1,8 +1,8 @@
 /** Compares and merges documents of cluster-wide settings. Performs no I/O. */
 
-import { lookUp } from "../../../core/lookup.js";
-import type { SettingsDocument } from "../../../core/messages/cluster_settings.js";
-import type { SettingsChangesJson } from "../schema.js";
+import { lookUp } from "../../core/lookup.js";
+import type { SettingsDocument } from "../../core/messages/cluster_settings.js";
+import type { SettingsChangesJson } from "./schema.js";
 
 export const LINE_KEYS = ["hba", "ident"] as const;
 

@@ -2,15 +2,15 @@
 
 import { access } from "node:fs/promises";
 import { join } from "node:path";
-import { requireNode } from "../../../admin/configuration/lookup.js";
-import type { ClientOptions } from "../../../admin/connection/client_uri.js";
-import type { AdminContext } from "../../../admin/context.js";
-import { CommandFailed, EXIT } from "../../../admin/errors.js";
-import { requireClientTls } from "../../../admin/sidecars/certificates.js";
-import type { ClusterConfig } from "../../../config/cluster_config.js";
-import { selectNode } from "../../../config/select_node.js";
-import { hasCode } from "../../../platform/errors.js";
-import { openCopy } from "./copies.js";
+import { requireNode } from "../../admin/configuration/lookup.js";
+import type { ClientOptions } from "../../admin/connection/client_uri.js";
+import type { AdminContext } from "../../admin/context.js";
+import { CommandFailed, EXIT } from "../../admin/errors.js";
+import { requireClientTls } from "../../admin/sidecars/certificates.js";
+import type { ClusterConfig } from "../../config/cluster_config.js";
+import { selectNode } from "../../config/select_node.js";
+import { hasCode } from "../../platform/errors.js";
+import { openCopy } from "./command/copies.js";
 
 export async function restoredCopyUri(
   context: AdminContext,

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { diffLines, mergeDocuments } from "../../../../src/features/settings/command/changes.js";
+import { diffLines, mergeDocuments } from "../../../src/features/settings/decide.js";
 
 test("a diff of lines contains both lists in their order", () => {
   const lines = fc.array(fc.constantFrom("a", "b", "c", ""), { maxLength: 8 });

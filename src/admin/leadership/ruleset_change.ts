@@ -1,19 +1,19 @@
 /** Sends a ruleset change to the leader, prints its progress, and returns the outcome. */
 
 import { setTimeout as sleep } from "node:timers/promises";
-import type { AdminContext, Cluster, Interrupts } from "../../../admin/context.js";
-import { CommandFailed, EXIT } from "../../../admin/errors.js";
-import { sendInterruptibly } from "../../../admin/sidecars/cancellation.js";
-import { formatRefusal, refusalJson, requestTarget, withHint } from "../../../admin/sidecars/requests.js";
-import { abortableSleep } from "../../../admin/sidecars/status_polling.js";
-import { fetchAllStatuses, mostCurrentStatus } from "../../../admin/sidecars/status_query.js";
-import type { StatusJson } from "../../../api/schemas.js";
-import type { NodeConfig } from "../../../config/cluster_config.js";
-import type { ChangeResult, RulesetChangePlan } from "../../../core/messages/admin_requests.js";
-import { deadlineAfter } from "../../../platform/polling.js";
-import type { AdminRequestReply, AdminRequestTarget } from "../../../transport/admin_request_client.js";
-import { rejoinProgress } from "../../regions/text/rejoin_progress.js";
-import type { MembershipJson } from "../schema.js";
+import type { StatusJson } from "../../api/schemas.js";
+import type { NodeConfig } from "../../config/cluster_config.js";
+import type { ChangeResult, RulesetChangePlan } from "../../core/messages/admin_requests.js";
+import type { MembershipJson } from "../../features/membership/schema.js";
+import { deadlineAfter } from "../../platform/polling.js";
+import type { AdminRequestReply, AdminRequestTarget } from "../../transport/admin_request_client.js";
+import { rejoinProgress } from "../analysis/rejoin_progress.js";
+import type { AdminContext, Cluster, Interrupts } from "../context.js";
+import { CommandFailed, EXIT } from "../errors.js";
+import { sendInterruptibly } from "../sidecars/cancellation.js";
+import { formatRefusal, refusalJson, requestTarget, withHint } from "../sidecars/requests.js";
+import { abortableSleep } from "../sidecars/status_polling.js";
+import { fetchAllStatuses, mostCurrentStatus } from "../sidecars/status_query.js";
 
 /** Longer than a leader needs to finish a change that can no longer be rolled back. */
 const RESPONSE_MARGIN_MS = 120_000;

@@ -1,7 +1,7 @@
 /** What the status shows about the home region. */
 
-import type { StatusJson } from "../../../api/schemas.js";
-import { regionOf } from "../../../core/ruleset/regions.js";
+import type { StatusJson } from "../../api/schemas.js";
+import { regionOf } from "../../core/ruleset/regions.js";
 
 /** A member's region in the ruleset; null if it has none or is not a member. */
 export function memberRegion({ ruleset }: StatusJson, id: string | null): string | null {

@@ -1,12 +1,12 @@
 /** Confirms that a restarted region was not force-removed, so that it can elect a leader alone. */
 
-import { type AdminContext, type Cluster, writeLines } from "../../../admin/context.js";
-import { CommandFailed, EXIT } from "../../../admin/errors.js";
-import { transferLeadership } from "../../../admin/leadership/handover.js";
-import { fetchAllStatuses } from "../../../admin/sidecars/status_query.js";
-import type { HandoverJson } from "../../../api/operation_schemas.js";
-import { regionOf } from "../../../core/ruleset/regions.js";
-import type { TextTerminal } from "./force_removal.js";
+import { type AdminContext, type Cluster, writeLines } from "../../admin/context.js";
+import { CommandFailed, EXIT } from "../../admin/errors.js";
+import { transferLeadership } from "../../admin/leadership/handover.js";
+import { fetchAllStatuses } from "../../admin/sidecars/status_query.js";
+import type { HandoverJson } from "../../api/operation_schemas.js";
+import { regionOf } from "../../core/ruleset/regions.js";
+import type { TextTerminal } from "./command/force_removal.js";
 
 interface ConfirmationOptions {
   readonly confirmRegion: string;

@@ -1,14 +1,14 @@
 import { join, relative } from "node:path";
 import type { Command } from "commander";
-import { writeLines } from "../../../admin/context.js";
-import { addOutputOption, type OutputFormat } from "../../../cli/arguments/options.js";
-import type { CliContext } from "../../../cli/context.js";
-import { renderTable, writeJson } from "../../../cli/output/render.js";
-import { formatProblem } from "../../../config/problems.js";
-import { shellQuote } from "../../../platform/shell_quote.js";
-import { TLS_DIR } from "../layout.js";
-import type { InitJson } from "../schema.js";
-import { bundleDir, type InitResult, initWorkingDirectory } from "./init.js";
+import { writeLines } from "../../admin/context.js";
+import { addOutputOption, type OutputFormat } from "../../cli/arguments/options.js";
+import type { CliContext } from "../../cli/context.js";
+import { renderTable, writeJson } from "../../cli/output/render.js";
+import { formatProblem } from "../../config/problems.js";
+import { shellQuote } from "../../platform/shell_quote.js";
+import { bundleDir, type InitResult, initWorkingDirectory } from "./command/init.js";
+import { TLS_DIR } from "./layout.js";
+import type { InitJson } from "./schema.js";
 
 const EXAMPLES = `
 Examples:

@@ -2,19 +2,16 @@ import { EventEmitter } from "node:events";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, describe, expect, test } from "vitest";
-import { forceRemovalShape } from "../../../../src/api/operation_schemas.js";
-import type { RegisterCommand } from "../../../../src/cli/context.js";
-import type { HandoverRequest, HandoverResult } from "../../../../src/core/messages/admin_requests.js";
-import {
-  formatForceRemovalPlan,
-  planForceRemoval,
-} from "../../../../src/features/regions/command/force_removal_plan.js";
-import { registerForceRemove } from "../../../../src/features/regions/command/force_remove.js";
-import { freePorts } from "../../../../src/local_cluster/free_ports.js";
-import { cli, errorCode } from "../../../cli/cli_run.js";
-import { answersOf, type NodeJson, statusOf } from "../../../cli/statuses.js";
-import { tempDir } from "../../../temp_dir.js";
-import { closeAll, createPeer } from "../../../transport/test_peers.js";
+import { forceRemovalShape } from "../../../src/api/operation_schemas.js";
+import type { RegisterCommand } from "../../../src/cli/context.js";
+import type { HandoverRequest, HandoverResult } from "../../../src/core/messages/admin_requests.js";
+import { registerForceRemove } from "../../../src/features/regions/command.js";
+import { formatForceRemovalPlan, planForceRemoval } from "../../../src/features/regions/decide/force_removal.js";
+import { freePorts } from "../../../src/local_cluster/free_ports.js";
+import { cli, errorCode } from "../../cli/cli_run.js";
+import { answersOf, type NodeJson, statusOf } from "../../cli/statuses.js";
+import { tempDir } from "../../temp_dir.js";
+import { closeAll, createPeer } from "../../transport/test_peers.js";
 
 afterEach(closeAll);
 

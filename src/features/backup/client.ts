@@ -1,13 +1,13 @@
 /** Selects the sidecar for a request of `quorate backup`, and sends the request. */
 
-import type { Cluster } from "../../../admin/context.js";
-import { CommandFailed, EXIT } from "../../../admin/errors.js";
-import { sendJsonRequest } from "../../../admin/sidecars/json_request.js";
-import { fetchAllStatuses, mostCurrentStatus } from "../../../admin/sidecars/status_query.js";
-import type { StatusJson } from "../../../api/schemas.js";
-import type { NodeConfig } from "../../../config/cluster_config.js";
-import { SIDECAR_CALLS } from "../../../transport/admin_request_client.js";
-import { type BackupRequest, type BackupResponse, backupResponseShape } from "../schema.js";
+import type { Cluster } from "../../admin/context.js";
+import { CommandFailed, EXIT } from "../../admin/errors.js";
+import { sendJsonRequest } from "../../admin/sidecars/json_request.js";
+import { fetchAllStatuses, mostCurrentStatus } from "../../admin/sidecars/status_query.js";
+import type { StatusJson } from "../../api/schemas.js";
+import type { NodeConfig } from "../../config/cluster_config.js";
+import { SIDECAR_CALLS } from "../../transport/admin_request_client.js";
+import { type BackupRequest, type BackupResponse, backupResponseShape } from "./schema.js";
 
 /** A listing waits for the repository. */
 const DEADLINE_MS = 90_000;

@@ -1,5 +1,5 @@
 import * as z from "zod";
-import { formatBytes, formatDuration } from "../../../platform/format.js";
+import { formatBytes, formatDuration } from "../../platform/format.js";
 
 /** Progress of a rejoining node, as displayed by `status`, `watch` and `explain`. */
 export interface RejoinProgress {

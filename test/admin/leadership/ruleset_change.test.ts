@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { olderLeaderRefusal } from "../../../../src/features/membership/command/change.js";
+import { olderLeaderRefusal } from "../../../src/admin/leadership/ruleset_change.js";
 
 test("an invalid node name reported by a 0.1.0 leader becomes invalid_ruleset", () => {
   expect(

@@ -1,13 +1,13 @@
 import { resolve } from "node:path";
 import type { Command } from "commander";
-import { writeLines } from "../../../admin/context.js";
-import { CommandFailed, EXIT } from "../../../admin/errors.js";
-import { addOutputOption, type OutputFormat } from "../../../cli/arguments/options.js";
-import type { CliContext } from "../../../cli/context.js";
-import { renderFields, writeJson } from "../../../cli/output/render.js";
-import { loadConfig } from "../../../config/load.js";
-import { CodedError, hasCode } from "../../../platform/errors.js";
-import type { ConfigImportJson } from "../../installation/schema.js";
+import { writeLines } from "../../admin/context.js";
+import { CommandFailed, EXIT } from "../../admin/errors.js";
+import { addOutputOption, type OutputFormat } from "../../cli/arguments/options.js";
+import type { CliContext } from "../../cli/context.js";
+import { renderFields, writeJson } from "../../cli/output/render.js";
+import { loadConfig } from "../../config/load.js";
+import { CodedError, hasCode } from "../../platform/errors.js";
+import type { ConfigImportJson } from "../installation/schema.js";
 
 const EXAMPLES = `
 Examples:
@@ -66,9 +66,9 @@ async function translate(
   // Imported lazily, because every `config` command loads this module.
   const [{ configDocument, importCluster }, { parsePatroniText, readFileText, readLocalConfig }, { readNode }] =
     await Promise.all([
-      import("./patroni/cluster.js"),
-      import("./patroni/documents.js"),
-      import("../../installation/node_list.js"),
+      import("./command/patroni/cluster.js"),
+      import("./command/patroni/documents.js"),
+      import("../installation/node_list.js"),
     ]);
   const { member = [], witness = [], dynamic, hba, write } = options;
   const added = [...member, ...witness].map((text, i) => ({
@@ -118,7 +118,7 @@ async function requireValid(text: string, isComplete: boolean): Promise<void> {
 }
 
 async function writeNewFile(path: string, text: string): Promise<void> {
-  const { NewFiles } = await import("../../installation/new_files.js");
+  const { NewFiles } = await import("../installation/new_files.js");
   await NewFiles.allOrNone((files) =>
     files.file(path, text, 0o644).catch((error: unknown) => {
       if (!hasCode(error, "EEXIST")) throw error;

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { parseTarget } from "../../../../src/features/restore/command/prepare_target.js";
+import { parseTarget } from "../../../../src/features/restore/decide/prepare_target.js";
 
 test.for([
   [{ to: "2026-03-01 14:05:09.123456+01" }, { kind: "time", time: "2026-03-01T13:05:09.123456Z", inclusive: true }],

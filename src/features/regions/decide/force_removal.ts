@@ -12,7 +12,7 @@ import type { NodeId, Ruleset } from "../../../core/ruleset/ruleset.js";
 import { formatPolicyYaml } from "../../../core/status/config_drift.js";
 import { describeFaultTolerance } from "../../../core/status/fault_tolerance_summary.js";
 import { parseLsn } from "../../../core/wal/lsn.js";
-import { formatMissingAfter } from "./lost/missing_after.js";
+import { formatMissingAfter } from "../command/lost/missing_after.js";
 
 type Refusal = NonNullable<ForceRemovalJson["refusal"]>;
 type PlanJson = NonNullable<ForceRemovalJson["plan"]>;

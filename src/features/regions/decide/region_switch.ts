@@ -9,7 +9,7 @@ import { validateRuleset } from "../../../core/quorum/validate_ruleset.js";
 import { withHome } from "../../../core/ruleset/home.js";
 import { regionOf } from "../../../core/ruleset/regions.js";
 import type { Ruleset } from "../../../core/ruleset/ruleset.js";
-import { activeMembers, memberRegion, possibleLeadersIn } from "../text/home_region.js";
+import { activeMembers, memberRegion, possibleLeadersIn } from "../decide.js";
 
 export type Refusal = NonNullable<HandoverJson["refusal"]>;
 

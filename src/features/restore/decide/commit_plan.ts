@@ -4,8 +4,8 @@ import type { RestoreSource } from "../../../core/messages/restore.js";
 import { parseLsn } from "../../../core/wal/lsn.js";
 import { comparePositions, POSITION_EMPTY, type Position } from "../../../core/wal/position.js";
 import { formatBytes } from "../../../platform/format.js";
+import { leaderOf, type StateResponse, statesOf } from "../command/restore_states.js";
 import type { DiscardedJson, RestoreCommitJson, RestoreStateJson } from "../schema/commit.js";
-import { leaderOf, type StateResponse, statesOf } from "./restore_states.js";
 
 export type CommitAction = "commit" | "undo";
 

@@ -1,12 +1,12 @@
 import { appendFile, chmod, chown, mkdir, readFile, rename, rm, stat, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { loadConfig } from "../../../../src/config/load.js";
-import { initShape } from "../../../../src/features/installation/schema.js";
-import { cli, errorCode } from "../../../cli/cli_run.js";
-import { snapshot } from "../../../cli/snapshot.js";
-import { NEEDS_ROOT, skipUnless } from "../../../setup/skip.js";
-import { tempDir } from "../../../temp_dir.js";
+import { loadConfig } from "../../../src/config/load.js";
+import { initShape } from "../../../src/features/installation/schema.js";
+import { cli, errorCode } from "../../cli/cli_run.js";
+import { snapshot } from "../../cli/snapshot.js";
+import { NEEDS_ROOT, skipUnless } from "../../setup/skip.js";
+import { tempDir } from "../../temp_dir.js";
 
 const SHOP = ["--cluster", "shop", "10.0.0.1", "10.0.0.2", "10.0.0.3"];
 

@@ -3,16 +3,16 @@
  * skipped if it is done already, so an interrupted switch is completed by running the command again.
  */
 
-import type { AdminContext, Cluster, Interrupts } from "../../../admin/context.js";
-import { transferLeadership } from "../../../admin/leadership/handover.js";
-import { requestCause } from "../../../admin/sidecars/requests.js";
-import type { HandoverJson } from "../../../api/operation_schemas.js";
-import type { StatusJson } from "../../../api/schemas.js";
-import type { HomeSwitch } from "../../../core/ruleset/home.js";
-import { ADMIN_CALLS, sendAdminRequest } from "../../../transport/admin_request_client.js";
-import { describeChangeFailure, findLeader, requestRulesetChange } from "../../membership/command/change.js";
-import { memberRegion } from "../text/home_region.js";
-import { checkRegionSwitch, chooseRegionLeader } from "./region_switch_checks.js";
+import type { AdminContext, Cluster, Interrupts } from "../../admin/context.js";
+import { transferLeadership } from "../../admin/leadership/handover.js";
+import { describeChangeFailure, findLeader, requestRulesetChange } from "../../admin/leadership/ruleset_change.js";
+import { requestCause } from "../../admin/sidecars/requests.js";
+import type { HandoverJson } from "../../api/operation_schemas.js";
+import type { StatusJson } from "../../api/schemas.js";
+import type { HomeSwitch } from "../../core/ruleset/home.js";
+import { ADMIN_CALLS, sendAdminRequest } from "../../transport/admin_request_client.js";
+import { checkRegionSwitch, chooseRegionLeader } from "./decide/region_switch.js";
+import { memberRegion } from "./decide.js";
 
 export interface RegionSwitchOptions {
   readonly region: string;

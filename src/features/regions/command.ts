@@ -1,19 +1,19 @@
 import type { Command } from "commander";
-import { writeLines } from "../../../admin/context.js";
-import { CommandFailed, EXIT } from "../../../admin/errors.js";
-import { requireClientTlsForNode } from "../../../admin/sidecars/certificates.js";
-import { DEFAULT_REASON, exitCodeOf, formatRefusal } from "../../../admin/sidecars/requests.js";
-import type { ForceRemovalJson } from "../../../api/operation_schemas.js";
-import { terminalPrompter } from "../../../cli/arguments/confirmation.js";
-import { addCommonOptions, type CommonOptions, requireConfig } from "../../../cli/arguments/options.js";
-import type { CliContext } from "../../../cli/context.js";
-import { writeJson } from "../../../cli/output/render.js";
-import { parseDuration } from "../../../config/units.js";
-import { isNodeName, NODE_NAME_HINT } from "../../../core/ruleset/node_names.js";
-import { readPolicy } from "../../../core/ruleset/read_policy.js";
-import { forceRemove, type TextTerminal } from "./force_removal.js";
-import { type ForceRemovalPlan, formatForceRemovalPlan } from "./force_removal_plan.js";
-import { formatMissingAfter } from "./lost/missing_after.js";
+import { writeLines } from "../../admin/context.js";
+import { CommandFailed, EXIT } from "../../admin/errors.js";
+import { requireClientTlsForNode } from "../../admin/sidecars/certificates.js";
+import { DEFAULT_REASON, exitCodeOf, formatRefusal } from "../../admin/sidecars/requests.js";
+import type { ForceRemovalJson } from "../../api/operation_schemas.js";
+import { terminalPrompter } from "../../cli/arguments/confirmation.js";
+import { addCommonOptions, type CommonOptions, requireConfig } from "../../cli/arguments/options.js";
+import type { CliContext } from "../../cli/context.js";
+import { writeJson } from "../../cli/output/render.js";
+import { parseDuration } from "../../config/units.js";
+import { isNodeName, NODE_NAME_HINT } from "../../core/ruleset/node_names.js";
+import { readPolicy } from "../../core/ruleset/read_policy.js";
+import { forceRemove, type TextTerminal } from "./command/force_removal.js";
+import { formatMissingAfter } from "./command/lost/missing_after.js";
+import { type ForceRemovalPlan, formatForceRemovalPlan } from "./decide/force_removal.js";
 
 const EXAMPLES = `
 Examples:
