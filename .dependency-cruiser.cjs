@@ -193,8 +193,8 @@ const layerRules = (directory, layers) =>
     })),
   );
 
-/** Stateless helpers that every directory except the core may import. */
-const SHARED = "(platform/(errors|format|polling)|postgres/versions)";
+/** Helpers that every directory except the core may import. */
+const SHARED = "(platform/(errors|exists|format|json_file|periodic|polling|run_program)|postgres/versions)";
 
 const directoryRules = Object.entries(MAY_IMPORT).map(([directory, allowed]) => ({
   name: `${directory}-imports`,

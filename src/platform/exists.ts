@@ -1,13 +1,22 @@
-import { lstat } from "node:fs/promises";
+/** Operations on files that may be missing. Any other error is thrown, because it does not show that a file is absent. */
+import { lstat, readFile } from "node:fs/promises";
 import { hasCode } from "./errors.js";
 
-/** Whether the path exists; a dangling symbolic link counts. @throws if the path cannot be inspected. */
-export async function exists(path: string): Promise<boolean> {
+/** Returns the result of a file operation, or null if its path does not exist. */
+export async function ifExists<T>(operation: Promise<T>): Promise<T | null> {
   try {
-    await lstat(path);
-    return true;
+    return await operation;
   } catch (error) {
-    if (hasCode(error, "ENOENT")) return false;
+    if (hasCode(error, "ENOENT")) return null;
     throw error;
   }
+}
+
+/** Whether the path exists; a dangling symbolic link counts. */
+export async function exists(path: string): Promise<boolean> {
+  return (await ifExists(lstat(path))) !== null;
+}
+
+export function readIfExists(path: string): Promise<string | null> {
+  return ifExists(readFile(path, "utf8"));
 }

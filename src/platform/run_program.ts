@@ -1,0 +1,149 @@
+/** Runs a program to its end, without a shell. */
+import { type ChildProcess, type StdioOptions, spawn } from "node:child_process";
+import { createInterface } from "node:readline";
+import type { Readable } from "node:stream";
+import { hasCode } from "./errors.js";
+
+export interface ProgramOptions {
+  /** An `OsUser`. By default, the user of this process. */
+  readonly user?: { readonly uid: number; readonly gid?: number; readonly drop: boolean } | undefined;
+  /** By default that of this process, to which another user may have no access. */
+  readonly cwd?: string;
+  /** The whole environment (see child_environment.ts). By default, that of this process. */
+  readonly env?: NodeJS.ProcessEnv;
+  /** Standard input, which is otherwise empty. */
+  readonly input?: string;
+  /** Connects the program to the terminal or to files. Only the output of pipes is collected. */
+  readonly stdio?: StdioOptions;
+  readonly timeoutMs?: number;
+  readonly signal?: AbortSignal | undefined;
+  /** Sent on a timeout or abort. The default is SIGTERM, which SIGKILL follows. */
+  readonly killSignal?: "SIGTERM" | "SIGKILL";
+  /** Starts a new session: Ctrl-C does not reach the program, and a timeout or abort also reaches its children. */
+  readonly processGroup?: boolean;
+  /** Keeps only this many bytes from the end of the stream. By default, all. */
+  readonly tailBytes?: { readonly stdout?: number; readonly stderr?: number };
+  /** Receives the lines of the stream, which is then not collected. */
+  readonly onLine?: { readonly stdout?: LineHandler | undefined; readonly stderr?: LineHandler };
+  /** Receives the process, for example to change its priority or to forward signals. */
+  readonly onSpawn?: (child: ChildProcess) => void;
+}
+
+type LineHandler = (line: string) => void;
+
+interface Exit {
+  /** Null if a signal ended the program. */
+  readonly code: number | null;
+  readonly signal: NodeJS.Signals | null;
+  readonly timedOut: boolean;
+}
+
+export interface ProgramResult extends Exit {
+  /** Null on success. Otherwise the cause for a message: "exit code 2", "SIGSEGV" or "timeout after 500 ms". */
+  readonly failure: string | null;
+  readonly stdout: string;
+  readonly stdoutBytes: Buffer;
+  readonly stderr: string;
+}
+
+/** The time between SIGTERM and SIGKILL, and again until a process in uninterruptible sleep is abandoned. */
+const STOP_MS = 5000;
+
+/**
+ * A failure or timeout of the program is a result.
+ * @throws the system error, such as ENOENT, if it cannot start; the reason of an abort, once the program has ended.
+ */
+export async function runProgram(
+  program: string,
+  args: readonly string[],
+  options: ProgramOptions = {},
+): Promise<ProgramResult> {
+  const { user, cwd, env, input, signal, tailBytes, onLine } = options;
+  signal?.throwIfAborted();
+  const identity = user?.drop ? { uid: user.uid, gid: user.gid } : {};
+  const stdio = options.stdio ?? [input === undefined ? "ignore" : "pipe", "pipe", "pipe"];
+  const child = spawn(program, args, { ...identity, cwd, env, stdio, detached: options.processGroup });
+  const stdout = collect(child.stdout, onLine?.stdout, tailBytes?.stdout);
+  const stderr = collect(child.stderr, onLine?.stderr, tailBytes?.stderr);
+  // A write fails if the program exits without reading its input. The exit status reports why.
+  child.stdin?.on("error", () => undefined).end(input);
+  options.onSpawn?.(child);
+  const exit = await untilEnded(child, options);
+  signal?.throwIfAborted();
+  const stdoutBytes = stdout();
+  return {
+    ...exit,
+    failure: describeFailure(exit, options),
+    // Binary output can exceed the maximum length of a string.
+    get stdout() {
+      return stdoutBytes.toString();
+    },
+    stdoutBytes,
+    stderr: stderr().toString(),
+  };
+}
+
+/** Returns the standard output. @throws like `runProgram`, and with the standard error output if the program fails. */
+export async function programOutput(
+  program: string,
+  args: readonly string[],
+  options?: ProgramOptions,
+): Promise<string> {
+  const { failure, stdout, stderr } = await runProgram(program, args, options);
+  if (failure === null) return stdout;
+  throw new Error(`${program} failed with ${failure}${stderr && `: ${stderr.trim()}`}`);
+}
+
+function describeFailure({ code, signal, timedOut }: Exit, { timeoutMs }: ProgramOptions): string | null {
+  if (timedOut) return `timeout after ${timeoutMs} ms`;
+  return code === 0 ? null : (signal ?? `exit code ${code}`);
+}
+
+function collect(stream: Readable | null, onLine?: LineHandler, tailBytes = Number.POSITIVE_INFINITY): () => Buffer {
+  const chunks: Buffer[] = [];
+  let bytes = 0;
+  if (stream && onLine) createInterface({ input: stream }).on("line", onLine);
+  else
+    stream?.on("data", (chunk: Buffer) => {
+      chunks.push(chunk);
+      bytes += chunk.length;
+      while (bytes - (chunks[0]?.length ?? 0) > tailBytes) bytes -= chunks.shift()?.length ?? 0;
+    });
+  return () => Buffer.concat(chunks).subarray(Math.max(0, bytes - tailBytes));
+}
+
+function untilEnded(child: ChildProcess, options: ProgramOptions): Promise<Exit> {
+  const { signal, timeoutMs, killSignal = "SIGTERM", processGroup } = options;
+  const timers: NodeJS.Timeout[] = [];
+  let timedOut = false;
+  let stop = (): void => undefined;
+  return new Promise<Exit>((resolve, reject) => {
+    const end = (code: number | null, killedBy: NodeJS.Signals | null) => resolve({ code, signal: killedBy, timedOut });
+    const send = (name: NodeJS.Signals) => {
+      try {
+        if (child.pid === undefined) return;
+        if (processGroup) process.kill(-child.pid, name);
+        else child.kill(name);
+      } catch (error) {
+        if (!hasCode(error, "ESRCH")) reject(error);
+      }
+    };
+    stop = () => {
+      send(killSignal);
+      // Children that the signal does not reach could keep the pipes open.
+      if (!processGroup) for (const pipe of [child.stdout, child.stderr]) pipe?.destroy();
+      timers.push(setTimeout(send, STOP_MS, "SIGKILL"), setTimeout(end, 2 * STOP_MS, null, "SIGKILL"));
+    };
+    const expire = () => {
+      // A program that has exited keeps its status, even if a daemon that it started holds its pipes.
+      timedOut = child.exitCode === null;
+      stop();
+    };
+    if (timeoutMs !== undefined) timers.push(setTimeout(expire, timeoutMs));
+    signal?.addEventListener("abort", stop, { once: true });
+    child.on("error", reject).once("close", end);
+  }).finally(() => {
+    signal?.removeEventListener("abort", stop);
+    for (const timer of timers) clearTimeout(timer);
+  });
+}
