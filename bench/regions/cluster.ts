@@ -17,8 +17,13 @@ import { logTail, quorateCommand } from "../../src/local_cluster/sidecars.js";
 import { until } from "../../src/local_cluster/waiting.js";
 import { releaseSharedMemory } from "../../src/postgres/server/fence.js";
 import { readMaterial, type TlsMaterial } from "../../src/tls/material.js";
+import {
+  readExample,
+  type Topology,
+  tlsFilesIn,
+  withLayout,
+} from "../../test/features/regions/harness/region_examples.js";
 import { killAll, listNode } from "../../test/pg/cluster/processes.js";
-import { readExample, type Topology, tlsFilesIn, withLayout } from "../../test/pg/cluster/region_examples.js";
 import type { Bench } from "../bench.js";
 import { flag } from "../options.js";
 import { type Node, spawnSidecar } from "../rto/cluster.js";

@@ -5,12 +5,17 @@ import { promisify } from "node:util";
 import { expect, type TestContext, test } from "vitest";
 import { parseDocument } from "yaml";
 import { spawnIdentity } from "../../src/platform/os_user.js";
+import {
+  adoptUnmanaged,
+  startUnmanagedWithStandbys,
+  stopUnmanaged,
+  unmanagedDataDir,
+} from "../features/adoption/harness/unmanaged.js";
 import { firstSkip, NEEDS_LINUX, NEEDS_ROOT } from "../setup/skip.js";
 import { HEAL_MS, TestCluster } from "./cluster/cluster.js";
 import { quorate } from "./cluster/command.js";
 import { buildReleased, needsReleasedSidecars } from "./cluster/released.js";
 import { dedicatedCluster } from "./cluster/scenarios.js";
-import { adoptUnmanaged, startUnmanagedWithStandbys, stopUnmanaged, unmanagedDataDir } from "./cluster/unmanaged.js";
 import { waitFor } from "./cluster/waiting.js";
 import { binaries, testUser } from "./harness/instance.js";
 import { connectAs, loginAs, OTHER_USER, otherUid, publicSocketDir, UNKNOWN_UID } from "./harness/local_clients.js";

@@ -6,9 +6,7 @@ import { describe, expect, test } from "vitest";
 import { lostShape } from "../../src/features/regions/schema/lost.js";
 import { rejoinShape } from "../../src/features/regions/schema/rejoin.js";
 import { restoreCommitShape } from "../../src/features/restore/schema/commit.js";
-import { needsRepository } from "./cluster/backup_repository.js";
-import { HEAL_MS, TestCluster } from "./cluster/cluster.js";
-import { reinitRefusal } from "./cluster/reinit.js";
+import { needsRepository } from "../features/backup/harness/backup_repository.js";
 import {
   directoriesOf,
   expectEverywhere,
@@ -16,7 +14,9 @@ import {
   removeAllPrevious,
   runJson,
   sharedBackedUpCluster,
-} from "./cluster/restore_commit.js";
+} from "../features/restore/harness/restore_commit.js";
+import { HEAL_MS, TestCluster } from "./cluster/cluster.js";
+import { reinitRefusal } from "./cluster/reinit.js";
 import { dedicatedCluster } from "./cluster/scenarios.js";
 import { waitFor } from "./cluster/waiting.js";
 

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
+import { RegionCluster } from "../features/regions/harness/regions.js";
+import { untilOneStream } from "../features/regions/harness/relays.js";
 import { HEAL_MS } from "./cluster/cluster.js";
-import { RegionCluster } from "./cluster/regions.js";
-import { untilOneStream } from "./cluster/relays.js";
 import { waitFor } from "./cluster/waiting.js";
 
 const KEEP_WAL_MB = 256;

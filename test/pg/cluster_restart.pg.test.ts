@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { sendSignal } from "../../src/local_cluster/proc_files.js";
+import { changeMembership } from "../features/membership/harness/membership_request.js";
 import { HEAL_MS, type TestCluster } from "./cluster/cluster.js";
-import { changeMembership } from "./cluster/membership_request.js";
 import { loadOn, sharedCluster } from "./cluster/scenarios.js";
 import { waitFor } from "./cluster/waiting.js";
 

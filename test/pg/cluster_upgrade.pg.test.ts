@@ -1,8 +1,8 @@
 import { expect, onTestFailed, onTestFinished, test } from "vitest";
 import { connect, disconnect } from "../../src/local_cluster/client.js";
 import { type ClusterPlan, HOST } from "../../src/local_cluster/plan.js";
+import { changeMembership } from "../features/membership/harness/membership_request.js";
 import { HEAL_MS, TestCluster } from "./cluster/cluster.js";
-import { changeMembership } from "./cluster/membership_request.js";
 import { needsReleasedSidecars, RELEASED, type Released, releasedEntryPoints } from "./cluster/released.js";
 import { loadOn } from "./cluster/scenarios.js";
 import { waitFor } from "./cluster/waiting.js";

@@ -3,11 +3,11 @@ import { join } from "node:path";
 import { describe, test } from "vitest";
 import { reportShape } from "../../src/api/support_bundle_schemas.js";
 import { withLastAsWitness } from "../../src/local_cluster/plan.js";
+import { adoptUnmanaged, startUnmanagedWithStandbys } from "../features/adoption/harness/unmanaged.js";
+import { changeMembership } from "../features/membership/harness/membership_request.js";
 import { HEAL_MS, TestCluster } from "./cluster/cluster.js";
 import { quorate } from "./cluster/command.js";
-import { changeMembership } from "./cluster/membership_request.js";
 import { dedicatedCluster, loadOn, sharedCluster } from "./cluster/scenarios.js";
-import { adoptUnmanaged, startUnmanagedWithStandbys } from "./cluster/unmanaged.js";
 import { waitFor, waitForValue } from "./cluster/waiting.js";
 
 /** Set `QUORATE_TEST_ROUNDS=30` for more rounds. */

@@ -1,8 +1,8 @@
 import pg from "pg";
 import { expect, test } from "vitest";
 import { startCluster } from "../../src/testing/index.js";
+import { PGBOUNCER } from "../features/pooler/harness/bouncer.js";
 import { testingPostgres } from "./cluster/binaries.js";
-import { PGBOUNCER } from "./cluster/bouncer.js";
 
 test("a client behind PgBouncer writes without errors during a switchover", async ({ skip }) => {
   skip(PGBOUNCER === null, "PgBouncer is not installed");

@@ -12,6 +12,7 @@ import { quorate } from "../../pg/cluster/command.js";
 import { historyOf } from "../../pg/cluster/diagnostics.js";
 import { Load } from "../../pg/cluster/load.js";
 import { dedicatedCluster } from "../../pg/cluster/scenarios.js";
+import { waitForValue } from "../../pg/cluster/waiting.js";
 import {
   copyUnmanaged,
   createUnmanaged,
@@ -20,8 +21,7 @@ import {
   startUnmanagedWithStandbys,
   stopUnmanaged,
   unmanagedDataDir,
-} from "../../pg/cluster/unmanaged.js";
-import { waitForValue } from "../../pg/cluster/waiting.js";
+} from "./harness/unmanaged.js";
 
 async function adopt(cluster: TestCluster, ...extraArgs: string[]) {
   const { code, stdout, stderr } = await quorate(

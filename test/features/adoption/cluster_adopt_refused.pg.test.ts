@@ -4,7 +4,7 @@ import { clusterBinaries } from "../../pg/cluster/binaries.js";
 import { HEAL_MS, TestCluster } from "../../pg/cluster/cluster.js";
 import { quorate } from "../../pg/cluster/command.js";
 import { dedicatedCluster } from "../../pg/cluster/scenarios.js";
-import { startUnmanagedWithStandbys } from "../../pg/cluster/unmanaged.js";
+import { startUnmanagedWithStandbys } from "./harness/unmanaged.js";
 
 const { major } = await clusterBinaries();
 

@@ -13,18 +13,18 @@ import { quorateCommand } from "../../../src/local_cluster/sidecars.js";
 import { chownToUser, spawnIdentity } from "../../../src/platform/os_user.js";
 import { HEAL_MS, TestCluster } from "../../pg/cluster/cluster.js";
 import { quorate } from "../../pg/cluster/command.js";
-import { createDebianServer } from "../../pg/cluster/debian.js";
 import { Load } from "../../pg/cluster/load.js";
 import { dedicatedCluster } from "../../pg/cluster/scenarios.js";
+import { waitForValue } from "../../pg/cluster/waiting.js";
+import { testUser } from "../../pg/harness/instance.js";
+import { createDebianServer } from "./harness/debian.js";
 import {
   adoptUnmanaged,
   startAsConfigured,
   startUnmanagedWithStandbys,
   stopUnmanaged,
   unmanagedDataDir,
-} from "../../pg/cluster/unmanaged.js";
-import { waitForValue } from "../../pg/cluster/waiting.js";
-import { testUser } from "../../pg/harness/instance.js";
+} from "./harness/unmanaged.js";
 
 async function leave(cluster: TestCluster, id: string, ...extraArgs: string[]) {
   const { code, stdout, stderr } = await quorate(

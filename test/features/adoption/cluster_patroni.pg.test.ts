@@ -6,10 +6,10 @@ import { loadConfig } from "../../../src/config/load.js";
 import { HEAL_MS } from "../../pg/cluster/cluster.js";
 import { quorate } from "../../pg/cluster/command.js";
 import { Load } from "../../pg/cluster/load.js";
-import { startPatroni } from "../../pg/cluster/patroni.js";
 import { dedicatedCluster } from "../../pg/cluster/scenarios.js";
-import { adoptUnmanaged, unmanagedDataDir } from "../../pg/cluster/unmanaged.js";
 import { waitForValue } from "../../pg/cluster/waiting.js";
+import { startPatroni } from "./harness/patroni.js";
+import { adoptUnmanaged, unmanagedDataDir } from "./harness/unmanaged.js";
 
 test("adopts a Patroni cluster under load without data loss, per docs/installation/existing-cluster.md", async (context) => {
   context.skip(missingBinaries.length > 0, `not installed: ${missingBinaries.join(", ")}`);

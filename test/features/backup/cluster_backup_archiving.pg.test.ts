@@ -6,11 +6,11 @@ import { describe, expect, test } from "vitest";
 import { leaveShape } from "../../../src/api/operation_schemas.js";
 import { chooseOsUser, spawnIdentity } from "../../../src/platform/os_user.js";
 import { parseSegmentName } from "../../../src/postgres/data_directory/segment_name.js";
-import { addRepository, needsRepository } from "../../pg/cluster/backup_repository.js";
 import { HEAL_MS, TestCluster } from "../../pg/cluster/cluster.js";
 import { quorate } from "../../pg/cluster/command.js";
 import { dedicatedCluster } from "../../pg/cluster/scenarios.js";
 import { waitFor } from "../../pg/cluster/waiting.js";
+import { addRepository, needsRepository } from "./harness/backup_repository.js";
 
 const signal = new AbortController().signal;
 

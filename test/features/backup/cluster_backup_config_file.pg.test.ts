@@ -6,11 +6,11 @@ import { chooseOsUser, chownToUser } from "../../../src/platform/os_user.js";
 import { socketDirFor } from "../../../src/postgres/session/socket_dir.js";
 import { runTool } from "../../../src/repository/tool_process.js";
 import { errorCode } from "../../cli/cli_run.js";
-import { untilProblem } from "../../pg/cluster/backup_commands.js";
-import { archiveAll, needsRepository, setSection } from "../../pg/cluster/backup_repository.js";
 import { TestCluster } from "../../pg/cluster/cluster.js";
-import { expectEverywhere, expectReplaced, runJson } from "../../pg/cluster/restore_commit.js";
 import { dedicatedCluster } from "../../pg/cluster/scenarios.js";
+import { expectEverywhere, expectReplaced, runJson } from "../restore/harness/restore_commit.js";
+import { untilProblem } from "./harness/backup_commands.js";
+import { archiveAll, needsRepository, setSection } from "./harness/backup_repository.js";
 
 /** Options that are common in existing installations, and a server that is not any node's. */
 const configText = (directory: string) => `[tested]

@@ -8,13 +8,13 @@ import { parseHistoryFile } from "../../../src/postgres/data_directory/history_f
 import { openReadOnly } from "../../../src/repository/open.js";
 import type { BaseBackup, ReadOnlyRepository, Repository } from "../../../src/repository/repository.js";
 import { guardedRestoreCommand } from "../../../src/repository/restore_command.js";
-import { addRepository, needsRepository, type RepositoryKind } from "../../pg/cluster/backup_repository.js";
 import { queryRestored } from "../../pg/cluster/backup_restore.js";
 import { clusterBinaries } from "../../pg/cluster/binaries.js";
 import { HEAL_MS, TestCluster } from "../../pg/cluster/cluster.js";
 import { quorate } from "../../pg/cluster/command.js";
 import { dedicatedCluster } from "../../pg/cluster/scenarios.js";
 import { waitFor } from "../../pg/cluster/waiting.js";
+import { addRepository, needsRepository, type RepositoryKind } from "./harness/backup_repository.js";
 
 const SEGMENT_BYTES = 2n ** 20n;
 const PASSPHRASE = "the-passphrase";

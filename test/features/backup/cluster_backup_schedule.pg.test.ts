@@ -6,14 +6,14 @@ import { SETTLE_MS } from "../../../src/features/backup/service/leadership.js";
 import { HOST, withLastAsWitness } from "../../../src/local_cluster/plan.js";
 import { isStillRunning, sendSignal } from "../../../src/local_cluster/proc_files.js";
 import { errorCode } from "../../cli/cli_run.js";
-import { backupJob, backupList, untilProblem } from "../../pg/cluster/backup_commands.js";
-import { addRepository, needsRepository, setSection } from "../../pg/cluster/backup_repository.js";
 import { clusterBinaries } from "../../pg/cluster/binaries.js";
 import { HEAL_MS, TestCluster } from "../../pg/cluster/cluster.js";
 import { quorate } from "../../pg/cluster/command.js";
 import { dedicatedCluster } from "../../pg/cluster/scenarios.js";
 import { waitFor, waitForValue } from "../../pg/cluster/waiting.js";
 import { skipUnless } from "../../setup/skip.js";
+import { backupJob, backupList, untilProblem } from "./harness/backup_commands.js";
+import { addRepository, needsRepository, setSection } from "./harness/backup_repository.js";
 
 /** PostgreSQL from npm lacks it. */
 const hasPgChecksums = existsSync(join((await clusterBinaries()).binDir, "pg_checksums"));

@@ -6,12 +6,6 @@ import { promisify } from "node:util";
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { configText, LOW_MEMORY_SETTINGS } from "../../../src/local_cluster/plan.js";
 import { chooseOsUser, chownToUser, spawnIdentity } from "../../../src/platform/os_user.js";
-import {
-  addRepository,
-  needsRepository,
-  type RepositoryKind,
-  type TestRepository,
-} from "../../pg/cluster/backup_repository.js";
 import { HEAL_MS, TestCluster } from "../../pg/cluster/cluster.js";
 import { quorate } from "../../pg/cluster/command.js";
 import { PrivateDisks } from "../../pg/cluster/private_disks.js";
@@ -19,6 +13,12 @@ import { canCreateMountNamespace } from "../../pg/cluster/private_dns.js";
 import { expectReplayed } from "../../pg/cluster/recordings.js";
 import { waitFor } from "../../pg/cluster/waiting.js";
 import { firstSkip, skipUnless } from "../../setup/skip.js";
+import {
+  addRepository,
+  needsRepository,
+  type RepositoryKind,
+  type TestRepository,
+} from "./harness/backup_repository.js";
 
 /** The minimum of `rejoin.keep_wal`, in segments of 16 MB. */
 const RETAINED_SEGMENTS = 16;

@@ -5,9 +5,9 @@ import { sendSignal } from "../../../src/local_cluster/proc_files.js";
 import { clusterBinaries } from "../../pg/cluster/binaries.js";
 import { HEAL_MS, type TestCluster } from "../../pg/cluster/cluster.js";
 import { quorate } from "../../pg/cluster/command.js";
-import { Mirror } from "../../pg/cluster/mirror.js";
 import { loadOn, sharedCluster } from "../../pg/cluster/scenarios.js";
 import { waitFor, waitForValue } from "../../pg/cluster/waiting.js";
+import { Mirror } from "./harness/mirror.js";
 
 const { major } = await clusterBinaries();
 /** Since PostgreSQL 17, the consumer's slot is synchronized to the followers. */

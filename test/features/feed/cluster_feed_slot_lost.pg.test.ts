@@ -2,9 +2,9 @@ import { appendFile } from "node:fs/promises";
 import { expect, onTestFinished, test } from "vitest";
 import { LOW_MEMORY_SETTINGS } from "../../../src/local_cluster/plan.js";
 import { HEAL_MS, TestCluster } from "../../pg/cluster/cluster.js";
-import { Mirror } from "../../pg/cluster/mirror.js";
 import { dedicatedCluster } from "../../pg/cluster/scenarios.js";
 import { waitFor, waitForValue } from "../../pg/cluster/waiting.js";
+import { Mirror } from "./harness/mirror.js";
 
 /**
  * The lowest limit that the configuration accepts. Every node retains 1 GB regardless, so the test must write that

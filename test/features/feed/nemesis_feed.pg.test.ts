@@ -8,13 +8,13 @@ import { sendSignal } from "../../../src/local_cluster/proc_files.js";
 import { readAllNodes } from "../../../src/local_cluster/verify.js";
 import { clusterBinaries } from "../../pg/cluster/binaries.js";
 import { HEAL_MS, TestCluster } from "../../pg/cluster/cluster.js";
-import { LogicalDecodingReader } from "../../pg/cluster/logical_decoding_reader.js";
-import { Mirror } from "../../pg/cluster/mirror.js";
 import { TestNetwork } from "../../pg/cluster/network.js";
 import { dedicatedCluster, loadOn } from "../../pg/cluster/scenarios.js";
 import { DEFAULT_TIMINGS } from "../../pg/cluster/timings.js";
 import { waitFor } from "../../pg/cluster/waiting.js";
 import { Rng } from "../../sim/world/prng.js";
+import { LogicalDecodingReader } from "./harness/logical_decoding_reader.js";
+import { Mirror } from "./harness/mirror.js";
 
 const FAILOVERS = Number(process.env.QUORATE_TEST_ROUNDS ?? 6);
 const SEED = Number(process.env.QUORATE_NEMESIS_SEED ?? 1);

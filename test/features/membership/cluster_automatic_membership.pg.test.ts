@@ -1,13 +1,13 @@
 import { describe, expect, test } from "vitest";
 import { EXIT } from "../../../src/admin/errors.js";
 import { withLastAsWitness } from "../../../src/local_cluster/plan.js";
-import { AutomaticCluster, ids } from "../../pg/cluster/automatic_membership.js";
-import { Bouncer, NEEDS_PGBOUNCER } from "../../pg/cluster/bouncer.js";
 import { HEAL_MS, type TestCluster } from "../../pg/cluster/cluster.js";
 import { quorate } from "../../pg/cluster/command.js";
 import { Load } from "../../pg/cluster/load.js";
 import { waitFor } from "../../pg/cluster/waiting.js";
 import { MockApi } from "../kubernetes/mock_api.js";
+import { Bouncer, NEEDS_PGBOUNCER } from "../pooler/harness/bouncer.js";
+import { AutomaticCluster, ids } from "./harness/automatic_membership.js";
 
 const KUBERNETES = {
   automatic: { membership: true, zone: true },

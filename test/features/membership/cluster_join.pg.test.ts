@@ -5,9 +5,9 @@ import { statusShape } from "../../../src/api/schemas.js";
 import type { LocalStatusNode } from "../../../src/local_cluster/cluster_status.js";
 import { HEAL_MS, type TestCluster } from "../../pg/cluster/cluster.js";
 import { quorate } from "../../pg/cluster/command.js";
-import { changeMembership } from "../../pg/cluster/membership_request.js";
 import { loadOn, sharedCluster } from "../../pg/cluster/scenarios.js";
 import { waitFor } from "../../pg/cluster/waiting.js";
+import { changeMembership } from "./harness/membership_request.js";
 
 describe("membership changes in a running cluster", () => {
   const shared = sharedCluster();

@@ -2,14 +2,14 @@
 import { appendFile, readFile, writeFile } from "node:fs/promises";
 import { expect, test } from "vitest";
 import { configText } from "../../../src/local_cluster/plan.js";
-import { addRepository, needsRepository } from "../../pg/cluster/backup_repository.js";
-import { Bouncer, NEEDS_PGBOUNCER } from "../../pg/cluster/bouncer.js";
 import { HEAL_MS, TestCluster } from "../../pg/cluster/cluster.js";
-import { changeMembership } from "../../pg/cluster/membership_request.js";
-import { expectEverywhere, expectReplaced, runJson } from "../../pg/cluster/restore_commit.js";
 import { dedicatedCluster, loadOn } from "../../pg/cluster/scenarios.js";
-import { startUnmanagedWithStandbys } from "../../pg/cluster/unmanaged.js";
 import { waitFor } from "../../pg/cluster/waiting.js";
+import { startUnmanagedWithStandbys } from "../adoption/harness/unmanaged.js";
+import { addRepository, needsRepository } from "../backup/harness/backup_repository.js";
+import { Bouncer, NEEDS_PGBOUNCER } from "../pooler/harness/bouncer.js";
+import { expectEverywhere, expectReplaced, runJson } from "../restore/harness/restore_commit.js";
+import { changeMembership } from "./harness/membership_request.js";
 
 const LONG = { timeout: 5 * HEAL_MS };
 

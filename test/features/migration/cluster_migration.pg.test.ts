@@ -6,15 +6,15 @@ import { HOST, LOW_MEMORY_SETTINGS } from "../../../src/local_cluster/plan.js";
 import { quorateCommand } from "../../../src/local_cluster/sidecars.js";
 import { errorCode } from "../../cli/cli_run.js";
 import { HEAL_MS } from "../../pg/cluster/cluster.js";
+import { sharedCluster } from "../../pg/cluster/scenarios.js";
+import { waitFor } from "../../pg/cluster/waiting.js";
 import {
   countMissingSql,
   documentedCommands,
   NEEDS_DUMP,
   RunningMigration,
   untilProblem,
-} from "../../pg/cluster/running_migration.js";
-import { sharedCluster } from "../../pg/cluster/scenarios.js";
-import { waitFor } from "../../pg/cluster/waiting.js";
+} from "./harness/running_migration.js";
 
 describe("quorate move", NEEDS_DUMP, () => {
   const shared = sharedCluster({ settings: { ...LOW_MEMORY_SETTINGS, wal_level: "logical" } });

@@ -2,10 +2,10 @@ import { describe, expect, test } from "vitest";
 import { LOW_MEMORY_SETTINGS } from "../../../src/local_cluster/plan.js";
 import { errorCode } from "../../cli/cli_run.js";
 import { HEAL_MS } from "../../pg/cluster/cluster.js";
-import { pauseCutoverAt } from "../../pg/cluster/paused_cutover.js";
-import { NEEDS_DUMP, RunningMigration, untilProblem } from "../../pg/cluster/running_migration.js";
 import { sharedCluster } from "../../pg/cluster/scenarios.js";
 import { waitFor } from "../../pg/cluster/waiting.js";
+import { pauseCutoverAt } from "./harness/paused_cutover.js";
+import { NEEDS_DUMP, RunningMigration, untilProblem } from "./harness/running_migration.js";
 
 /** Set `QUORATE_TEST_ROUNDS=20` for more kills. */
 const KILLS = Number(process.env.QUORATE_TEST_ROUNDS ?? 3);

@@ -3,9 +3,9 @@ import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../../../src/local
 import { HOST, LOW_MEMORY_SETTINGS } from "../../../src/local_cluster/plan.js";
 import { HEAL_MS } from "../../pg/cluster/cluster.js";
 import { quorate } from "../../pg/cluster/command.js";
-import { Application, NEEDS_DUMP } from "../../pg/cluster/running_migration.js";
 import { sharedCluster } from "../../pg/cluster/scenarios.js";
 import { StandaloneServer } from "../../pg/cluster/standalone_server.js";
+import { Application, NEEDS_DUMP } from "./harness/running_migration.js";
 
 /** The privileges that managed services give their customers: no superuser and no file access. */
 const CUSTOMER_ROLES = `

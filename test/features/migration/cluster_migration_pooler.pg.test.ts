@@ -7,15 +7,15 @@ import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../../../src/local
 import { HOST, LOW_MEMORY_SETTINGS } from "../../../src/local_cluster/plan.js";
 import { quorateCommand } from "../../../src/local_cluster/sidecars.js";
 import { errorCode } from "../../cli/cli_run.js";
-import { Bouncer, NEEDS_PGBOUNCER } from "../../pg/cluster/bouncer.js";
 import { HEAL_MS, TestCluster } from "../../pg/cluster/cluster.js";
 import { quorate } from "../../pg/cluster/command.js";
-import { pauseCutoverAt } from "../../pg/cluster/paused_cutover.js";
-import { NEEDS_DUMP, untilProblem } from "../../pg/cluster/running_migration.js";
 import { dedicatedCluster, sharedCluster } from "../../pg/cluster/scenarios.js";
 import { StandaloneServer } from "../../pg/cluster/standalone_server.js";
 import { waitFor } from "../../pg/cluster/waiting.js";
 import { firstSkip } from "../../setup/skip.js";
+import { Bouncer, NEEDS_PGBOUNCER } from "../pooler/harness/bouncer.js";
+import { pauseCutoverAt } from "./harness/paused_cutover.js";
+import { NEEDS_DUMP, untilProblem } from "./harness/running_migration.js";
 
 const SETTINGS = { ...LOW_MEMORY_SETTINGS, wal_level: "logical" };
 

@@ -4,10 +4,10 @@ import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../../../src/local
 import { HOST, LOW_MEMORY_SETTINGS } from "../../../src/local_cluster/plan.js";
 import { HEAL_MS, TestCluster } from "../../pg/cluster/cluster.js";
 import { quorate } from "../../pg/cluster/command.js";
-import { pauseCutoverAt } from "../../pg/cluster/paused_cutover.js";
-import { Application, countMissingSql, NEEDS_DUMP } from "../../pg/cluster/running_migration.js";
 import { dedicatedCluster, sharedCluster } from "../../pg/cluster/scenarios.js";
 import { waitFor } from "../../pg/cluster/waiting.js";
+import { pauseCutoverAt } from "./harness/paused_cutover.js";
+import { Application, countMissingSql, NEEDS_DUMP } from "./harness/running_migration.js";
 
 const SETTINGS = { ...LOW_MEMORY_SETTINGS, wal_level: "logical" };
 /** The first version that preserves a logical slot across a failover. */

@@ -1,11 +1,11 @@
 import { describe, expect, onTestFinished, test } from "vitest";
 import { HEAL_MS } from "../../pg/cluster/cluster.js";
-import { MigrationPair } from "../../pg/cluster/migration_pair.js";
-import { NEEDS_DUMP } from "../../pg/cluster/running_migration.js";
 import { canMountDisks, SmallDisk } from "../../pg/cluster/small_disk.js";
 import type { StandaloneServer } from "../../pg/cluster/standalone_server.js";
 import { waitFor } from "../../pg/cluster/waiting.js";
 import { tempDir } from "../../temp_dir.js";
+import { MigrationPair } from "./harness/migration_pair.js";
+import { NEEDS_DUMP } from "./harness/running_migration.js";
 
 type CaseStep = (pair: MigrationPair, code: string) => Promise<unknown>;
 

@@ -3,10 +3,10 @@ import { hasSidecar } from "../../../src/features/migration/service/replication/
 import { STATE_DATABASE } from "../../../src/features/migration/service/session.js";
 import { migration } from "../../../src/features/migration/service.js";
 import { HEAL_MS } from "../../pg/cluster/cluster.js";
-import { MigrationPair } from "../../pg/cluster/migration_pair.js";
-import { NEEDS_DUMP } from "../../pg/cluster/running_migration.js";
 import type { StandaloneServer } from "../../pg/cluster/standalone_server.js";
 import { waitFor } from "../../pg/cluster/waiting.js";
+import { MigrationPair } from "./harness/migration_pair.js";
+import { NEEDS_DUMP } from "./harness/running_migration.js";
 
 const FAILOVER = { code: "publisher_failover" };
 const ROWS = "select string_agg(n::text, ' ' order by n) from orders";

@@ -5,10 +5,10 @@ import { migration } from "../../../src/features/migration/service.js";
 import { HOST, LOW_MEMORY_SETTINGS } from "../../../src/local_cluster/plan.js";
 import { HEAL_MS, TestCluster } from "../../pg/cluster/cluster.js";
 import { quorate } from "../../pg/cluster/command.js";
-import { pauseCutoverAt } from "../../pg/cluster/paused_cutover.js";
-import { NEEDS_DUMP, RunningMigration } from "../../pg/cluster/running_migration.js";
 import { dedicatedCluster } from "../../pg/cluster/scenarios.js";
 import { waitFor } from "../../pg/cluster/waiting.js";
+import { pauseCutoverAt } from "./harness/paused_cutover.js";
+import { NEEDS_DUMP, RunningMigration } from "./harness/running_migration.js";
 
 async function startMigration(context: TestContext) {
   const cluster = await dedicatedCluster(

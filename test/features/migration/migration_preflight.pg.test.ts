@@ -4,10 +4,10 @@ import type { CheckRequest } from "../../../src/features/migration/schema.js";
 import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../../../src/local_cluster/client.js";
 import { HOST } from "../../../src/local_cluster/plan.js";
 import { HEAL_MS } from "../../pg/cluster/cluster.js";
-import { MigrationPair } from "../../pg/cluster/migration_pair.js";
-import { NEEDS_DUMP } from "../../pg/cluster/running_migration.js";
 import type { StandaloneServer } from "../../pg/cluster/standalone_server.js";
 import { waitForValue } from "../../pg/cluster/waiting.js";
+import { MigrationPair } from "./harness/migration_pair.js";
+import { NEEDS_DUMP } from "./harness/running_migration.js";
 
 /** Replaces pg_hba.conf. The superuser and the migration's roles keep their access. */
 async function setHbaRules(server: StandaloneServer, ...rules: readonly string[]): Promise<void> {

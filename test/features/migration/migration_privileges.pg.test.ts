@@ -3,7 +3,7 @@ import { dumpSchema, schemaCopyOf } from "../../../src/features/migration/servic
 import { firstValue, withApplicationSession, withSession } from "../../../src/features/migration/service/session.js";
 import { recordedSourceAddress } from "../../../src/features/migration/service/source_address.js";
 import { migration } from "../../../src/features/migration/service.js";
-import { MigrationPair } from "../../pg/cluster/migration_pair.js";
+import { MigrationPair } from "./harness/migration_pair.js";
 import {
   appliesAsOwner,
   expectNoSecrets,
@@ -17,9 +17,9 @@ import {
   SUBSCRIPTION,
   untilValue,
   withPasswords,
-} from "../../pg/cluster/migration_privileges.js";
-import { rejectClientsUntil } from "../../pg/cluster/rejecting_server.js";
-import { NEEDS_DUMP } from "../../pg/cluster/running_migration.js";
+} from "./harness/migration_privileges.js";
+import { rejectClientsUntil } from "./harness/rejecting_server.js";
+import { NEEDS_DUMP } from "./harness/running_migration.js";
 
 test("sessions inherit only the intended settings from the database and its roles", async () => {
   const pair = await MigrationPair.begin();

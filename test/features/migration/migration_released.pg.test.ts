@@ -4,7 +4,11 @@ import type { Endpoint } from "../../../src/features/migration/schema.js";
 import { migration } from "../../../src/features/migration/service.js";
 import { clusterBinaries } from "../../pg/cluster/binaries.js";
 import { HEAL_MS } from "../../pg/cluster/cluster.js";
-import { MigrationPair } from "../../pg/cluster/migration_pair.js";
+import { extractCommit, needsReleasedCommits } from "../../pg/cluster/released.js";
+import { waitFor } from "../../pg/cluster/waiting.js";
+import { firstSkip } from "../../setup/skip.js";
+import { tempDir } from "../../temp_dir.js";
+import { MigrationPair } from "./harness/migration_pair.js";
 import {
   appliesAsOwner,
   expectNoSecrets,
@@ -15,12 +19,8 @@ import {
   SUBSCRIPTION,
   untilValue,
   withPasswords,
-} from "../../pg/cluster/migration_privileges.js";
-import { extractCommit, needsReleasedCommits } from "../../pg/cluster/released.js";
-import { NEEDS_DUMP } from "../../pg/cluster/running_migration.js";
-import { waitFor } from "../../pg/cluster/waiting.js";
-import { firstSkip } from "../../setup/skip.js";
-import { tempDir } from "../../temp_dir.js";
+} from "./harness/migration_privileges.js";
+import { NEEDS_DUMP } from "./harness/running_migration.js";
 
 /** The first release with `quorate move`. */
 const RELEASE = "ae7a391f";

@@ -2,8 +2,8 @@ import { describe, expect, test } from "vitest";
 import { databasesToMigrate } from "../../../src/features/migration/service/replication/publication.js";
 import { objectsNotCopied } from "../../../src/features/migration/service/schema/postgres_database.js";
 import { migration } from "../../../src/features/migration/service.js";
-import { MigrationPair } from "../../pg/cluster/migration_pair.js";
-import { NEEDS_DUMP } from "../../pg/cluster/running_migration.js";
+import { MigrationPair } from "./harness/migration_pair.js";
+import { NEEDS_DUMP } from "./harness/running_migration.js";
 
 /**
  * When evaluated in a migration session, tries to regain the login's privileges and logs whether it runs as a

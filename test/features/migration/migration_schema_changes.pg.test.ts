@@ -4,15 +4,15 @@ import { migration } from "../../../src/features/migration/service.js";
 import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../../../src/local_cluster/client.js";
 import { HOST } from "../../../src/local_cluster/plan.js";
 import { HEAL_MS } from "../../pg/cluster/cluster.js";
-import { MigrationPair } from "../../pg/cluster/migration_pair.js";
-import { NEEDS_DUMP } from "../../pg/cluster/running_migration.js";
+import { waitFor } from "../../pg/cluster/waiting.js";
+import { MigrationPair } from "./harness/migration_pair.js";
+import { NEEDS_DUMP } from "./harness/running_migration.js";
 import {
   CHANGES_NEEDING_EVENT_TRIGGER,
   INITIAL_SCHEMA,
   SCHEMA_CHANGES,
   type SchemaChange,
-} from "../../pg/cluster/schema_changes.js";
-import { waitFor } from "../../pg/cluster/waiting.js";
+} from "./harness/schema_changes.js";
 
 type SchemaChanges = readonly (readonly [schema: string, SchemaChange])[];
 

@@ -5,9 +5,9 @@ import { migration } from "../../../src/features/migration/service.js";
 import { connect, disconnect } from "../../../src/local_cluster/client.js";
 import { HOST } from "../../../src/local_cluster/plan.js";
 import { HEAL_MS } from "../../pg/cluster/cluster.js";
-import { MigrationPair } from "../../pg/cluster/migration_pair.js";
 import type { StandaloneServer } from "../../pg/cluster/standalone_server.js";
 import { waitFor } from "../../pg/cluster/waiting.js";
+import { MigrationPair } from "./harness/migration_pair.js";
 
 const report = () => undefined;
 

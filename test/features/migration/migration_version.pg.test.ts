@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { MigrationPair } from "../../pg/cluster/migration_pair.js";
-import { NEEDS_SOURCE_DUMP } from "../../pg/cluster/running_migration.js";
+import { MigrationPair } from "./harness/migration_pair.js";
+import { NEEDS_SOURCE_DUMP } from "./harness/running_migration.js";
 
 test("rows and sequences survive a cutover and a rollback, even if only the source's version has pg_dump", {
   ...NEEDS_SOURCE_DUMP,

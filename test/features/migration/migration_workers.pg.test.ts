@@ -5,10 +5,10 @@ import { migration } from "../../../src/features/migration/service.js";
 import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../../../src/local_cluster/client.js";
 import { HOST } from "../../../src/local_cluster/plan.js";
 import { HEAL_MS } from "../../pg/cluster/cluster.js";
-import { MigrationPair } from "../../pg/cluster/migration_pair.js";
-import { NEEDS_DUMP } from "../../pg/cluster/running_migration.js";
 import type { StandaloneServer } from "../../pg/cluster/standalone_server.js";
 import { waitFor } from "../../pg/cluster/waiting.js";
+import { MigrationPair } from "./harness/migration_pair.js";
+import { NEEDS_DUMP } from "./harness/running_migration.js";
 
 /** Partitioned and unlogged tables are not published, and reference tables that are. */
 const SCHEMA = `

@@ -1,11 +1,11 @@
 import type pg from "pg";
 import { describe, expect, test } from "vitest";
 import { STATUS_EXIT } from "../../../src/admin/errors.js";
-import { Bouncer, KILLS_CLIENTS, NEEDS_PGBOUNCER } from "../../pg/cluster/bouncer.js";
 import { HEAL_MS } from "../../pg/cluster/cluster.js";
 import { quorate } from "../../pg/cluster/command.js";
 import { sharedCluster } from "../../pg/cluster/scenarios.js";
 import { waitFor } from "../../pg/cluster/waiting.js";
+import { Bouncer, KILLS_CLIENTS, NEEDS_PGBOUNCER } from "./harness/bouncer.js";
 
 /** Clients that continuously run multi-statement transactions and record their errors. */
 class Writers {

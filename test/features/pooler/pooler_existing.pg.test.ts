@@ -6,9 +6,9 @@ import { Guard } from "../../../src/features/pooler/service/guard.js";
 import { MARKER } from "../../../src/features/pooler/service/hosts_file.js";
 import { listenerOn } from "../../../src/features/pooler/service/listener.js";
 import { HOST } from "../../../src/local_cluster/plan.js";
-import { DRAINS, KILLS_CLIENTS, NEEDS_PGBOUNCER } from "../../pg/cluster/bouncer.js";
 import { HEAL_MS } from "../../pg/cluster/cluster.js";
-import { poolerSetup } from "../../pg/cluster/pooler_setup.js";
+import { DRAINS, KILLS_CLIENTS, NEEDS_PGBOUNCER } from "./harness/bouncer.js";
+import { poolerSetup } from "./harness/pooler_setup.js";
 
 const eventually = <T>(read: () => T) => expect.poll(read, { timeout: HEAL_MS });
 const pinned = (name: string) => ({

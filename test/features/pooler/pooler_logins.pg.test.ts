@@ -10,12 +10,12 @@ import { connect, LONG_CONNECT_TIMEOUT_MS } from "../../../src/local_cluster/cli
 import { freePorts } from "../../../src/local_cluster/free_ports.js";
 import { hostsFile, killChild, prepareBouncer, runBouncer } from "../../../src/local_cluster/pgbouncer.js";
 import { HOST } from "../../../src/local_cluster/plan.js";
-import { PGBOUNCER } from "../../pg/cluster/bouncer.js";
 import { HEAL_MS } from "../../pg/cluster/cluster.js";
 import { StandaloneServer } from "../../pg/cluster/standalone_server.js";
 import { waitFor } from "../../pg/cluster/waiting.js";
 import { testUser } from "../../pg/harness/instance.js";
 import { tempDir } from "../../temp_dir.js";
+import { PGBOUNCER } from "./harness/bouncer.js";
 
 const LOGIN_MS = 200;
 

@@ -5,8 +5,8 @@ import { describe, expect, test } from "vitest";
 import { drainPgBouncer } from "../../../src/features/pooler/service/drain.js";
 import { runPooler } from "../../../src/local_cluster/pgbouncer.js";
 import { HOST } from "../../../src/local_cluster/plan.js";
-import { NEEDS_PGBOUNCER } from "../../pg/cluster/bouncer.js";
-import { poolerPod } from "../../pg/cluster/pooler_pod.js";
+import { NEEDS_PGBOUNCER } from "./harness/bouncer.js";
+import { poolerPod } from "./harness/pooler_pod.js";
 
 type Pod = Awaited<ReturnType<typeof poolerPod>>;
 

@@ -5,12 +5,12 @@ import { probeServer } from "../../../src/features/pooler/service/server_probe.j
 import { readServerTls } from "../../../src/features/pooler/service/server_tls.js";
 import { freePorts } from "../../../src/local_cluster/free_ports.js";
 import { HOST } from "../../../src/local_cluster/plan.js";
-import { NEEDS_PGBOUNCER } from "../../pg/cluster/bouncer.js";
 import { HEAL_MS } from "../../pg/cluster/cluster.js";
-import { newCertificate, project } from "../../pg/cluster/pooler_pod.js";
-import { poolerSetup } from "../../pg/cluster/pooler_setup.js";
 import { StandaloneServer } from "../../pg/cluster/standalone_server.js";
 import { tempDir } from "../../temp_dir.js";
+import { NEEDS_PGBOUNCER } from "./harness/bouncer.js";
+import { newCertificate, project } from "./harness/pooler_pod.js";
+import { poolerSetup } from "./harness/pooler_setup.js";
 
 test("the probe verifies what PgBouncer's sslmode verifies, and adds nothing to the server log", async () => {
   const root = await tempDir();

@@ -8,9 +8,9 @@ import { HOST } from "../../../src/local_cluster/plan.js";
 import { errorCode } from "../../cli/cli_run.js";
 import { HEAL_MS, TestCluster } from "../../pg/cluster/cluster.js";
 import { quorate } from "../../pg/cluster/command.js";
-import { changeMembership } from "../../pg/cluster/membership_request.js";
 import { dedicatedCluster } from "../../pg/cluster/scenarios.js";
 import { waitFor } from "../../pg/cluster/waiting.js";
+import { changeMembership } from "../membership/harness/membership_request.js";
 
 const ROWS = 50;
 

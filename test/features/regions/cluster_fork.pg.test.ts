@@ -6,11 +6,16 @@ import type { LocalStatus } from "../../../src/local_cluster/cluster_status.js";
 import { checkRewindable } from "../../../src/postgres/clone/rewind_check.js";
 import { readHistory } from "../../../src/postgres/data_directory/history_file.js";
 import { isRemovedInRepository } from "../../../src/repository/forks.js";
-import { addRepository, needsRepository, setSection, type TestRepository } from "../../pg/cluster/backup_repository.js";
 import { HEAL_MS, type TestCluster } from "../../pg/cluster/cluster.js";
 import { quorate } from "../../pg/cluster/command.js";
-import { RegionCluster } from "../../pg/cluster/regions.js";
 import { waitFor } from "../../pg/cluster/waiting.js";
+import {
+  addRepository,
+  needsRepository,
+  setSection,
+  type TestRepository,
+} from "../backup/harness/backup_repository.js";
+import { RegionCluster } from "./harness/regions.js";
 
 /** Without the label `region`, a restarted site elects by itself and a forced promotion skips no term. */
 function startSites(context: TestContext, east: number, prepare?: (cluster: TestCluster) => Promise<void>) {

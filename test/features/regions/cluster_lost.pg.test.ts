@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { loadConfig } from "../../../src/config/load.js";
 import { findMissingAfter } from "../../../src/features/regions/command/lost/missing_after.js";
 import { lostShape } from "../../../src/features/regions/schema/lost.js";
-import { RegionCluster } from "../../pg/cluster/regions.js";
+import { RegionCluster } from "./harness/regions.js";
 
 test("a returned witness lists the commits of which it has the only copy", async (context) => {
   const regions = await RegionCluster.start(context, "C");

@@ -6,9 +6,9 @@ import { rejoinShape } from "../../../src/features/regions/schema/rejoin.js";
 import { errorCode } from "../../cli/cli_run.js";
 import { HEAL_MS } from "../../pg/cluster/cluster.js";
 import { quorate } from "../../pg/cluster/command.js";
-import { RegionCluster } from "../../pg/cluster/regions.js";
 import { dedicatedCluster } from "../../pg/cluster/scenarios.js";
 import { waitFor } from "../../pg/cluster/waiting.js";
+import { RegionCluster } from "./harness/regions.js";
 
 /** A stalled host must neither move the leader nor end a node's wait for the first clone in its region. */
 const plan = { detect: "5s" };

@@ -9,9 +9,9 @@ import { lostShape } from "../../../src/features/regions/schema/lost.js";
 import { rejoinShape } from "../../../src/features/regions/schema/rejoin.js";
 import { errorCode } from "../../cli/cli_run.js";
 import { HEAL_MS } from "../../pg/cluster/cluster.js";
-import { RegionCluster } from "../../pg/cluster/regions.js";
-import { untilOneStream } from "../../pg/cluster/relays.js";
 import { waitFor } from "../../pg/cluster/waiting.js";
+import { RegionCluster } from "./harness/regions.js";
+import { untilOneStream } from "./harness/relays.js";
 
 /** The rows that were acknowledged while the west was down, and the Unix times before and after them. */
 interface Missing {

@@ -1,9 +1,9 @@
 import { expect, type TestContext, test } from "vitest";
 import { HEAL_MS } from "../../pg/cluster/cluster.js";
-import type { Topology } from "../../pg/cluster/region_examples.js";
-import { type Region, RegionCluster } from "../../pg/cluster/regions.js";
-import { untilOneStream } from "../../pg/cluster/relays.js";
 import { waitFor } from "../../pg/cluster/waiting.js";
+import type { Topology } from "./harness/region_examples.js";
+import { type Region, RegionCluster } from "./harness/regions.js";
+import { untilOneStream } from "./harness/relays.js";
 
 /** Verifies the manual's comparison of the files in deploy/examples/regions. */
 

@@ -4,9 +4,9 @@ import type { StatusJson } from "../../../src/api/schemas.js";
 import { HOST } from "../../../src/local_cluster/plan.js";
 import { ADMIN_CALLS, sendAdminRequest } from "../../../src/transport/admin_request_client.js";
 import { HEAL_MS } from "../../pg/cluster/cluster.js";
-import { RegionCluster } from "../../pg/cluster/regions.js";
 import { loadOn } from "../../pg/cluster/scenarios.js";
 import { waitForValue } from "../../pg/cluster/waiting.js";
+import { RegionCluster } from "./harness/regions.js";
 
 /** Five nodes share the host, and an unplanned election would move the leader. */
 const plan = { detect: "5s" };

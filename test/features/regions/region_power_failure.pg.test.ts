@@ -11,9 +11,9 @@ import { HEAL_MS } from "../../pg/cluster/cluster.js";
 import { quorate } from "../../pg/cluster/command.js";
 import { powerCutUnsupportedReason } from "../../pg/cluster/loop_disk.js";
 import { onLoopDisks } from "../../pg/cluster/power.js";
-import { RegionCluster } from "../../pg/cluster/regions.js";
 import { waitFor } from "../../pg/cluster/waiting.js";
 import { firstSkip, skipUnless } from "../../setup/skip.js";
+import { RegionCluster } from "./harness/regions.js";
 
 const PGBENCH = join((await clusterBinaries()).binDir, "pgbench");
 const NO_POWER_CUTS = await powerCutUnsupportedReason();

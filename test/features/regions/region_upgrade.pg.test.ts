@@ -2,9 +2,9 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { configText } from "../../../src/local_cluster/plan.js";
-import { RegionCluster } from "../../pg/cluster/regions.js";
-import { untilOneStream } from "../../pg/cluster/relays.js";
 import { needsReleasedSidecars, releasedEntryPoints } from "../../pg/cluster/released.js";
+import { RegionCluster } from "./harness/regions.js";
+import { untilOneStream } from "./harness/relays.js";
 
 const NEEDS_RELEASED = await needsReleasedSidecars();
 const releasedBinary = releasedEntryPoints(NEEDS_RELEASED, ["ae7a391f"]);

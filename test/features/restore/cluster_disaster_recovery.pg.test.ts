@@ -9,8 +9,8 @@ import { backUp, recommendedCommand } from "../../pg/cluster/backup_restore.js";
 import { HEAL_MS, TestCluster } from "../../pg/cluster/cluster.js";
 import { quorate } from "../../pg/cluster/command.js";
 import { dedicatedCluster } from "../../pg/cluster/scenarios.js";
-import { adoptUnmanaged, startUnmanaged, unmanagedDataDir } from "../../pg/cluster/unmanaged.js";
 import { waitFor, waitForValue } from "../../pg/cluster/waiting.js";
+import { adoptUnmanaged, startUnmanaged, unmanagedDataDir } from "../adoption/harness/unmanaged.js";
 
 async function makeArchive(cluster: TestCluster, name: string): Promise<string> {
   const archive = join(cluster.home.dir, name);

@@ -11,10 +11,13 @@ import { Writer } from "../../../src/local_cluster/writer.js";
 import { PRIVATE_CLUSTER_NAME } from "../../../src/postgres/private_server/options.js";
 import type { Repository } from "../../../src/repository/repository.js";
 import { errorCode } from "../../cli/cli_run.js";
-import { needsRepository } from "../../pg/cluster/backup_repository.js";
 import { HEAL_MS, type TestCluster } from "../../pg/cluster/cluster.js";
 import { PrivateDisks } from "../../pg/cluster/private_disks.js";
 import { canCreateMountNamespace } from "../../pg/cluster/private_dns.js";
+import { enableTls } from "../../pg/cluster/tls.js";
+import { waitFor } from "../../pg/cluster/waiting.js";
+import { firstSkip, skipUnless } from "../../setup/skip.js";
+import { needsRepository } from "../backup/harness/backup_repository.js";
 import {
   type BackedUpCluster,
   dataNodeIds,
@@ -27,10 +30,7 @@ import {
   replaceData,
   runJson,
   sharedBackedUpCluster,
-} from "../../pg/cluster/restore_commit.js";
-import { enableTls } from "../../pg/cluster/tls.js";
-import { waitFor } from "../../pg/cluster/waiting.js";
-import { firstSkip, skipUnless } from "../../setup/skip.js";
+} from "./harness/restore_commit.js";
 
 const LONG = { timeout: 5 * HEAL_MS };
 const TIMELINE = "('x' || left(pg_walfile_name(pg_current_wal_lsn()), 8))::bit(32)::int";

@@ -3,10 +3,12 @@ import { existsSync, watch } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { sendSignal } from "../../../src/local_cluster/proc_files.js";
-import { needsRepository } from "../../pg/cluster/backup_repository.js";
 import { HEAL_MS, type TestCluster } from "../../pg/cluster/cluster.js";
 import { powerCutUnsupportedReason } from "../../pg/cluster/loop_disk.js";
 import { type CutPower, onLoopDisks } from "../../pg/cluster/power.js";
+import { within } from "../../pg/cluster/waiting.js";
+import { firstSkip, skipUnless } from "../../setup/skip.js";
+import { needsRepository } from "../backup/harness/backup_repository.js";
 import {
   directoriesOf,
   expectEverywhere,
@@ -15,9 +17,7 @@ import {
   removeAllPrevious,
   replaceData,
   sharedBackedUpCluster,
-} from "../../pg/cluster/restore_commit.js";
-import { within } from "../../pg/cluster/waiting.js";
-import { firstSkip, skipUnless } from "../../setup/skip.js";
+} from "./harness/restore_commit.js";
 
 interface Restore {
   readonly cluster: TestCluster;

@@ -8,13 +8,13 @@ import { EXIT } from "../../../src/admin/errors.js";
 import type { StatusJson } from "../../../src/api/schemas.js";
 import { backupConfigurationShape, backupJobShape } from "../../../src/features/backup/schema.js";
 import { withLastAsWitness } from "../../../src/local_cluster/plan.js";
-import { addRepository, archiveAll, needsRepository, setSection } from "../../pg/cluster/backup_repository.js";
 import { HEAL_MS, TestCluster } from "../../pg/cluster/cluster.js";
 import { quorate } from "../../pg/cluster/command.js";
-import { expectChange } from "../../pg/cluster/config_command.js";
 import { dedicatedCluster } from "../../pg/cluster/scenarios.js";
 import { enableTls } from "../../pg/cluster/tls.js";
 import { waitFor } from "../../pg/cluster/waiting.js";
+import { addRepository, archiveAll, needsRepository, setSection } from "../backup/harness/backup_repository.js";
+import { expectChange } from "../settings/harness/config_command.js";
 
 const RESTORE = ["restore", "--to", "latest", "--commit", "--yes"];
 const DATA_NODES = ["n1", "n2"];

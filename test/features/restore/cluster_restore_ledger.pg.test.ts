@@ -4,11 +4,11 @@
  */
 import { chmod } from "node:fs/promises";
 import { describe, expect, test } from "vitest";
-import { backupJob, backupList, loseSegment } from "../../pg/cluster/backup_commands.js";
-import { needsRepository } from "../../pg/cluster/backup_repository.js";
-import { type BackedUpCluster, sharedBackedUpCluster } from "../../pg/cluster/restore_commit.js";
-import { queryCopy, restore } from "../../pg/cluster/restored_copy.js";
 import { Rng } from "../../sim/world/prng.js";
+import { backupJob, backupList, loseSegment } from "../backup/harness/backup_commands.js";
+import { needsRepository } from "../backup/harness/backup_repository.js";
+import { type BackedUpCluster, sharedBackedUpCluster } from "./harness/restore_commit.js";
+import { queryCopy, restore } from "./harness/restored_copy.js";
 
 const SEED = Number(process.env.QUORATE_NEMESIS_SEED ?? 1);
 const ROUNDS = Number(process.env.QUORATE_TEST_ROUNDS ?? 5);

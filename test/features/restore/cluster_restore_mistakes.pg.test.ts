@@ -2,11 +2,11 @@
 import { describe, expect, onTestFinished, test } from "vitest";
 import { withLastAsWitness } from "../../../src/local_cluster/plan.js";
 import { sendSignal } from "../../../src/local_cluster/proc_files.js";
-import { needsRepository } from "../../pg/cluster/backup_repository.js";
 import { HEAL_MS } from "../../pg/cluster/cluster.js";
-import { expectEverywhere, expectReplaced, runJson, sharedBackedUpCluster } from "../../pg/cluster/restore_commit.js";
-import { queryCopy, restore, restoreTo } from "../../pg/cluster/restored_copy.js";
 import { waitFor, waitForValue } from "../../pg/cluster/waiting.js";
+import { needsRepository } from "../backup/harness/backup_repository.js";
+import { expectEverywhere, expectReplaced, runJson, sharedBackedUpCluster } from "./harness/restore_commit.js";
+import { queryCopy, restore, restoreTo } from "./harness/restored_copy.js";
 
 /** The arguments that a message recommends. */
 const suggestedIn = (message = "") => /--to-lsn \S+ --before/.exec(message)?.[0].split(" ") ?? [];

@@ -6,20 +6,13 @@ import { withLastAsWitness } from "../../../src/local_cluster/plan.js";
 import { chooseOsUser, chownToUser } from "../../../src/platform/os_user.js";
 import { listByDataDir } from "../../../src/platform/proc_table.js";
 import { errorCode } from "../../cli/cli_run.js";
-import { addRepository, needsRepository } from "../../pg/cluster/backup_repository.js";
 import { HEAL_MS, TestCluster } from "../../pg/cluster/cluster.js";
 import { quorate } from "../../pg/cluster/command.js";
-import { expectEverywhere, expectReplaced } from "../../pg/cluster/restore_commit.js";
-import {
-  copyFiles,
-  psqlRestored,
-  queryCopy,
-  restore,
-  restoreCommand,
-  restoreTo,
-} from "../../pg/cluster/restored_copy.js";
 import { dedicatedCluster } from "../../pg/cluster/scenarios.js";
 import { waitFor } from "../../pg/cluster/waiting.js";
+import { addRepository, needsRepository } from "../backup/harness/backup_repository.js";
+import { expectEverywhere, expectReplaced } from "./harness/restore_commit.js";
+import { copyFiles, psqlRestored, queryCopy, restore, restoreCommand, restoreTo } from "./harness/restored_copy.js";
 
 const ROWS = "select string_agg(n::text, ',' order by n) from orders";
 

@@ -3,6 +3,10 @@ import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../../../src/local
 import { HOST } from "../../../src/local_cluster/plan.js";
 import { HEAL_MS } from "../../pg/cluster/cluster.js";
 import { quorate } from "../../pg/cluster/command.js";
+import { needsReleasedSidecars, releasedEntryPoints } from "../../pg/cluster/released.js";
+import { dedicatedCluster, loadOn, sharedCluster } from "../../pg/cluster/scenarios.js";
+import { enableTls } from "../../pg/cluster/tls.js";
+import { waitFor } from "../../pg/cluster/waiting.js";
 import {
   changeSettings,
   expectChange,
@@ -11,11 +15,7 @@ import {
   shownSettings,
   untilAllApplied,
   valuesOf,
-} from "../../pg/cluster/config_command.js";
-import { needsReleasedSidecars, releasedEntryPoints } from "../../pg/cluster/released.js";
-import { dedicatedCluster, loadOn, sharedCluster } from "../../pg/cluster/scenarios.js";
-import { enableTls } from "../../pg/cluster/tls.js";
-import { waitFor } from "../../pg/cluster/waiting.js";
+} from "./harness/config_command.js";
 
 const everywhere = (value: string) => [value, value, value];
 

@@ -5,6 +5,8 @@ import { join } from "node:path";
 import { afterAll, expect, test, vi } from "vitest";
 import { type ProcEntry, sendSignal } from "../../../src/local_cluster/proc_files.js";
 import { HEAL_MS, type TestCluster } from "../../pg/cluster/cluster.js";
+import { sharedCluster } from "../../pg/cluster/scenarios.js";
+import { waitFor, within } from "../../pg/cluster/waiting.js";
 import {
   changeSettings,
   expectChange,
@@ -13,9 +15,7 @@ import {
   shownSettings,
   untilAllApplied,
   valuesOf,
-} from "../../pg/cluster/config_command.js";
-import { sharedCluster } from "../../pg/cluster/scenarios.js";
-import { waitFor, within } from "../../pg/cluster/waiting.js";
+} from "./harness/config_command.js";
 
 // A validation creates a temporary directory. With a parent of its own, this cluster's validations can be observed.
 const TEMPORARY = mkdtempSync(join(tmpdir(), "q-"));

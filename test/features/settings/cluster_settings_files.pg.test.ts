@@ -2,9 +2,9 @@
 import { readFile, rename, writeFile } from "node:fs/promises";
 import { expect, test } from "vitest";
 import { quorate } from "../../pg/cluster/command.js";
-import { expectChange, valuesOf } from "../../pg/cluster/config_command.js";
 import { MountedFiles } from "../../pg/cluster/mounted_files.js";
 import { loadOn } from "../../pg/cluster/scenarios.js";
+import { expectChange, valuesOf } from "./harness/config_command.js";
 
 test("drift and ignored edits are warnings, and a pending version survives a restart of the sidecar", async (context) => {
   const files = await MountedFiles.bootstrap(context);

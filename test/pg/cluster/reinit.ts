@@ -1,6 +1,6 @@
 import { reinitShape } from "../../../src/api/operation_schemas.js";
+import { runJson } from "../../features/restore/harness/restore_commit.js";
 import { HEAL_MS, type TestCluster } from "./cluster.js";
-import { runJson } from "./restore_commit.js";
 import { waitFor } from "./waiting.js";
 
 /** Repeats `quorate reinit` while it refuses because the other nodes are still settling. */

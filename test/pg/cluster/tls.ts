@@ -3,9 +3,9 @@ import { join } from "node:path";
 import { expect } from "vitest";
 import { parseDocument } from "yaml";
 import { readMaterial } from "../../../src/tls/material.js";
+import { tlsFilesIn } from "../../features/regions/harness/region_examples.js";
 import type { TestCluster } from "./cluster.js";
 import { quorate } from "./command.js";
-import { tlsFilesIn } from "./region_examples.js";
 
 /** Configures each node with the certificate directory that `tls init` creates for it on this machine. */
 export async function configureTls(cluster: TestCluster): Promise<void> {

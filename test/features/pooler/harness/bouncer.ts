@@ -2,8 +2,8 @@ import { type ChildProcess, execFileSync } from "node:child_process";
 import { join } from "node:path";
 import pg from "pg";
 import { onTestFinished } from "vitest";
-import { isPostgresReachable } from "../../../src/features/pooler/service/server_probe.js";
-import { freePorts } from "../../../src/local_cluster/free_ports.js";
+import { isPostgresReachable } from "../../../../src/features/pooler/service/server_probe.js";
+import { freePorts } from "../../../../src/local_cluster/free_ports.js";
 import {
   type BouncerOptions,
   findBinary,
@@ -11,12 +11,12 @@ import {
   prepareBouncer,
   runBouncer,
   runPooler,
-} from "../../../src/local_cluster/pgbouncer.js";
-import { HOST } from "../../../src/local_cluster/plan.js";
-import { chooseOsUser } from "../../../src/platform/os_user.js";
-import { skipUnless } from "../../setup/skip.js";
-import type { TestCluster } from "./cluster.js";
-import { waitFor } from "./waiting.js";
+} from "../../../../src/local_cluster/pgbouncer.js";
+import { HOST } from "../../../../src/local_cluster/plan.js";
+import { chooseOsUser } from "../../../../src/platform/os_user.js";
+import type { TestCluster } from "../../../pg/cluster/cluster.js";
+import { waitFor } from "../../../pg/cluster/waiting.js";
+import { skipUnless } from "../../../setup/skip.js";
 
 /** Null if PgBouncer is not installed. */
 export const PGBOUNCER = findBinary("pgbouncer");

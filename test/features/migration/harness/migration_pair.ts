@@ -4,14 +4,19 @@ import { execFile, execFileSync } from "node:child_process";
 import { chmod } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import type { CheckRequest, CutoverRequest, Endpoint, StartRequest } from "../../../src/features/migration/schema.js";
-import { SOURCE, TARGET } from "../../../src/features/migration/schema.js";
-import { migration } from "../../../src/features/migration/service.js";
-import { tempDir } from "../../temp_dir.js";
-import { clusterBinaries } from "./binaries.js";
-import { HEAL_MS } from "./cluster.js";
-import { StandaloneServer } from "./standalone_server.js";
-import { waitFor } from "./waiting.js";
+import type {
+  CheckRequest,
+  CutoverRequest,
+  Endpoint,
+  StartRequest,
+} from "../../../../src/features/migration/schema.js";
+import { SOURCE, TARGET } from "../../../../src/features/migration/schema.js";
+import { migration } from "../../../../src/features/migration/service.js";
+import { clusterBinaries } from "../../../pg/cluster/binaries.js";
+import { HEAL_MS } from "../../../pg/cluster/cluster.js";
+import { StandaloneServer } from "../../../pg/cluster/standalone_server.js";
+import { waitFor } from "../../../pg/cluster/waiting.js";
+import { tempDir } from "../../../temp_dir.js";
 
 /** Makes a failed worker restart immediately instead of after 5 s. */
 const CONF = ["fsync = off", "wal_retrieve_retry_interval = 100ms", "max_prepared_transactions = 2"];

@@ -2,11 +2,11 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { onTestFinished } from "vitest";
-import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../../../src/local_cluster/client.js";
-import { HOST } from "../../../src/local_cluster/plan.js";
-import { quorateCommand } from "../../../src/local_cluster/sidecars.js";
-import { HEAL_MS, type TestCluster } from "./cluster.js";
-import { waitFor } from "./waiting.js";
+import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../../../../src/local_cluster/client.js";
+import { HOST } from "../../../../src/local_cluster/plan.js";
+import { quorateCommand } from "../../../../src/local_cluster/sidecars.js";
+import { HEAL_MS, type TestCluster } from "../../../pg/cluster/cluster.js";
+import { waitFor } from "../../../pg/cluster/waiting.js";
 
 /**
  * The next table that the command writes on the target: after it blocks writes on the source, and after the decision.

@@ -3,12 +3,12 @@ import { join } from "node:path";
 import type { TestContext } from "vitest";
 import { expect, vi } from "vitest";
 import { parseDocument } from "yaml";
-import type { LocalStatus } from "../../../src/local_cluster/cluster_status.js";
-import { type ClusterPlan, configText, HOST } from "../../../src/local_cluster/plan.js";
-import { SIDECAR_CALLS, sendAdminRequest } from "../../../src/transport/admin_request_client.js";
-import { type CustomizeNodes, HEAL_MS, TestCluster } from "./cluster.js";
-import { dedicatedCluster } from "./scenarios.js";
-import { waitFor } from "./waiting.js";
+import type { LocalStatus } from "../../../../src/local_cluster/cluster_status.js";
+import { type ClusterPlan, configText, HOST } from "../../../../src/local_cluster/plan.js";
+import { SIDECAR_CALLS, sendAdminRequest } from "../../../../src/transport/admin_request_client.js";
+import { type CustomizeNodes, HEAL_MS, TestCluster } from "../../../pg/cluster/cluster.js";
+import { dedicatedCluster } from "../../../pg/cluster/scenarios.js";
+import { waitFor } from "../../../pg/cluster/waiting.js";
 
 /** "125" stands for n1, n2 and n5. */
 export const ids = (digits: string) => [...digits].map((digit) => `n${digit}`);

@@ -2,10 +2,10 @@
 import { readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { expect } from "vitest";
-import { backupJobShape, backupListShape } from "../../../src/features/backup/schema.js";
-import { HEAL_MS, type TestCluster } from "./cluster.js";
-import { type BackedUpCluster, runJson } from "./restore_commit.js";
-import { waitForValue } from "./waiting.js";
+import { backupJobShape, backupListShape } from "../../../../src/features/backup/schema.js";
+import { HEAL_MS, type TestCluster } from "../../../pg/cluster/cluster.js";
+import { waitForValue } from "../../../pg/cluster/waiting.js";
+import { type BackedUpCluster, runJson } from "../../restore/harness/restore_commit.js";
 
 export async function backupJob(cluster: TestCluster, ...args: string[]) {
   const { code, stdout, stderr } = await runJson(cluster, "backup", ...args);

@@ -1,12 +1,16 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect } from "vitest";
-import type { StatusJson } from "../../../src/api/schemas.js";
-import type { SettingsDocument } from "../../../src/core/messages/cluster_settings.js";
-import { settingsChangeShape, settingsHistoryShape, settingsShowShape } from "../../../src/features/settings/schema.js";
-import { HEAL_MS, type TestCluster } from "./cluster.js";
-import { quorate } from "./command.js";
-import { waitFor } from "./waiting.js";
+import type { StatusJson } from "../../../../src/api/schemas.js";
+import type { SettingsDocument } from "../../../../src/core/messages/cluster_settings.js";
+import {
+  settingsChangeShape,
+  settingsHistoryShape,
+  settingsShowShape,
+} from "../../../../src/features/settings/schema.js";
+import { HEAL_MS, type TestCluster } from "../../../pg/cluster/cluster.js";
+import { quorate } from "../../../pg/cluster/command.js";
+import { waitFor } from "../../../pg/cluster/waiting.js";
 
 const config = (cluster: TestCluster, args: readonly string[]) =>
   quorate(["config", ...args, "-c", cluster.home.config, "--json"], 2 * HEAL_MS);

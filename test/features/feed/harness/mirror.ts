@@ -1,9 +1,9 @@
 import { setTimeout as delay } from "node:timers/promises";
-import type { Change, Feed, FeedOptions, Row, Transaction } from "../../../src/features/feed/api.js";
-import { feed } from "../../../src/features/feed/index.js";
-import { HOST } from "../../../src/local_cluster/plan.js";
-import type { TestCluster } from "./cluster.js";
-import { waitFor } from "./waiting.js";
+import type { Change, Feed, FeedOptions, Row, Transaction } from "../../../../src/features/feed/api.js";
+import { feed } from "../../../../src/features/feed/index.js";
+import { HOST } from "../../../../src/local_cluster/plan.js";
+import type { TestCluster } from "../../../pg/cluster/cluster.js";
+import { waitFor } from "../../../pg/cluster/waiting.js";
 
 /** A CDC consumer that maintains a copy of one table and records everything that it receives. */
 export class Mirror {

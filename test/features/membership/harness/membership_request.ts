@@ -1,6 +1,6 @@
-import { membershipShape } from "../../../src/features/membership/schema.js";
-import type { TestCluster } from "./cluster.js";
-import { quorate } from "./command.js";
+import { membershipShape } from "../../../../src/features/membership/schema.js";
+import type { TestCluster } from "../../../pg/cluster/cluster.js";
+import { quorate } from "../../../pg/cluster/command.js";
 
 /** Runs `quorate join` or `quorate remove` for this node, as an operator would. */
 export async function changeMembership(cluster: TestCluster, verb: "join" | "remove", id: string, configNode = id) {

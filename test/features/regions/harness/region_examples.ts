@@ -1,7 +1,7 @@
 import { readFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { parse } from "yaml";
-import type { ClusterPlan, NodePlan } from "../../../src/local_cluster/plan.js";
+import type { ClusterPlan, NodePlan } from "../../../../src/local_cluster/plan.js";
 
 /** A: asynchronous standby region. B: two eligible regions. C: a witness at a third site. */
 export type Topology = "A" | "B" | "C";
@@ -32,7 +32,7 @@ export function tlsFilesIn(dir: string) {
 
 /** Reads a file of deploy/examples/regions. Only the addresses and the certificate paths are replaced. */
 export async function readExample(topology: Topology) {
-  const file = new URL(`../../../deploy/examples/regions/${EXAMPLE_FILES[topology]}`, import.meta.url);
+  const file = new URL(`../../../../deploy/examples/regions/${EXAMPLE_FILES[topology]}`, import.meta.url);
   const { cluster, nodes, policy, tls: _paths, ...sections } = parse(await readFile(file, "utf8")) as ExampleFile;
   const layout = Object.entries(nodes).map(([id, { host: _address, ...keys }]): NodeLayout => {
     const node = { id, region: keys.labels.region, keys: { ...keys, tls: tlsFilesIn(`quorate-tls/nodes/${id}`) } };

@@ -1,6 +1,6 @@
-import { HEAL_MS } from "./cluster.js";
+import { HEAL_MS } from "../../../pg/cluster/cluster.js";
+import { waitForValue } from "../../../pg/cluster/waiting.js";
 import type { RegionCluster } from "./regions.js";
-import { waitForValue } from "./waiting.js";
 
 /** The nodes that stream from this server through a slot. */
 async function downstreamOf({ cluster }: RegionCluster, id: string): Promise<readonly string[]> {

@@ -8,19 +8,25 @@ import { chmod, mkdir, rename, rm, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import pg from "pg";
 import { onTestFinished } from "vitest";
-import { Console } from "../../../src/features/pooler/service/console.js";
-import { isPostgresReachable } from "../../../src/features/pooler/service/server_probe.js";
-import { freePorts } from "../../../src/local_cluster/free_ports.js";
-import { hostsFile, killChild, prepareBouncer, runBouncer, runPooler } from "../../../src/local_cluster/pgbouncer.js";
-import { HOST } from "../../../src/local_cluster/plan.js";
-import { chownToUser } from "../../../src/platform/os_user.js";
-import { issue, newAuthority } from "../../../src/tls/authority.js";
-import { fakeSidecar } from "../../features/pooler/service/fake_sidecar.js";
-import { tempDir } from "../../temp_dir.js";
-import { testUser } from "../harness/instance.js";
+import { Console } from "../../../../src/features/pooler/service/console.js";
+import { isPostgresReachable } from "../../../../src/features/pooler/service/server_probe.js";
+import { freePorts } from "../../../../src/local_cluster/free_ports.js";
+import {
+  hostsFile,
+  killChild,
+  prepareBouncer,
+  runBouncer,
+  runPooler,
+} from "../../../../src/local_cluster/pgbouncer.js";
+import { HOST } from "../../../../src/local_cluster/plan.js";
+import { chownToUser } from "../../../../src/platform/os_user.js";
+import { issue, newAuthority } from "../../../../src/tls/authority.js";
+import { StandaloneServer } from "../../../pg/cluster/standalone_server.js";
+import { waitFor } from "../../../pg/cluster/waiting.js";
+import { testUser } from "../../../pg/harness/instance.js";
+import { tempDir } from "../../../temp_dir.js";
+import { fakeSidecar } from "../service/fake_sidecar.js";
 import { PGBOUNCER } from "./bouncer.js";
-import { StandaloneServer } from "./standalone_server.js";
-import { waitFor } from "./waiting.js";
 
 const WAIT_MS = 120_000;
 

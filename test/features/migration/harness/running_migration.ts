@@ -6,16 +6,16 @@ import { setTimeout as delay } from "node:timers/promises";
 import { promisify } from "node:util";
 import type pg from "pg";
 import { expect, onTestFinished } from "vitest";
-import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../../../src/local_cluster/client.js";
-import { HOST } from "../../../src/local_cluster/plan.js";
-import { MAJOR_MIN } from "../../../src/postgres/versions.js";
-import { skipUnless } from "../../setup/skip.js";
-import { clusterBinaries } from "./binaries.js";
-import { HEAL_MS, type TestCluster } from "./cluster.js";
-import { type CommandResult, quorate } from "./command.js";
-import { NetworkLink } from "./network.js";
-import { StandaloneServer } from "./standalone_server.js";
-import { waitFor } from "./waiting.js";
+import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../../../../src/local_cluster/client.js";
+import { HOST } from "../../../../src/local_cluster/plan.js";
+import { MAJOR_MIN } from "../../../../src/postgres/versions.js";
+import { clusterBinaries } from "../../../pg/cluster/binaries.js";
+import { HEAL_MS, type TestCluster } from "../../../pg/cluster/cluster.js";
+import { type CommandResult, quorate } from "../../../pg/cluster/command.js";
+import { NetworkLink } from "../../../pg/cluster/network.js";
+import { StandaloneServer } from "../../../pg/cluster/standalone_server.js";
+import { waitFor } from "../../../pg/cluster/waiting.js";
+import { skipUnless } from "../../../setup/skip.js";
 
 /** The npm package contains only the server binaries. */
 const HAS_DUMP = existsSync(join((await clusterBinaries()).binDir, "pg_dump"));
@@ -26,7 +26,7 @@ export const NEEDS_SOURCE_DUMP = skipUnless(
 );
 const RETRY_MS = 25;
 const PAUSE_MS = 10;
-const PAGE = new URL("../../../docs/operations/major-upgrade.md", import.meta.url);
+const PAGE = new URL("../../../../docs/operations/major-upgrade.md", import.meta.url);
 
 /** The arguments of each `quorate move` command in one section of the manual page, by default the first. */
 export function documentedCommands(heading = ""): readonly (readonly string[])[] {

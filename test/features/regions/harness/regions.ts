@@ -1,15 +1,15 @@
 import { expect, onTestFinished, type TestContext } from "vitest";
-import type { Policy } from "../../../src/core/ruleset/policy.js";
-import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../../../src/local_cluster/client.js";
-import { fetchClusterStatus, type LocalStatus } from "../../../src/local_cluster/cluster_status.js";
-import { type ClusterPlan, dataNodes, HOST, type NodePlan } from "../../../src/local_cluster/plan.js";
-import { HEAL_MS, TestCluster } from "./cluster.js";
-import type { CommandResult } from "./command.js";
-import { TestNetwork } from "./network.js";
+import type { Policy } from "../../../../src/core/ruleset/policy.js";
+import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../../../../src/local_cluster/client.js";
+import { fetchClusterStatus, type LocalStatus } from "../../../../src/local_cluster/cluster_status.js";
+import { type ClusterPlan, dataNodes, HOST, type NodePlan } from "../../../../src/local_cluster/plan.js";
+import { HEAL_MS, TestCluster } from "../../../pg/cluster/cluster.js";
+import type { CommandResult } from "../../../pg/cluster/command.js";
+import { TestNetwork } from "../../../pg/cluster/network.js";
+import { dedicatedCluster } from "../../../pg/cluster/scenarios.js";
+import { createCertificates } from "../../../pg/cluster/tls.js";
+import { waitFor, waitForValue } from "../../../pg/cluster/waiting.js";
 import { type NodeLayout, readExample, type Topology, withLayout } from "./region_examples.js";
-import { dedicatedCluster } from "./scenarios.js";
-import { createCertificates } from "./tls.js";
-import { waitFor, waitForValue } from "./waiting.js";
 
 /** The nodes are a1, a2, ... in the east, b1, b2, ... in the west, and the witness w1 at the third site. */
 export type Region = "east" | "west" | "third";

@@ -1,11 +1,11 @@
 /** Helpers that check the passwords and privileges of a migration between two standalone servers. */
 import { escapeLiteral } from "pg";
 import { expect } from "vitest";
-import { HOST } from "../../../src/local_cluster/plan.js";
-import { HEAL_MS } from "./cluster.js";
+import { HOST } from "../../../../src/local_cluster/plan.js";
+import { HEAL_MS } from "../../../pg/cluster/cluster.js";
+import type { StandaloneServer } from "../../../pg/cluster/standalone_server.js";
+import { waitFor } from "../../../pg/cluster/waiting.js";
 import type { MigrationPair } from "./migration_pair.js";
-import type { StandaloneServer } from "./standalone_server.js";
-import { waitFor } from "./waiting.js";
 
 /** The prefix of the password. It needs no escaping, so it can be searched for in any output. */
 export const PASSWORD = "operator-secret";

@@ -1,7 +1,7 @@
-import { PatroniCluster } from "../../../bench/patroni.js";
-import { testUser } from "../harness/instance.js";
-import { clusterBinaries } from "./binaries.js";
-import type { TestCluster } from "./cluster.js";
+import { PatroniCluster } from "../../../../bench/patroni.js";
+import { clusterBinaries } from "../../../pg/cluster/binaries.js";
+import type { TestCluster } from "../../../pg/cluster/cluster.js";
+import { testUser } from "../../../pg/harness/instance.js";
 
 /** Starts Patroni on the nodes of a test cluster, with settings that an adoption must preserve. */
 export async function startPatroni({ home, plan }: TestCluster): Promise<PatroniCluster> {

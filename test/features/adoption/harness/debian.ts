@@ -4,11 +4,11 @@ import { existsSync } from "node:fs";
 import { mkdir, readFile, rm, symlink, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
-import { HOST } from "../../../src/local_cluster/plan.js";
-import { chownToUser } from "../../../src/platform/os_user.js";
-import { testUser } from "../harness/instance.js";
-import { clusterBinaries } from "./binaries.js";
-import type { TestCluster } from "./cluster.js";
+import { HOST } from "../../../../src/local_cluster/plan.js";
+import { chownToUser } from "../../../../src/platform/os_user.js";
+import { clusterBinaries } from "../../../pg/cluster/binaries.js";
+import type { TestCluster } from "../../../pg/cluster/cluster.js";
+import { testUser } from "../../../pg/harness/instance.js";
 import { createUnmanaged, startUnmanaged, unmanagedDataDir } from "./unmanaged.js";
 
 const run = promisify(execFile);

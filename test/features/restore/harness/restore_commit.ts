@@ -2,14 +2,14 @@
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeEach, expect } from "vitest";
-import { historyShape } from "../../../src/api/inspection_schemas.js";
-import { removePreviousShape, restoreCommitShape } from "../../../src/features/restore/schema/commit.js";
-import { dataNodes } from "../../../src/local_cluster/plan.js";
-import { addRepository, type RepositoryKind, type TestRepository } from "./backup_repository.js";
-import { type CustomizeNodes, HEAL_MS, TestCluster } from "./cluster.js";
-import { type CommandResult, quorate } from "./command.js";
-import { expectReplayed } from "./recordings.js";
-import { waitFor } from "./waiting.js";
+import { historyShape } from "../../../../src/api/inspection_schemas.js";
+import { removePreviousShape, restoreCommitShape } from "../../../../src/features/restore/schema/commit.js";
+import { dataNodes } from "../../../../src/local_cluster/plan.js";
+import { type CustomizeNodes, HEAL_MS, TestCluster } from "../../../pg/cluster/cluster.js";
+import { type CommandResult, quorate } from "../../../pg/cluster/command.js";
+import { expectReplayed } from "../../../pg/cluster/recordings.js";
+import { waitFor } from "../../../pg/cluster/waiting.js";
+import { addRepository, type RepositoryKind, type TestRepository } from "../../backup/harness/backup_repository.js";
 
 export interface BackedUpCluster {
   readonly cluster: TestCluster;

@@ -5,28 +5,28 @@ import { type AddressInfo, createConnection, createServer } from "node:net";
 import { join } from "node:path";
 import type pg from "pg";
 import { onTestFinished } from "vitest";
-import type { ClusterConfig } from "../../../src/config/cluster_config.js";
-import { Agent, type AgentOptions } from "../../../src/features/pooler/agent.js";
-import { type CheckOptions, checkPgBouncer } from "../../../src/features/pooler/service/check.js";
-import { Console } from "../../../src/features/pooler/service/console.js";
-import { isPostgresReachable } from "../../../src/features/pooler/service/server_probe.js";
-import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../../../src/local_cluster/client.js";
-import { freePorts } from "../../../src/local_cluster/free_ports.js";
+import type { ClusterConfig } from "../../../../src/config/cluster_config.js";
+import { Agent, type AgentOptions } from "../../../../src/features/pooler/agent.js";
+import { type CheckOptions, checkPgBouncer } from "../../../../src/features/pooler/service/check.js";
+import { Console } from "../../../../src/features/pooler/service/console.js";
+import { isPostgresReachable } from "../../../../src/features/pooler/service/server_probe.js";
+import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../../../../src/local_cluster/client.js";
+import { freePorts } from "../../../../src/local_cluster/free_ports.js";
 import {
   type BouncerOptions,
   hostsFile,
   killChild,
   prepareBouncer,
   runBouncer,
-} from "../../../src/local_cluster/pgbouncer.js";
-import { HOST } from "../../../src/local_cluster/plan.js";
-import { fakeSidecar } from "../../features/pooler/service/fake_sidecar.js";
-import { tempDir } from "../../temp_dir.js";
-import { testUser } from "../harness/instance.js";
+} from "../../../../src/local_cluster/pgbouncer.js";
+import { HOST } from "../../../../src/local_cluster/plan.js";
+import { HEAL_MS } from "../../../pg/cluster/cluster.js";
+import { StandaloneServer } from "../../../pg/cluster/standalone_server.js";
+import { waitFor } from "../../../pg/cluster/waiting.js";
+import { testUser } from "../../../pg/harness/instance.js";
+import { tempDir } from "../../../temp_dir.js";
+import { fakeSidecar } from "../service/fake_sidecar.js";
 import { PGBOUNCER } from "./bouncer.js";
-import { HEAL_MS } from "./cluster.js";
-import { StandaloneServer } from "./standalone_server.js";
-import { waitFor } from "./waiting.js";
 
 type Node = "n1" | "n2";
 type Server = Node | "other";

@@ -1,9 +1,9 @@
 /** `quorate restore` and `quorate psql --restored` on a test cluster. */
 import { readdir } from "node:fs/promises";
 import { expect } from "vitest";
-import { restoreShape } from "../../../src/features/restore/schema.js";
-import type { TestCluster } from "./cluster.js";
-import { quorate } from "./command.js";
+import { restoreShape } from "../../../../src/features/restore/schema.js";
+import type { TestCluster } from "../../../pg/cluster/cluster.js";
+import { quorate } from "../../../pg/cluster/command.js";
 
 export function restoreCommand(cluster: TestCluster, ...args: string[]) {
   return quorate(["restore", ...args, "-c", cluster.home.config, "--json"]);

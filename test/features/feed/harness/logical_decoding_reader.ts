@@ -1,7 +1,7 @@
 import { setTimeout as delay } from "node:timers/promises";
-import { connect, disconnect } from "../../../src/local_cluster/client.js";
-import { HOST } from "../../../src/local_cluster/plan.js";
-import type { TestCluster } from "./cluster.js";
+import { connect, disconnect } from "../../../../src/local_cluster/client.js";
+import { HOST } from "../../../../src/local_cluster/plan.js";
+import type { TestCluster } from "../../../pg/cluster/cluster.js";
 
 const SLOT = "plain";
 const POLL_INTERVAL_MS = 20;
