@@ -227,6 +227,13 @@ describe("edit", () => {
   }
   const writing = (text: string) => `printf '${text}' >`;
 
+  test("returns a deleted max_connections to its default", async () => {
+    const cluster = await optedIn();
+    cluster.add({ max_connections: "200" });
+    expect(await edit(cluster, writing("settings: {}"))).toEqual([0]);
+    expect(cluster.settings.at(-1)).toEqual({ max_connections: "100" });
+  });
+
   test("stores the edited settings, and removes the file", async () => {
     const cluster = await optedIn();
     expect(await edit(cluster, writing("settings: { jit: off }"))).toEqual([0]);
@@ -296,6 +303,15 @@ test.each([["rollback"], ["set", "--unset", "max_connections"]])(
     expect(cluster.settings.at(-1)).toEqual({ ...FIRST, max_connections: "100" });
   },
 );
+
+test("apply returns an omitted max_connections to its default, and repeating it changes nothing", async () => {
+  const cluster = await optedIn();
+  cluster.add({ ...FIRST, max_connections: "200" });
+  const file = await fileWith("settings: { work_mem: 4MB }");
+  for (const changed of [true, false])
+    expect(await cluster.change(["apply", file])).toMatchObject({ code: 0, json: { changed } });
+  expect(cluster.settings.at(-1)).toEqual({ ...FIRST, max_connections: "100" });
+});
 
 test("set keeps the space after a log prefix, and warns about a timeout without a unit", async () => {
   const cluster = await optedIn();

@@ -104,7 +104,7 @@ export async function apply(context: CliContext, file: string, options: ChangeFl
   const { document, leftOut } = await parseDocumentFile(context, invocation.session.config, name, content);
   if (leftOut.length > 0)
     invocation.session.report(`not cluster-wide, so each node uses its own file's value: ${leftOut.join(", ")}`);
-  await change(invocation, options, replaceDocument(document));
+  await change(invocation, options, replaceDocument(invocation.session, document));
 }
 
 export async function edit(context: CliContext, options: ChangeFlags): Promise<void> {

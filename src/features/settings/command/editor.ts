@@ -11,6 +11,7 @@ import { isSameDocument } from "../decide.js";
 import type { Base, Proposer } from "./change.js";
 import { parseDocumentFile, readDocumentText } from "./document_file.js";
 import { formatDocument, parseDocumentText } from "./document_text.js";
+import { withDefaults } from "./proposers.js";
 import type { Session } from "./session.js";
 
 export class SettingsEditor implements Proposer {
@@ -19,7 +20,7 @@ export class SettingsEditor implements Proposer {
 
   constructor(
     private readonly context: Pick<AdminContext, "env">,
-    private readonly session: Pick<Session, "config">,
+    private readonly session: Session,
   ) {}
 
   readonly states = () => false;
@@ -35,7 +36,9 @@ export class SettingsEditor implements Proposer {
     const text = await readDocumentText(file);
     if (parseDocumentText(file, text).kind === "empty") return null;
     const { document } = await parseDocumentFile(context, session.config, file, text);
-    return isSameDocument(document, base.document) ? null : { document };
+    return isSameDocument(document, base.document)
+      ? null
+      : { document: await withDefaults(session, base.document, document) };
   };
 
   /**

@@ -27,8 +27,12 @@ export function setParameters(session: Session, values: ReadonlyMap<string, stri
   };
 }
 
-export function replaceDocument(document: SettingsDocument): Proposer {
-  return { merges: false, states: () => true, propose: async () => ({ document }) };
+export function replaceDocument(session: Session, document: SettingsDocument): Proposer {
+  return {
+    merges: false,
+    states: () => true,
+    propose: async (base) => ({ document: await withDefaults(session, base.document, document, true) }),
+  };
 }
 
 /** @param requested null selects the version before the current one. */
@@ -57,11 +61,13 @@ export function restoreVersion(session: Session, requested: number | null): Prop
 /**
  * These parameters keep their last value while they are not set, because a converted or restored cluster may depend on
  * it. To return to the default, the document must contain it.
+ * @param keepsDefaults keep those that `before` contains, so that applying a file again does not undo the first time.
  */
-async function withDefaults(
+export async function withDefaults(
   session: Session,
   before: SettingsDocument,
   after: SettingsDocument,
+  keepsDefaults = false,
 ): Promise<SettingsDocument> {
   const nodes = dataNodesIn(session.config, await session.sidecars.statuses());
   const defaults = Object.entries({
@@ -70,17 +76,17 @@ async function withDefaults(
     max_wal_senders: String(Math.max(10, walSendersNeeded(session.config.nodes.length))),
     max_prepared_transactions: "0",
     max_locks_per_transaction: nodes.some(({ version }) => Number.parseInt(version ?? "", 10) >= 19) ? "128" : "64",
-  });
+  }).filter(([name]) => !Object.hasOwn(after.settings, name));
   const isPending = (name: string) =>
     nodes.length > 0 && nodes.every((node) => pendingSettings(node).some((each) => each.name === name));
   const removed = defaults.filter(
     // A value that no node has used yet leaves nothing behind.
-    ([name, value]) =>
-      (lookUp(before.settings, name) ?? value) !== value && !Object.hasOwn(after.settings, name) && !isPending(name),
+    ([name, value]) => (lookUp(before.settings, name) ?? value) !== value && !isPending(name),
   );
   for (const [name, value] of removed)
     session.warn(`${name} is set to its default of ${value}, because it would otherwise keep its last value`);
-  return withSettings(after, new Map(removed));
+  const kept = defaults.filter(([name, value]) => keepsDefaults && lookUp(before.settings, name) === value);
+  return withSettings(after, new Map([...removed, ...kept]));
 }
 
 export function unknownVersion(requested: number | null, current: number): SettingsRefused {

@@ -10,6 +10,7 @@ import * as z from "zod";
 import type { NodeConfig } from "../../../config/cluster_config.js";
 import { effectivePostgres } from "../../../config/cluster_settings.js";
 import type { SettingsDocument } from "../../../core/messages/cluster_settings.js";
+import { HOT_STANDBY_SETTINGS } from "../../../core/messages/postgres_facts.js";
 import { writeFileDurably } from "../../../platform/durable_files.js";
 import { hasCode } from "../../../platform/errors.js";
 import type { SafeStartOptions } from "../../../postgres/server/start_options.js";
@@ -32,7 +33,11 @@ export async function findIgnoredEdits(
   const baseline = stored ?? file;
   const [fromFile, inEffect] = [valuesOf(node.postgres), valuesOf(effectivePostgres(node, document))];
   const keys = [...new Set([...file.keys(), ...baseline.keys()])].sort();
-  const ignored = keys.filter((key) => file.get(key) !== baseline.get(key) && fromFile.get(key) !== inEffect.get(key));
+  const isApplied = (key: string) =>
+    fromFile.get(key) === inEffect.get(key) ||
+    // `config apply` replaces such a parameter with its default instead of removing it.
+    (HOT_STANDBY_SETTINGS.has(key) && !file.has(key) && inEffect.get(key) !== baseline.get(key));
+  const ignored = keys.filter((key) => file.get(key) !== baseline.get(key) && !isApplied(key));
   const next = keys.flatMap((key) => {
     const value = (ignored.includes(key) ? baseline : file).get(key);
     return value === undefined ? [] : [[key, value]];

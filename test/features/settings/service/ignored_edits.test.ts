@@ -27,4 +27,9 @@ test("reports the keys that were edited in the file without effect, and no mere 
   expect(await ignored(removed, { ...decided, hba })).toEqual(["hba", "jit"]);
   await writeFile(join(owner.stateDir, "settings_baseline.json"), "\0\0");
   expect(await ignored(removed, { ...decided, hba })).toEqual([]);
+
+  const raised = { settings: { max_connections: "200" } };
+  expect(await ignored(raised, raised)).toEqual([]);
+  expect(await ignored({}, raised)).toEqual(["max_connections"]);
+  expect(await ignored({}, { settings: { max_connections: "100" } })).toEqual([]);
 });
