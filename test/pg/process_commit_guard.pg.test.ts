@@ -5,6 +5,7 @@ import { commitGuardShape } from "../../src/features/installation/schema.js";
 import { CommitGuard } from "../../src/postgres/commit_guard/commit_guard.js";
 import { proveCommitGuard } from "../../src/postgres/commit_guard/proof.js";
 import { writeAutoConf } from "../../src/postgres/data_directory/auto_conf.js";
+import { validateConfiguration } from "../../src/postgres/validation/validate_configuration.js";
 import { errorCode } from "../cli/cli_run.js";
 import { HEAL_MS } from "./cluster/cluster.js";
 import { quorate } from "./cluster/command.js";
@@ -20,6 +21,16 @@ describe("the commit guard on one server", NEEDS_COMPILER, () => {
   beforeEach(async () => {
     instance = await Instance.create(binaries);
     return () => instance.destroy();
+  });
+
+  test("is refused as a session library, unless the postmaster loads it too", async () => {
+    const session = { session_preload_libraries: await buildModule() };
+    const validate = (userSettings: Record<string, string>) =>
+      validateConfiguration(instance.startOptions({ userSettings }));
+    expect(await validate(session)).toMatchObject([
+      { key: ["settings", "session_preload_libraries"], detail: expect.stringMatching(/^quorate_commit_guard/) },
+    ]);
+    expect(await validate({ ...session, shared_preload_libraries: session.session_preload_libraries })).toEqual([]);
   });
 
   /** Starts the server as a new sidecar would. */

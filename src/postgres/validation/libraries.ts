@@ -1,4 +1,5 @@
 /** Validates session libraries and the parameters of extensions: docs/development/postgres.md#parameter-validation */
+import type { Refused } from "./find_rejected.js";
 import { type Part, settingValue } from "./parts.js";
 
 /** Cannot exist, so PostgreSQL exits after loading the other libraries, and before it allocates memory. */
@@ -37,4 +38,30 @@ export async function checkLibraries(
       (message) => INVALID_PARAMETER.test(message) || (NOT_LOADABLE.test(message) && !message.includes(END_OF_LIST)),
     );
   return errors.length === 0 ? null : errors.join("\n");
+}
+
+/**
+ * Finds the lists of session libraries that would fail every login, as a library does that must be preloaded by the
+ * postmaster.
+ * @param openSession returns the error output of a session with only these parameters, or null on success.
+ */
+export async function checkSessionLibraries(
+  parts: readonly Part[],
+  openSession: (settings: Record<string, string>) => Promise<string | null>,
+): Promise<readonly Refused[]> {
+  const needed = parts.filter(({ name }) => /\.|^(shared_preload_libraries|dynamic_library_path)$/.test(name));
+  let settings = Object.fromEntries(needed.map((part) => [part.name, settingValue(part)]));
+  for (const name of ["session_preload_libraries", "local_preload_libraries"]) {
+    const part = parts.findLast((each) => each.name === name);
+    if (part === undefined || settingValue(part) === "") continue;
+    const without = settings;
+    settings = { ...without, [name]: settingValue(part) };
+    const output = await openSession(settings);
+    if (output === null) continue;
+    const error = /^FATAL:.*/m.exec(output)?.[0] ?? output;
+    // The temporary cluster may lack a file or parameter of the node. `checkLibraries` has found the libraries.
+    if (NOT_LOADABLE.test(error) || (await openSession(without)) !== null) return [];
+    return [{ parts: [part], said: error.replace(/^FATAL:\s+/, "") }];
+  }
+  return [];
 }

@@ -10,12 +10,14 @@ import type { Problem } from "../../core/messages/postgres_facts.js";
 import { childEnvironment } from "../../platform/child_environment.js";
 import { chownToUser, spawnIdentity } from "../../platform/os_user.js";
 import { initdb } from "../server/initdb.js";
+import { settingsText } from "../server/settings_file.js";
 import { needsIdentFile, type SafeStartOptions } from "../server/start_options.js";
 import { hbaErrorsQuery, IDENT_ERRORS } from "../sql/configuration.js";
 import { hbaProblem, type RefusedLine } from "./accepted_hba.js";
 import { findRefusedMaps, IDENT_KEY, identLineProblem, readUserMaps, type UserMaps } from "./accepted_ident.js";
 import { dryStart } from "./dry_start.js";
 import { BaselineStartFailed, findRefused } from "./find_rejected.js";
+import { checkSessionLibraries } from "./libraries.js";
 import { type Part, readConfigParts } from "./parts.js";
 import { rejectedSettingProblem, wouldNotStartProblem } from "./problems.js";
 
@@ -33,22 +35,39 @@ export async function validateConfiguration(start: SafeStartOptions): Promise<re
   const dir = await mkdtemp(join(tmpdir(), "quorate-check-"));
   try {
     await chownToUser(start.user, dir);
-    const { binaries, user, hba } = start;
-    const empty = { ...start, dataDir: join(dir, "pgdata") };
-    await initdb({ binaries, user, dataDir: empty.dataDir, superuser: hba.superuser, sync: false });
-    const present = await access(join(start.dataDir, "global", "pg_control")).then(
-      () => true,
-      () => false,
-    );
-    const settings = await validateSettings(present ? start : empty, dir);
+    const empty = await emptyCluster(start, dir);
+    const settings = await validateSettings((await hasData(start)) ? start : empty, dir);
     return [
       ...settings,
-      ...(await validateHba(empty, hba.userLines ?? [], dir)),
+      ...(await validateHba(empty, start.hba.userLines ?? [], dir)),
       ...(await validateIdent(start, empty, dir)),
     ];
   } finally {
     await rm(dir, { recursive: true, force: true });
   }
+}
+
+const hasData = ({ dataDir }: SafeStartOptions) =>
+  access(join(dataDir, "global", "pg_control")).then(
+    () => true,
+    () => false,
+  );
+
+/** Creates the temporary cluster in `dir` at the first call. */
+async function emptyCluster(start: SafeStartOptions, dir: string): Promise<SafeStartOptions> {
+  const empty = { ...start, dataDir: join(dir, "pgdata") };
+  const { binaries, user, dataDir, hba } = empty;
+  if (!(await hasData(empty))) await initdb({ binaries, user, dataDir, superuser: hba.superuser, sync: false });
+  return empty;
+}
+
+/** Uses the temporary cluster, because a library could crash the node's server. @returns the error output, or null. */
+async function trySession(start: SafeStartOptions, settings: Record<string, string>, dir: string) {
+  const path = join(dir, "session.conf");
+  const own = { log_line_prefix: "", lc_messages: "C", shared_buffers: "16MB" };
+  await writeFile(path, settingsText([], { ...settings, ...own }));
+  await chownToUser(start.user, path);
+  return (await runSingleUser(await emptyCluster(start, dir), `config_file=${path}`, "")).error;
 }
 
 async function validateSettings(start: SafeStartOptions, dir: string): Promise<readonly Refusal[]> {
@@ -62,8 +81,9 @@ export async function validateParts(
   dir: string,
 ): Promise<readonly Refusal[]> {
   try {
-    const { refused } = await findRefused(parts, (tried) => dryStart(start, tried, dir));
-    return refused.map((each) => ({
+    const { accepted, refused } = await findRefused(parts, (tried) => dryStart(start, tried, dir));
+    const libraries = await checkSessionLibraries(accepted, (settings) => trySession(start, settings, dir));
+    return [...refused, ...libraries].map((each) => ({
       ...rejectedSettingProblem(each),
       key: keyOf(
         each.parts.find(({ from }) => from === "settings"),
@@ -130,11 +150,17 @@ export function parseHbaErrors(queryOutput: string): readonly RefusedLine[] {
   return errors.map((error, row) => ({ index: (lines[row] ?? 1) - 1, error }));
 }
 
-function querySingleUser(
+async function querySingleUser(start: SafeStartOptions, setting: string, query: string): Promise<string> {
+  const { output, error } = await runSingleUser(start, setting, `${query.replaceAll(/\s+/g, " ")};\n`);
+  if (error !== null) throw new Error(`could not validate the authentication rules: ${error}`);
+  return output;
+}
+
+function runSingleUser(
   { binaries, user, dataDir }: SafeStartOptions,
   setting: string,
-  query: string,
-): Promise<string> {
+  input: string,
+): Promise<{ readonly output: string; readonly error: string | null }> {
   return new Promise((done, fail) => {
     const args = ["--single", "-D", dataDir, "-c", setting, "postgres"];
     const child = spawn(join(binaries.binDir, "postgres"), args, {
@@ -154,10 +180,10 @@ function querySingleUser(
       stderr += chunk.toString();
     });
     child.once("error", fail);
-    child.once("close", (code) => {
-      if (code === 0) done(output);
-      else fail(new Error(`could not validate the authentication rules: ${stderr.trim()}`));
+    child.once("close", (code, signal) => {
+      done({ output, error: code === 0 ? null : stderr.trim() || `the process ended with ${signal ?? code}` });
     });
-    child.stdin.end(`${query.replaceAll(/\s+/g, " ")};\n`);
+    // The exit code reports a process that ends before it reads its input.
+    child.stdin.on("error", () => undefined).end(input);
   });
 }
