@@ -1,13 +1,13 @@
 /** The marker file next to a clone records whether the clone is complete, and survives a crash of the sidecar. */
 import { randomBytes } from "node:crypto";
-import { readFile, rm } from "node:fs/promises";
+import { rm } from "node:fs/promises";
 import { dirname, isAbsolute } from "node:path";
 import * as z from "zod";
 import type { Lsn } from "../core/wal/lsn.js";
 import { formatLsn, parseLsn } from "../core/wal/lsn.js";
 import type { Term } from "../core/wal/position.js";
-import { syncDirectory, writeFileDurably } from "../platform/durable_files.js";
-import { hasCode } from "../platform/errors.js";
+import { syncDirectory } from "../platform/durable_files.js";
+import { readJsonFile, writeJsonFile } from "../platform/json_file.js";
 import type { OsUser } from "../platform/os_user.js";
 
 /** The start and end positions of a base backup. The data is consistent once replay reaches the end. */
@@ -88,10 +88,10 @@ export function cloneMarkerPath(cloneDir: string): string {
 export async function readCloneMarker(cloneDir: string): Promise<CloneMarker> {
   const path = cloneMarkerPath(cloneDir);
   try {
-    const parsed = MARKER.safeParse(JSON.parse(await readFile(path, "utf8")));
-    return parsed.success ? parsed.data : damaged(path, z.prettifyError(parsed.error));
+    const file = await readJsonFile(path, MARKER);
+    if (file.kind === "damaged") return damaged(path, file.reason);
+    return file.value ?? { kind: "none" };
   } catch (error) {
-    if (hasCode(error, "ENOENT")) return { kind: "none" };
     return damaged(path, String(error));
   }
 }
@@ -130,5 +130,5 @@ export async function removeCloneMarker(cloneDir: string): Promise<void> {
 }
 
 async function writeMarker(cloneDir: string, user: OsUser, marker: object): Promise<void> {
-  await writeFileDurably({ path: cloneMarkerPath(cloneDir), content: `${JSON.stringify(marker)}\n`, user });
+  await writeJsonFile(cloneMarkerPath(cloneDir), marker, { user });
 }

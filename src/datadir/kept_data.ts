@@ -5,10 +5,10 @@
 import { readdir, rm } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import type { Term } from "../core/wal/position.js";
-import { exists } from "../platform/exists.js";
+import { exists, listDirectory } from "../platform/exists.js";
 import { listExternalDirs, WAL_LINK } from "../postgres/data_directory/external_dirs.js";
 import { isTablespacesDir } from "./clone_marker.js";
-import { DISCARDED_SUBDIR_PREFIX, listDirectory } from "./part_exchange.js";
+import { DISCARDED_SUBDIR_PREFIX } from "./part_exchange.js";
 
 /** What follows the name of the live directory and a dot. */
 const SUFFIXES = {

@@ -3,6 +3,7 @@ import type { Problem, ReportProblems } from "../core/messages/postgres_facts.js
 import { COMMITS_DISCARDED } from "../core/view/forks.js";
 import { privileged } from "../platform/deployment.js";
 import { exists } from "../platform/exists.js";
+import { Periodic } from "../platform/periodic.js";
 import { shellQuote } from "../platform/shell_quote.js";
 import { listKept, listKeptWithParts } from "./kept_data.js";
 import { listPreviousData } from "./previous_data.js";
@@ -18,26 +19,25 @@ interface Options {
 }
 
 export class KeptDataMonitor {
-  private timer: NodeJS.Timeout | undefined;
-  private checking: Promise<void> = Promise.resolve();
+  private readonly checks: Periodic;
+  private pauseMs: number | null = null;
   private problems: readonly Problem[] = [];
 
   constructor(
     private readonly options: Options,
     private readonly liveDir: string,
-    private readonly closing: AbortSignal,
-  ) {}
+    closing: AbortSignal,
+  ) {
+    this.checks = new Periodic(() => this.checkOnce(), { pauseMs: () => this.pauseMs, signal: closing }).start();
+  }
 
   /** Called at startup and after each swap. Repeats itself while there is kept data. Never rejects. */
   check(): Promise<void> {
-    this.checking = this.checking.then(() => this.checkOnce());
-    return this.checking;
+    return this.checks.wake();
   }
 
   private async checkOnce(): Promise<void> {
     const { liveDir, options } = this;
-    clearTimeout(this.timer);
-    if (this.closing.aborted) return;
     let keepsPreviousData: boolean | undefined;
     let delayMs = CHECK_INTERVAL_MS;
     try {
@@ -50,8 +50,7 @@ export class KeptDataMonitor {
       delayMs = RETRY_INTERVAL_MS;
     }
     options.reportProblems("kept_data", this.problems, { keepsPreviousData });
-    if (this.problems.length > 0 || keepsPreviousData !== false)
-      this.timer = setTimeout(() => void this.check(), delayMs).unref();
+    this.pauseMs = this.problems.length > 0 || keepsPreviousData !== false ? delayMs : null;
   }
 }
 

@@ -8,10 +8,11 @@
  * - `quorate_damaged` and `quorate_discarded.*` hold old contents that only an operator deletes.
  * - `quorate_restored.*` holds the contents of a restored copy.
  */
-import { mkdir, readdir, rename, rm, rmdir, symlink } from "node:fs/promises";
+import { mkdir, rename, rm, rmdir, symlink } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { syncDirectory } from "../platform/durable_files.js";
 import { CodedError, hasCode } from "../platform/errors.js";
+import { listDirectory } from "../platform/exists.js";
 import { chownToUser, type OsUser } from "../platform/os_user.js";
 import { type ExternalDir, linkTarget, listExternalDirs, WAL_LINK } from "../postgres/data_directory/external_dirs.js";
 import { isTablespaceVersionDir } from "../postgres/data_directory/missing_disks.js";
@@ -179,15 +180,5 @@ async function makeDirectory(path: string, user: OsUser): Promise<void> {
     await chownToUser(user, path);
   } catch (error) {
     if (!hasCode(error, "EEXIST")) throw error;
-  }
-}
-
-/** Empty if the directory does not exist. */
-export async function listDirectory(directory: string): Promise<string[]> {
-  try {
-    return await readdir(directory);
-  } catch (error) {
-    if (hasCode(error, "ENOENT")) return [];
-    throw error;
   }
 }

@@ -2,15 +2,15 @@
  * Previous data: a data directory that `quorate restore` replaced, and that `--undo` returns to. It is next to the data
  * directory, with a marker, and only an operator removes it: docs/development/postgres.md#committing-a-restore
  */
-import { readFile, rm } from "node:fs/promises";
+import { rm } from "node:fs/promises";
 import { dirname } from "node:path";
 import * as z from "zod";
 import type { PreviousDataDeletion } from "../core/retention/facts.js";
 import { formatLsn, parseLsn } from "../core/wal/lsn.js";
 import type { Position, Term } from "../core/wal/position.js";
-import { syncDirectory, writeFileDurably } from "../platform/durable_files.js";
-import { hasCode } from "../platform/errors.js";
+import { syncDirectory } from "../platform/durable_files.js";
 import { exists } from "../platform/exists.js";
+import { readJsonFile, writeJsonFile } from "../platform/json_file.js";
 import type { OsUser } from "../platform/os_user.js";
 import { deleteDirectory, finishDeletion, REMOVING } from "./deletion.js";
 import { listSuffixes } from "./kept_data.js";
@@ -74,15 +74,11 @@ async function listMarked(dataDir: string): Promise<PreviousData[]> {
 
 /** A directory with a damaged marker is still listed, so that it is not overlooked. */
 async function read(id: string, term: Term, dir: string): Promise<PreviousData> {
-  try {
-    const { timeline, lsn, promoted_to, archived } = MARKER.parse(JSON.parse(await readFile(markerPath(dir), "utf8")));
-    const replacedAt = { timeline, lsn };
-    const position = promoted_to === null ? replacedAt : null;
-    return { id, term, dir, position, replacedAt, promotedTo: promoted_to, archived };
-  } catch (error) {
-    if (!(error instanceof SyntaxError || error instanceof z.ZodError || hasCode(error, "ENOENT"))) throw error;
-    return { id, term, dir, position: null, replacedAt: null, promotedTo: null, archived: false };
-  }
+  const { value: marker } = await readJsonFile(markerPath(dir), MARKER);
+  if (marker === null) return { id, term, dir, position: null, replacedAt: null, promotedTo: null, archived: false };
+  const { timeline, lsn, promoted_to: promotedTo, archived } = marker;
+  const replacedAt = { timeline, lsn };
+  return { id, term, dir, position: promotedTo === null ? replacedAt : null, replacedAt, promotedTo, archived };
 }
 
 type Marker = Pick<PreviousData, "dir" | "promotedTo" | "archived"> & { readonly replacedAt: Position };
@@ -94,7 +90,7 @@ export function writePreviousMarker({ dir, replacedAt, promotedTo, archived }: M
     promoted_to: promotedTo === null ? null : Number(promotedTo),
     archived,
   };
-  return writeFileDurably({ path: markerPath(dir), content: `${JSON.stringify(marker)}\n`, user });
+  return writeJsonFile(markerPath(dir), marker, { user });
 }
 
 /** Prepares to keep the node's data as previous data, and returns the paths for the swap. */

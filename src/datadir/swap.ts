@@ -3,12 +3,13 @@
  * requests it.
  */
 
-import { readFile, rename, rm } from "node:fs/promises";
+import { rename, rm } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import * as z from "zod";
-import { syncDirectory, writeFileDurably } from "../platform/durable_files.js";
+import { syncDirectory } from "../platform/durable_files.js";
 import { hasCode } from "../platform/errors.js";
-import { exists } from "../platform/exists.js";
+import { exists, listDirectory } from "../platform/exists.js";
+import { readIntactJsonFile, writeJsonFile } from "../platform/json_file.js";
 import type { OsUser } from "../platform/os_user.js";
 import { shellQuote } from "../platform/shell_quote.js";
 import { clearRewindMarker } from "../postgres/data_directory/data_dir.js";
@@ -19,7 +20,6 @@ import {
   DISCARDED_SUBDIR_PREFIX,
   discardOldExternalDirs,
   exchangeContents,
-  listDirectory,
   listStagedDirs,
   listSubdirectories,
   moveAside,
@@ -104,7 +104,7 @@ async function beginSwap(
   );
   for (const part of [...parts, ...vacated]) await checkNoForeignData(dataDir, part, oldPart);
   const intent: Intent = { cloneDir, oldDir, oldPart, hadData, parts, staged, vacated };
-  await writeFileDurably({ path: swapMarkerPath(dataDir), content: `${JSON.stringify(intent)}\n`, user });
+  await writeJsonFile(swapMarkerPath(dataDir), intent, { user });
   await finishSwap(dataDir, user);
 }
 
@@ -198,17 +198,10 @@ export function swapMarkerPath(dataDir: string): string {
 
 async function readSwapMarker(dataDir: string): Promise<Intent | null> {
   const path = swapMarkerPath(dataDir);
-  try {
-    return INTENT.parse(JSON.parse(await readFile(path, "utf8")));
-  } catch (cause) {
-    if (hasCode(cause, "ENOENT")) return null;
-    throw new SwapRefused(
-      `could not read swap marker ${path}. Hint: inspect the directories next to it, then remove it manually.`,
-      {
-        cause,
-      },
-    );
-  }
+  return readIntactJsonFile(path, INTENT).catch((cause: unknown) => {
+    const hint = "Hint: inspect the directories next to it, then remove it manually.";
+    throw new SwapRefused(`could not read swap marker ${path}. ${hint}`, { cause });
+  });
 }
 
 export async function renameDurably(from: string, to: string): Promise<void> {

@@ -1,10 +1,7 @@
-import { execFile } from "node:child_process";
 import { readdir, readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
-import { promisify } from "node:util";
+import { runProgram } from "../platform/run_program.js";
 import type { ClusterPaths } from "./cluster_dir.js";
-
-const run = promisify(execFile);
 
 /**
  * A System V shared memory segment. Each PostgreSQL server has one of 56 bytes, which remains after a kill until the
@@ -61,10 +58,10 @@ export async function listSegments(filter: SegmentFilter): Promise<readonly Segm
 /** Removes the segments that no process is attached to. */
 export async function freeSegments(filter: SegmentFilter): Promise<void> {
   // In a container, root may not be allowed to remove another user's segment, so run as the owner.
-  const asOwner = (uid: number) => (process.geteuid?.() === 0 ? { uid } : {});
+  const asOwner = (uid: number) => ({ user: { uid, drop: process.geteuid?.() === 0 } });
   for (const { id, attached, uid } of await listSegments(filter)) {
     // On failure the caller still finds the segment with `listSegments` and reports it.
-    if (attached === 0) await run("ipcrm", ["-m", String(id)], asOwner(uid)).catch(() => undefined);
+    if (attached === 0) await runProgram("ipcrm", ["-m", String(id)], asOwner(uid)).catch(() => undefined);
   }
 }
 

@@ -7,11 +7,12 @@ import type { Durable } from "../core/state/durable.js";
 import { initialDurable } from "../core/state/durable.js";
 import { ACCEPT_LOST_WAL } from "../core/view/lost_wal.js";
 import { ONLY_COPY } from "../core/view/relocation.js";
+import { syncDirectory } from "../platform/durable_files.js";
 import { realDataDir } from "../postgres/data_directory/data_dir.js";
 import { directoryIdentity } from "../store/directory_identity.js";
 import { durableCodec } from "../store/durable_codec.js";
 import type { Reserve } from "../store/reserve.js";
-import { RENAMED_MARKER, StateFile, syncDirectory } from "../store/state_file.js";
+import { RENAMED_MARKER, StateFile } from "../store/state_file.js";
 
 const IDENTITY_BYTES = 8;
 

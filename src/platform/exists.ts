@@ -1,5 +1,5 @@
 /** Operations on files that may be missing. Any other error is thrown, because it does not show that a file is absent. */
-import { lstat, readFile } from "node:fs/promises";
+import { lstat, readdir, readFile } from "node:fs/promises";
 import { hasCode } from "./errors.js";
 
 /** Returns the result of a file operation, or null if its path does not exist. */
@@ -19,4 +19,9 @@ export async function exists(path: string): Promise<boolean> {
 
 export function readIfExists(path: string): Promise<string | null> {
   return ifExists(readFile(path, "utf8"));
+}
+
+/** Empty if the directory does not exist. */
+export async function listDirectory(directory: string): Promise<string[]> {
+  return (await ifExists(readdir(directory))) ?? [];
 }

@@ -1,13 +1,10 @@
 /** Selects the OS user for PostgreSQL, which refuses to run as root, and checks that user's directory permissions. */
-import { execFile } from "node:child_process";
 import { constants } from "node:fs";
 import { open, readFile, stat } from "node:fs/promises";
 import { userInfo } from "node:os";
 import { dirname } from "node:path";
-import { promisify } from "node:util";
 import { CodedError, hasCode } from "./errors.js";
-
-const run = promisify(execFile);
+import { programOutput } from "./run_program.js";
 
 /** The OS user that all PostgreSQL processes run as. */
 export interface OsUser {
@@ -106,9 +103,9 @@ async function findUserByName(name: string): Promise<OsUser | null> {
   if (local !== undefined) return local;
   try {
     // `id` also finds users from a directory service, which are not in /etc/passwd.
-    const uid = await run("id", ["-u", "--", name]);
-    const gid = await run("id", ["-g", "--", name]);
-    return { name, uid: Number(uid.stdout), gid: Number(gid.stdout), drop: true };
+    const uid = await programOutput("id", ["-u", "--", name]);
+    const gid = await programOutput("id", ["-g", "--", name]);
+    return { name, uid: Number(uid), gid: Number(gid), drop: true };
   } catch {
     return null;
   }
@@ -161,8 +158,8 @@ const groupsByName = new Map<string, readonly number[]>();
 async function groupsOf({ name, gid }: OsUser): Promise<readonly number[]> {
   const cached = groupsByName.get(name);
   if (cached !== undefined) return cached;
-  const groups = await run("id", ["-G", "--", name]).then(
-    ({ stdout }) => stdout.trim().split(" ").map(Number),
+  const groups = await programOutput("id", ["-G", "--", name]).then(
+    (stdout) => stdout.trim().split(" ").map(Number),
     () => [],
   );
   const all = [gid, ...groups];

@@ -1,4 +1,5 @@
 /** Repeats work in the background. To wait for a condition, use polling.ts instead. */
+import { setMaxListeners } from "node:events";
 
 type Schedule =
   /** A fixed rate. A pass that is due while another runs is skipped. */
@@ -31,6 +32,8 @@ export class Periodic {
   start(): this {
     if (this.state === "started" || this.options.signal?.aborted) return this;
     this.state = "started";
+    // Many schedules share one shutdown signal, which Node.js would report as a leak.
+    if (this.options.signal !== undefined) setMaxListeners(0, this.options.signal);
     this.options.signal?.addEventListener("abort", this.onAbort);
     if ("intervalMs" in this.options) this.setTimer(setInterval(() => void this.run(), this.options.intervalMs));
     else this.scheduleAfterPause();

@@ -1,6 +1,6 @@
 /** `quorate reinit --from` passes its choice to the next sidecar in a file beside the data directory. */
-import { readFile, rm, writeFile } from "node:fs/promises";
-import { hasCode } from "./errors.js";
+import { rm, writeFile } from "node:fs/promises";
+import { readIfExists } from "./exists.js";
 
 export const CLONE_SOURCES = ["backup", "leader"] as const;
 export type RequestedSource = (typeof CLONE_SOURCES)[number];
@@ -14,9 +14,6 @@ export async function setRequestedSource(dataDir: string, source: RequestedSourc
 }
 
 export async function readRequestedSource(dataDir: string): Promise<RequestedSource | null> {
-  const text = await readFile(pathOf(dataDir), "utf8").catch((error: unknown) => {
-    if (hasCode(error, "ENOENT")) return "";
-    throw error;
-  });
+  const text = (await readIfExists(pathOf(dataDir))) ?? "";
   return CLONE_SOURCES.find((source) => source === text.trim()) ?? null;
 }

@@ -3,12 +3,12 @@
  * would accept its WAL and its backups: docs/development/postgres.md#recovery-from-an-empty-cluster
  */
 import { createHash } from "node:crypto";
-import { readFile, rm } from "node:fs/promises";
+import { rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { lookUp } from "../core/lookup.js";
 import { writeFileDurably } from "../platform/durable_files.js";
 import { hasCode } from "../platform/errors.js";
-import { exists } from "../platform/exists.js";
+import { exists, readIfExists } from "../platform/exists.js";
 import type { OsUser } from "../platform/os_user.js";
 import { type BaseBackup, type Repository, RepositoryError } from "./repository.js";
 import { commandText } from "./restore_command.js";
@@ -55,12 +55,7 @@ export async function isOriginalCommand(dataDir: string, archiveCommand: string)
 }
 
 async function readLine(path: string): Promise<string | null> {
-  try {
-    return (await readFile(path, "utf8")).trim();
-  } catch (error) {
-    if (hasCode(error, "ENOENT")) return null;
-    throw error;
-  }
+  return (await readIfExists(path))?.trim() ?? null;
 }
 
 function digest(text: string): string {

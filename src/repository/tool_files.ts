@@ -2,7 +2,8 @@
 import { mkdir, readdir, readFile } from "node:fs/promises";
 import { dirname } from "node:path";
 import { writeFileDurably } from "../platform/durable_files.js";
-import { errorMessage, hasCode } from "../platform/errors.js";
+import { errorMessage } from "../platform/errors.js";
+import { readIfExists } from "../platform/exists.js";
 import { chownToUser, type OsUser } from "../platform/os_user.js";
 import { RepositoryError } from "./repository.js";
 import type { S3Location } from "./settings.js";
@@ -47,10 +48,7 @@ export async function makePrivateDirectory(path: string, user: OsUser): Promise<
 
 /** The file has mode 0600, and is replaced atomically because a tool may be reading it. */
 export async function writeIfChanged(path: string, content: string, user: OsUser): Promise<void> {
-  const present = await readFile(path, "utf8").catch((error: unknown) => {
-    if (hasCode(error, "ENOENT")) return null;
-    throw error;
-  });
+  const present = await readIfExists(path);
   if (present !== content) await writeFileDurably({ path, content, user, sync: "file" });
 }
 

@@ -1,9 +1,8 @@
 /** Runs a backup tool as the PostgreSQL user. */
-import { type ChildProcess, spawn } from "node:child_process";
-import { createInterface } from "node:readline";
 import { postgresEnvironment } from "../platform/child_environment.js";
 import { hasCode } from "../platform/errors.js";
-import { type OsUser, spawnIdentity } from "../platform/os_user.js";
+import type { OsUser } from "../platform/os_user.js";
+import { runProgram } from "../platform/run_program.js";
 import { RepositoryError } from "./repository.js";
 
 export interface ToolCall {
@@ -26,29 +25,20 @@ export interface ToolResult {
   readonly stderr: string;
 }
 
-const STDERR_CHARS_MAX = 8192;
-/** The time between SIGTERM and SIGKILL, and again until a process in uninterruptible sleep is abandoned. */
-const STOP_MS = 5000;
+const STDERR_BYTES_MAX = 8192;
 
 export async function runTool({ program, args, user, signal, cwd = "/", env, onLine }: ToolCall): Promise<ToolResult> {
-  signal.throwIfAborted();
-  const child = spawn(program, args, {
-    ...spawnIdentity(user),
+  const result = await runProgram(program, args, {
+    user,
     cwd,
     // The same environment as for archive_command.
     env: { ...postgresEnvironment(process.env), ...env },
-    stdio: ["ignore", "pipe", "pipe"],
-    // In its own process group, so that an abort also reaches the tool's workers.
-    detached: true,
-  });
-  const chunks: Buffer[] = [];
-  let stderr = "";
-  if (onLine === undefined) child.stdout.on("data", (chunk: Buffer) => chunks.push(chunk));
-  else createInterface({ input: child.stdout }).on("line", onLine);
-  child.stderr.setEncoding("utf8").on("data", (text: string) => {
-    stderr = (stderr + text).slice(-STDERR_CHARS_MAX);
-  });
-  const status = await untilEnded(child, signal).catch((cause: unknown) => {
+    signal,
+    // An abort must also reach the tool's workers.
+    processGroup: true,
+    onLine: { stdout: onLine },
+    tailBytes: { stderr: STDERR_BYTES_MAX },
+  }).catch((cause: unknown) => {
     if (!hasCode(cause, "ENOENT", "EACCES")) throw cause;
     throw new RepositoryError(
       "backup_tool_missing",
@@ -57,30 +47,5 @@ export async function runTool({ program, args, user, signal, cwd = "/", env, onL
       { cause },
     );
   });
-  signal.throwIfAborted();
-  return { status, stdout: Buffer.concat(chunks), stderr };
-}
-
-function untilEnded(child: ChildProcess, signal: AbortSignal): Promise<number | string> {
-  const timers: NodeJS.Timeout[] = [];
-  let stop = (): void => undefined;
-  return new Promise<number | string>((resolve, reject) => {
-    const send = (name: NodeJS.Signals) => {
-      try {
-        if (child.pid !== undefined) process.kill(-child.pid, name);
-      } catch (error) {
-        if (!hasCode(error, "ESRCH")) reject(error);
-      }
-    };
-    stop = () => {
-      send("SIGTERM");
-      timers.push(setTimeout(send, STOP_MS, "SIGKILL"), setTimeout(resolve, 2 * STOP_MS, "SIGKILL"));
-    };
-    signal.addEventListener("abort", stop, { once: true });
-    child.once("error", reject);
-    child.once("close", (code, killedBy) => resolve(code ?? killedBy ?? "unknown"));
-  }).finally(() => {
-    signal.removeEventListener("abort", stop);
-    for (const timer of timers) clearTimeout(timer);
-  });
+  return { status: result.code ?? result.signal ?? "unknown", stdout: result.stdoutBytes, stderr: result.stderr };
 }

@@ -2,8 +2,8 @@ import { randomBytes, scryptSync, timingSafeEqual } from "node:crypto";
 import { open, readFile, rename } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { PASSWORD_NOT_KNOWN } from "../core/messages/unmanaged.js";
+import { syncDirectory } from "../platform/durable_files.js";
 import type { BootstrapCredentials, Credentials } from "../runtime/ports.js";
-import { syncDirectory } from "./state_file.js";
 
 const FILE_NAME = "credentials.json";
 const PASSWORD_BYTES = 24;

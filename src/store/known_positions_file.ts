@@ -1,15 +1,16 @@
 /** Persists `KnownPositions` in the background, so that neither a commit nor the main loop waits for it. */
 
-import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { setTimeout as delay } from "node:timers/promises";
 import * as z from "zod";
 import { decodeBigintJson, encodeBigintJson } from "../core/bigint_json.js";
 import type { Durable } from "../core/state/durable.js";
 import { type KnownPositions, NO_KNOWN_POSITIONS } from "../core/wal/known_positions.js";
 import { writeFileDurably } from "../platform/durable_files.js";
-import { errorMessage, hasCode } from "../platform/errors.js";
+import { errorMessage } from "../platform/errors.js";
+import { readIntactJsonFile } from "../platform/json_file.js";
 import type { OsUser } from "../platform/os_user.js";
+import { Periodic } from "../platform/periodic.js";
+import { withTimeout } from "../platform/polling.js";
 
 export const KNOWN_POSITIONS_FILE = "positions.json";
 const WRITE_INTERVAL_MS = 1_000;
@@ -27,21 +28,14 @@ type Owner = Pick<Durable, "incarnation" | "systemIdentifier">;
 
 /** Versions before 0.3.0 wrote no such file, so a node starts without it. */
 export async function readKnownPositions(stateDir: string, owner: Owner): Promise<KnownPositions> {
-  try {
-    const text = await readFile(join(stateDir, KNOWN_POSITIONS_FILE), "utf8");
-    const { flushed, committed, ...file } = SCHEMA.parse(decodeBigintJson(text));
-    if (file.incarnation === owner.incarnation && file.systemIdentifier === owner.systemIdentifier)
-      return { flushed, committed };
-  } catch (error) {
-    if (!hasCode(error, "ENOENT")) throw error;
-  }
-  return NO_KNOWN_POSITIONS;
+  const file = await readIntactJsonFile(join(stateDir, KNOWN_POSITIONS_FILE), SCHEMA, decodeBigintJson);
+  const isOwn = file?.incarnation === owner.incarnation && file.systemIdentifier === owner.systemIdentifier;
+  return isOwn ? { flushed: file.flushed, committed: file.committed } : NO_KNOWN_POSITIONS;
 }
 
 export class KnownPositionsFile {
   private readonly path: string;
   private stored = NO_KNOWN_POSITIONS;
-  private writing: Promise<void> | null = null;
   private isFailing = false;
 
   constructor(
@@ -55,23 +49,17 @@ export class KnownPositionsFile {
     try {
       this.stored = await readKnownPositions(this.node.stateDir, this.node.durable);
     } catch (error) {
-      this.warn(`could not read ${this.path}: ${errorMessage(error)}. This node cannot check for lost WAL.`);
+      this.warn(`${errorMessage(error)}. This node cannot check for lost WAL.`);
     }
     return this.stored;
   }
 
   /** @returns a function that writes once more and stops. A hung disk delays it only briefly. */
   keepCurrent(current: () => readonly [Owner, KnownPositions]): () => Promise<void> {
-    const write = () => {
-      this.writing ??= this.write(...current()).finally(() => {
-        this.writing = null;
-      });
-      return this.writing;
-    };
-    const timer = setInterval(write, WRITE_INTERVAL_MS).unref();
+    const writes = new Periodic(() => this.write(...current()), { intervalMs: WRITE_INTERVAL_MS }).start();
     return () => {
-      clearInterval(timer);
-      return Promise.race([write(), delay(WRITE_INTERVAL_MS, undefined, { ref: false })]);
+      void writes.run();
+      return withTimeout(writes.stop(), WRITE_INTERVAL_MS, () => undefined, { ref: false });
     };
   }
 

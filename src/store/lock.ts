@@ -1,6 +1,7 @@
 import { createHash, randomBytes } from "node:crypto";
 import { access, constants, link, mkdir, readFile, rename, rm, stat, unlink, writeFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
+import { readIfExists } from "../platform/exists.js";
 
 const LOCK_FILE_NAME = "quorate.lock";
 /** Limits both the retries caused by concurrent lockers and the length of a chain of dead heirs. */
@@ -170,13 +171,8 @@ async function release(path: string, token: string): Promise<void> {
 }
 
 async function readOwner(path: string): Promise<Owner | TornOwner | "gone" | "unreadable"> {
-  let text: string;
-  try {
-    text = await readFile(path, "utf8");
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === "ENOENT") return "gone";
-    throw error;
-  }
+  const text = await readIfExists(path);
+  if (text === null) return "gone";
   try {
     const value = JSON.parse(text) as Partial<Owner>;
     if (!Number.isInteger(value.pid) || typeof value.token !== "string") return "unreadable";

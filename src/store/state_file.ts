@@ -2,6 +2,7 @@ import { closeSync, constants, existsSync, fsync, open as openFile } from "node:
 import { type FileHandle, mkdir, open, readFile, realpath, rename, rm, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
+import { syncDirectory } from "../platform/durable_files.js";
 import { errorMessage } from "../platform/errors.js";
 import type { StateIdentity } from "./state_format.js";
 import { parseState, refuse, type StateCodec, type StateRefusal, serializeState } from "./state_format.js";
@@ -174,15 +175,6 @@ async function syncParents(directory: string): Promise<void> {
       // The user can traverse the directory but not open it, or the file system cannot sync directories.
       if (error.code !== "EACCES" && error.code !== "EINVAL") throw error;
     });
-  }
-}
-
-export async function syncDirectory(directory: string): Promise<void> {
-  const handle = await open(directory, "r");
-  try {
-    await handle.sync();
-  } finally {
-    await handle.close();
   }
 }
 

@@ -1,3 +1,5 @@
+import { Periodic } from "../platform/periodic.js";
+
 const LONG_MS = 60_000;
 
 /**
@@ -5,10 +7,10 @@ const LONG_MS = 60_000;
  * silently if nothing else were pending.
  */
 export async function withKeepAlive<T>(work: () => Promise<T>): Promise<T> {
-  const timer = setInterval(() => undefined, LONG_MS);
+  const timer = new Periodic(() => undefined, { intervalMs: LONG_MS, keepAlive: true }).start();
   try {
     return await work();
   } finally {
-    clearInterval(timer);
+    void timer.stop();
   }
 }

@@ -1,6 +1,7 @@
 import { request } from "node:http";
 import { connect, createServer, type Server, type Socket } from "node:net";
 import { HOST } from "../local_cluster/plan.js";
+import { Periodic } from "../platform/periodic.js";
 
 export interface Backend {
   readonly pgPort: number;
@@ -27,12 +28,12 @@ export class LeaderProxy {
   readonly #server: Server;
   readonly #sessions = new Set<Session>();
   readonly #failed = new Map<Backend, number>();
-  readonly #timer: NodeJS.Timeout;
+  readonly #timer: Periodic;
 
   constructor(backends: readonly Backend[]) {
     this.#backends = backends;
     this.#server = createServer({ noDelay: true }, (client) => void this.#serve(client));
-    this.#timer = setInterval(() => void this.#check(), CHECK_EVERY_MS);
+    this.#timer = new Periodic(() => void this.#check(), { intervalMs: CHECK_EVERY_MS, keepAlive: true }).start();
   }
 
   listen(port: number): Promise<void> {
@@ -43,7 +44,7 @@ export class LeaderProxy {
   }
 
   close(): void {
-    clearInterval(this.#timer);
+    void this.#timer.stop();
     this.#server.close();
     for (const { end } of this.#sessions) end();
   }

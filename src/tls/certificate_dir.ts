@@ -1,7 +1,9 @@
 import { X509Certificate } from "node:crypto";
-import { mkdir, open, readFile, rename } from "node:fs/promises";
+import { mkdir, open, rename } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import { syncDirectory } from "../platform/durable_files.js";
 import { errorMessage } from "../platform/errors.js";
+import { readIfExists } from "../platform/exists.js";
 import { type CertificatePair, issue, newAuthority } from "./authority.js";
 import type { Identity } from "./identity.js";
 
@@ -98,7 +100,7 @@ async function writeMember(
  * deliberately.
  */
 async function readPair({ cert, key }: CertificatePair): Promise<CertificatePair | null> {
-  const [certText, keyText] = [await readIfExists(cert), await readIfExists(key)];
+  const [certText, keyText] = [await readPem(cert), await readPem(key)];
   if (certText === null && keyText === null) return null;
   if (keyText === null)
     throw new CertificateDirError(
@@ -111,13 +113,10 @@ async function readPair({ cert, key }: CertificatePair): Promise<CertificatePair
   return { cert: certText, key: keyText };
 }
 
-async function readIfExists(path: string): Promise<string | null> {
-  try {
-    return await readFile(path, "utf8");
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === "ENOENT") return null;
+async function readPem(path: string): Promise<string | null> {
+  return readIfExists(path).catch((error: unknown) => {
     throw new CertificateDirError(`could not read file ${path}: ${errorMessage(error)}`);
-  }
+  });
 }
 
 function expiryMs({ cert }: CertificatePair): number {
@@ -134,11 +133,6 @@ async function replaceFile(path: string, text: string, mode: number): Promise<vo
   const temp = `${path}.new`;
   await writeNew(temp, text, mode, "w");
   await rename(temp, path);
-}
-
-async function syncDirectory(path: string): Promise<void> {
-  const handle = await open(path, "r");
-  await handle.sync().finally(() => handle.close());
 }
 
 async function writeNew(path: string, text: string, mode: number, flags: "w" | "wx"): Promise<void> {

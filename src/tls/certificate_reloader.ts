@@ -1,4 +1,5 @@
 import { errorMessage } from "../platform/errors.js";
+import { Periodic } from "../platform/periodic.js";
 import type { TlsFiles } from "./files.js";
 import type { ExpectedIdentity, TlsMaterial, TlsPaths, TlsProblem } from "./material.js";
 import { describeUpcomingExpiry, readMaterial } from "./material.js";
@@ -42,21 +43,20 @@ const EXPIRY_WARNING_INTERVAL_MS = 86_400_000;
  */
 export class CertificateReloader implements TlsSource {
   private readonly listeners: (() => void)[] = [];
-  private readonly timer: NodeJS.Timeout;
+  private readonly timer: Periodic;
   private problem = "";
   private lastExpiryWarningMs = Number.NEGATIVE_INFINITY;
-  private isReloading = false;
 
   private constructor(
     private readonly options: CertificateReloaderOptions,
     private material: TlsMaterial,
   ) {
     this.warnOfExpiry();
-    const onTimer = (): void => {
+    this.timer = new Periodic(() => this.reload(), {
+      intervalMs: options.everyMs ?? POLL_INTERVAL_MS,
       // An unexpected error is logged like any other and must not stop the sidecar.
-      this.reload().catch((error: unknown) => this.warnOnce(errorMessage(error)));
-    };
-    this.timer = setInterval(onTimer, options.everyMs ?? POLL_INTERVAL_MS).unref();
+      onError: (error) => this.warnOnce(errorMessage(error)),
+    }).start();
   }
 
   static async open(options: CertificateReloaderOptions): Promise<OpenResult> {
@@ -74,21 +74,15 @@ export class CertificateReloader implements TlsSource {
   }
 
   close(): void {
-    clearInterval(this.timer);
+    void this.timer.stop();
   }
 
   private async reload(): Promise<void> {
-    if (this.isReloading) return;
-    this.isReloading = true;
-    try {
-      const { paths, expected, nowMs, files } = this.options;
-      const read = await readMaterial(paths, { ...expected, nowMs: nowMs() }, files);
-      if (read.kind === "refused") this.warnOnce(read.problems.map(({ message }) => message).join("; "));
-      else this.apply(read.material);
-      this.warnOfExpiry();
-    } finally {
-      this.isReloading = false;
-    }
+    const { paths, expected, nowMs, files } = this.options;
+    const read = await readMaterial(paths, { ...expected, nowMs: nowMs() }, files);
+    if (read.kind === "refused") this.warnOnce(read.problems.map(({ message }) => message).join("; "));
+    else this.apply(read.material);
+    this.warnOfExpiry();
   }
 
   private apply(read: TlsMaterial): void {

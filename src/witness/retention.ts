@@ -1,7 +1,7 @@
 /** WAL retention on a witness, which keeps what the data node that is furthest behind still needs. */
 
 import { statfs } from "node:fs/promises";
-import type { Lsn } from "../core/wal/lsn.js";
+import { minLsn } from "../core/wal/lsn.js";
 import { formatMegabytes } from "../platform/format.js";
 import { quantizeBytes } from "../postgres/monitoring/disk_space.js";
 import type { WitnessOptions } from "./options.js";
@@ -53,17 +53,17 @@ export class Retention {
       const margin = BigInt(MARGIN_SEGMENTS * wal.segmentBytes);
       const lowest = this.options.lowestCopy();
       const end = wal.position?.lsn ?? wal.from;
-      if (lowest !== null) await wal.removeBefore(lowerLsn(lowest, end) - margin);
+      if (lowest !== null) await wal.removeBefore(minLsn(lowest, end) - margin);
       // Keep the WAL that a streaming node needs even if this witness then has to stop: commits wait for that node
       // instead.
       const servedLsns = this.options.streamingCopies().filter((lsn) => lsn >= wal.from);
-      const removalLimit = servedLsns.reduce(lowerLsn, end) - margin;
+      const removalLimit = servedLsns.reduce(minLsn, end) - margin;
       if (isReceiving && (await free()) < LOW_SPACE_BYTES)
-        await wal.removeBefore(lowerLsn(end - BigInt(this.options.keepBytes), removalLimit));
+        await wal.removeBefore(minLsn(end - BigInt(this.options.keepBytes), removalLimit));
       const segment = BigInt(wal.segmentBytes);
       const missingSegments = FREE_SEGMENTS_MIN - BigInt(await free()) / segment;
       if (isReceiving && missingSegments > 0n)
-        await wal.removeBefore(lowerLsn(wal.from + missingSegments * segment, removalLimit));
+        await wal.removeBefore(minLsn(wal.from + missingSegments * segment, removalLimit));
       this.reportFreeSpace(await free());
       if (missingSegments <= 0n) await this.options.reserveDiskSpace();
     } catch (error) {
@@ -84,10 +84,6 @@ export class Retention {
     const next = "free space on that disk without deleting any of the witness's files";
     this.options.reportProblems("witness_room", isLow ? [{ code: "witness_room", text, next }] : []);
   }
-}
-
-function lowerLsn(a: Lsn, b: Lsn): Lsn {
-  return a < b ? a : b;
 }
 
 async function readFreeBytes(dir: string): Promise<number> {

@@ -1,5 +1,5 @@
-import { createHash, createHmac, randomBytes, timingSafeEqual } from "node:crypto";
-import { scramVerifier } from "../postgres/session/scram_verifier.js";
+import { createHash, randomBytes, timingSafeEqual } from "node:crypto";
+import { hmac, scramVerifier } from "../postgres/session/scram_verifier.js";
 
 const ITERATIONS = 4096;
 const NONCE_BYTES = 18;
@@ -56,8 +56,4 @@ export class ScramServer {
     if (!timingSafeEqual(createHash("sha256").update(clientKey).digest(), this.storedKey)) return null;
     return `v=${hmac(this.serverKey, text).toString("base64")}`;
   }
-}
-
-function hmac(key: Buffer, text: string): Buffer {
-  return createHmac("sha256", key).update(text).digest();
 }

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import type { Lsn } from "../core/wal/lsn.js";
 import type { Term } from "../core/wal/position.js";
 import { syncDirectory } from "../platform/durable_files.js";
+import { ifExists } from "../platform/exists.js";
 import { parseSegmentName, type Segment, segmentName } from "../postgres/data_directory/segment_name.js";
 
 /** On a slower disk, the thread pool overhead is negligible. */
@@ -151,10 +152,7 @@ export class SegmentFiles {
     this.current = null;
     await current?.handle.close();
     const path = this.path(segment);
-    const existing = await open(path, WRITE_FLAGS).catch((error: NodeJS.ErrnoException) => {
-      if (error.code === "ENOENT") return null;
-      throw error;
-    });
+    const existing = await ifExists(open(path, WRITE_FLAGS));
     if (existing === null) {
       const spare = this.spare ?? this.allocateSpare();
       this.spare = null;

@@ -1,12 +1,12 @@
 /** The storage of a witness: recent WAL, its timeline history, and the rulesets found in it. */
-import { mkdir, readFile, rm } from "node:fs/promises";
+import { mkdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import * as z from "zod";
 import type { History } from "../core/wal/history.js";
 import { formatLsn, type Lsn } from "../core/wal/lsn.js";
 import type { Position, Term } from "../core/wal/position.js";
-import { writeFileDurably } from "../platform/durable_files.js";
 import { CodedError, errorMessage } from "../platform/errors.js";
+import { readIntactJsonFile, writeJsonFile } from "../platform/json_file.js";
 import type { OsUser } from "../platform/os_user.js";
 import { historyAt } from "../postgres/data_directory/history_file.js";
 import type { Segment } from "../postgres/data_directory/segment_name.js";
@@ -100,12 +100,9 @@ export class WalStore {
 
   /** Returns null if there is no WAL store. @throws if it is unreadable or has lost WAL. */
   static async open(dir: string, user: OsUser): Promise<WalStore | null> {
-    const text = await readFile(join(dir, METADATA_FILE), "utf8").catch((error: NodeJS.ErrnoException) => {
-      if (error.code === "ENOENT") return null;
-      throw error;
-    });
-    if (text === null) return null;
-    const wal = new WalStore(dir, user, METADATA_SCHEMA.parse(JSON.parse(text)));
+    const metadata = await readIntactJsonFile(join(dir, METADATA_FILE), METADATA_SCHEMA);
+    if (metadata === null) return null;
+    const wal = new WalStore(dir, user, metadata);
     await wal.findEnd();
     return wal;
   }
@@ -342,11 +339,7 @@ export class WalStore {
   private updateMetadata(change: Partial<Metadata>): Promise<void> {
     const write = this.metadataWrite.then(async () => {
       const metadata = { ...this.metadata, ...change };
-      await writeFileDurably({
-        path: join(this.dir, METADATA_FILE),
-        content: `${JSON.stringify(metadata)}\n`,
-        user: this.user,
-      });
+      await writeJsonFile(join(this.dir, METADATA_FILE), metadata, { user: this.user });
       this.metadata = metadata;
     });
     this.metadataWrite = write.catch(() => undefined);

@@ -9,6 +9,7 @@ import { createServer, type Server, type Socket } from "node:net";
 import { createSecureContext, type SecureContext, TLSSocket } from "node:tls";
 import { formatLsn, type Lsn, parseLsn } from "../core/wal/lsn.js";
 import type { Term } from "../core/wal/position.js";
+import { Periodic } from "../platform/periodic.js";
 import { formatHistoryFile, historyFileName } from "../postgres/data_directory/history_file.js";
 import { type ServedWal, trackBufferGarbage } from "../postgres/wal_stream/stream.js";
 import { channelBindingData } from "../tls/channel_binding.js";
@@ -273,8 +274,10 @@ class Connection {
 
   /** Sends keepalives until the standby has replayed everything and disconnects. */
   private sendKeepalives(end: Lsn): void {
-    const timer = setInterval(() => this.socket.write(frame("d", keepalive(end))), KEEPALIVE_MS).unref();
-    this.socket.once("close", () => clearInterval(timer));
+    const timer = new Periodic(() => this.socket.write(frame("d", keepalive(end))), {
+      intervalMs: KEEPALIVE_MS,
+    }).start();
+    this.socket.once("close", () => void timer.stop());
   }
 }
 

@@ -11,6 +11,7 @@ import { historyOfTimeline } from "../core/wal/history.js";
 import { KeptDataMonitor } from "../datadir/monitor.js";
 import { WitnessDirectories } from "../datadir/witness_swap.js";
 import { errorMessage } from "../platform/errors.js";
+import { Periodic } from "../platform/periodic.js";
 import { SerialQueue } from "../platform/serial_queue.js";
 import { parseStoredRulesets } from "../postgres/rulesets/ruleset_tracker.js";
 import type { PostgresPort } from "../runtime/ports.js";
@@ -43,7 +44,7 @@ export class Witness implements PostgresPort {
   private readonly directories: WitnessDirectories;
   private readonly keptData: KeptDataMonitor;
   private readonly closing = new AbortController();
-  private observeTimer: NodeJS.Timeout | null = null;
+  private observeTimer: Periodic | null = null;
   private isBusy = false;
   /** The last ruleset text that was logged as unreadable. */
   private unreadableRulesets = "";
@@ -143,7 +144,7 @@ export class Witness implements PostgresPort {
 
   async close(): Promise<void> {
     this.closing.abort();
-    if (this.observeTimer !== null) clearInterval(this.observeTimer);
+    void this.observeTimer?.stop();
     this.cancelClone();
     this.queue.clear();
     await this.queue.idle;
@@ -255,8 +256,8 @@ export class Witness implements PostgresPort {
   }
 
   private observe(intervalMs: number, isEnabled: boolean): void {
-    if (this.observeTimer !== null) clearInterval(this.observeTimer);
-    this.observeTimer = isEnabled ? setInterval(() => this.reportObservation(), intervalMs).unref() : null;
+    void this.observeTimer?.stop();
+    this.observeTimer = isEnabled ? new Periodic(() => this.reportObservation(), { intervalMs }).start() : null;
     if (isEnabled) this.reportObservation();
   }
 

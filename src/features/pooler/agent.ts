@@ -7,6 +7,7 @@ import type { ClusterConfig } from "../../config/cluster_config.js";
 import { lookUp } from "../../core/lookup.js";
 import { NO_POOLER_RESPONSE } from "../../core/messages/poolers.js";
 import type { Problem } from "../../core/messages/postgres_facts.js";
+import { Periodic } from "../../platform/periodic.js";
 import type { TlsMaterial } from "../../tls/material.js";
 import {
   type PeerAddress,
@@ -80,7 +81,7 @@ export class Agent {
   private clusters: readonly ClusterConfig[] = [];
   private problems: readonly Problem[] = [];
   private routes: ReadonlyMap<string, Subscription> = new Map();
-  private readonly timer: NodeJS.Timeout;
+  private readonly timer: Periodic;
   /** The last response to a pause request. `held` is null if the clients cannot be paused. */
   private lastResponse: { readonly askedMs: number; readonly held: boolean | null } | null = null;
   private probing = false;
@@ -120,7 +121,7 @@ export class Agent {
     this.pooler = { id: randomUUID(), name: options.name };
     this.setClusters(options.config, options.targetCluster?.config);
     this.unreported = new Set(options.reads.length > 0 ? this.routes.keys() : []);
-    this.timer = setInterval(() => this.poll(), PROBE_INTERVAL_MS);
+    this.timer = new Periodic(() => this.poll(), { intervalMs: PROBE_INTERVAL_MS, keepAlive: true }).start();
   }
 
   /** Connects to the nodes of these configurations and to the members that they report, and disconnects from all others. */
@@ -195,7 +196,7 @@ export class Agent {
 
   /** Resumes the clients and shuts down. */
   async close(): Promise<void> {
-    clearInterval(this.timer);
+    void this.timer.stop();
     this.monitor.close();
     this.followerDrain.close();
     for (const { client } of this.routes.values()) client.close();

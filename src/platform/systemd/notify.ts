@@ -2,7 +2,8 @@
  * Notifications for a systemd service of `Type=notify`. Node.js cannot send datagrams over Unix sockets, so
  * `systemd-notify` sends them. https://www.freedesktop.org/software/systemd/man/latest/sd_notify.html
  */
-import { execFile } from "node:child_process";
+import { Periodic } from "../periodic.js";
+import { programOutput } from "../run_program.js";
 
 export interface NotifyOptions {
   readonly env: Readonly<Record<string, string | undefined>>;
@@ -42,65 +43,51 @@ export class ServiceManager {
   }
 
   /** `STATUS=` is shown by `systemctl status`. Resolves after delivery or failure; never rejects. */
-  send(assignments: Readonly<Record<string, string>>): Promise<void> {
-    if (!this.isEnabled) return Promise.resolve();
+  async send(assignments: Readonly<Record<string, string>>): Promise<void> {
+    if (!this.isEnabled) return;
     const { env, binary = "systemd-notify" } = this.options;
     const args = Object.entries(assignments).map(([name, value]) => `${name}=${value.replaceAll(/\s+/g, " ")}`);
-    return new Promise((resolve) => {
-      execFile(
-        binary,
-        args,
-        { env: { PATH: env.PATH, NOTIFY_SOCKET: env.NOTIFY_SOCKET }, timeout: SEND_DEADLINE_MS },
-        (error) => {
-          if (error !== null) this.warnOnce(binary, error);
-          resolve();
-        },
-      );
-    });
+    const options = { env: { PATH: env.PATH, NOTIFY_SOCKET: env.NOTIFY_SOCKET }, timeoutMs: SEND_DEADLINE_MS };
+    await programOutput(binary, args, options).catch((error: Error) => this.warnOnce(error));
   }
 
   /** Warns once. If the watchdog is enabled, systemd kills a sidecar whose notifications do not arrive. */
-  private warnOnce(binary: string, error: Error): void {
+  private warnOnce(error: Error): void {
     if (this.warned) return;
     this.warned = true;
     this.options.warn(
-      `could not notify systemd: ${binary} failed: ${error.message}. Hint: if it is not available, use ` +
-        "Type=simple in the unit.",
+      `could not notify systemd: ${error.message}. Hint: if it is not available, use ` + "Type=simple in the unit.",
     );
   }
 }
 
 /** Sends the systemd watchdog keepalive only while the main loop is responsive: a timer alone would not prove that. */
 export class SystemdWatchdog {
-  private timer: NodeJS.Timeout | null = null;
+  private keepalives: Periodic | undefined;
+  private isResponsive = true;
   private stopped = false;
-  private readonly manager: ServiceManager;
-  private readonly probe: () => Promise<string | null>;
-  private readonly warn: (text: string) => void;
 
   /** @param probe resolves to a one-line node status, or to null if the main loop is unresponsive. */
-  constructor(manager: ServiceManager, probe: () => Promise<string | null>, warn: (text: string) => void) {
-    this.manager = manager;
-    this.probe = probe;
-    this.warn = warn;
-  }
+  constructor(
+    private readonly manager: ServiceManager,
+    private readonly probe: () => Promise<string | null>,
+    private readonly warn: (text: string) => void,
+  ) {}
 
   start(): void {
     const { watchdogMs } = this.manager;
-    if (watchdogMs !== null) this.schedule(watchdogMs / 2);
+    if (watchdogMs === null || this.stopped) return;
+    const intervalMs = watchdogMs / 2;
+    const pauseMs = () => (this.isResponsive ? intervalMs : intervalMs / RETRIES_PER_INTERVAL);
+    this.keepalives = new Periodic(() => this.sendKeepalive(), { pauseMs, keepAlive: true }).start();
   }
 
   stop(): void {
     this.stopped = true;
-    if (this.timer !== null) clearTimeout(this.timer);
+    void this.keepalives?.stop();
   }
 
-  private schedule(intervalMs: number, delayMs = intervalMs): void {
-    if (this.stopped) return;
-    this.timer = setTimeout(() => void this.sendKeepalive(intervalMs), delayMs);
-  }
-
-  private async sendKeepalive(intervalMs: number): Promise<void> {
+  private async sendKeepalive(): Promise<void> {
     const line = await this.probe().catch((error: unknown) => {
       this.warn(`could not check whether the main loop is responsive: ${String(error)}`);
       return null;
@@ -108,6 +95,6 @@ export class SystemdWatchdog {
     if (this.stopped) return;
     if (line === null) this.warn("main loop is unresponsive; not sending the systemd watchdog keepalive");
     else void this.manager.send({ WATCHDOG: "1", STATUS: line });
-    this.schedule(intervalMs, line === null ? intervalMs / RETRIES_PER_INTERVAL : intervalMs);
+    this.isResponsive = line !== null;
   }
 }

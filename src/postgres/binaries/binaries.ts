@@ -1,16 +1,13 @@
 /** Finds a PostgreSQL installation that this node can use: docs/development/postgres.md#postgresql-from-npm */
-import { execFile } from "node:child_process";
 import { constants } from "node:fs";
 import { access, readdir, realpath } from "node:fs/promises";
 import { delimiter, join } from "node:path";
-import { promisify } from "node:util";
 import { CodedError, errorMessage } from "../../platform/errors.js";
 import type { OsUser } from "../../platform/os_user.js";
-import { findInaccessibleDirectory, spawnIdentity } from "../../platform/os_user.js";
+import { findInaccessibleDirectory } from "../../platform/os_user.js";
+import { programOutput } from "../../platform/run_program.js";
 import { isSupported, SUPPORTED_MAJORS, unsupportedText } from "../versions.js";
 import { locateNpmBinaries } from "./npm_binaries.js";
-
-const run = promisify(execFile);
 
 /** Every installation must have these binaries. Others, such as pg_rewind, are optional. */
 const REQUIRED_BINARIES = ["postgres", "initdb"];
@@ -194,11 +191,8 @@ async function examine({ binDir, source, user, major: requiredMajor }: ExamineOp
 
 /** Runs the binary to get its version. @throws if it cannot be run or is not PostgreSQL. */
 export async function versionOf(binary: string, user?: OsUser): Promise<Pick<Binaries, "version" | "major">> {
-  const { stdout } = await run(binary, ["--version"], {
-    // Root must not run a binary that the PostgreSQL user could have replaced.
-    ...(user === undefined ? {} : spawnIdentity(user)),
-    timeout: VERSION_TIMEOUT_MS,
-  });
+  // Root must not run a binary that the PostgreSQL user could have replaced.
+  const stdout = await programOutput(binary, ["--version"], { user, timeoutMs: VERSION_TIMEOUT_MS });
   const version = /\(PostgreSQL\) (\d+(?:\.\d+)?)/.exec(stdout)?.[1];
   if (version === undefined) throw new Error(`unexpected version output ${JSON.stringify(stdout.trim())}`);
   return { version, major: Number.parseInt(version, 10) };

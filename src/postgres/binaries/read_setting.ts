@@ -1,12 +1,9 @@
-import { execFile } from "node:child_process";
 import { join } from "node:path";
-import { promisify } from "node:util";
 import { childEnvironment } from "../../platform/child_environment.js";
-import { errorMessage } from "../../platform/errors.js";
-import { type OsUser, spawnIdentity } from "../../platform/os_user.js";
+import type { OsUser } from "../../platform/os_user.js";
+import { runProgram } from "../../platform/run_program.js";
 import type { Binaries } from "./binaries.js";
 
-const run = promisify(execFile);
 const TIMEOUT_MS = 10_000;
 
 export interface ConfigSource {
@@ -22,12 +19,12 @@ export interface ConfigSource {
  * @throws PostgreSQL's error message if it rejects the configuration.
  */
 export async function readSetting({ binaries, user, dir }: ConfigSource, name: string): Promise<string> {
-  const options = { ...spawnIdentity(user), cwd: "/", env: childEnvironment(process.env), timeout: TIMEOUT_MS };
-  try {
-    const { stdout } = await run(join(binaries.binDir, "postgres"), ["-D", dir, "-C", name], options);
-    return stdout.replace(/\n$/, "");
-  } catch (cause) {
-    const stderr = (cause as { stderr?: string }).stderr?.trim() ?? "";
-    throw new Error(stderr === "" ? errorMessage(cause) : stderr.replaceAll("\n", " "), { cause });
-  }
+  const options = { user, cwd: "/", env: childEnvironment(process.env), timeoutMs: TIMEOUT_MS };
+  const { failure, stdout, stderr } = await runProgram(
+    join(binaries.binDir, "postgres"),
+    ["-D", dir, "-C", name],
+    options,
+  );
+  if (failure === null) return stdout.replace(/\n$/, "");
+  throw new Error(stderr.trim().replaceAll("\n", " ") || `postgres -C ${name} failed with ${failure}`);
 }

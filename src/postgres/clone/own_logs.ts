@@ -5,6 +5,7 @@
 import { mkdir, readdir, rename, rm, rmdir } from "node:fs/promises";
 import { join, relative, resolve } from "node:path";
 import { errorMessage, hasCode } from "../../platform/errors.js";
+import { ifExists } from "../../platform/exists.js";
 import { chownToUser } from "../../platform/os_user.js";
 import { CURRENT_LOGFILES } from "../server/collector_log.js";
 import { usesCollector } from "../server/log_settings.js";
@@ -62,10 +63,7 @@ async function findLogs({ dataDir, userSettings }: Options) {
 }
 
 async function listFiles(directory: string): Promise<string[]> {
-  const entries = await readdir(directory, { withFileTypes: true }).catch((error: unknown) => {
-    if (hasCode(error, "ENOENT")) return [];
-    throw error;
-  });
+  const entries = (await ifExists(readdir(directory, { withFileTypes: true }))) ?? [];
   return entries.filter((entry) => entry.isFile()).map(({ name }) => name);
 }
 

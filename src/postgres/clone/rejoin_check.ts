@@ -4,7 +4,7 @@ import { dirname, join } from "node:path";
 import type { RejoinOptions } from "../../core/messages/postgres_facts.js";
 import type { Position } from "../../core/wal/position.js";
 import { describeSpaceShortage, KEEP_FREE_BYTES } from "../../platform/disk_space.js";
-import { hasCode } from "../../platform/errors.js";
+import { ifExists } from "../../platform/exists.js";
 import { readControlData } from "../data_directory/control_data.js";
 import { readHistory } from "../data_directory/history_file.js";
 import type { SafeStartOptions } from "../server/start_options.js";
@@ -113,10 +113,10 @@ export async function directorySize(directory: string, limitBytes: number): Prom
   let total = 0;
   const dirs = [directory];
   for (let dir = dirs.pop(); dir !== undefined && total < limitBytes; dir = dirs.pop()) {
-    for (const entry of await readdir(dir, { withFileTypes: true }).catch(ifMissing([]))) {
+    for (const entry of (await ifExists(readdir(dir, { withFileTypes: true }))) ?? []) {
       const path = join(dir, entry.name);
       if (entry.isDirectory()) dirs.push(path);
-      else if (entry.isFile()) total += (await lstat(path).catch(ifMissing({ size: 0 }))).size;
+      else if (entry.isFile()) total += (await ifExists(lstat(path)))?.size ?? 0;
       if (total >= limitBytes) break;
     }
   }
@@ -125,13 +125,6 @@ export async function directorySize(directory: string, limitBytes: number): Prom
 
 /** Returns zero if the directory does not exist. */
 async function freeBytesAt(directory: string): Promise<number> {
-  const { bfree, bsize } = await statfs(directory).catch(ifMissing({ bfree: 0, bsize: 0 }));
+  const { bfree, bsize } = (await ifExists(statfs(directory))) ?? { bfree: 0, bsize: 0 };
   return bfree * bsize;
-}
-
-function ifMissing<T>(fallback: T): (error: unknown) => T {
-  return (error) => {
-    if (hasCode(error, "ENOENT")) return fallback;
-    throw error;
-  };
 }

@@ -6,12 +6,8 @@
  * and slot that count for no commit.
  */
 
-import { spawn } from "node:child_process";
-import { constants } from "node:fs";
-import { access } from "node:fs/promises";
 import { setPriority } from "node:os";
 import { delimiter, join } from "node:path";
-import { createInterface } from "node:readline";
 import { setTimeout as delay } from "node:timers/promises";
 import { initialCopyProgress } from "../../core/messages/postgres_facts.js";
 import type { NodeIdentity } from "../../core/ruleset/members.js";
@@ -19,7 +15,8 @@ import type { Term } from "../../core/wal/position.js";
 import { guardKeptWal } from "../../datadir/kept_data.js";
 import { childEnvironment } from "../../platform/child_environment.js";
 import { errorMessage } from "../../platform/errors.js";
-import { spawnIdentity } from "../../platform/os_user.js";
+import { runProgram } from "../../platform/run_program.js";
+import { isExecutable } from "../binaries/binaries.js";
 import { readControlData } from "../data_directory/control_data.js";
 import { clearRewindMarker, markRewindBegun } from "../data_directory/data_dir.js";
 import { slotName } from "../replication/slots.js";
@@ -178,16 +175,6 @@ async function runPgRewind({ source, start, signal, onProgress, logLine }: Rewin
   const args = ["--target-pgdata", start.dataDir, "--source-server", server, "--no-ensure-shutdown", "--progress"];
   // pg_rewind has no rate limit option.
   const [first, ...rest] = await withLowDiskPriority(binary, args);
-  const child = spawn(first, rest, {
-    ...spawnIdentity(start.user),
-    cwd: "/",
-    env: { ...childEnvironment(process.env), PGPASSWORD: credentials.replicationPassword },
-    stdio: ["ignore", "pipe", "pipe"],
-    signal,
-    timeout: PG_REWIND_TIMEOUT_MS,
-    killSignal: "SIGKILL" as const,
-  });
-  lowerPriority(child.pid, logLine);
   const lines: string[] = [];
   const tracker = new ProgressTracker();
   const handleLine = (line: string) => {
@@ -202,14 +189,20 @@ async function runPgRewind({ source, start, signal, onProgress, logLine }: Rewin
     lines.push(line);
     logLine(line);
   };
-  for (const stream of [child.stdout, child.stderr]) createInterface({ input: stream }).on("line", handleLine);
-  // Null if the process succeeded.
-  const exitReason = await new Promise<string | null>((done, fail) => {
-    child.once("error", (cause) => fail(new Error(`could not run ${binary}`, { cause })));
-    child.once("close", (code, signal) => done(code === 0 ? null : (signal ?? `exit code ${code}`)));
+  const { failure } = await runProgram(first, rest, {
+    user: start.user,
+    cwd: "/",
+    env: { ...childEnvironment(process.env), PGPASSWORD: credentials.replicationPassword },
+    signal,
+    timeoutMs: PG_REWIND_TIMEOUT_MS,
+    killSignal: "SIGKILL",
+    onLine: { stdout: handleLine, stderr: handleLine },
+    onSpawn: ({ pid }) => lowerPriority(pid, logLine),
+  }).catch((cause: unknown) => {
+    throw new Error(`could not run ${binary}`, { cause });
   });
   const output = lines.slice(-ERROR_OUTPUT_LINES).join(" | ");
-  if (exitReason !== null) throw new Error(`pg_rewind failed with ${exitReason}: ${output}`);
+  if (failure !== null) throw new Error(`pg_rewind failed with ${failure}: ${output}`);
   // This node has diverged, so a rewind is required even if pg_rewind reports otherwise.
   if (lines.some((line) => NO_REWIND_REQUIRED.test(line)))
     throw new Error(`pg_rewind made no changes although this node has diverged: ${output}`);
@@ -285,11 +278,4 @@ function lowerPriority(pid: number | undefined, logLine: (line: string) => void)
   } catch (error) {
     logLine(`could not lower the priority of pg_rewind: ${errorMessage(error)}`);
   }
-}
-
-function isExecutable(path: string): Promise<boolean> {
-  return access(path, constants.X_OK).then(
-    () => true,
-    () => false,
-  );
 }

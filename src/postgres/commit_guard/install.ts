@@ -1,19 +1,16 @@
 /** Builds the module with PGXS, tests it and installs it, for `quorate commit-guard`. */
-import { execFile } from "node:child_process";
 import { access, chmod, constants, copyFile, mkdtemp, readFile, rename, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { promisify } from "node:util";
 import { syncDirectory, syncFile } from "../../platform/durable_files.js";
 import { CodedError, errorMessage } from "../../platform/errors.js";
 import { exists } from "../../platform/exists.js";
 import { chooseOsUser } from "../../platform/os_user.js";
+import { programOutput, runProgram } from "../../platform/run_program.js";
 import { switchUserPermanently } from "../../platform/switch_user.js";
 import { type Binaries, findBinaries } from "../binaries/binaries.js";
 import { MODULE_NAME, modulePath, pgConfig } from "./location.js";
 import { proveCommitGuard } from "./proof.js";
-
-const run = promisify(execFile);
 
 /** Gives up root permanently, because the test writes in directories that PostgreSQL's OS user can modify. */
 export async function testCommitGuard(binDir: string | null, file: string | null) {
@@ -45,9 +42,9 @@ export async function installCommitGuard(entryPoint: string, binDir: string | nu
       await copyFile(built, candidate, constants.COPYFILE_EXCL);
       await chmod(candidate, 0o755);
       const test = [entryPoint, "commit-guard", "test", candidate, "--bin-dir", binaries.binDir];
-      await run(process.execPath, test).catch((error: Error & { stderr?: string }) => {
-        throw new CodedError("commit_guard_failed", error.stderr?.trim() || error.message);
-      });
+      const { failure, stderr } = await runProgram(process.execPath, test);
+      if (failure !== null)
+        throw new CodedError("commit_guard_failed", stderr.trim() || `the test failed with ${failure}`);
       const changed = !(await exists(path)) || !(await readFile(path)).equals(await readFile(candidate));
       await syncFile(candidate);
       // Writing into the file would crash a server that has loaded it.
@@ -73,7 +70,7 @@ export async function buildCommitGuard(
   for (const name of ["Makefile", `${MODULE_NAME}.c`]) await copyFile(join(sourceDir, name), join(dir, name));
   try {
     await access(join(await pgConfig(binaries, "--includedir-server"), "postgres.h"));
-    await run("make", ["-s", `PG_CONFIG=${join(binDir, "pg_config")}`, ...variables], { cwd: dir });
+    await programOutput("make", ["-s", `PG_CONFIG=${join(binDir, "pg_config")}`, ...variables], { cwd: dir });
   } catch (error) {
     throw new CodedError(
       "build_failed",

@@ -1,6 +1,5 @@
-import { execFile } from "node:child_process";
 import { join, resolve } from "node:path";
-import { promisify } from "node:util";
+import { programOutput } from "../../platform/run_program.js";
 import type { Binaries } from "../binaries/binaries.js";
 
 export const MODULE_NAME = "quorate_commit_guard";
@@ -9,8 +8,7 @@ const TIMEOUT_MS = 10_000;
 
 /** @throws if the installation has no pg_config, like the one from npm. */
 export async function pgConfig({ binDir }: Binaries, option: string): Promise<string> {
-  const { stdout } = await promisify(execFile)(join(binDir, "pg_config"), [option], { env: {}, timeout: TIMEOUT_MS });
-  return stdout.trim();
+  return (await programOutput(join(binDir, "pg_config"), [option], { env: {}, timeoutMs: TIMEOUT_MS })).trim();
 }
 
 /** Where the module for these binaries belongs, whether or not it is installed. */

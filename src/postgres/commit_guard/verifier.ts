@@ -3,7 +3,7 @@ import { readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
 import type { Problem } from "../../core/messages/postgres_facts.js";
 import { writeFileDurably } from "../../platform/durable_files.js";
-import { hasCode } from "../../platform/errors.js";
+import { readIfExists } from "../../platform/exists.js";
 import { makeServerDir, type SafeStartOptions } from "../server/start_options.js";
 import { modulePath } from "./location.js";
 import { failedProblem, missingProblem } from "./problems.js";
@@ -59,10 +59,7 @@ export class ModuleVerifier {
     const run = async () => {
       const serverDir = await makeServerDir(stateDir, user);
       const record = join(serverDir, "commit_guard.passed");
-      const passed = await readFile(record, "utf8").catch((error: unknown) => {
-        if (hasCode(error, "ENOENT")) return null;
-        throw error;
-      });
+      const passed = await readIfExists(record);
       if (passed === digest) return path;
       await proveCommitGuard({ binaries, user, path, dir: join(serverDir, "guard"), signal: this.closing });
       await writeFileDurably({ path: record, content: digest, user });

@@ -1,7 +1,8 @@
-import { readFile, stat } from "node:fs/promises";
+import { stat } from "node:fs/promises";
 import { join } from "node:path";
 import { writeFileDurably } from "../../platform/durable_files.js";
-import { CodedError, hasCode } from "../../platform/errors.js";
+import { CodedError } from "../../platform/errors.js";
+import { ifExists, readIfExists } from "../../platform/exists.js";
 import type { OsUser } from "../../platform/os_user.js";
 
 /** Parameter values for postgresql.auto.conf. Null removes a parameter. */
@@ -91,13 +92,8 @@ async function readCached(path: string): Promise<string> {
 
 /** Returns null if the file does not exist. */
 async function fingerprintOf(path: string): Promise<string | null> {
-  try {
-    const { ino, size, mtimeNs, ctimeNs } = await stat(path, { bigint: true });
-    return `${ino} ${size} ${mtimeNs} ${ctimeNs}`;
-  } catch (error) {
-    if (hasCode(error, "ENOENT")) return null;
-    throw error;
-  }
+  const info = await ifExists(stat(path, { bigint: true }));
+  return info === null ? null : `${info.ino} ${info.size} ${info.mtimeNs} ${info.ctimeNs}`;
 }
 
 /** Returns the parameters in postgresql.auto.conf. As in PostgreSQL, the last assignment takes precedence. */
@@ -106,10 +102,7 @@ export async function readAutoConf(dataDir: string): Promise<Record<string, stri
 }
 
 async function readText(path: string): Promise<string> {
-  return readFile(path, "utf8").catch((error: unknown) => {
-    if (hasCode(error, "ENOENT")) return "";
-    throw error;
-  });
+  return (await readIfExists(path)) ?? "";
 }
 
 /** Removes all lines of the changed parameters and appends their new values. */

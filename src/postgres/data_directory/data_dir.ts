@@ -1,7 +1,8 @@
-import { access, readdir, readFile, realpath, rm } from "node:fs/promises";
+import { access, readFile, realpath, rm } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { syncDirectory, writeFileDurably } from "../../platform/durable_files.js";
 import { CodedError, hasCode } from "../../platform/errors.js";
+import { ifExists, listDirectory } from "../../platform/exists.js";
 import type { OsUser } from "../../platform/os_user.js";
 import { linkTarget, WAL_LINK } from "./external_dirs.js";
 
@@ -19,10 +20,7 @@ export async function hasData(dataDir: string): Promise<boolean> {
  * @throws if the directory contains files but is not a data directory.
  */
 export async function hasDataOrIsEmpty(dataDir: string): Promise<boolean> {
-  const entries: string[] = await readdir(dataDir).catch((error: unknown) => {
-    if (hasCode(error, "ENOENT")) return [];
-    throw error;
-  });
+  const entries: string[] = await listDirectory(dataDir);
   // The administrator has only prepared a pg_wal link, which the first clone preserves.
   if (entries.length === 1 && (await linkTarget(join(dataDir, WAL_LINK))) !== null) return false;
   const present = entries.includes("PG_VERSION");
@@ -76,13 +74,7 @@ export function rewindMarkerPath(dataDir: string): string {
 }
 
 export async function isRewindIncomplete(dataDir: string): Promise<boolean> {
-  return access(rewindMarkerPath(dataDir)).then(
-    () => true,
-    (error: unknown) => {
-      if (hasCode(error, "ENOENT")) return false;
-      throw error;
-    },
-  );
+  return (await ifExists(access(rewindMarkerPath(dataDir)))) !== null;
 }
 
 /** @param from a description of the source and term, for operators who read the file. */

@@ -1,9 +1,9 @@
 /**
  * Lists a data directory's external directories: tablespaces and a linked pg_wal, on disks chosen by the administrator.
  */
-import { lstat, readdir, readlink } from "node:fs/promises";
+import { lstat, readlink } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
-import { hasCode } from "../../platform/errors.js";
+import { ifExists, listDirectory } from "../../platform/exists.js";
 
 export const WAL_LINK = "pg_wal";
 const TABLESPACE_LINKS = "pg_tblspc";
@@ -54,19 +54,5 @@ export async function listOtherLinks(dataDir: string): Promise<ReadonlyMap<strin
 
 /** Returns null if the path does not exist or is not a symbolic link. */
 export async function linkTarget(path: string): Promise<string | null> {
-  try {
-    return (await lstat(path)).isSymbolicLink() ? await readlink(path) : null;
-  } catch (error) {
-    if (hasCode(error, "ENOENT")) return null;
-    throw error;
-  }
-}
-
-async function listDirectory(directory: string): Promise<string[]> {
-  try {
-    return await readdir(directory);
-  } catch (error) {
-    if (hasCode(error, "ENOENT")) return [];
-    throw error;
-  }
+  return (await ifExists(lstat(path)))?.isSymbolicLink() ? ifExists(readlink(path)) : null;
 }

@@ -5,12 +5,11 @@ import type { Lsn } from "../../core/wal/lsn.js";
 import { parseLsn } from "../../core/wal/lsn.js";
 import type { Term } from "../../core/wal/position.js";
 import { syncDirectory } from "../../platform/durable_files.js";
-import { hasCode } from "../../platform/errors.js";
-import { exists } from "../../platform/exists.js";
+import { exists, ifExists } from "../../platform/exists.js";
 import { listByDataDir } from "../../platform/proc_table.js";
 import type { ControlData } from "./control_data.js";
 import { readControlData } from "./control_data.js";
-import { segmentName } from "./segment_name.js";
+import { hex, segmentName } from "./segment_name.js";
 import type { WalSlice } from "./wal_records.js";
 import { holdsRecordAt } from "./wal_records.js";
 
@@ -111,13 +110,8 @@ async function readSlice(wal: WalDirectory, timeline: Term, lsn: Lsn): Promise<W
 }
 
 async function readStart(path: string, length: number): Promise<Buffer | null> {
-  let handle: Awaited<ReturnType<typeof open>>;
-  try {
-    handle = await open(path, "r");
-  } catch (error) {
-    if (hasCode(error, "ENOENT")) return null;
-    throw error;
-  }
+  const handle = await ifExists(open(path, "r"));
+  if (handle === null) return null;
   try {
     const bytes = Buffer.alloc(length);
     let filled = 0;
@@ -167,8 +161,4 @@ function parseAncestors(text: string): Ancestor[] | null {
     ancestors.push({ timeline: BigInt(timeline), end: parseLsn(end) });
   }
   return ancestors;
-}
-
-function hex(value: bigint): string {
-  return value.toString(16).toUpperCase().padStart(8, "0");
 }

@@ -11,8 +11,7 @@ import { join } from "node:path";
 import type { Lsn } from "../../core/wal/lsn.js";
 import type { Position, Term } from "../../core/wal/position.js";
 import { syncDirectory } from "../../platform/durable_files.js";
-import { hasCode } from "../../platform/errors.js";
-import { exists } from "../../platform/exists.js";
+import { exists, ifExists } from "../../platform/exists.js";
 import type { OsUser } from "../../platform/os_user.js";
 import { readControlData } from "./control_data.js";
 import { parseSegmentName, segmentName } from "./segment_name.js";
@@ -193,10 +192,7 @@ function createPageReader(wal: Wal, timeline: Term): (address: Lsn) => Promise<B
 
 async function readBlock(wal: Wal, timeline: Term, from: Lsn): Promise<Buffer | null> {
   const path = pathOf(wal, timeline, from / wal.segmentBytes);
-  const handle = await open(path, "r").catch((error: unknown) => {
-    if (hasCode(error, "ENOENT")) return null;
-    throw error;
-  });
+  const handle = await ifExists(open(path, "r"));
   if (handle === null) return null;
   try {
     const bytes = Buffer.alloc(BLOCK_BYTES);

@@ -1,6 +1,5 @@
-import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { hasCode } from "../../platform/errors.js";
+import { readIfExists } from "../../platform/exists.js";
 import type { ProcessId } from "../../platform/proc_table.js";
 import { listByDataDir } from "../../platform/proc_table.js";
 
@@ -18,12 +17,8 @@ export interface PostmasterPid {
 export const PID_FILE = "postmaster.pid";
 
 export async function readPostmasterPid(dataDir: string): Promise<PostmasterPid | null> {
-  try {
-    return parsePostmasterPid(await readFile(join(dataDir, PID_FILE), "utf8"));
-  } catch (error) {
-    if (hasCode(error, "ENOENT")) return null;
-    throw error;
-  }
+  const text = await readIfExists(join(dataDir, PID_FILE));
+  return text === null ? null : parsePostmasterPid(text);
 }
 
 /** Returns null if PostgreSQL has created the file but not yet written its PID. */

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import type { Lsn } from "../../core/wal/lsn.js";
 import type { Term } from "../../core/wal/position.js";
 import { syncDirectory } from "../../platform/durable_files.js";
-import { hasCode } from "../../platform/errors.js";
+import { ifExists } from "../../platform/exists.js";
 import { parseSegmentName, type Segment, segmentName } from "./segment_name.js";
 
 export interface RecycledOptions {
@@ -51,11 +51,6 @@ function awaitsArchiving(wal: string, segment: Segment, segmentBytes: bigint): P
 }
 
 async function renameIfExists(wal: string, from: Segment, to: Segment, segmentBytes: bigint): Promise<boolean> {
-  try {
-    await rename(join(wal, segmentName(from, segmentBytes)), join(wal, segmentName(to, segmentBytes)));
-    return true;
-  } catch (error) {
-    if (hasCode(error, "ENOENT")) return false;
-    throw error;
-  }
+  const pathOf = (segment: Segment) => join(wal, segmentName(segment, segmentBytes));
+  return (await ifExists(rename(pathOf(from), pathOf(to)))) !== null;
 }

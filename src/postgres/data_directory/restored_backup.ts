@@ -1,8 +1,8 @@
 /** Recognizes a data directory into which someone has restored a backup: docs/development/protocol.md#restored-in-place */
-import { readFile, rm } from "node:fs/promises";
+import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { syncDirectory, writeFileDurably } from "../../platform/durable_files.js";
-import { hasCode } from "../../platform/errors.js";
+import { readIfExists } from "../../platform/exists.js";
 import type { OsUser } from "../../platform/os_user.js";
 
 /** The label of the sidecar's own base backups. */
@@ -14,9 +14,9 @@ const MARKER = "quorate_recovering";
 /** Returns the label of the backup, or null if the data has not been restored or its recovery is complete. */
 export async function readRestoredLabel(dataDir: string): Promise<string | null> {
   // pg_rewind writes a backup_label without this line.
-  const label = /^LABEL: (.*)$/m.exec((await readText(join(dataDir, "backup_label"))) ?? "")?.[1];
+  const label = /^LABEL: (.*)$/m.exec((await readIfExists(join(dataDir, "backup_label"))) ?? "")?.[1];
   if (label !== undefined) return label === CLONE_LABEL ? null : label;
-  return (await readText(join(dataDir, MARKER)))?.trimEnd() ?? null;
+  return (await readIfExists(join(dataDir, MARKER)))?.trimEnd() ?? null;
 }
 
 export async function markRecoveryBegun(dataDir: string, label: string, user: OsUser): Promise<void> {
@@ -26,11 +26,4 @@ export async function markRecoveryBegun(dataDir: string, label: string, user: Os
 export async function clearRecoveryMarker(dataDir: string): Promise<void> {
   await rm(join(dataDir, MARKER), { force: true });
   await syncDirectory(dataDir);
-}
-
-function readText(path: string): Promise<string | null> {
-  return readFile(path, "utf8").catch((error: unknown) => {
-    if (hasCode(error, "ENOENT")) return null;
-    throw error;
-  });
 }

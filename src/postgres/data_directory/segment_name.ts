@@ -23,6 +23,6 @@ export function parseSegmentName(name: string, segmentBytes: bigint): Segment | 
   return { timeline: BigInt(`0x${timeline}`), number: BigInt(`0x${high}`) * perFile + BigInt(`0x${low}`) };
 }
 
-function hex(value: bigint): string {
+export function hex(value: bigint): string {
   return value.toString(16).toUpperCase().padStart(8, "0");
 }

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import type { History } from "../../core/wal/history.js";
 import { type Lsn, maxLsn } from "../../core/wal/lsn.js";
 import type { Position } from "../../core/wal/position.js";
-import { hasCode } from "../../platform/errors.js";
+import { ifExists } from "../../platform/exists.js";
 import { readControlData } from "./control_data.js";
 import { historyAt, readHistory } from "./history_file.js";
 import { newestTimeline } from "./normalize.js";
@@ -193,10 +193,7 @@ export class WalFiles {
    */
   async read(lsn: Lsn, into: Buffer): Promise<Buffer> {
     const path = this.pathOf(lsn / this.segmentBytes);
-    const handle = await open(path, "r").catch((error: unknown) => {
-      if (hasCode(error, "ENOENT")) return null;
-      throw error;
-    });
+    const handle = await ifExists(open(path, "r"));
     if (handle === null) return into.subarray(0, 0);
     try {
       return into.subarray(0, (await handle.read(into, 0, into.length, Number(lsn % this.segmentBytes))).bytesRead);

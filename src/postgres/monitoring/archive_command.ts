@@ -1,8 +1,9 @@
-import { spawn } from "node:child_process";
 import { basename, relative } from "node:path";
 import { lookUp } from "../../core/lookup.js";
 import { postgresEnvironment } from "../../platform/child_environment.js";
-import { type OsUser, spawnIdentity } from "../../platform/os_user.js";
+import { errorMessage } from "../../platform/errors.js";
+import type { OsUser } from "../../platform/os_user.js";
+import { runProgram } from "../../platform/run_program.js";
 import { currentLogFile, findOutputFile, readLogTail } from "../server/collector_log.js";
 
 export interface ArchiveOptions {
@@ -34,24 +35,22 @@ export async function runArchiveCommand({
 }: ArchiveOptions): Promise<string | null> {
   const values: Readonly<Record<string, string>> = { p: relative(dataDir, path), f: basename(path), "%": "%" };
   const line = command.replace(/%([pf%])/g, (_, letter: string) => lookUp(values, letter) ?? "");
-  const child = spawn("/bin/sh", ["-c", line], {
-    ...spawnIdentity(user),
+  let output = "";
+  const keepStart = (text: string) => {
+    output = `${output}${text}\n`.slice(0, STDERR_CHARS_MAX);
+  };
+  const failure = await runProgram("/bin/sh", ["-c", line], {
+    user,
     cwd: dataDir,
     // An asynchronous pgBackRest would push every file that is marked as ready, also those beyond a branch point.
     env: { ...postgresEnvironment(process.env), PGBACKREST_ARCHIVE_ASYNC: "n" },
     stdio: ["ignore", "ignore", "pipe"],
-    timeout: DEADLINE_MS,
-    ...(signal === undefined ? {} : { signal }),
-  });
-  let output = "";
-  child.stderr.setEncoding("utf8").on("data", (text: string) => {
-    output = (output + text).slice(0, STDERR_CHARS_MAX);
-  });
-  // Null if the process succeeded.
-  const failure = await new Promise<string | null>((done) => {
-    child.once("error", (error) => done(error.message));
-    child.once("close", (code, killedBy) => done(code === 0 ? null : (killedBy ?? `exit code ${code}`)));
-  });
+    timeoutMs: DEADLINE_MS,
+    signal,
+    // Otherwise each attempt could leave a hung child of the shell behind.
+    processGroup: true,
+    onLine: { stderr: keepStart },
+  }).then((result) => result.failure, errorMessage);
   if (failure === null) return null;
   const excerpt = output.trim().split("\n").slice(0, 2).join(" | ");
   return excerpt === "" ? failure : `${failure}: ${excerpt}`;

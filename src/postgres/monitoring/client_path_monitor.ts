@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from "node:util";
 import { type ClientPaths, NO_CLIENT_PATHS, type PathFault } from "../../core/messages/probes.js";
 import type { NodeId } from "../../core/ruleset/ruleset.js";
 import type { PathTargets } from "../../core/view/client_path.js";
+import { Periodic } from "../../platform/periodic.js";
 
 export type PathResult =
   | { readonly kind: "passed" }
@@ -48,8 +49,8 @@ export class ClientPathMonitor {
 
   /** @returns a function that stops the probes. */
   start(): () => void {
-    const timer = setInterval(() => void this.check(), TICK_MS).unref();
-    return () => clearInterval(timer);
+    const timer = new Periodic(() => void this.check(), { intervalMs: TICK_MS }).start();
+    return () => void timer.stop();
   }
 
   /** Runs the probes that are due. */

@@ -3,13 +3,14 @@
  * them, and cleans up after a former leader.
  */
 
-import { readdir, readFile } from "node:fs/promises";
+import { readdir } from "node:fs/promises";
 import { join } from "node:path";
+import * as z from "zod";
 import type { Problem } from "../../core/messages/postgres_facts.js";
 import { sameItems } from "../../core/shallow_equal.js";
 import type { History } from "../../core/wal/history.js";
-import { writeFileDurably } from "../../platform/durable_files.js";
-import { errorMessage, hasCode } from "../../platform/errors.js";
+import { errorMessage } from "../../platform/errors.js";
+import { readJsonFile, writeJsonFile } from "../../platform/json_file.js";
 import { readControlData } from "../data_directory/control_data.js";
 import { readHistory } from "../data_directory/history_file.js";
 import { parseSegmentName } from "../data_directory/segment_name.js";
@@ -197,23 +198,17 @@ export class Consumers {
   private async trackSlots(names: readonly string[]): Promise<void> {
     const sorted = [...new Set(names)].sort();
     if (sameItems(sorted, await this.trackedSlots())) return;
-    const content = `${JSON.stringify(sorted)}\n`;
     // After a failed write, the file may contain either list.
     this.names = null;
-    await writeFileDurably({ path: this.file, content, user: this.options.start.user, sync: "file" });
+    await writeJsonFile(this.file, sorted, { user: this.options.start.user, sync: "file" });
     this.names = sorted;
   }
 }
 
 async function readSlotNames(file: string): Promise<readonly string[]> {
-  try {
-    const read: unknown = JSON.parse(await readFile(file, "utf8"));
-    return Array.isArray(read) ? read.filter((name) => typeof name === "string") : [];
-  } catch (error) {
-    // With an empty list, no slot is dropped.
-    if (error instanceof SyntaxError || hasCode(error, "ENOENT")) return [];
-    throw error;
-  }
+  const { value } = await readJsonFile(file, z.array(z.unknown()));
+  // With an empty list, no slot is dropped.
+  return value?.filter((name) => typeof name === "string") ?? [];
 }
 
 async function userSlots(session: Session): Promise<{ readonly slots: readonly UserSlot[] }> {

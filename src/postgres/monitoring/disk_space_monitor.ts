@@ -2,7 +2,9 @@
 
 import { statfs } from "node:fs/promises";
 import type { PostgresAction } from "../../core/messages/postgres.js";
-import { errorMessage, hasCode } from "../../platform/errors.js";
+import { errorMessage } from "../../platform/errors.js";
+import { ifExists } from "../../platform/exists.js";
+import { Periodic } from "../../platform/periodic.js";
 import { withTimeout } from "../../platform/polling.js";
 import { listExternalDirs, WAL_LINK } from "../data_directory/external_dirs.js";
 import type { LocalPostgresOptions } from "../local_options.js";
@@ -23,7 +25,7 @@ const USES_RESERVE: ReadonlySet<string> = new Set<PostgresAction["kind"]>(["revo
 type Options = Pick<LocalPostgresOptions, "start" | "walSegmentSizeMb" | "report" | "reserve" | "reportProblems">;
 
 export class DiskSpaceMonitor {
-  private runningCheck: Promise<void> | null = null;
+  private readonly checks: Periodic;
   private currentPath = "";
   private lastReported = "";
   private status: DiskSpaceStatus | null = null;
@@ -33,9 +35,11 @@ export class DiskSpaceMonitor {
    */
   constructor(
     private readonly options: Options,
-    private readonly shutdownSignal: AbortSignal,
+    shutdownSignal: AbortSignal,
     private readonly free: (path: string) => Promise<number | null> = freeBytes,
-  ) {}
+  ) {
+    this.checks = new Periodic(() => this.checkOnce(), { pauseMs: () => this.pauseMs(), signal: shutdownSignal });
+  }
 
   /** The result of the last check, or null before the first. */
   get last(): DiskSpaceStatus | null {
@@ -49,11 +53,13 @@ export class DiskSpaceMonitor {
   }
 
   /** Checks periodically until the sidecar shuts down. */
-  async start(): Promise<void> {
-    await this.check();
-    if (this.shutdownSignal.aborted) return;
+  start(): Promise<void> {
+    return this.checks.start().run();
+  }
+
+  private pauseMs(): number {
     const isNearlyFull = this.status !== null && this.status.fullest.freeBytes < NEARLY_FULL_BYTES;
-    setTimeout(() => void this.start(), isNearlyFull ? NEARLY_FULL_INTERVAL_MS : CHECK_INTERVAL_MS).unref();
+    return isNearlyFull ? NEARLY_FULL_INTERVAL_MS : CHECK_INTERVAL_MS;
   }
 
   /**
@@ -61,10 +67,7 @@ export class DiskSpaceMonitor {
    * needs one too.
    */
   check(): Promise<void> {
-    this.runningCheck ??= this.checkOnce().finally(() => {
-      this.runningCheck = null;
-    });
-    return this.runningCheck;
+    return this.checks.run();
   }
 
   private async checkOnce(): Promise<void> {
@@ -126,12 +129,7 @@ export class DiskSpaceMonitor {
 
 /** Excludes space reserved for root. */
 async function freeBytes(path: string): Promise<number | null> {
-  try {
-    const { bavail, bsize, blocks } = await statfs(path);
-    // Some file systems report no size, such as an unlimited tmpfs and certain network mounts.
-    return blocks === 0 ? null : bavail * bsize;
-  } catch (error) {
-    if (hasCode(error, "ENOENT")) return null;
-    throw error;
-  }
+  const info = await ifExists(statfs(path));
+  // Some file systems report no size, such as an unlimited tmpfs and certain network mounts.
+  return info === null || info.blocks === 0 ? null : info.bavail * info.bsize;
 }

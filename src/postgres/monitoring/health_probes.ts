@@ -13,6 +13,7 @@ import {
   type ProbeResult,
 } from "../../core/messages/probes.js";
 import { errorMessage } from "../../platform/errors.js";
+import { Periodic } from "../../platform/periodic.js";
 import type { LocalPostgresOptions } from "../local_options.js";
 import type { Instance } from "../server/instance.js";
 import type { Session } from "../session/session.js";
@@ -34,7 +35,7 @@ type Options = NonNullable<LocalPostgresOptions["health"]> & Pick<LocalPostgresO
 /** Probes the running server in the role that the core requests, until `shutdownSignal` aborts. */
 export function startHealthProbes(options: Options, current: () => Instance | null, shutdownSignal: AbortSignal): void {
   let probes: HealthProbes | null = null;
-  const timer = setInterval(() => {
+  const probe = () => {
     const instance = current();
     const role = options.probedAs();
     if (instance === null || role === null) {
@@ -52,8 +53,8 @@ export function startHealthProbes(options: Options, current: () => Instance | nu
       probes = started;
     }
     void probes.run();
-  }, PROBE_EVERY_MS).unref();
-  shutdownSignal.addEventListener("abort", () => clearInterval(timer), { once: true });
+  };
+  new Periodic(probe, { intervalMs: PROBE_EVERY_MS, signal: shutdownSignal }).start();
 }
 
 /** The probes of one server in one role. At most one probe of each kind runs at a time. */
@@ -185,11 +186,11 @@ export class HealthProbes {
    * switchover.
    */
   private async reportingPending<T>(probe: ProbeKind, work: Promise<T>): Promise<T> {
-    const timer = setInterval(() => this.report(probe, PENDING), PROBE_PENDING_MS).unref();
+    const timer = new Periodic(() => this.report(probe, PENDING), { intervalMs: PROBE_PENDING_MS }).start();
     try {
       return await work;
     } finally {
-      clearInterval(timer);
+      void timer.stop();
     }
   }
 

@@ -1,6 +1,7 @@
 import type { Observation, PostgresReport, WalSenderInfo } from "../../core/messages/postgres.js";
 import type { RulesetRecord } from "../../core/ruleset/ruleset.js";
 import { LSN_ZERO, type Lsn, maxLsn } from "../../core/wal/lsn.js";
+import { Periodic } from "../../platform/periodic.js";
 import { pidExists } from "../../platform/proc_table.js";
 import { type LeaderView, observeLeader, observeStandby, type StandbyView } from "../replication/observe.js";
 import { isBarrier } from "../replication/sync_names.js";
@@ -16,25 +17,26 @@ const PROCESS_POLL_MS = 5;
  * this.
  */
 class WalsenderWatch {
-  private timer: NodeJS.Timeout | null = null;
+  private pids: readonly number[] = [];
+  private readonly checks = new Periodic(() => this.check(), { intervalMs: PROCESS_POLL_MS, keepAlive: true });
 
   constructor(private readonly onExit: () => void) {}
 
   /** Watches these processes until one exits. Those that have already exited are ignored. */
   watch(pids: readonly number[]): void {
     this.stop();
-    const running = pids.filter(pidExists);
-    if (running.length === 0) return;
-    this.timer = setInterval(() => {
-      if (running.every(pidExists)) return;
-      this.stop();
-      this.onExit();
-    }, PROCESS_POLL_MS);
+    this.pids = pids.filter(pidExists);
+    if (this.pids.length > 0) this.checks.start();
   }
 
   stop(): void {
-    if (this.timer !== null) clearInterval(this.timer);
-    this.timer = null;
+    void this.checks.stop();
+  }
+
+  private check(): void {
+    if (this.pids.every(pidExists)) return;
+    this.stop();
+    this.onExit();
   }
 }
 

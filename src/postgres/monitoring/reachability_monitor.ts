@@ -5,6 +5,7 @@
 import { DatabaseError } from "pg";
 import type { NodeId } from "../../core/ruleset/ruleset.js";
 import { errorMessage } from "../../platform/errors.js";
+import { Periodic } from "../../platform/periodic.js";
 import type { LocalPostgresOptions } from "../local_options.js";
 import { replicationClient } from "../replication/connection.js";
 import { connectRemote } from "../session/connect_remote.js";
@@ -37,13 +38,14 @@ export class ReachabilityMonitor {
   ) {}
 
   /** Checks periodically until the sidecar shuts down. */
-  start(afterMs = FIRST_CHECK_DELAY_MS): void {
-    setTimeout(() => {
-      void this.check().then(() => {
-        const unsure = [...this.failed.values()].some(({ times }) => times < FAILURES_BEFORE_REPORT);
-        if (!this.shutdownSignal.aborted) this.start(unsure ? RETRY_INTERVAL_MS : CHECK_INTERVAL_MS);
-      });
-    }, afterMs).unref();
+  start(): void {
+    let pauseMs = FIRST_CHECK_DELAY_MS;
+    const pass = async () => {
+      await this.check();
+      const unsure = [...this.failed.values()].some(({ times }) => times < FAILURES_BEFORE_REPORT);
+      pauseMs = unsure ? RETRY_INTERVAL_MS : CHECK_INTERVAL_MS;
+    };
+    new Periodic(pass, { pauseMs: () => pauseMs, signal: this.shutdownSignal }).start();
   }
 
   async check(): Promise<void> {

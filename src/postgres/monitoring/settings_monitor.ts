@@ -1,6 +1,7 @@
 import type { ObservedSettings } from "../../core/messages/postgres_facts.js";
 import { sameItems } from "../../core/shallow_equal.js";
 import { errorMessage, hasCode } from "../../platform/errors.js";
+import { Periodic } from "../../platform/periodic.js";
 import { signal } from "../../platform/proc_table.js";
 import { CommitGuard } from "../commit_guard/commit_guard.js";
 import { readAutoConf, writeAutoConf } from "../data_directory/auto_conf.js";
@@ -80,13 +81,12 @@ export class SettingsMonitor {
       warn: options.warn,
     });
     this.commitGuard = new CommitGuard(options, running.shutdownSignal);
-    const timer = setInterval(() => {
+    const tick = () => {
       // `check` reads the same files, and reports a failure.
       this.stopIfReplayIsPaused().catch(() => undefined);
       void this.check();
-    }, CHECK_INTERVAL_MS);
-    timer.unref();
-    running.shutdownSignal.addEventListener("abort", () => clearInterval(timer), { once: true });
+    };
+    new Periodic(tick, { intervalMs: CHECK_INTERVAL_MS, signal: running.shutdownSignal }).start();
   }
 
   /** Checks immediately, as for a server that has just started. */

@@ -2,11 +2,12 @@
  * A WAL record is changed only for as long as a private server needs that. The segment may later be archived or
  * streamed, so a journal in the data directory holds the original bytes across a crash.
  */
-import { open, readFile, rm } from "node:fs/promises";
+import { open, rm } from "node:fs/promises";
 import { join } from "node:path";
 import * as z from "zod";
-import { syncDirectory, writeFileDurably } from "../../platform/durable_files.js";
-import { hasCode } from "../../platform/errors.js";
+import { syncDirectory } from "../../platform/durable_files.js";
+import { ifExists } from "../../platform/exists.js";
+import { readIntactJsonFile, writeJsonFile } from "../../platform/json_file.js";
 import type { OsUser } from "../../platform/os_user.js";
 
 export interface WalEdit {
@@ -22,12 +23,7 @@ const JOURNAL = z.array(z.object({ segment: z.string().regex(/^[0-9A-F]{24}$/), 
 const journalPath = (dir: string) => join(dir, "quorate_wal_edits.json");
 
 async function readJournal(dir: string): Promise<z.infer<typeof JOURNAL>> {
-  try {
-    return JOURNAL.parse(JSON.parse(await readFile(journalPath(dir), "utf8")));
-  } catch (error) {
-    if (hasCode(error, "ENOENT")) return [];
-    throw error;
-  }
+  return (await readIntactJsonFile(journalPath(dir), JOURNAL)) ?? [];
 }
 
 async function write(dir: string, segment: string, offset: number, bytes: Buffer): Promise<void> {
@@ -37,8 +33,7 @@ async function write(dir: string, segment: string, offset: number, bytes: Buffer
 
 export async function editWal(dir: string, edits: readonly WalEdit[], user: OsUser): Promise<void> {
   const added = edits.map(({ segment, offset, before }) => ({ segment, offset, before: before.toString("hex") }));
-  const content = `${JSON.stringify([...(await readJournal(dir)), ...added])}\n`;
-  await writeFileDurably({ path: journalPath(dir), content, user });
+  await writeJsonFile(journalPath(dir), [...(await readJournal(dir)), ...added], { user });
   for (const { segment, offset, after } of edits) await write(dir, segment, offset, after);
 }
 
@@ -47,9 +42,7 @@ export async function revertWalEdits(dir: string): Promise<void> {
   const journal = await readJournal(dir);
   if (journal.length === 0) return;
   for (const { segment, offset, before } of journal)
-    await write(dir, segment, offset, Buffer.from(before, "hex")).catch((error: unknown) => {
-      if (!hasCode(error, "ENOENT")) throw error;
-    });
+    await ifExists(write(dir, segment, offset, Buffer.from(before, "hex")));
   await rm(journalPath(dir));
   await syncDirectory(dir);
 }

@@ -8,6 +8,7 @@ import type { Connection, Submittable } from "pg";
 import { findSelfAckName } from "../../core/quorum/enforcement.js";
 import { formatLsn, type Lsn } from "../../core/wal/lsn.js";
 import { errorMessage } from "../../platform/errors.js";
+import { Periodic } from "../../platform/periodic.js";
 import type { Instance } from "../server/instance.js";
 import { connectReplication } from "./connection.js";
 import { createPostgresControl, localReplicationTarget } from "./local_control.js";
@@ -72,13 +73,13 @@ export class SelfAck {
     const end = () => acks.end();
     abortController.signal.addEventListener("abort", end, { once: true });
     // A walsender ignores status updates until it has caught up, so repeat them.
-    const statusTimer = setInterval(() => acks.reply(), STATUS_INTERVAL_MS).unref();
+    const statusTimer = new Periodic(() => acks.reply(), { intervalMs: STATUS_INTERVAL_MS }).start();
     try {
       if (abortController.signal.aborted) return;
       client.query(acks);
       await acks.finished;
     } finally {
-      clearInterval(statusTimer);
+      void statusTimer.stop();
       abortController.signal.removeEventListener("abort", end);
       await client.end();
     }

@@ -6,6 +6,7 @@
 
 import type { Problem } from "../../core/messages/postgres_facts.js";
 import { errorMessage } from "../../platform/errors.js";
+import { Periodic } from "../../platform/periodic.js";
 import type { Credentials } from "../../runtime/ports.js";
 import { localTransaction } from "../rulesets/ruleset_table.js";
 import type { Instance } from "../server/instance.js";
@@ -63,15 +64,14 @@ export interface RoleManagerOptions {
 }
 
 export class RoleManager {
-  private runningCheck: Promise<void> | null = null;
+  private readonly checks: Periodic;
   private failures = 0;
   private failure = "";
   private outdated = "";
 
   constructor(private readonly options: RoleManagerOptions) {
-    const timer = setInterval(() => void this.check(), CHECK_INTERVAL_MS);
-    timer.unref();
-    options.shutdownSignal.addEventListener("abort", () => clearInterval(timer), { once: true });
+    const schedule = { intervalMs: CHECK_INTERVAL_MS, signal: options.shutdownSignal };
+    this.checks = new Periodic(() => this.checkOnce(), schedule).start();
   }
 
   /** Called on a new leader, which cannot become established if its followers cannot log in. */
@@ -81,10 +81,7 @@ export class RoleManager {
 
   /** Runs a check now. Never rejects; a failed repair is reported as a problem. */
   check(): Promise<void> {
-    this.runningCheck ??= this.checkOnce().finally(() => {
-      this.runningCheck = null;
-    });
-    return this.runningCheck;
+    return this.checks.run();
   }
 
   private async checkOnce(): Promise<void> {

@@ -1,8 +1,8 @@
-import { mkdir, readFile } from "node:fs/promises";
+import { mkdir } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { clearForBootstrap } from "../../datadir/set_aside.js";
 import { writeFileDurably } from "../../platform/durable_files.js";
-import { hasCode } from "../../platform/errors.js";
+import { readIfExists } from "../../platform/exists.js";
 import { readControlData } from "../data_directory/control_data.js";
 import { hasData } from "../data_directory/data_dir.js";
 import { listExternalDirs } from "../data_directory/external_dirs.js";
@@ -51,10 +51,7 @@ function bootstrapMarkerPath({ stateDir }: SafeStartOptions): string {
 }
 
 async function wasBootstrappedHere(start: SafeStartOptions): Promise<boolean> {
-  const recordedId = await readFile(bootstrapMarkerPath(start), "utf8").catch((error: unknown) => {
-    if (hasCode(error, "ENOENT")) return null;
-    throw error;
-  });
+  const recordedId = await readIfExists(bootstrapMarkerPath(start));
   const controlData = await readControlData(start.dataDir).catch(() => null);
   return recordedId !== null && controlData !== null && recordedId.trim() === String(controlData.systemIdentifier);
 }

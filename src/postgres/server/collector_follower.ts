@@ -1,7 +1,7 @@
 /** Reads what the logging collector appends to its files, across rotation, truncation and restarts of the server. */
-import { readdir, stat } from "node:fs/promises";
+import { stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { hasCode } from "../../platform/errors.js";
+import { listDirectory } from "../../platform/exists.js";
 import { currentLogFile, readLogPart } from "./collector_log.js";
 import { logSize } from "./log_files.js";
 
@@ -57,10 +57,7 @@ export class CollectorFollower {
 
 async function fileSizes(directory: string): Promise<Map<string, number>> {
   const sizes = new Map<string, number>();
-  const names = await readdir(directory).catch((error: unknown) => {
-    if (hasCode(error, "ENOENT")) return [];
-    throw error;
-  });
+  const names = await listDirectory(directory);
   for (const name of names) sizes.set(join(directory, name), await logSize(join(directory, name)));
   return sizes;
 }

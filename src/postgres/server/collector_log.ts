@@ -1,8 +1,9 @@
 /** Reads the files of PostgreSQL's logging collector: docs/development/postgres.md#server-log */
 import { constants } from "node:fs";
-import { open, readdir, readFile, stat } from "node:fs/promises";
+import { open, readdir, stat } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
 import { hasCode } from "../../platform/errors.js";
+import { readIfExists } from "../../platform/exists.js";
 
 /** Written by the collector, kept when it exits, and removed at the next start. */
 export const CURRENT_LOGFILES = "current_logfiles";
@@ -17,10 +18,7 @@ export interface CollectorFile {
 
 /** Returns the file that the collector writes or wrote last, or null if the last start had none. */
 export async function currentLogFile(dataDir: string): Promise<CollectorFile | null> {
-  const text = await readFile(join(dataDir, CURRENT_LOGFILES), "utf8").catch((error: unknown) => {
-    if (hasCode(error, "ENOENT")) return "";
-    throw error;
-  });
+  const text = (await readIfExists(join(dataDir, CURRENT_LOGFILES))) ?? "";
   for (const format of FORMATS) {
     const line = text.split("\n").find((each) => each.startsWith(`${format} `));
     if (line !== undefined) return { format, path: resolve(dataDir, line.slice(format.length + 1)) };

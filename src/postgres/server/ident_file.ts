@@ -2,9 +2,9 @@
  * The generated pg_ident.conf of a running server: Quorate's own maps, then the user's lines.
  * docs/development/postgres.md#public-sockets
  */
-import { readFile } from "node:fs/promises";
 import { writeFileDurably } from "../../platform/durable_files.js";
-import { errorMessage, hasCode } from "../../platform/errors.js";
+import { errorMessage } from "../../platform/errors.js";
+import { readIfExists } from "../../platform/exists.js";
 import { checkIdentLine, SIDECAR_MAP, SUPERUSER_MAP, withMapName } from "../ident_lines.js";
 import { SIDECAR_ROLE } from "../session/local_connector.js";
 import { identFilePath, type SafeStartOptions } from "./start_options.js";
@@ -40,7 +40,7 @@ export class IdentFile {
 
   /** Keeps the user's lines that the previous sidecar wrote, so that clients are not affected. */
   static async attach(owner: Owner): Promise<IdentFile> {
-    const lines = (await readIfExists(identFilePath(owner.stateDir))).split("\n");
+    const lines = ((await readIfExists(identFilePath(owner.stateDir))) ?? "").split("\n");
     return new IdentFile(
       owner,
       lines.filter((line) => !line.startsWith(`${TRIAL_MAP} `) && checkIdentLine(line) === undefined),
@@ -105,7 +105,7 @@ export class IdentFile {
 
   private async write(trial: readonly string[]): Promise<boolean> {
     const content = [...this.lines(), ...trial, ""].join("\n");
-    if (content === (await readIfExists(this.path))) return false;
+    if (content === ((await readIfExists(this.path)) ?? "")) return false;
     await writeFileDurably({ path: this.path, content, user: this.owner.user, sync: "none" });
     return true;
   }
@@ -121,11 +121,4 @@ export class IdentFile {
 function quoted(name: string): string {
   if (/^\/|\p{Cc}/u.test(name)) throw new Error(`could not use name ${JSON.stringify(name)} in pg_ident.conf`);
   return `"${name.replaceAll('"', '""')}"`;
-}
-
-export function readIfExists(path: string): Promise<string> {
-  return readFile(path, "utf8").catch((error: unknown) => {
-    if (hasCode(error, "ENOENT")) return "";
-    throw error;
-  });
 }

@@ -1,12 +1,13 @@
-import { spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { mkdir, readdir, rename, rm } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
 import { childEnvironment } from "../../platform/child_environment.js";
 import { syncDirectory } from "../../platform/durable_files.js";
-import { CodedError, hasCode } from "../../platform/errors.js";
+import { CodedError } from "../../platform/errors.js";
+import { listDirectory } from "../../platform/exists.js";
 import type { OsUser } from "../../platform/os_user.js";
-import { chownToUser, findInaccessibleDirectory, spawnIdentity } from "../../platform/os_user.js";
+import { chownToUser, findInaccessibleDirectory } from "../../platform/os_user.js";
+import { runProgram } from "../../platform/run_program.js";
 import type { Binaries } from "../binaries/binaries.js";
 import { traitsOf } from "../versions.js";
 import { fence, releaseSharedMemory } from "./fence.js";
@@ -66,10 +67,7 @@ export async function initdb(options: InitdbOptions): Promise<void> {
 }
 
 async function refuseUnlessEmpty(dataDir: string): Promise<void> {
-  const entries = await readdir(dataDir).catch((error: unknown) => {
-    if (hasCode(error, "ENOENT")) return [];
-    throw error;
-  });
+  const entries = await listDirectory(dataDir);
   if (entries.length > 0) {
     throw new CodedError(
       "data_dir_not_empty",
@@ -115,24 +113,15 @@ function initdbArguments(options: InitdbOptions, directory: string): string[] {
   ];
 }
 
-function runInitdb(options: InitdbOptions, directory: string): Promise<void> {
-  return new Promise((done, fail) => {
-    const child = spawn(join(options.binaries.binDir, "initdb"), initdbArguments(options, directory), {
-      ...spawnIdentity(options.user),
-      cwd: directory,
-      env: childEnvironment(process.env),
-      stdio: ["ignore", "pipe", "pipe"],
-    });
-    let output = "";
-    const collect = (chunk: Buffer): void => {
-      output = (output + chunk.toString()).slice(-OUTPUT_TAIL_CHARS);
-    };
-    child.stdout.on("data", collect);
-    child.stderr.on("data", collect);
-    child.once("error", (cause) => fail(new Error(`could not run initdb in ${options.binaries.binDir}`, { cause })));
-    child.once("close", (code, signal) => {
-      if (code === 0) done();
-      else fail(new Error(`initdb failed (${signal ?? `exit code ${code}`})): ${output.trim()}`));
-    });
+async function runInitdb(options: InitdbOptions, directory: string): Promise<void> {
+  const { binDir } = options.binaries;
+  const { failure, stdout, stderr } = await runProgram(join(binDir, "initdb"), initdbArguments(options, directory), {
+    user: options.user,
+    cwd: directory,
+    env: childEnvironment(process.env),
+  }).catch((cause: unknown) => {
+    throw new Error(`could not run initdb in ${binDir}`, { cause });
   });
+  if (failure !== null)
+    throw new Error(`initdb failed (${failure}): ${(stdout + stderr).slice(-OUTPUT_TAIL_CHARS).trim()}`);
 }

@@ -4,17 +4,17 @@
  * docs/development/postgres.md#safe-start
  */
 
-import { spawn } from "node:child_process";
 import { join } from "node:path";
 import { lookUp } from "../../core/lookup.js";
 import { HOT_STANDBY_SETTINGS } from "../../core/messages/postgres_facts.js";
 import { childEnvironment } from "../../platform/child_environment.js";
-import { type OsUser, spawnIdentity } from "../../platform/os_user.js";
+import type { OsUser } from "../../platform/os_user.js";
+import { runProgram } from "../../platform/run_program.js";
 import type { Binaries } from "../binaries/binaries.js";
 import { readControlData } from "../data_directory/control_data.js";
 
 const TIMEOUT_MS = 60_000;
-const OUTPUT_TAIL_CHARS = 2_000;
+const OUTPUT_TAIL_BYTES = 2_000;
 
 interface InitialSettingsOptions {
   readonly binaries: Binaries;
@@ -39,22 +39,13 @@ export async function recordInitialSettings({
   });
   if (lower.length === 0) return;
   const args = ["--single", "-D", dataDir, ...lower.flatMap((argument) => ["-c", argument]), "template1"];
-  const child = spawn(join(binaries.binDir, "postgres"), args, {
-    ...spawnIdentity(user),
+  const { failure, stderr } = await runProgram(join(binaries.binDir, "postgres"), args, {
+    user,
     cwd: dataDir,
     env: childEnvironment(process.env),
-    timeout: TIMEOUT_MS,
-    killSignal: "SIGKILL" as const,
-    stdio: ["ignore", "ignore", "pipe"] as const,
-  });
-  let stderr = "";
-  child.stderr.on("data", (chunk: Buffer) => {
-    stderr = (stderr + chunk.toString()).slice(-OUTPUT_TAIL_CHARS);
-  });
-  // Null if the process succeeded.
-  const failure = await new Promise<string | null>((done, fail) => {
-    child.once("error", fail);
-    child.once("close", (code, signal) => done(code === 0 ? null : (signal ?? `exit code ${code}`)));
+    timeoutMs: TIMEOUT_MS,
+    killSignal: "SIGKILL",
+    tailBytes: { stderr: OUTPUT_TAIL_BYTES },
   });
   if (failure !== null)
     throw new Error(`could not start the new cluster with ${lower.join(", ")} (${failure}): ${stderr.trim()}`);

@@ -1,10 +1,10 @@
 /** Chooses the locale and collation of a new cluster: docs/installation/configuration.md#locale-and-collation */
-import { execFile } from "node:child_process";
 import { join } from "node:path";
 import type { Problem } from "../../core/messages/postgres_facts.js";
 import type { NodeId } from "../../core/ruleset/ruleset.js";
 import { childEnvironment } from "../../platform/child_environment.js";
-import { type OsUser, spawnIdentity } from "../../platform/os_user.js";
+import type { OsUser } from "../../platform/os_user.js";
+import { runProgram } from "../../platform/run_program.js";
 import type { Binaries } from "../binaries/binaries.js";
 import { traitsOf } from "../versions.js";
 
@@ -33,10 +33,11 @@ export function hasLocale({ binDir }: Binaries, user: OsUser, locale: string): P
   // PostgreSQL validates a locale parameter against the C library, and needs no data directory for that.
   const files = ["-D", "/", "-c", "config_file=/dev/null"];
   const args = ["-C", "lc_monetary", ...files, "-c", `lc_monetary=${locale}`];
-  const options = { ...spawnIdentity(user), cwd: "/", env: childEnvironment(process.env), timeout: TIMEOUT_MS };
-  return new Promise((done) => {
-    execFile(join(binDir, "postgres"), args, options, (error) => done(error === null));
-  });
+  const options = { user, cwd: "/", env: childEnvironment(process.env), timeoutMs: TIMEOUT_MS };
+  return runProgram(join(binDir, "postgres"), args, options).then(
+    ({ code }) => code === 0,
+    () => false,
+  );
 }
 
 /**

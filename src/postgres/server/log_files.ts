@@ -9,6 +9,8 @@
 import { constants } from "node:fs";
 import { type FileHandle, open, rename, rm, stat } from "node:fs/promises";
 import { errorMessage, hasCode } from "../../platform/errors.js";
+import { ifExists } from "../../platform/exists.js";
+import { Periodic } from "../../platform/periodic.js";
 import { currentLogFile, readCollectorTail, readLogPart, readLogTail } from "./collector_log.js";
 
 /** The current log plus its rotated files, of which `.1` is the newest. */
@@ -33,19 +35,13 @@ export interface LogRotatorOptions {
 
 /** Rotates the log while the sidecar runs, even if a previous sidecar started the server. */
 export class LogRotator {
-  private checking = false;
   private failure = "";
 
   constructor(private readonly options: LogRotatorOptions) {
-    const timer = setInterval(() => void this.check(), CHECK_INTERVAL_MS);
-    timer.unref();
-    options.shutdownSignal.addEventListener("abort", () => clearInterval(timer), { once: true });
+    new Periodic(() => this.check(), { intervalMs: CHECK_INTERVAL_MS, signal: options.shutdownSignal }).start();
   }
 
   private async check(): Promise<void> {
-    // Do not pile up checks on a hung disk.
-    if (this.checking) return;
-    this.checking = true;
     const { logFile, logKeepBytes = LOG_KEEP_BYTES, aroundLogRotation, warn } = this.options;
     const rotate = () => rotateIfNeeded(logFile, Math.ceil(logKeepBytes / LOG_FILES));
     try {
@@ -56,8 +52,6 @@ export class LogRotator {
       if (failure !== this.failure)
         warn(`could not rotate the PostgreSQL log, so it may keep growing: ${failure}`, error);
       this.failure = failure;
-    } finally {
-      this.checking = false;
     }
   }
 }
@@ -99,8 +93,9 @@ async function removeExcessFiles(logFile: string, bytes: number): Promise<void> 
 }
 
 async function shift(logFile: string, copy: string): Promise<void> {
-  for (let part = LOG_FILES - 1; part > 1; part--) await renameIfExists(`${logFile}.${part - 1}`, `${logFile}.${part}`);
-  await renameIfExists(copy, `${logFile}.1`);
+  for (let part = LOG_FILES - 1; part > 1; part--)
+    await ifExists(rename(`${logFile}.${part - 1}`, `${logFile}.${part}`));
+  await ifExists(rename(copy, `${logFile}.1`));
 }
 
 /** Copies the log from `begin`, including whatever PostgreSQL appends meanwhile. */
@@ -123,19 +118,8 @@ async function copyTail(log: FileHandle, to: string, begin: number, bytesMax: nu
   }
 }
 
-async function renameIfExists(from: string, to: string): Promise<void> {
-  await rename(from, to).catch((error: unknown) => {
-    if (!hasCode(error, "ENOENT")) throw error;
-  });
-}
-
 export async function logSize(logFile: string): Promise<number> {
-  try {
-    return (await stat(logFile)).size;
-  } catch (error) {
-    if (hasCode(error, "ENOENT")) return 0;
-    throw error;
-  }
+  return (await ifExists(stat(logFile)))?.size ?? 0;
 }
 
 /** Returns the errors logged after offset `from`, or the last lines if there are none. */

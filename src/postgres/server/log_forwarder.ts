@@ -4,6 +4,7 @@
  */
 
 import { errorMessage } from "../../platform/errors.js";
+import { Periodic } from "../../platform/periodic.js";
 import { CollectorFollower } from "./collector_follower.js";
 import { readLogPart } from "./collector_log.js";
 import { logSize } from "./log_files.js";
@@ -36,7 +37,8 @@ export class LogForwarder {
   private readonly line = Buffer.alloc(LINE_BYTES + 1);
   private lineLength = 0;
   private queue: Promise<unknown> = Promise.resolve();
-  private timer: NodeJS.Timeout | undefined;
+  private pauseMs = IDLE_INTERVAL_MS;
+  private readonly polls = new Periodic(() => this.poll(), { pauseMs: () => this.pauseMs });
   private closed = false;
   private failure = "";
   private readonly collector: CollectorFollower;
@@ -52,7 +54,7 @@ export class LogForwarder {
   static async start(options: LogForwarderOptions): Promise<LogForwarder> {
     const forwarder = new LogForwarder(options, await logSize(options.logFile));
     await forwarder.step(() => forwarder.collector.poll(true).then(() => false));
-    forwarder.schedule(IDLE_INTERVAL_MS);
+    forwarder.polls.start();
     return forwarder;
   }
 
@@ -60,7 +62,7 @@ export class LogForwarder {
   async close(): Promise<void> {
     if (this.closed) return;
     this.closed = true;
-    clearTimeout(this.timer);
+    void this.polls.stop();
     for (let steps = 0; steps < FINAL_STEPS; steps++) if (!(await this.step())) break;
     if (this.lineLength > 0) this.endLine();
   }
@@ -83,16 +85,12 @@ export class LogForwarder {
     });
   }
 
-  private schedule(ms: number): void {
-    if (this.closed) return;
-    const run = async () => {
-      // A pause must not miss a rotation by the collector.
-      const hasMore = await (this.options.isBackedUp()
-        ? this.step(() => this.collector.poll().then(() => true))
-        : this.step());
-      this.schedule(hasMore ? BACKLOG_INTERVAL_MS : IDLE_INTERVAL_MS);
-    };
-    this.timer = setTimeout(() => void run(), ms).unref();
+  private async poll(): Promise<void> {
+    // A pause must not miss a rotation by the collector.
+    const hasMore = await (this.options.isBackedUp()
+      ? this.step(() => this.collector.poll().then(() => true))
+      : this.step());
+    this.pauseMs = hasMore ? BACKLOG_INTERVAL_MS : IDLE_INTERVAL_MS;
   }
 
   private serialized<T>(operation: () => Promise<T>): Promise<T> {

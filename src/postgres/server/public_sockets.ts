@@ -6,6 +6,7 @@ import { access, constants, lstat, readFile, rm } from "node:fs/promises";
 import { connect } from "node:net";
 import { resolve } from "node:path";
 import { errorMessage, hasCode } from "../../platform/errors.js";
+import { ifExists } from "../../platform/exists.js";
 import { socketFile } from "../session/socket_dir.js";
 import type { SafeStartOptions, SkippedSocket } from "./start_options.js";
 
@@ -36,7 +37,7 @@ async function prepareDirectory(dir: string, { port, user, dataDir }: SafeStartO
   await access(dir, constants.W_OK | constants.X_OK);
   const socket = socketFile(dir, port);
   const lock = `${socket}.lock`;
-  const [socketInfo, lockInfo] = [await lstatIfExists(socket), await lstatIfExists(lock)];
+  const [socketInfo, lockInfo] = [await ifExists(lstat(socket)), await ifExists(lstat(lock))];
   if (socketInfo !== null && socketInfo.uid !== user.uid) return `${socket} belongs to another user`;
   if (lockInfo !== null && (lockInfo.uid !== user.uid || !lockInfo.isFile()))
     return `${lock} is not a lock file of user ${user.name}`;
@@ -47,13 +48,6 @@ async function prepareDirectory(dir: string, { port, user, dataDir }: SafeStartO
   const [pid = "", lockedDataDir] = (await readFile(lock, "utf8")).split("\n");
   if (!/^\d+$/.test(pid) || lockedDataDir === resolve(dataDir)) await rm(lock, { force: true });
   return null;
-}
-
-function lstatIfExists(path: string) {
-  return lstat(path).catch((error: unknown) => {
-    if (hasCode(error, "ENOENT")) return null;
-    throw error;
-  });
 }
 
 /** A connection to a Unix socket succeeds or fails at once. */

@@ -3,10 +3,9 @@
  * user's parameters that need not be on the command line. A restarted sidecar can apply changes to this file with a
  * reload, whereas command line changes require a server restart. Also returns the arguments of the last and next start.
  */
-import { readFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { writeFileDurably } from "../../platform/durable_files.js";
-import { hasCode } from "../../platform/errors.js";
+import { readIfExists } from "../../platform/exists.js";
 import type { OsUser } from "../../platform/os_user.js";
 import { readControlData } from "../data_directory/control_data.js";
 import { LOG_FILE_DEFAULTS } from "./log_settings.js";
@@ -38,10 +37,7 @@ export async function writeSettingsFile(options: SettingsFileOptions): Promise<b
     ...options.userSettings,
     ...(options.commitGuard && { shared_preload_libraries: options.commitGuard.libraries }),
   });
-  const before = await readFile(path, "utf8").catch((error: unknown) => {
-    if (hasCode(error, "ENOENT")) return null;
-    throw error;
-  });
+  const before = await readIfExists(path);
   if (before === content) return false;
   // No fsync is needed, since every start writes the file before PostgreSQL reads it.
   await writeFileDurably({ path, content, user: options.user, sync: "none" });
@@ -84,10 +80,7 @@ export function parsePostmasterOpts(opts: string): Map<string, string> {
 
 /** Returns the command line parameters of the last start, or an empty map if postmaster.opts is missing. */
 export async function readStartParameters(dataDir: string): Promise<Map<string, string>> {
-  const opts = await readFile(join(dataDir, "postmaster.opts"), "utf8").catch((error: unknown) => {
-    if (hasCode(error, "ENOENT")) return "";
-    throw error;
-  });
+  const opts = (await readIfExists(join(dataDir, "postmaster.opts"))) ?? "";
   return parsePostmasterOpts(opts);
 }
 

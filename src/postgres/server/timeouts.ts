@@ -1,3 +1,5 @@
+import { formatOptions } from "../session/startup_options.js";
+
 /**
  * Timeouts that let nodes detect each other's failure quickly. They apply only to the connections and server roles that
  * need them. Other clients, such as slow dumps, logical subscribers and subscriptions, keep the default or configured
@@ -65,10 +67,4 @@ export const LEADER_TIMEOUTS: Readonly<Record<string, null>> = {
 function withoutUserSettings(settings: Settings, userSettings: Settings = {}): Record<string, string> {
   const configured = new Set(Object.keys(userSettings).map((name) => name.toLowerCase()));
   return Object.fromEntries(Object.entries(settings).filter(([name]) => !configured.has(name)));
-}
-
-function formatOptions(settings: Settings): string {
-  return Object.entries(settings)
-    .map(([name, value]) => `-c ${name}=${value}`)
-    .join(" ");
 }

@@ -63,6 +63,6 @@ function saslPrep(password: string): string {
   return password.replace(SPACES, " ").replace(DROPPED, "").normalize("NFKC");
 }
 
-function hmac(key: Buffer, text: string): Buffer {
+export function hmac(key: Buffer, text: string): Buffer {
   return createHmac("sha256", key).update(text).digest();
 }

@@ -77,7 +77,7 @@ export function foreignOptions(): string {
   return formatOptions(SAFE_SEARCH_PATH);
 }
 
-function formatOptions(settings: Readonly<Record<string, string>>): string {
+export function formatOptions(settings: Readonly<Record<string, string>>): string {
   return Object.entries(settings)
     .map(([name, value]) => `-c ${name}=${value}`)
     .join(" ");

@@ -1,8 +1,9 @@
 import { readFile } from "node:fs/promises";
 import { basename } from "node:path";
+import * as z from "zod";
 import type { Problem } from "../../core/messages/postgres_facts.js";
 import { writeFileDurably } from "../../platform/durable_files.js";
-import { hasCode } from "../../platform/errors.js";
+import { readJsonFile, writeJsonFile } from "../../platform/json_file.js";
 import { REJECT_ALL } from "../server/client_access.js";
 import type { Instance } from "../server/instance.js";
 import { type HbaErrorRow, hbaErrorsQuery } from "../sql/configuration.js";
@@ -16,12 +17,13 @@ export interface AcceptedHbaOptions {
   readonly problem?: typeof hbaProblem;
 }
 
-interface Outcome {
-  readonly version: string;
-  readonly wanted: readonly string[];
-  readonly lines: readonly string[];
-  readonly refused: readonly RefusedLine[];
-}
+const OUTCOME = z.object({
+  version: z.string(),
+  wanted: z.array(z.string()).readonly(),
+  lines: z.array(z.string()).readonly(),
+  refused: z.array(z.object({ index: z.number(), error: z.string() })).readonly(),
+});
+type Outcome = z.infer<typeof OUTCOME>;
 
 export interface RefusedLine {
   /** Zero-based. */
@@ -50,7 +52,7 @@ export class AcceptedHba {
    */
   async validate(instance: Instance, desired: readonly string[]): Promise<readonly string[]> {
     const { version } = instance.start.binaries;
-    this.known ??= await this.read();
+    this.known ??= (await readJsonFile(this.options.path, OUTCOME)).value;
     const before = this.known;
     const { attempt = validateLines } = this.options;
     const same = before !== null && before.version === version && sameLines(before.wanted, desired);
@@ -79,18 +81,8 @@ export class AcceptedHba {
     this.options.reportProblems(problems);
   }
 
-  private async read(): Promise<Outcome | null> {
-    try {
-      return JSON.parse(await readFile(this.options.path, "utf8")) as Outcome;
-    } catch (error) {
-      if (error instanceof SyntaxError || hasCode(error, "ENOENT")) return null;
-      throw error;
-    }
-  }
-
   private async write(outcome: Outcome, { user }: Instance): Promise<void> {
-    const content = `${JSON.stringify(outcome, null, 1)}\n`;
-    await writeFileDurably({ path: this.options.path, content, user, sync: "file" });
+    await writeJsonFile(this.options.path, outcome, { user, sync: "file", indent: 1 });
     this.known = outcome;
   }
 }

@@ -2,8 +2,9 @@
 import { join, resolve } from "node:path";
 import type { Problem } from "../../core/messages/postgres_facts.js";
 import { errorMessage } from "../../platform/errors.js";
+import { readIfExists } from "../../platform/exists.js";
 import { checkIdentLine, isComment, linesOfIdentFile } from "../ident_lines.js";
-import { type IdentFile, readIfExists } from "../server/ident_file.js";
+import type { IdentFile } from "../server/ident_file.js";
 import type { Instance } from "../server/instance.js";
 import type { SafeStartOptions } from "../server/start_options.js";
 import { IDENT_ERRORS, type IdentErrorRow } from "../sql/configuration.js";
@@ -24,7 +25,7 @@ export async function readUserMaps({ ident = [], dataDir, userSettings }: SafeSt
   const part = (await readConfigParts(dataDir, userSettings)).findLast(({ name }) => name === "ident_file");
   // PostgreSQL resolves a relative path from its initial working directory.
   const source = part === undefined ? join(dataDir, "pg_ident.conf") : resolve("/", settingValue(part));
-  return { source, lines: linesOfIdentFile(await readIfExists(source)) };
+  return { source, lines: linesOfIdentFile((await readIfExists(source)) ?? "") };
 }
 
 export class AcceptedIdent {

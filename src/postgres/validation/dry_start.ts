@@ -6,13 +6,14 @@
  * before it exits. It refuses a data directory with a running server, so it gets a temporary one.
  */
 
-import { execFile } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { access, chmod, copyFile, mkdir, readdir, readFile, rm, symlink, writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { postgresEnvironment } from "../../platform/child_environment.js";
+import { errorMessage } from "../../platform/errors.js";
 import type { OsUser } from "../../platform/os_user.js";
-import { chownToUser, spawnIdentity } from "../../platform/os_user.js";
+import { chownToUser } from "../../platform/os_user.js";
+import { runProgram } from "../../platform/run_program.js";
 import { usesCollector } from "../server/log_settings.js";
 import { settingsText, startArguments } from "../server/settings_file.js";
 import type { SafeStartOptions } from "../server/start_options.js";
@@ -129,28 +130,19 @@ async function prepare({ dataDir, user }: SafeStartOptions, parts: readonly Part
 }
 
 /** Returns null on success, otherwise the standard error output. */
-function runAs(user: OsUser, binary: string, args: readonly string[], cwd: string): Promise<string | null> {
-  return new Promise((done, fail) => {
-    const child = execFile(
-      binary,
-      [...args],
-      {
-        ...spawnIdentity(user),
-        cwd,
-        env: postgresEnvironment(process.env),
-        timeout: TIMEOUT_MS,
-        killSignal: "SIGKILL",
-      },
-      (error, _output, output) => {
-        if (error === null) done(null);
-        else if (error.killed === true)
-          fail(new ValidationInconclusive(`${binary} -C did not exit within ${TIMEOUT_MS} ms`));
-        else if (child.exitCode !== null || child.signalCode !== null)
-          done(child.signalCode === null ? output : `${output}\nFATAL:  the process crashed (${child.signalCode})`);
-        else fail(new ValidationInconclusive(`could not run ${binary}: ${error.message}`, { cause: error }));
-      },
-    );
+async function runAs(user: OsUser, binary: string, args: readonly string[], cwd: string): Promise<string | null> {
+  const { code, signal, timedOut, stderr } = await runProgram(binary, args, {
+    user,
+    cwd,
+    env: postgresEnvironment(process.env),
+    timeoutMs: TIMEOUT_MS,
+    killSignal: "SIGKILL",
+  }).catch((cause: unknown) => {
+    throw new ValidationInconclusive(`could not run ${binary}: ${errorMessage(cause)}`, { cause });
   });
+  if (code === 0) return null;
+  if (timedOut) throw new ValidationInconclusive(`${binary} -C did not exit within ${TIMEOUT_MS} ms`);
+  return signal === null ? stderr : `${stderr}\nFATAL:  the process crashed (${signal})`;
 }
 
 /** Extracts the errors, and maps locations back to the user's files. */

@@ -1,6 +1,5 @@
-import { readFile } from "node:fs/promises";
-import { writeFileDurably } from "../../platform/durable_files.js";
-import { hasCode } from "../../platform/errors.js";
+import * as z from "zod";
+import { readJsonFile, writeJsonFile } from "../../platform/json_file.js";
 import type { OsUser } from "../../platform/os_user.js";
 import type { Refused } from "./find_rejected.js";
 import type { Part } from "./parts.js";
@@ -18,6 +17,18 @@ export interface StoredValidation {
 }
 
 const FORMAT = 1;
+/** Parts are compared as JSON text, so they must keep all their keys, in order. */
+const PARTS = z.array(z.custom<Part>());
+const FILE = z
+  .object({
+    format: z.literal(FORMAT),
+    digest: z.string(),
+    accepted: PARTS,
+    refused: z.array(z.custom<Refused>()),
+    worked: PARTS.nullable(),
+    lockedOut: z.literal(true).optional(),
+  })
+  .transform(({ format: _, ...stored }) => stored);
 
 /**
  * Persists the result across restarts. If the file is missing or corrupt, validation is repeated and the last working
@@ -32,28 +43,13 @@ export class AcceptedFile {
   ) {}
 
   async read(): Promise<StoredValidation | null> {
-    this.known ??= await this.readNow();
+    this.known ??= (await readJsonFile(this.path, FILE)).value;
     return this.known;
   }
 
   async write(stored: StoredValidation): Promise<void> {
     if (JSON.stringify(stored) === JSON.stringify(this.known)) return;
-    const content = `${JSON.stringify({ format: FORMAT, ...stored }, null, 1)}\n`;
-    await writeFileDurably({ path: this.path, content, user: this.user, sync: "file" });
+    await writeJsonFile(this.path, { format: FORMAT, ...stored }, { user: this.user, sync: "file", indent: 1 });
     this.known = stored;
-  }
-
-  private async readNow(): Promise<StoredValidation | null> {
-    try {
-      const value = JSON.parse(await readFile(this.path, "utf8")) as
-        | (StoredValidation & { readonly format: number })
-        | null;
-      if (value?.format !== FORMAT || !Array.isArray(value.accepted) || !Array.isArray(value.refused)) return null;
-      const { digest, accepted, refused, worked, lockedOut } = value;
-      return { digest, accepted, refused, worked, lockedOut };
-    } catch (error) {
-      if (error instanceof SyntaxError || hasCode(error, "ENOENT")) return null;
-      throw error;
-    }
   }
 }

@@ -5,7 +5,7 @@
 import { mkdir, readdir, readFile } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { writeFileDurably } from "../../platform/durable_files.js";
-import { hasCode } from "../../platform/errors.js";
+import { readIfExists } from "../../platform/exists.js";
 import { chownToUser } from "../../platform/os_user.js";
 import type { SafeStartOptions } from "../server/start_options.js";
 import { familyOf } from "./find_rejected.js";
@@ -67,11 +67,4 @@ export async function savedTlsSettings(
   if (copies.length === 0) return [];
   const others = worked.filter(({ name }) => familyOf(name) === "ssl" && !Object.hasOwn(FILES, name));
   return [...others, ...copies.map((name) => ({ from: "settings" as const, name, text: join(dir, name), at: "" }))];
-}
-
-async function readIfExists(path: string): Promise<string | null> {
-  return readFile(path, "utf8").catch((error: unknown) => {
-    if (hasCode(error, "ENOENT")) return null;
-    throw error;
-  });
 }

@@ -2,13 +2,13 @@
  * Validates a node's settings and hba lines for `quorate config check`, without a sidecar and without changing
  * anything.
  */
-import { spawn } from "node:child_process";
 import { access, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Problem } from "../../core/messages/postgres_facts.js";
 import { childEnvironment } from "../../platform/child_environment.js";
-import { chownToUser, spawnIdentity } from "../../platform/os_user.js";
+import { chownToUser } from "../../platform/os_user.js";
+import { runProgram } from "../../platform/run_program.js";
 import { initdb } from "../server/initdb.js";
 import { settingsText } from "../server/settings_file.js";
 import { needsIdentFile, type SafeStartOptions } from "../server/start_options.js";
@@ -156,34 +156,19 @@ async function querySingleUser(start: SafeStartOptions, setting: string, query: 
   return output;
 }
 
-function runSingleUser(
+async function runSingleUser(
   { binaries, user, dataDir }: SafeStartOptions,
   setting: string,
   input: string,
 ): Promise<{ readonly output: string; readonly error: string | null }> {
-  return new Promise((done, fail) => {
-    const args = ["--single", "-D", dataDir, "-c", setting, "postgres"];
-    const child = spawn(join(binaries.binDir, "postgres"), args, {
-      ...spawnIdentity(user),
-      cwd: dataDir,
-      env: childEnvironment(process.env),
-      timeout: TIMEOUT_MS,
-      killSignal: "SIGKILL" as const,
-      stdio: ["pipe", "pipe", "pipe"] as const,
-    });
-    let output = "";
-    let stderr = "";
-    child.stdout.on("data", (chunk: Buffer) => {
-      output += chunk.toString();
-    });
-    child.stderr.on("data", (chunk: Buffer) => {
-      stderr += chunk.toString();
-    });
-    child.once("error", fail);
-    child.once("close", (code, signal) => {
-      done({ output, error: code === 0 ? null : stderr.trim() || `the process ended with ${signal ?? code}` });
-    });
-    // The exit code reports a process that ends before it reads its input.
-    child.stdin.on("error", () => undefined).end(input);
+  const args = ["--single", "-D", dataDir, "-c", setting, "postgres"];
+  const { failure, stdout, stderr } = await runProgram(join(binaries.binDir, "postgres"), args, {
+    user,
+    cwd: dataDir,
+    env: childEnvironment(process.env),
+    timeoutMs: TIMEOUT_MS,
+    killSignal: "SIGKILL",
+    input,
   });
+  return { output: stdout, error: failure === null ? null : stderr.trim() || `the process ended with ${failure}` };
 }

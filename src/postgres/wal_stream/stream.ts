@@ -6,6 +6,7 @@ import type { Client } from "pg";
 import type { History } from "../../core/wal/history.js";
 import { formatLsn, type Lsn, parseLsn } from "../../core/wal/lsn.js";
 import type { Position, Term } from "../../core/wal/position.js";
+import { Periodic } from "../../platform/periodic.js";
 import { parseHistoryFile } from "../data_directory/history_file.js";
 import { PAGE_BYTES } from "../data_directory/wal_records.js";
 import { CopyBothQuery } from "./copy_both.js";
@@ -110,7 +111,7 @@ function streamTimeline(options: StreamOptions, timeline: Term, command: string)
   writer.on({ caughtUp: () => query.resume(), failed: () => query.end() });
   const end = () => query.end();
   let idleIntervals = 0;
-  const statusTimer = setInterval(() => {
+  const reportStatus = () => {
     // Nothing is read while writes are pending. Count intervals instead of elapsed time, because this process may
     // itself have been frozen.
     idleIntervals = query.hasReceived || writer.waitingBytes > 0 ? 0 : idleIntervals + 1;
@@ -118,13 +119,14 @@ function streamTimeline(options: StreamOptions, timeline: Term, command: string)
     if (idleIntervals > MAX_IDLE_INTERVALS) query.end();
     // Request a reply once a second while the leader is idle.
     else query.report(idleIntervals % 5 === 4);
-  }, STATUS_INTERVAL_MS).unref();
+  };
+  const statusTimer = new Periodic(reportStatus, { intervalMs: STATUS_INTERVAL_MS }).start();
   signal.addEventListener("abort", end, { once: true });
   if (!signal.aborted) client.query(query);
   else end();
   return query.finished
     .finally(() => {
-      clearInterval(statusTimer);
+      void statusTimer.stop();
       signal.removeEventListener("abort", end);
     })
     .then(

@@ -6,6 +6,7 @@
  */
 import type { Client, Connection, Submittable } from "pg";
 import type { Lsn } from "../../../core/wal/lsn.js";
+import { Periodic } from "../../../platform/periodic.js";
 import { missingChangesError } from "./failure.js";
 import { Decoder, type Message } from "./pgoutput.js";
 
@@ -47,7 +48,7 @@ export class ChangeStream implements Submittable {
   readonly #events: StreamEvents;
   readonly #decoder = new Decoder();
   readonly #connection: CopyBoth;
-  readonly #timer: NodeJS.Timeout;
+  readonly #timer: Periodic;
   #statusTimer: NodeJS.Timeout | null = null;
   #buffer: BufferedMessage[] = [];
   /** Index of the first unconsumed message in the buffer. */
@@ -74,7 +75,7 @@ export class ChangeStream implements Submittable {
     this.#events = events;
     this.#confirmed = from;
     this.#connection = client.connection as CopyBoth;
-    this.#timer = setInterval(() => this.#sendStatus(), STATUS_INTERVAL_MS);
+    this.#timer = new Periodic(() => this.#sendStatus(), { intervalMs: STATUS_INTERVAL_MS, keepAlive: true }).start();
     client.on("notice", ({ code, message, routine }) => {
       if (code === NOT_IN_PREREQUISITE_STATE && routine !== WAITS_FOR_STANDBY)
         this.#fail(missingChangesError(message ?? "PostgreSQL skipped changes"));
@@ -156,7 +157,7 @@ export class ChangeStream implements Submittable {
   }
 
   stop(error: unknown = new Error("the feed has ended")): void {
-    clearInterval(this.#timer);
+    void this.#timer.stop();
     if (this.#statusTimer !== null) clearTimeout(this.#statusTimer);
     this.#fail(error);
   }

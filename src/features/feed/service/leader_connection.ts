@@ -3,6 +3,7 @@
 import { escapeIdentifier, escapeLiteral } from "pg";
 import type { Lsn } from "../../../core/wal/lsn.js";
 import { connectionErrorMessage } from "../../../platform/errors.js";
+import { Periodic } from "../../../platform/periodic.js";
 import type { Address } from "../login.js";
 import { destroyClient, firstRow, openSession } from "../sessions.js";
 import { ChangeStream } from "./change_stream.js";
@@ -31,8 +32,7 @@ export class LeaderConnection {
   readonly stream: ChangeStream;
   readonly durability: Durability;
   readonly #options: LeaderConnectionOptions;
-  readonly #timer: NodeJS.Timeout;
-  #checking = false;
+  readonly #timer: Periodic;
 
   constructor(leader: Leader, options: LeaderConnectionOptions, from: Lsn) {
     const { slot, publications } = options;
@@ -45,7 +45,11 @@ export class LeaderConnection {
       { slot: escapeIdentifier(slot), publications: escapeLiteral(names), from },
       { onBegin: (lsn) => this.durability.requestProbe(lsn) },
     );
-    this.#timer = setInterval(() => void this.#checkHealth(), CHECK_INTERVAL_MS);
+    this.#timer = new Periodic(() => this.#checkHealth(), {
+      intervalMs: CHECK_INTERVAL_MS,
+      keepAlive: true,
+      onError: (error) => this.drop(error),
+    }).start();
   }
 
   /** Returns the next message. A BEGIN is returned only after a quorum has flushed the transaction's commit. */
@@ -69,7 +73,7 @@ export class LeaderConnection {
 
   /** Closes the connection immediately. `next` rejects with the reason. */
   drop(reason: unknown): void {
-    clearInterval(this.#timer);
+    void this.#timer.stop();
     this.stream.stop(reason);
     this.durability.interrupt(reason);
     disconnectLeader(this.leader);
@@ -81,18 +85,10 @@ export class LeaderConnection {
   }
 
   async #checkHealth(): Promise<void> {
-    if (this.#checking) return;
-    this.#checking = true;
-    try {
-      if (this.stream.sinceLastContactMs > WALSENDER_TIMEOUT_MS) throw new Error("walsender is unresponsive");
-      if (this.durability.waitingMs > SLOW_STATEMENT_MS) await this.#verifyLeader();
-      // Any response shows that the host is alive.
-      else if (this.durability.waitingMs === 0) void this.slotStatus().catch((error: unknown) => this.drop(error));
-    } catch (error) {
-      this.drop(error);
-    } finally {
-      this.#checking = false;
-    }
+    if (this.stream.sinceLastContactMs > WALSENDER_TIMEOUT_MS) throw new Error("walsender is unresponsive");
+    if (this.durability.waitingMs > SLOW_STATEMENT_MS) await this.#verifyLeader();
+    // Any response shows that the host is alive.
+    else if (this.durability.waitingMs === 0) void this.slotStatus().catch((error: unknown) => this.drop(error));
   }
 
   /**

@@ -6,6 +6,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { type Lsn, maxLsn, minLsn, parseLsn } from "../../../core/wal/lsn.js";
 import { connectionErrorMessage } from "../../../platform/errors.js";
+import { Periodic } from "../../../platform/periodic.js";
 import type { Progress } from "../api.js";
 import { DeliveryTracker } from "./delivery_tracker.js";
 import { decodingError, isDecodingError } from "./failure.js";
@@ -31,7 +32,7 @@ export interface SourceOptions extends LeaderConnectionOptions {
 export class Source {
   readonly #options: SourceOptions;
   readonly #after: Lsn;
-  readonly #timer: NodeJS.Timeout;
+  readonly #timer: Periodic;
   #connection: LeaderConnection | null = null;
   #known: ClusterIdentity | null = null;
   /** Commits before this LSN need not be resent. Null: use the slot's position. */
@@ -51,7 +52,7 @@ export class Source {
     this.#after = after;
     this.#delivered = new DeliveryTracker(after);
     this.#acked = after;
-    this.#timer = setInterval(() => this.#advanceIdleSlot(), IDLE_CHECK_MS);
+    this.#timer = new Periodic(() => this.#advanceIdleSlot(), { intervalMs: IDLE_CHECK_MS, keepAlive: true }).start();
     options.signal.addEventListener("abort", this.#interrupt);
   }
 
@@ -146,7 +147,7 @@ export class Source {
 
   async end(): Promise<void> {
     this.#options.signal.removeEventListener("abort", this.#interrupt);
-    clearInterval(this.#timer);
+    void this.#timer.stop();
     await this.#connection?.end();
     this.#connection = null;
   }

@@ -3,6 +3,7 @@
 import { escapeIdentifier } from "pg";
 import { formatLsn, parseLsn } from "../../../core/wal/lsn.js";
 import { connectionErrorMessage } from "../../../platform/errors.js";
+import { Periodic } from "../../../platform/periodic.js";
 import type { Transaction } from "../api.js";
 import { Durability } from "./durability.js";
 import { SNAPSHOT_FAILED, startupError } from "./failure.js";
@@ -38,16 +39,18 @@ function watchLeader(leader: Leader, { addresses, slot, signal }: SourceOptions)
   const { system, timeline } = leader;
   const disconnect = () => disconnectLeader(leader);
   let stopped = false;
-  const timer = setInterval(async () => {
+  const check = async () => {
     const next = await findLeader(addresses, slot, { system, timeline: timeline + 1 }).catch(() => null);
     if (next === null) return;
     disconnectLeader(next);
     if (!stopped) disconnect();
-  }, CHECK_INTERVAL_MS);
+  };
+  // Checks may overlap, so that an unresponsive host does not delay the next one.
+  const timer = new Periodic(() => void check(), { intervalMs: CHECK_INTERVAL_MS, keepAlive: true }).start();
   signal.addEventListener("abort", disconnect);
   return () => {
     stopped = true;
-    clearInterval(timer);
+    void timer.stop();
     signal.removeEventListener("abort", disconnect);
   };
 }

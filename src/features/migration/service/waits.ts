@@ -5,6 +5,7 @@
 
 import type { Client } from "pg";
 import { connectionErrorMessage } from "../../../platform/errors.js";
+import { Periodic } from "../../../platform/periodic.js";
 import { destroyClient } from "../../feed/sessions.js";
 import type { Endpoint } from "../schema.js";
 import { connectPrimary, type Row, rowsOf, withSession } from "./session.js";
@@ -91,7 +92,7 @@ export class WaitReporter {
   private readonly checking = new Set<Endpoint["kind"]>();
   private readonly reportedMs = new Map<string, number>();
   private readonly stopped = new AbortController();
-  private readonly timer = setInterval(() => this.check(), CHECK_EVERY_MS).unref();
+  private readonly timer = new Periodic(() => this.check(), { intervalMs: CHECK_EVERY_MS }).start();
   private stepMs = performance.now();
 
   constructor(
@@ -110,7 +111,7 @@ export class WaitReporter {
   }
 
   stop(): void {
-    clearInterval(this.timer);
+    void this.timer.stop();
     this.stopped.abort();
   }
 

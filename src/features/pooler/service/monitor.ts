@@ -2,6 +2,7 @@
 
 import { PGBOUNCER_SETTINGS } from "../../../config/pgbouncer_settings.js";
 import { errorMessage } from "../../../platform/errors.js";
+import { Periodic } from "../../../platform/periodic.js";
 import { DatabasesFile } from "./databases_file.js";
 import { errorFinding, type Finding } from "./finding.js";
 import { type Inspection, inspect } from "./inspect.js";
@@ -39,7 +40,7 @@ export class Monitor {
   readonly primaryCheck = new PrimaryCheck();
   private readonly databases: DatabasesFile | null;
   private readonly addresses = new NodeAddresses();
-  private readonly timer: NodeJS.Timeout;
+  private readonly timer: Periodic;
   private inspected: readonly Finding[] = [];
   private latest: Inspection | null = null;
   private tlsFindings: readonly Finding[] = [];
@@ -52,11 +53,11 @@ export class Monitor {
   ) {
     this.databases = options.databases === undefined ? null : new DatabasesFile(options.databases);
     if (this.databases !== null) bouncer.useLines(this.databases.lines);
-    this.timer = setInterval(() => this.poll(), INSPECT_EVERY_MS);
+    this.timer = new Periodic(() => this.poll(), { intervalMs: INSPECT_EVERY_MS, keepAlive: true }).start();
   }
 
   close(): void {
-    clearInterval(this.timer);
+    void this.timer.stop();
   }
 
   private poll(): void {

@@ -1,10 +1,7 @@
 /** Finds and runs pg_dump and pg_dumpall. */
-import { execFile, spawn } from "node:child_process";
-import { once } from "node:events";
 import { existsSync, readdirSync, realpathSync } from "node:fs";
 import { basename, delimiter, join } from "node:path";
-import { buffer, text } from "node:stream/consumers";
-import { promisify } from "node:util";
+import { programOutput, runProgram } from "../../../../platform/run_program.js";
 import { MigrationRefused } from "../error.js";
 import { CLIENT_BINARY_OPTIONS } from "../session_settings.js";
 
@@ -48,8 +45,7 @@ export async function findPrograms(binDirs: readonly string[], oldest: number, n
     const binary = realpathSync(join(directory, "pg_dump"));
     if (probed.has(binary) || isWrapper(binary)) continue;
     probed.add(binary);
-    const run = promisify(execFile)(join(directory, "pg_dump"), ["--version"]);
-    const { stdout } = await run.catch(() => ({ stdout: "" }));
+    const stdout = await programOutput(join(directory, "pg_dump"), ["--version"]).catch(() => "");
     const [, major = 0, minor = 0] = /\b(\d+)(?:\.(\d+)|devel|beta|rc)/.exec(stdout) ?? [];
     const version = Number(major) * 10_000 + Number(minor);
     if (Number(major) >= oldest && Number(major) <= newest && version > (best?.version ?? 0))
@@ -80,15 +76,10 @@ export async function dump({ directory, binary, args, from }: DumpRequest): Prom
     "--dbname",
     withoutPassword(from.uri),
   ];
-  const child = spawn(join(directory, binary), all, { stdio: ["ignore", "pipe", "pipe"], env: environment(from) });
-  const [output, errors, [code, signal]] = await Promise.all([
-    buffer(child.stdout),
-    text(child.stderr),
-    once(child, "close"),
-  ]);
-  if (code === 0) return output;
+  const { failure, stdoutBytes, stderr } = await runProgram(join(directory, binary), all, { env: environment(from) });
+  if (failure === null) return stdoutBytes;
   throw new MigrationRefused(
-    `${binary} failed: ${/: error: (.*)/.exec(errors)?.[1] ?? signal ?? `exit code ${code}`}`,
+    `${binary} failed: ${/: error: (.*)/.exec(stderr)?.[1] ?? failure}`,
     "correct the cause and repeat the command",
     "dump_failed",
   );
