@@ -27,6 +27,7 @@ const EXIT_FAILED = 1;
 const EXIT_USAGE = 64;
 const EXIT_INTERRUPTED = 130;
 const BOOTSTRAP_TIMEOUT_MS = 90_000;
+const RECOVERY_TIMEOUT_MS = 300_000;
 
 /**
  * Runs a benchmark in a temporary directory and prints its result. Removes all its processes, shared memory and files
@@ -127,6 +128,14 @@ export async function startCluster(
     throw error;
   });
   return cluster;
+}
+
+/** Waits until the cluster is healthy, and returns its leader. */
+export async function leaderIn(cluster: LocalCluster, deadlineMs = RECOVERY_TIMEOUT_MS): Promise<NodePlan> {
+  const { leader } = await cluster.untilHealthy("a healthy cluster", deadlineMs);
+  const node = cluster.plan.nodes.find(({ id }) => id === leader);
+  if (node === undefined) throw new Error(`leader ${leader} is not a node of this cluster`);
+  return node;
 }
 
 export function describeMachine(binaries: Binaries): { cpus: number; node: string; postgres: string } {

@@ -1,19 +1,17 @@
-import { mkdir, readFile } from "node:fs/promises";
+import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { DETECT_DEFAULT_MS } from "../src/config/derive.js";
 import { parseDuration } from "../src/config/units.js";
 import { destroyLocalCluster } from "../src/local_cluster/cleanup.js";
 import { createClusterDir } from "../src/local_cluster/cluster_dir.js";
-import { leaderOf } from "../src/local_cluster/failover.js";
-import { Ledger, parseLedger } from "../src/local_cluster/ledger.js";
 import { HOST } from "../src/local_cluster/plan.js";
 import { createTable } from "../src/local_cluster/verify.js";
 import { pause, wallMs } from "../src/local_cluster/waiting.js";
 import { CLIENTS, Writer } from "../src/local_cluster/writer.js";
-import { type Bench, describeMachine, runBench, startCluster } from "./bench.js";
+import { type Bench, describeMachine, leaderIn, runBench, startCluster } from "./bench.js";
 import { DISTURBANCES, type Disturbance, type DisturbanceContext, disturb, loadTable } from "./disturbances.js";
 import { electionEventsSince } from "./elections.js";
-import { flag, integerFlag, UsageError } from "./options.js";
+import { choicesFlag, flag, integerFlag, UsageError } from "./options.js";
 import { StallingDisks } from "./stalling_disk.js";
 import { longestPause } from "./statistics.js";
 
@@ -53,7 +51,7 @@ interface Options {
 
 async function measure(bench: Bench): Promise<Result> {
   const options = {
-    kinds: readKinds(flag(bench.flags, "disturbance")),
+    kinds: choicesFlag(bench.flags, "disturbance", DISTURBANCES),
     minutes: integerFlag(bench.flags, "minutes", 1),
     megabytes: integerFlag(bench.flags, "megabytes", 0),
   };
@@ -74,14 +72,11 @@ async function measure(bench: Bench): Promise<Result> {
 async function measureDetect(outer: Bench, options: Options, detectMs: number): Promise<readonly Row[]> {
   const bench = { ...outer, home: await createClusterDir(undefined) };
   const disks = options.kinds.some((kind) => kind.startsWith("storage")) ? await makeDisks(bench) : null;
-  const ledger = new Ledger(bench.home.ledger);
   let writer: Writer | null = null;
   try {
     const prepare = async (dataDir: string) => disks?.mount(dataDir);
     const cluster = await startCluster(bench, { detect: `${detectMs}ms`, prepare });
-    const { id } = leaderOf(await cluster.untilHealthy("a leader", RECOVERY_TIMEOUT_MS));
-    const leader = cluster.plan.nodes.find((node) => node.id === id);
-    if (leader !== undefined) await createTable(leader);
+    await createTable(await leaderIn(cluster));
     const { megabytes } = options;
     if (options.kinds.includes("dump")) await loadTable({ bench, cluster }, "bench_dumped", megabytes, bench.signal);
     const addresses = cluster.plan.nodes.map(({ pgPort, httpPort }) => ({
@@ -89,15 +84,14 @@ async function measureDetect(outer: Bench, options: Options, detectMs: number): 
       port: pgPort,
       healthPort: httpPort,
     }));
-    writer = new Writer({ targets: addresses, ledger, clients: CLIENTS, pauseMs: THINK_TIME_MS });
+    writer = new Writer({ targets: addresses, clients: CLIENTS, pauseMs: THINK_TIME_MS });
     writer.start();
     const rows: Row[] = [];
     for (const kind of options.kinds)
-      rows.push(await measureOne({ bench, cluster, disks, megabytes }, kind, options.minutes, detectMs));
+      rows.push(await measureOne({ bench, cluster, disks, megabytes, writer }, kind, options.minutes, detectMs));
     return rows;
   } finally {
     await writer?.abort();
-    await ledger.close();
     // Stop the processes before unmounting the disks, and unmount before removing the directory.
     if (disks !== null) await destroyLocalCluster(bench.home);
     await disks?.unmount();
@@ -106,12 +100,12 @@ async function measureDetect(outer: Bench, options: Options, detectMs: number): 
 }
 
 async function measureOne(
-  context: DisturbanceContext,
+  context: DisturbanceContext & { readonly writer: Writer },
   disturbance: Disturbance,
   minutes: number,
   detectMs: number,
 ): Promise<Row> {
-  const { bench, cluster } = context;
+  const { bench, cluster, writer } = context;
   const before = await cluster.untilHealthy(`a healthy cluster before "${disturbance}"`, RECOVERY_TIMEOUT_MS);
   const fromMs = wallMs();
   const finished = new AbortController();
@@ -128,8 +122,7 @@ async function measureOne(
   for (const { atMs, node, mark, text } of events)
     bench.log(`  ${((atMs - fromMs) / 1000).toFixed(1)} s ${node} ${mark}: ${text}`);
   const leaders = [before.leader, ...events.flatMap(({ mark, node }) => (mark === "established" ? [node] : []))];
-  const lines = parseLedger(await readFile(bench.home.ledger, "utf8"));
-  const acks = lines.flatMap(({ outcome, at_ms }) => (outcome === "acked" ? [at_ms] : []));
+  const acks = writer.ledger.ackTimesMs;
   const row = {
     disturbance,
     detect_ms: detectMs,
@@ -147,14 +140,6 @@ async function makeDisks({ home }: Bench): Promise<StallingDisks> {
   const files = join(home.dir, "disks");
   await mkdir(files);
   return new StallingDisks(files);
-}
-
-function readKinds(text: string): readonly Disturbance[] {
-  return text.split(",").map((name) => {
-    const kind = DISTURBANCES.find((known) => known === name);
-    if (kind !== undefined) return kind;
-    throw new UsageError(`invalid value for --disturbance: "${text}". Choose from ${DISTURBANCES.join(",")}.`);
-  });
 }
 
 function readDetect(text: string): number {

@@ -1,17 +1,15 @@
 import { execFile } from "node:child_process";
-import { mkdir, readFile } from "node:fs/promises";
+import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import type { LocalCluster } from "../src/local_cluster/cluster.js";
-import { leaderOf } from "../src/local_cluster/failover.js";
-import { Ledger, parseLedger } from "../src/local_cluster/ledger.js";
 import { HOST, type NodePlan } from "../src/local_cluster/plan.js";
 import { quorateCommand } from "../src/local_cluster/sidecars.js";
 import { createTable, readAllNodes } from "../src/local_cluster/verify.js";
 import { pause, wallMs } from "../src/local_cluster/waiting.js";
 import { Writer } from "../src/local_cluster/writer.js";
 import { chooseOsUser, chownToUser } from "../src/platform/os_user.js";
-import { type Bench, describeMachine, runBench, startCluster } from "./bench.js";
+import { type Bench, describeMachine, leaderIn, runBench, startCluster } from "./bench.js";
 import { integerFlag } from "./options.js";
 import { longestPause, rounded } from "./statistics.js";
 
@@ -40,11 +38,8 @@ class Session {
     private readonly cluster: LocalCluster,
   ) {}
 
-  async leader(): Promise<NodePlan> {
-    const { id } = leaderOf(await this.cluster.untilHealthy("a healthy cluster", DEADLINE_MS));
-    const node = this.cluster.plan.nodes.find((each) => each.id === id);
-    if (node === undefined) throw new Error(`unknown leader ${id}`);
-    return node;
+  leader(): Promise<NodePlan> {
+    return leaderIn(this.cluster, DEADLINE_MS);
   }
 
   async client(program: "psql" | "pgbench", ...args: string[]): Promise<string> {
@@ -94,9 +89,8 @@ async function measure(bench: Bench) {
   await session.client("pgbench", "-i", "-q", "-s", `${scale}`);
   await createTable(await session.leader());
   const dataBytes = Number(await session.sql("select pg_database_size('postgres')"));
-  const ledger = new Ledger(bench.home.ledger);
   const targets = cluster.plan.nodes.map(({ pgPort }) => ({ host: HOST, port: pgPort }));
-  const writer = new Writer({ targets, ledger, clients: 1, retryMs: 100 });
+  const writer = new Writer({ targets, clients: 1, retryMs: 100 });
   writer.start();
   let walBytes = 0;
   try {
@@ -108,7 +102,7 @@ async function measure(bench: Bench) {
       "with gone as (delete from pgbench_accounts where aid <= 1000) select pg_current_xact_id()",
     );
     await session.step("restore --to-xid", "restore", "--to-xid", mistake, "--before");
-    const acknowledged = [...ledger.get("acked")];
+    const acknowledged = [...writer.ledger.get("acked")];
     await session.step("restore --commit", "restore", "--commit", "--yes");
     await session.expectBalance(scale * ROWS_PER_SCALE);
     await session.step("restore --undo", "restore", "--undo", "--yes");
@@ -120,10 +114,8 @@ async function measure(bench: Bench) {
     }
   } finally {
     await writer.abort();
-    await ledger.close();
   }
-  const lines = parseLedger(await readFile(bench.home.ledger, "utf8"));
-  const acks = lines.flatMap(({ outcome, at_ms }) => (outcome === "acked" ? [at_ms] : []));
+  const acks = writer.ledger.ackTimesMs;
   return {
     machine: describeMachine(bench.binaries),
     data_gb: rounded(dataBytes / 1e9, 1),

@@ -2,17 +2,17 @@ import type { ChangeResult, RulesetChangeRequest } from "../src/core/messages/ad
 import type { Policy } from "../src/core/ruleset/policy.js";
 import type { LocalCluster } from "../src/local_cluster/cluster.js";
 import type { LocalStatus } from "../src/local_cluster/cluster_status.js";
-import { leaderOf } from "../src/local_cluster/failover.js";
 import { injectFault } from "../src/local_cluster/fault.js";
 import { HOST } from "../src/local_cluster/plan.js";
 import { sendSignal } from "../src/local_cluster/proc_files.js";
 import { listPostgres } from "../src/local_cluster/processes.js";
-import { LocalClusterError, pause } from "../src/local_cluster/waiting.js";
+import { LocalClusterError, pause, wallMs } from "../src/local_cluster/waiting.js";
 import { ADMIN_CALLS, sendAdminRequest } from "../src/transport/admin_request_client.js";
-import { type Bench, describeMachine, runBench, startCluster } from "./bench.js";
+import { type Bench, describeMachine, leaderIn, runBench, startCluster } from "./bench.js";
 import { integerFlag } from "./options.js";
-import { quantile, rounded } from "./statistics.js";
-import { SteadyLoad } from "./steady_load.js";
+import { longestPause, quantile, rounded } from "./statistics.js";
+import { createTable } from "../src/local_cluster/verify.js";
+import { Writer } from "../src/local_cluster/writer.js";
 
 /**
  * Measures how long commits stall during a ruleset change under load, and after the loss of a follower that
@@ -48,7 +48,7 @@ interface Result {
 interface Context {
   readonly bench: Bench;
   readonly cluster: LocalCluster;
-  readonly load: SteadyLoad;
+  readonly load: Writer;
   /** The two nodes of zone b. */
   readonly zoneBNodes: readonly string[];
 }
@@ -58,12 +58,15 @@ async function measure(bench: Bench): Promise<Result> {
   const changes = integerFlag(bench.flags, "changes", 1);
   const losses = integerFlag(bench.flags, "losses", 1);
   const cluster = await startCluster(bench, { nodes: ZONES.length });
-  const leader = leaderOf(await cluster.untilHealthy("a leader", RECOVERY_TIMEOUT_MS));
+  const leader = await leaderIn(cluster);
   const zoneBNodes = await assignZones(cluster, leader.id);
-  const load = await SteadyLoad.start({ host: HOST, port: leader.port }, clients);
+  await createTable(leader);
+  const load = new Writer({ targets: [{ host: HOST, port: leader.pgPort }], clients });
+  load.start();
   const context = { bench, cluster, load, zoneBNodes };
   const times = { quiet: [] as number[], change: [] as number[], killed: [] as number[], frozen: [] as number[] };
   try {
+    await load.waitForWrites(OUTAGE_MAX_MS);
     for (let i = 0; i < changes; i++) {
       const { quiet, change } = await measureChange(context, i % 2 === 0 ? THREE_ZONES : "majority");
       times.quiet.push(quiet);
@@ -83,6 +86,7 @@ async function measure(bench: Bench): Promise<Result> {
   } finally {
     await load.stop();
   }
+  if (load.ledger.counts().unknown > 0) throw new Error("invalid measurement: a commit was interrupted");
   return {
     schema: "quorate.bench/1",
     bench: "rules",
@@ -106,12 +110,11 @@ async function assignZones(cluster: LocalCluster, leader: string): Promise<reado
 type Change = Partial<Pick<RulesetChangeRequest, "policy" | "members">>;
 
 async function requestChange(cluster: LocalCluster, { policy = null, members = [] }: Change): Promise<void> {
-  const leader = leaderOf(await cluster.untilHealthy("a leader to change the ruleset", RECOVERY_TIMEOUT_MS));
-  const node = cluster.plan.nodes.find(({ id }) => id === leader.id);
+  const leader = await leaderIn(cluster);
   const to = {
     id: leader.id,
     host: HOST,
-    port: node?.port ?? 0,
+    port: leader.port,
     cluster: cluster.plan.cluster,
     deadlineMs: RECOVERY_TIMEOUT_MS,
     tls: null,
@@ -136,14 +139,14 @@ function describeFailure(result: Exclude<ChangeResult, { kind: "done" }>): strin
 }
 
 async function measureChange({ bench, cluster, load }: Context, policy: Policy) {
-  const quietFromMs = performance.now();
+  const quietFromMs = wallMs();
   await pause(QUIET_MS, bench.signal);
-  const fromMs = performance.now();
+  const fromMs = wallMs();
   await requestChange(cluster, { policy });
   await pause(AFTER_MS, bench.signal);
-  const toMs = performance.now();
+  const toMs = wallMs();
   await pause(AFTER_MS, bench.signal);
-  return { quiet: load.longestPauseMs(quietFromMs, fromMs), change: load.longestPauseMs(fromMs, toMs) };
+  return { quiet: longestPause(load.ledger.ackTimesMs, quietFromMs, fromMs), change: longestPause(load.ledger.ackTimesMs, fromMs, toMs) };
 }
 
 /** Kills or freezes the zone b node that `synchronous_standby_names` lists, and waits for it to recover. */
@@ -161,7 +164,7 @@ async function measureFollowerLoss(
   const node = requiredFollower(status, zoneBNodes);
   if (node === undefined) throw new LocalClusterError("synchronous_standby_names lists no node of zone b");
   const frozen = how === "frozen" ? listPostgres(node.data_dir) : [];
-  const atMs = performance.now();
+  const atMs = wallMs();
   for (const entry of frozen) sendSignal(entry, "SIGSTOP");
   try {
     if (how === "killed") await injectFault("postmaster", home, node, signal);
@@ -173,7 +176,7 @@ async function measureFollowerLoss(
     await pause(AFTER_MS, signal);
     // The dying walreceiver can still acknowledge for a few milliseconds, so measure the longest pause, not the first
     // commit.
-    return load.longestPauseMs(atMs, performance.now());
+    return longestPause(load.ledger.ackTimesMs, atMs, wallMs());
   } finally {
     for (const entry of frozen) sendSignal(entry, "SIGCONT");
     await cluster.untilHealthy(`${node.id} to recover`, RECOVERY_TIMEOUT_MS);

@@ -6,8 +6,7 @@ import { destroyLocalCluster } from "../src/local_cluster/cleanup.js";
 import { type ConnectTarget, connect, disconnect } from "../src/local_cluster/client.js";
 import type { LocalCluster } from "../src/local_cluster/cluster.js";
 import { createClusterDir } from "../src/local_cluster/cluster_dir.js";
-import { failOver, leaderOf } from "../src/local_cluster/failover.js";
-import { Ledger } from "../src/local_cluster/ledger.js";
+import { failOver } from "../src/local_cluster/failover.js";
 import { HOST, type NodePlan } from "../src/local_cluster/plan.js";
 import { isStillRunning, readEntry, sendSignal } from "../src/local_cluster/proc_files.js";
 import { quorateCommand } from "../src/local_cluster/sidecars.js";
@@ -16,9 +15,9 @@ import { LocalClusterError, pause, until } from "../src/local_cluster/waiting.js
 import { CLIENTS, Writer } from "../src/local_cluster/writer.js";
 import { readSettings } from "./baseline_cluster.js";
 import { measureCrashRestart, measurePromotion } from "./baseline_recovery.js";
-import { type Bench, describeMachine, runBench, startCluster } from "./bench.js";
+import { type Bench, describeMachine, leaderIn, runBench, startCluster } from "./bench.js";
 import type { benchScaleShape } from "./json_schemas.js";
-import { flag, integerFlag, UsageError } from "./options.js";
+import { choicesFlag, integerFlag } from "./options.js";
 import { cpuSeconds, memory } from "./process_usage.js";
 import { DIMENSIONS, type Size, sizeOf } from "./scale_sizes.js";
 import { quantile, rounded } from "./statistics.js";
@@ -43,10 +42,7 @@ const WRITE_BEFORE_MS = 500;
 const STOP_MAX_MS = 120_000;
 
 async function measure(bench: Bench): Promise<Result> {
-  const only = flag(bench.flags, "only").split(",");
-  const chosen = DIMENSIONS.filter((name) => only.includes(name));
-  if (chosen.length !== only.length)
-    throw new UsageError(`invalid value for --only: "${only.join(",")}". Choose from ${DIMENSIONS.join(",")}.`);
+  const chosen = choicesFlag(bench.flags, "only", DIMENSIONS);
   const settings = { trials: integerFlag(bench.flags, "trials", 1), idle_s: integerFlag(bench.flags, "seconds", 1) };
   const sizes: Row[] = [];
   for (const name of ["usual", ...chosen] as const) {
@@ -115,13 +111,6 @@ async function measureSize(outer: Bench, size: Size, { trials, idle_s }: Options
   }
 }
 
-async function leaderIn(cluster: LocalCluster): Promise<NodePlan> {
-  const { id } = leaderOf(await cluster.untilHealthy("a leader", RECOVERY_TIMEOUT_MS));
-  const node = cluster.plan.nodes.find((planned) => planned.id === id);
-  if (node === undefined) throw new LocalClusterError(`leader ${id} is not a node of this cluster`);
-  return node;
-}
-
 function addressOf({ pgPort }: NodePlan): ConnectTarget {
   return { host: HOST, port: pgPort };
 }
@@ -153,10 +142,9 @@ async function statusTime(config: string, signal: AbortSignal): Promise<number> 
 }
 
 async function failovers(bench: Bench, cluster: LocalCluster, size: Size, each: number): Promise<Row["trials"]> {
-  const { signal, home, log } = bench;
+  const { signal, log } = bench;
   await createTable(await leaderIn(cluster));
-  const ledger = new Ledger(home.ledger);
-  const writer = new Writer({ targets: cluster.plan.nodes.map(addressOf), ledger, clients: CLIENTS });
+  const writer = new Writer({ targets: cluster.plan.nodes.map(addressOf), clients: CLIENTS });
   const trials: Row["trials"] = [];
   writer.start();
   try {
@@ -179,7 +167,6 @@ async function failovers(bench: Bench, cluster: LocalCluster, size: Size, each: 
     await writer.stop();
   } finally {
     await writer.abort();
-    await ledger.close();
   }
   return trials;
 }

@@ -13,29 +13,41 @@ export interface LedgerLine {
   readonly at_ms: number;
 }
 
-/** Records the outcome of every write in a JSON Lines file, for comparison with the table. */
+/** Records the outcome of every write in memory and optionally in a JSON Lines file, for comparison with the table. */
 export class Ledger {
-  readonly #file: WriteStream;
+  readonly #file: WriteStream | null;
+  readonly #ackTimesMs: number[] = [];
   #broken: Error | null = null;
   #highest = 0;
   readonly #numbers: Readonly<Record<Outcome, number[]>> = { acked: [], refused: [], unknown: [] };
 
-  constructor(path: string) {
-    this.#file = createWriteStream(path, { flags: "a" });
-    this.#file.once("error", (error) => {
+  constructor(path?: string) {
+    this.#file = path === undefined ? null : createWriteStream(path, { flags: "a" });
+    this.#file?.once("error", (error) => {
       this.#broken = error;
     });
   }
 
   record(n: number, outcome: Outcome, atMs: number): void {
     this.#numbers[outcome].push(n);
+    if (outcome === "acked") this.#ackTimesMs.push(atMs);
     this.#highest = Math.max(this.#highest, n);
     const line: LedgerLine = { n, outcome, at_ms: Math.round(atMs * 1000) / 1000 };
-    this.#file.write(`${JSON.stringify(line)}\n`);
+    this.#file?.write(`${JSON.stringify(line)}\n`);
   }
 
   get(outcome: Outcome): readonly number[] {
     return this.#numbers[outcome];
+  }
+
+  /** The outcomes so far. Take it before reading a table to which clients keep writing. */
+  snapshot(): Pick<Ledger, "get"> {
+    const numbers = structuredClone(this.#numbers);
+    return { get: (outcome) => numbers[outcome] };
+  }
+
+  get ackTimesMs(): readonly number[] {
+    return this.#ackTimesMs;
   }
 
   counts(): Readonly<Record<Outcome, number>> {
@@ -50,6 +62,7 @@ export class Ledger {
 
   /** Resolves when all lines have been written. */
   async close(): Promise<void> {
+    if (this.#file === null) return;
     this.#file.end();
     await finished(this.#file).catch((error: Error) => {
       this.#broken ??= error;
@@ -57,11 +70,4 @@ export class Ledger {
     if (this.#broken !== null)
       throw new Error(`could not write the ledger: ${this.#broken.message}. Hint: check free disk space.`);
   }
-}
-
-export function parseLedger(text: string): readonly LedgerLine[] {
-  return text
-    .split("\n")
-    .filter(Boolean)
-    .map((line) => JSON.parse(line) as LedgerLine);
 }

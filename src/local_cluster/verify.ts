@@ -17,7 +17,7 @@ const POLL_INTERVAL_MS = 20;
 /** SQLSTATE of a connection rejected by pg_hba.conf. */
 const HBA_REJECTED = "28000";
 
-export async function createTable(leader: NodePlan): Promise<void> {
+export async function createTable(leader: NodePlan & Login): Promise<void> {
   await withClient(leader, (client) => client.query("create table public.demo_ledger (n bigint primary key)"));
 }
 

@@ -2,15 +2,18 @@ import { setTimeout as delay } from "node:timers/promises";
 import type pg from "pg";
 import { disconnect, outcomeOfError, voidsAcknowledgement } from "./client.js";
 import { LeaderFinder, type NodeTarget } from "./leader_finder.js";
-import type { Ledger, Outcome } from "./ledger.js";
-import { wallMs } from "./waiting.js";
+import { Ledger, type Outcome } from "./ledger.js";
+import { until, wallMs } from "./waiting.js";
 
 export const RETRY_MS = 10;
 export const CLIENTS = 4;
 
 export interface WriterOptions {
   readonly targets: readonly NodeTarget[];
-  readonly ledger: Ledger;
+  /** Defaults to a ledger in memory. */
+  readonly ledger?: Ledger;
+  /** The quoted name of a table with a column `n`. Defaults to that of `createTable`. */
+  readonly table?: string;
   readonly clients: number;
   /** Delay between two writes of a client. Defaults to none. */
   readonly pauseMs?: number;
@@ -41,6 +44,7 @@ export interface Gap {
 
 /** Runs several clients that insert rows continuously and retry while there is no leader. */
 export class Writer {
+  readonly ledger: Ledger;
   readonly #options: WriterOptions;
   readonly #finder: LeaderFinder;
   readonly #open = new Set<Connection>();
@@ -50,9 +54,11 @@ export class Writer {
   #stopping = false;
   #paused: { readonly over: Promise<void>; readonly wake: () => void } | null = null;
   #lastAckMs = 0;
+  #lastError = "none";
 
   constructor(options: WriterOptions) {
     this.#options = options;
+    this.ledger = options.ledger ?? new Ledger();
     this.#finder = new LeaderFinder({ targets: options.targets, retryMs: options.retryMs ?? RETRY_MS });
   }
 
@@ -62,6 +68,16 @@ export class Writer {
 
   get connectedClients(): number {
     return this.#open.size;
+  }
+
+  /** Waits until a write that begins after this call is acknowledged, on any connection. */
+  async waitForWrites(deadlineMs: number): Promise<void> {
+    const acked = this.ledger.get("acked");
+    // Each client may already have one write in progress.
+    const earlier = acked.length + this.#options.clients;
+    const what = () => `writes to be acknowledged (last error: ${this.#lastError})`;
+    const { signal } = new AbortController();
+    await until(() => acked.length > earlier || null, { what, deadlineMs, everyMs: RETRY_MS, signal });
   }
 
   /** Pauses all clients until `resume` is called. */
@@ -124,12 +140,12 @@ export class Writer {
       connection ??= await this.#connect();
       if (connection === null) {
         // No leader was found within the retry interval. Nothing was sent, so the row cannot exist.
-        this.#options.ledger.record(n, "refused", wallMs());
+        this.ledger.record(n, "refused", wallMs());
         continue;
       }
       const outcome = await this.#insert(connection, n);
       const endedAt = wallMs();
-      this.#options.ledger.record(n, outcome, endedAt);
+      this.ledger.record(n, outcome, endedAt);
       if (outcome === "acked") this.#acknowledged(beganAt, connection.openedAt, endedAt);
       if (!connection.broken) {
         if (this.#options.pauseMs !== undefined) await delay(this.#options.pauseMs);
@@ -158,13 +174,15 @@ export class Writer {
   }
 
   async #insert(connection: Connection, n: number): Promise<Outcome> {
+    const { table = "public.demo_ledger" } = this.#options;
     connection.voided = false;
     try {
-      await connection.client.query("insert into public.demo_ledger (n) values ($1)", [n]);
+      await connection.client.query(`insert into ${table} (n) values ($1)`, [n]);
       return connection.voided ? "unknown" : "acked";
     } catch (error) {
       // A former leader that is now a standby returns an ERROR but keeps the connection open.
       connection.broken = true;
+      this.#lastError = String(error);
       return outcomeOfError(error);
     }
   }

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { integerFlag, integerListFlag, millisecondsFlag, readFlags } from "../../bench/options.js";
-import { pairedRatio, quantile } from "../../bench/statistics.js";
+import { longestPause, pairedRatio, quantile } from "../../bench/statistics.js";
 
 describe("statistics", () => {
   test("interpolates quantiles", () => {
@@ -44,4 +44,11 @@ describe("flags", () => {
     expect(() => integerFlag({ trials: "0" }, "trials", 1)).toThrow(/--trials 0/);
     expect(() => integerListFlag({ clients: "1,x" }, "clients")).toThrow(/--clients 1,x/);
   });
+});
+
+test("the longest pause includes the gaps in progress at the start and end, but no others", () => {
+  const times = [1_000, 1_900, 2_400, 2_500, 3_500];
+  expect(longestPause(times, 2_000, 2_500)).toBe(500);
+  expect(longestPause(times, 2_400, 2_500)).toBe(100);
+  expect(longestPause(times, 2_000, 2_600)).toBe(1_000);
 });

@@ -5,7 +5,9 @@ import { FIRST_RELEASED, hasReleased } from "../pg/cluster/released.js";
 import { ContainerCluster } from "./cluster.js";
 import { dockerSkipReason } from "./docker.js";
 import { buildImages, CURRENT_IMAGE, RELEASED_IMAGE } from "./images.js";
-import { ContainerLoad } from "./load.js";
+import { HOST } from "../../src/local_cluster/plan.js";
+import { createTable, readAllNodes, verifyRows } from "../../src/local_cluster/verify.js";
+import { Writer } from "../../src/local_cluster/writer.js";
 import { asRoot, NODES, RestrictedContainers, UID } from "./restricted.js";
 
 /** The tests share the image and one cluster under load, because creating these takes longer than most tests. */
@@ -34,8 +36,12 @@ function postgresLines(output: string): readonly string[] {
   return events.filter(({ mark }) => mark === "postgres_log").map(({ msg }) => msg);
 }
 
+const WRITES_MS = 60_000;
+
 let cluster: ContainerCluster;
-let load: ContainerLoad;
+let password: string;
+/** Writes through the published ports, from the first scenario to the last. */
+let load: Writer;
 
 beforeAll(async () => {
   if (NO_DOCKER !== null) return;
@@ -48,7 +54,13 @@ async function startCluster(): Promise<void> {
   cluster = await ContainerCluster.create();
   await cluster.up(released ? RELEASED_IMAGE : CURRENT_IMAGE);
   const { leader } = await cluster.healthy();
-  load = await ContainerLoad.start(cluster, leader, await cluster.password());
+  password = await cluster.password();
+  for (const node of cluster.nodes) if (node.id === leader) await createTable({ ...node, password });
+  const targets = cluster.nodes.map(({ pgPort }) => ({ host: HOST, port: pgPort, password }));
+  // The pause leaves CPU time to the containers.
+  load = new Writer({ targets, clients: 3, pauseMs: 5 });
+  load.start();
+  await load.waitForWrites(WRITES_MS);
   log("the three containers formed a cluster and accept writes");
 }
 
@@ -57,10 +69,11 @@ async function startCluster(): Promise<void> {
  */
 async function expectHealthyAndConsistent(): Promise<void> {
   const { leader } = await cluster.healthy();
-  await load.waitForWrites();
-  const { acked, ...verdict } = await load.verify(leader);
-  expect(acked).toBeGreaterThan(0);
-  expect(verdict).toMatchObject({ lost: 0, duplicated: 0, phantom: 0 });
+  await load.waitForWrites(WRITES_MS);
+  const outcomes = load.ledger.snapshot();
+  const rows = await readAllNodes(cluster.nodes, leader, AbortSignal.timeout(WRITES_MS), { password });
+  expect(outcomes.get("acked").length).toBeGreaterThan(0);
+  expect(verifyRows(outcomes, rows)).toMatchObject({ lost: 0, duplicated: 0, phantom: 0 });
 }
 
 let failed: string | null = null;
@@ -83,14 +96,14 @@ function scenario(name: string, run: () => Promise<void>, skipped: string | null
 /** Waits until a node other than `old` is the leader and accepts writes. */
 async function successorOf(old: string): Promise<string> {
   const { leader } = await cluster.until(`a leader other than ${old}`, (status) => status.leader !== old);
-  await load.waitForWrites();
+  await load.waitForWrites(WRITES_MS);
   return leader;
 }
 
 describe("the cluster of docker-compose.yml", () => {
   beforeAll(startCluster);
   afterAll(async () => {
-    await load?.stop();
+    await load?.abort();
     await cluster?.remove();
   });
 

@@ -2,7 +2,7 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { ledgerLineShape } from "../../src/api/schemas.js";
-import { Ledger, parseLedger } from "../../src/local_cluster/ledger.js";
+import { Ledger } from "../../src/local_cluster/ledger.js";
 import { tempDir } from "../temp_dir.js";
 
 describe("ledger", () => {
@@ -15,7 +15,7 @@ describe("ledger", () => {
     expect(ledger.counts()).toEqual({ acked: 1, refused: 1, unknown: 1 });
     expect(ledger.highest()).toBe(3);
     await ledger.close();
-    const lines = parseLedger(await readFile(path, "utf8"));
+    const lines = (await readFile(path, "utf8")).trimEnd().split("\n").map((line): unknown => JSON.parse(line));
     for (const line of lines) ledgerLineShape.parse(line);
     expect(lines).toEqual([
       { n: 1, outcome: "acked", at_ms: 1000.123 },
@@ -29,4 +29,15 @@ describe("ledger", () => {
     ledger.record(1, "acked", 1);
     await expect(ledger.close()).rejects.toThrow(/ENOENT/);
   });
+});
+
+test("a ledger without a file keeps the times of acknowledgements, and a snapshot omits later writes", async () => {
+  const ledger = new Ledger();
+  ledger.record(1, "acked", 1_000);
+  const snapshot = ledger.snapshot();
+  ledger.record(2, "refused", 1_300);
+  ledger.record(3, "acked", 1_400);
+  await ledger.close();
+  expect(ledger.ackTimesMs).toEqual([1_000, 1_400]);
+  expect([snapshot.get("acked"), snapshot.get("refused")]).toEqual([[1], []]);
 });

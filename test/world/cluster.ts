@@ -1,3 +1,4 @@
+import { isClean, verifyRows } from "../../src/local_cluster/verify.js";
 import { chmod, mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -13,7 +14,7 @@ import { type CommandResult, quorate } from "../pg/cluster/command.js";
 import { DEFAULT_TIMINGS } from "../pg/cluster/timings.js";
 import { waitForValue } from "../pg/cluster/waiting.js";
 import { testUser } from "../pg/harness/instance.js";
-import { Application } from "./application.js";
+import { Writer } from "../../src/local_cluster/writer.js";
 import { type Behavior, probeBehavior } from "./behavior.js";
 import { type Statement, tableOf, type World } from "./part.js";
 import { runAll } from "./standalone.js";
@@ -28,7 +29,7 @@ const ROWS_MS = 30_000;
 
 /** The cluster of a world, operated through commands and SQL. */
 export class WorldCluster {
-  #application: Application | null = null;
+  #application: Writer | null = null;
 
   private constructor(
     readonly tested: TestCluster,
@@ -161,9 +162,10 @@ export class WorldCluster {
   }
 
   /** Starts the application. It stops when the cluster is destroyed, at the latest. */
-  application(): Application {
+  application(): Writer {
     const addresses = this.tested.plan.nodes.map((node) => this.#addressOf(node));
-    this.#application = new Application(addresses, tableOf(this.world.names));
+    this.#application = new Writer({ targets: addresses, table: tableOf(this.world.names), clients: 2, pauseMs: 15, retryMs: 100 });
+    this.#application.start();
     return this.#application;
   }
 
@@ -178,7 +180,7 @@ export class WorldCluster {
   }
 
   /** Compares the rows of these nodes with the outcomes that the application recorded. */
-  async expectRows(application: Application, ids: readonly string[]): Promise<void> {
+  async expectRows(application: Writer, ids: readonly string[]): Promise<void> {
     const query = [{ sql: `select coalesce(string_agg(n::text, ','), '') from ${tableOf(this.world.names)}` }];
     for (const id of ids) {
       let last = "no response";
@@ -191,7 +193,9 @@ export class WorldCluster {
             return null;
           });
           if (text === null) return null;
-          last = application.discrepancies(text === "" ? [] : text.split(",").map(Number)).join("; ");
+          const rows = text === "" ? [] : text.split(",").map(Number);
+          const result = verifyRows(application.ledger, [{ id, rows }]);
+          last = isClean(result) ? "" : `${result.lost} rows are lost, ${result.duplicated} duplicated, and ${result.phantom} refused but present`;
           return last === "" ? true : null;
         },
       );

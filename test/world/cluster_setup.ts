@@ -4,7 +4,7 @@ import { adoptShape } from "../../src/api/operation_schemas.js";
 import { clusterBinaries } from "../pg/cluster/binaries.js";
 import { quorate } from "../pg/cluster/command.js";
 import { waitForValue } from "../pg/cluster/waiting.js";
-import type { Application } from "./application.js";
+import type { Writer } from "../../src/local_cluster/writer.js";
 import { SETTLE_TIMEOUT_MS, type WorldCluster } from "./cluster.js";
 import { setupStatements } from "./part.js";
 import { StandalonePostgres } from "./standalone.js";
@@ -21,7 +21,7 @@ export class Refused extends Error {
 }
 
 /** Bootstraps the cluster, and creates the application's role, database and table. */
-export async function bootstrap(cluster: WorldCluster): Promise<Application> {
+export async function bootstrap(cluster: WorldCluster): Promise<Writer> {
   const { tested, world } = cluster;
   await cluster.configure({ ...world.server, ...(await cluster.archiveSettings()) });
   const { code, stderr, stdout } = await cluster.command("config", "check");
@@ -36,7 +36,7 @@ export async function bootstrap(cluster: WorldCluster): Promise<Application> {
 }
 
 /** Adopts a primary and one standby while the application writes. The third node is empty. */
-export async function adopt(cluster: WorldCluster): Promise<Application> {
+export async function adopt(cluster: WorldCluster): Promise<Writer> {
   const { tested, world } = cluster;
   const { binDir } = await clusterBinaries();
   const [first = "", second = ""] = tested.ids;

@@ -57,7 +57,7 @@ export async function verifyFeed({ cluster, application, leader }: OperationCont
       () => requireRunning(child.exitCode, output) && received.size > 0,
     );
     await application.waitForWrites(SETTLE_TIMEOUT_MS);
-    const expected = [...application.acked];
+    const expected = [...application.ledger.get("acked")];
     const missing = () => expected.filter((n) => !received.has(n));
     const what = () => `the feed to deliver ${missing().length} acknowledged rows: ${output}`;
     await waitFor(what, SETTLE_TIMEOUT_MS, () => requireRunning(child.exitCode, output) && missing().length === 0);

@@ -3,7 +3,7 @@ import { promisify } from "node:util";
 import { leaveShape } from "../../src/api/operation_schemas.js";
 import { spawnIdentity } from "../../src/platform/os_user.js";
 import { testUser } from "../pg/harness/instance.js";
-import type { Application } from "./application.js";
+import type { Writer } from "../../src/local_cluster/writer.js";
 import { SETTLE_TIMEOUT_MS, type WorldCluster } from "./cluster.js";
 import { verifyFeed } from "./feed.js";
 import type { Operation } from "./part.js";
@@ -11,7 +11,7 @@ import { restore } from "./restore.js";
 
 export interface OperationContext {
   readonly cluster: WorldCluster;
-  readonly application: Application;
+  readonly application: Writer;
   readonly leader: string;
 }
 

@@ -21,7 +21,7 @@ export async function restore({ cluster, application, leader }: OperationContext
   const backup = join(root, `backup of ${performance.now()}`.replaceAll(/\W/g, "_"));
   await backUp({ host: HOST, port: pgPort, database: world.names.database }, join(dataDir, "pgdata"), backup);
   await application.waitForWrites(ARCHIVED_MS);
-  const acked = [...application.acked];
+  const acked = [...application.ledger.get("acked")];
   const last = await cluster.sql(leader, [{ sql: "select pg_walfile_name(pg_switch_wal())" }]);
   const isArchived = async () => (await readdir(archive)).includes(last ?? "");
   await waitFor(`${last} to be archived`, ARCHIVED_MS, isArchived);

@@ -1,27 +1,9 @@
-import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { tempDir } from "../temp_dir.js";
-import { Acknowledgements } from "./acknowledgements.js";
 import { BaselineFailovers } from "./baseline.js";
 import { withDeadline } from "./deadline.js";
 import type { ScenarioResult } from "./result.js";
 import { segmentsBetween } from "./segments.js";
 import { renderYear } from "./table.js";
-
-describe("the longest time without an acknowledged write", () => {
-  test("includes gaps in progress at the start and end, and ignores refused writes", async () => {
-    const ledger = new Acknowledgements(join(await tempDir(), "ledger"));
-    ledger.record(1, "acked", 1_000);
-    ledger.record(2, "acked", 1_900);
-    ledger.beginMeasuring();
-    expect(ledger.longestGapMs(2_000)).toBe(100);
-    ledger.record(3, "refused", 2_300);
-    ledger.record(4, "acked", 2_400);
-    expect(ledger.longestGapMs(2_500)).toBe(500);
-    expect(ledger.longestGapMs(3_400)).toBe(1_000);
-    await ledger.close();
-  });
-});
 
 describe("the segments that a restore needs", () => {
   test("come from the newest timeline that has them, also across a 4 GB boundary", () => {

@@ -1,7 +1,6 @@
+import { PooledClients } from "../pooler/harness/pooled_clients.js";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { setTimeout as delay } from "node:timers/promises";
-import type pg from "pg";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../../../src/local_cluster/client.js";
 import { HOST, LOW_MEMORY_SETTINGS } from "../../../src/local_cluster/plan.js";
@@ -18,46 +17,8 @@ import { pauseCutoverAt } from "./harness/paused_cutover.js";
 import { NEEDS_DUMP, untilProblem } from "./harness/running_migration.js";
 
 const SETTINGS = { ...LOW_MEMORY_SETTINGS, wal_level: "logical" };
-
-/** Clients that continuously run multi-statement transactions. Each stops at its first error. */
-class Writers {
-  readonly errors: string[] = [];
-  readonly acked: number[] = [];
-  private stopped = false;
-  private next = 1;
-  private readonly loops: Promise<void>[];
-
-  constructor(clients: readonly pg.Client[]) {
-    this.loops = clients.map((client) => this.write(client));
-  }
-
-  async waitForProgress(): Promise<void> {
-    const goal = this.acked.length + 20;
-    const hasProgressed = () => this.acked.length >= goal || this.errors.length > 0;
-    await waitFor(() => `the writers to make progress: ${this.errors.join("; ")}`, HEAL_MS, hasProgressed);
-  }
-
-  async end(): Promise<readonly string[]> {
-    this.stopped = true;
-    await Promise.all(this.loops);
-    return this.errors;
-  }
-
-  private async write(client: pg.Client): Promise<void> {
-    while (!this.stopped) {
-      const n = this.next++;
-      try {
-        for (const text of ["begin", "select 1", `insert into held values (${n})`, "commit"]) await client.query(text);
-        this.acked.push(n);
-        // Leaves CPU time to the apply worker and the commands.
-        await delay(100);
-      } catch (error) {
-        this.errors.push((error as Error).message);
-        return;
-      }
-    }
-  }
-}
+/** Leaves CPU time to the apply worker and the commands. */
+const WRITE_PAUSE_MS = 100;
 
 async function query(port: number, sql: string, database = "shop"): Promise<unknown> {
   const client = await connect({ host: HOST, port, database }, LONG_CONNECT_TIMEOUT_MS);
@@ -123,7 +84,7 @@ describe("clients of a PgBouncer managed by quorate pooler", firstSkip(NEEDS_PGB
   test("see no error during a migration between Quorate clusters and its rollback", async (context) => {
     const { source, target, bouncer, runMigration } = await startMigration(context);
     const clients = await Promise.all(Array.from({ length: 8 }, () => bouncer.client("shop")));
-    const writers = new Writers(clients);
+    const writers = new PooledClients(clients, WRITE_PAUSE_MS);
     await writers.waitForProgress();
 
     const [slow, probeClient] = [await bouncer.client("shop"), await bouncer.client("shop")];
@@ -179,7 +140,7 @@ describe("clients of a PgBouncer managed by quorate pooler", firstSkip(NEEDS_PGB
     });
     const bouncer = await Bouncer.start(target, "60s", ["--from", `${HOST}:${source.port}`]);
     const clients = await Promise.all(Array.from({ length: 8 }, () => bouncer.client("shop")));
-    const writers = new Writers(clients);
+    const writers = new PooledClients(clients, WRITE_PAUSE_MS);
     await writers.waitForProgress();
     expect(await runMigration("start", source.uri)).toBe("");
     expect(await runMigration("status", "--wait")).toBe("");

@@ -1,3 +1,4 @@
+import { PooledClients } from "./harness/pooled_clients.js";
 import type pg from "pg";
 import { describe, expect, test } from "vitest";
 import { STATUS_EXIT } from "../../../src/admin/errors.js";
@@ -6,45 +7,6 @@ import { quorate } from "../../pg/cluster/command.js";
 import { sharedCluster } from "../../pg/cluster/scenarios.js";
 import { waitFor } from "../../pg/cluster/waiting.js";
 import { Bouncer, KILLS_CLIENTS, NEEDS_PGBOUNCER } from "./harness/bouncer.js";
-
-/** Clients that continuously run multi-statement transactions and record their errors. */
-class Writers {
-  readonly errors: string[] = [];
-  written = 0;
-  private stopped = false;
-  private readonly loops: Promise<void>[];
-
-  constructor(clients: readonly pg.Client[]) {
-    this.loops = clients.map((client) => this.write(client));
-  }
-
-  async waitForProgress(): Promise<void> {
-    const goal = this.written + 50;
-    await waitFor(
-      () => `the writers to make progress: ${this.errors.join("; ")}`,
-      HEAL_MS,
-      () => this.written >= goal || this.errors.length > 0,
-    );
-  }
-
-  async end(): Promise<readonly string[]> {
-    this.stopped = true;
-    await Promise.all(this.loops);
-    return this.errors;
-  }
-
-  private async write(client: pg.Client): Promise<void> {
-    while (!this.stopped) {
-      try {
-        for (const text of ["begin", "select 1", "insert into held values (1)", "commit"]) await client.query(text);
-        this.written += 1;
-      } catch (error) {
-        this.errors.push((error as Error).message);
-        return;
-      }
-    }
-  }
-}
 
 describe("clients of a PgBouncer managed by quorate pooler", NEEDS_PGBOUNCER, () => {
   const shared = sharedCluster();
@@ -58,7 +20,7 @@ describe("clients of a PgBouncer managed by quorate pooler", NEEDS_PGBOUNCER, ()
     const bouncer = await Bouncer.start(cluster);
     const clients = await Promise.all(Array.from({ length: 12 }, () => bouncer.client()));
     await clients[0]?.query("create table if not exists held (n int)");
-    const writers = new Writers(clients);
+    const writers = new PooledClients(clients);
     await writers.waitForProgress();
     expect((await runCommand("switchover")).code).toBe(0);
     await writers.waitForProgress();
@@ -71,7 +33,7 @@ describe("clients of a PgBouncer managed by quorate pooler", NEEDS_PGBOUNCER, ()
     cluster.start(leader);
     expect(await writers.end()).toEqual([]);
     const { rows } = (await clients[0]?.query<{ n: string }>("select count(*) as n from held")) ?? { rows: [] };
-    expect(Number(rows[0]?.n)).toBe(writers.written);
+    expect(Number(rows[0]?.n)).toBe(writers.acked.length);
     const status = JSON.parse((await runCommand("status")).stdout) as { readonly poolers: unknown };
     expect(status.poolers).toEqual([{ name: "app1" }]);
   });

@@ -1,11 +1,9 @@
 /** Point-in-time recovery of a running cluster with real pgBackRest: `quorate restore --commit` and `--undo`. */
-import { randomUUID } from "node:crypto";
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { statusShape } from "../../../src/api/schemas.js";
 import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../../../src/local_cluster/client.js";
-import { Ledger } from "../../../src/local_cluster/ledger.js";
 import { dataNodes, HOST, withLastAsWitness } from "../../../src/local_cluster/plan.js";
 import { Writer } from "../../../src/local_cluster/writer.js";
 import { PRIVATE_CLUSTER_NAME } from "../../../src/postgres/private_server/options.js";
@@ -39,12 +37,11 @@ const TIMELINE = "('x' || left(pg_walfile_name(pg_current_wal_lsn()), 8))::bit(3
 async function startWriter(cluster: TestCluster, leader: string) {
   await cluster.queryValue(leader, "drop table if exists demo_ledger");
   await cluster.queryValue(leader, `create table demo_ledger (n bigint primary key, timeline int default ${TIMELINE})`);
-  const ledger = new Ledger(join(cluster.home.dir, `ledger-${randomUUID()}.jsonl`));
   const targets = dataNodes(cluster.plan.nodes).map(({ pgPort }) => ({ host: HOST, port: pgPort }));
-  const writer = new Writer({ targets, ledger, clients: 3, retryMs: 200, pauseMs: 20 });
+  const writer = new Writer({ targets, clients: 3, retryMs: 200, pauseMs: 20 });
   writer.start();
-  onTestFinished(() => writer.abort().then(() => ledger.close()));
-  const acked = ledger.get("acked");
+  onTestFinished(() => writer.abort());
+  const acked = writer.ledger.get("acked");
   const expectProgress = async () => {
     const count = acked.length + 10;
     await waitFor("writes to be acknowledged", HEAL_MS, () => acked.length >= count);

@@ -1,5 +1,3 @@
-import { randomUUID } from "node:crypto";
-import { join } from "node:path";
 import { expect } from "vitest";
 import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../../../src/local_cluster/client.js";
 import { Ledger } from "../../../src/local_cluster/ledger.js";
@@ -21,7 +19,7 @@ const RETRY_MS = 50;
  */
 export type LoadRate = "steady" | "saturating";
 const LOAD_RATES = {
-  steady: { writer: { pauseMs: 25 }, readMs: 100 },
+  steady: { writer: { pauseMs: 50 }, readMs: 200 },
   saturating: { writer: {}, readMs: 10 },
 } as const;
 
@@ -58,7 +56,7 @@ export class Load {
   /** Like `start`, on a primary that no sidecar manages yet. */
   static async startOn(cluster: TestCluster, leader: string, rate: LoadRate = "steady"): Promise<Load> {
     await emptyTable(cluster, leader);
-    const load = new Load(cluster, new Ledger(join(cluster.home.dir, `ledger-${randomUUID()}.jsonl`)), rate);
+    const load = new Load(cluster, new Ledger(), rate);
     const startedMs = wallMs();
     load.readers.start(dataNodes(cluster.plan.nodes));
     load.#writer.start();
@@ -77,11 +75,8 @@ export class Load {
   }
 
   /** Waits until writes that begin after this call are acknowledged, on any connection. */
-  async expectProgress(): Promise<void> {
-    const acked = this.ledger.get("acked");
-    // Each client may already have one write in progress.
-    const targetCount = acked.length + CLIENTS + 1;
-    await waitFor("writes to be acknowledged", HEAL_MS, () => acked.length >= targetCount);
+  expectProgress(): Promise<void> {
+    return this.#writer.waitForWrites(HEAL_MS);
   }
 
   /** Stops the load after a failed test, without waiting for the clients. */
@@ -90,7 +85,6 @@ export class Load {
     this.#stopped = true;
     await this.#writer.abort();
     await this.readers.stop();
-    await this.ledger.close();
   }
 
   /** Stops the load, waits until the cluster is healthy, and checks the rows on every member. */
@@ -108,7 +102,6 @@ export class Load {
     this.#stopped = true;
     await this.#writer.stop();
     await this.readers.stop();
-    await this.ledger.close();
     this.check(await readAllNodes(nodes, leader, AbortSignal.timeout(HEAL_MS)));
   }
 

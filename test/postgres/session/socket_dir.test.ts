@@ -1,3 +1,4 @@
+import { NEEDS_ROOT } from "../../setup/skip.js";
 import { execFileSync } from "node:child_process";
 import { once } from "node:events";
 import { chmod, lstat, mkdir, readlink, rm, stat, symlink } from "node:fs/promises";
@@ -103,7 +104,7 @@ describe("socket of a running PostgreSQL", () => {
     expect(await holdSocket(options)).toBeNull();
   });
 
-  it("replaces an older sidecar's directory in the temporary directory, but not another user's", async () => {
+  it("replaces an older sidecar's directory in the temporary directory", async () => {
     const stateDir = join(root, ...Array<string>(12).fill("another_name"), "state");
     await mkdir(join(stateDir, "postgres"), { recursive: true });
     const address = socketDirFor(stateDir);
@@ -111,8 +112,13 @@ describe("socket of a running PostgreSQL", () => {
     await mkdir(address, { mode: 0o700 });
     await makeSocketDir(stateDir, user);
     expect(await readlink(address)).toBe(join(stateDir, "socket"));
-    if (process.geteuid?.() !== 0) return;
-    await rm(address);
+  });
+
+  it("keeps another user's directory in the temporary directory", NEEDS_ROOT, async () => {
+    const stateDir = join(root, ...Array<string>(12).fill("foreign_name"), "state");
+    await mkdir(join(stateDir, "postgres"), { recursive: true });
+    const address = socketDirFor(stateDir);
+    onTestFinished(() => rm(address, { recursive: true, force: true }));
     await mkdir(address);
     execFileSync("chown", ["12345", address]);
     await expect(makeSocketDir(stateDir, user)).rejects.toMatchObject({
