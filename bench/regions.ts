@@ -5,7 +5,7 @@ import { type Bench, describeMachine, runBench } from "./bench.js";
 import { choicesFlag, flag, integerFlag, millisecondsFlag } from "./options.js";
 import { SiteCluster } from "./regions/cluster.js";
 import { forcePromotion } from "./regions/forced_promotion.js";
-import { measureLatency, WriteLoad } from "./regions/load.js";
+import { measureLatency, underLoad } from "./regions/load.js";
 import { failOverAndBack } from "./regions/region_failover.js";
 import { describeRound, missedTargets, type Results, renderResults } from "./regions/report.js";
 import { Sites } from "./regions/sites.js";
@@ -58,10 +58,10 @@ async function measureOn(cluster: SiteCluster, topology: Topology, rounds: numbe
   log(`  commit latency: median ${latency.median_ms} ms, 99th percentile ${latency.p99_ms} ms`);
   if (topology === "A") {
     log("  forced promotion of the west, and return of the east");
-    results.forced_promotion = await WriteLoad.during(cluster, leader, (load) => forcePromotion(cluster, load));
+    results.forced_promotion = await underLoad(cluster, leader, (load) => forcePromotion(cluster, load));
   }
   if (topology === "C")
-    await WriteLoad.during(cluster, leader, async (load) => {
+    await underLoad(cluster, leader, async (load) => {
       for (let number = 1; number <= rounds; number++) {
         const round = await failOverAndBack(cluster, load, number % 2 === 1);
         results.rounds.push(round);

@@ -3,9 +3,8 @@ import { join } from "node:path";
 import { quorateCommand } from "../../src/local_cluster/sidecars.js";
 import type { Bench } from "../bench.js";
 import { ROLE } from "../rto/clients.js";
-import { RtoCluster } from "../rto/cluster.js";
+import { NamespaceCluster, startThreeHosts } from "../rto/cluster.js";
 import { switchover } from "../rto/faults.js";
-import { Host } from "../rto/network.js";
 import { Application } from "./application.js";
 import type { Column, Result, Route, Row } from "./matrix.js";
 import { programs } from "./programs.js";
@@ -27,17 +26,13 @@ export interface ColumnOptions {
 /** Runs all rows at once against a new cluster. Each application has its own host. */
 export async function measureColumn(bench: Bench, column: Column, options: ColumnOptions): Promise<readonly Result[]> {
   const { signal } = bench;
-  const cluster = await RtoCluster.create(bench);
-  const hosts: Host[] = [];
-  const addHost = async () => {
-    const host = await Host.create(cluster.home.dir, FIRST_HOST + hosts.length);
-    hosts.push(host);
-    return host;
-  };
+  const cluster = await NamespaceCluster.create(bench);
+  let nextHost = FIRST_HOST;
+  const addHost = () => cluster.addHost(nextHost++);
   const site = { cluster, services: new Services(cluster.home), signal, addHost };
   try {
     const overrides = { settings: { max_connections: 300 }, timings: { detect: options.detect } };
-    const leader = await cluster.start(quorateCommand(), false, overrides);
+    const leader = await startThreeHosts(cluster, quorateCommand(), false, overrides);
     const primary = await cluster.session(leader);
     await primary.query(`create role ${ROLE} login; create table written (id text); grant all on written to ${ROLE}`);
     // A follower can obstruct clients only if it precedes the primary in their list.
@@ -49,8 +44,7 @@ export async function measureColumn(bench: Bench, column: Column, options: Colum
       : measureRecovery(site, applications, column, options.partitionMs));
   } finally {
     await site.services.kill();
-    for (const host of hosts) await host.remove();
-    await (options.logs === null ? Promise.resolve() : cluster.copyLogs(options.logs)).finally(() => cluster.destroy());
+    await cluster.destroy(options.logs);
   }
 }
 

@@ -4,7 +4,7 @@ import { isHealthy } from "../../src/local_cluster/cluster_status.js";
 import { ensure } from "../rto/faults.js";
 import { rounded } from "../statistics.js";
 import type { SiteCluster } from "./cluster.js";
-import type { WriteLoad } from "./load.js";
+import type { WriteLoad } from "../rto/clients.js";
 
 const WRITE_BEFORE_MS = 1000;
 const WRITE_CUT_OFF_MS = 2000;
@@ -33,7 +33,7 @@ export async function forcePromotion(cluster: SiteCluster, load: WriteLoad): Pro
   await load.stop();
   await cluster.crash("east");
 
-  await cluster.untilStatus("west", "a blocked election", ({ blocked }) => blocked !== null);
+  await cluster.untilStatus(cluster.nodesIn("west"), "a blocked election", ({ blocked }) => blocked !== null);
   const giveUpMs = performance.now();
   const promotion = await forceRemovalShape.parse(await cluster.command("west", "give-up", ...eastIds, "--yes"));
   const promotedMs = performance.now();
@@ -42,8 +42,8 @@ export async function forcePromotion(cluster: SiteCluster, load: WriteLoad): Pro
   ensure(missing.length > 0, "the west received every commit although the link was cut");
 
   for (const host of [east, west]) await host.unblock();
-  await cluster.start("east");
-  await cluster.untilStatus("west", "the east to be reachable", ({ nodes }) => {
+  await cluster.start(cluster.nodesIn("east"));
+  await cluster.untilStatus(cluster.nodesIn("west"), "the east to be reachable", ({ nodes }) => {
     return eastIds.every((id) => nodes.some((node) => node.id === id && node.reachable));
   });
   const { rows = [] } = lostShape.parse(await cluster.command("west", "lost", "--rows"));
@@ -51,7 +51,7 @@ export async function forcePromotion(cluster: SiteCluster, load: WriteLoad): Pro
 
   const rejoinMs = performance.now();
   await cluster.command("west", "rejoin", ...eastIds, "--yes");
-  await cluster.untilStatus("west", "the east to rejoin", (status) => {
+  await cluster.untilStatus(cluster.nodesIn("west"), "the east to rejoin", (status) => {
     return isHealthy(status) && eastIds.every((id) => status.ruleset?.cohort.includes(id));
   });
   return {

@@ -2,7 +2,7 @@ import { mergePhases, type OutagePhases, splitOutage } from "../../src/local_clu
 import { ensure } from "../rto/faults.js";
 import { longestPause, rounded } from "../statistics.js";
 import type { SiteCluster } from "./cluster.js";
-import type { WriteLoad } from "./load.js";
+import type { WriteLoad } from "../rto/clients.js";
 
 const WRITE_BEFORE_MS = 500;
 const WEST_LAG_MS = 300;
@@ -44,7 +44,7 @@ export async function failOverAndBack(
 
   const returnMs = performance.now();
   for (const host of [east, west]) await host.unblock();
-  await cluster.start("east");
+  await cluster.start(cluster.nodesIn("east"));
   const westLeader = await cluster.healthyIn("west");
   const returnedMs = performance.now();
   const lostInFailover = await load.missingOn(westLeader);
@@ -66,7 +66,7 @@ export async function failOverAndBack(
 }
 
 async function phasesOf(cluster: SiteCluster, faultMs: number, resumedMs: number, term: number) {
-  const status = await cluster.untilStatus("west", `the timings of term ${term}`, (now) => {
+  const status = await cluster.untilStatus(cluster.nodesIn("west"), `the timings of term ${term}`, (now) => {
     return mergePhases(now, term) !== null || (now.term ?? 0) > term;
   });
   const reported = mergePhases(status, term);

@@ -6,16 +6,14 @@ import { historyFileName, parseHistoryFile } from "../../src/postgres/data_direc
 import type { Bench } from "../bench.js";
 import { longestPause, rounded } from "../statistics.js";
 import { CREATE_BULK_TABLE, fillWal, MB, redoLsn, startBulkLoad } from "./bulk_load.js";
-import { type Commit, ReconnectingClient, ROLE } from "./clients.js";
-import { firstRow, lsnOf, type Node, RtoCluster } from "./cluster.js";
+import { type Commit, CREATE_WRITTEN_TABLE, type ReconnectingClient, WriteLoad } from "./clients.js";
+import { firstRow, lsnOf, type Node, NamespaceCluster, startThreeHosts } from "./cluster.js";
 import { ensure, FAULTS } from "./faults.js";
 import type { Column, Measurement, Row } from "./matrix.js";
 import { backlogOf, positionsOf, readyAfterMs, type Sample, sampleReplay } from "./replay_sampler.js";
 
 /** The rows in which the old primary can return by itself. */
 const REJOINS: readonly Row[] = ["postmaster", "switchover"];
-const CLIENTS = 3;
-const CLIENT_EVERY_MS = 20;
 const WRITE_BEFORE_MS = 1000;
 /** A second interruption within this time after the first commit counts as downtime too. */
 const WRITE_AFTER_MS = 1000;
@@ -35,7 +33,7 @@ export interface CellOptions {
 
 /** Measures one fault in a new cluster, so that no cell depends on an earlier one. */
 export async function measureCell(bench: Bench, row: Row, column: Column, options: CellOptions): Promise<Measurement> {
-  const cluster = await RtoCluster.create(bench);
+  const cluster = await NamespaceCluster.create(bench);
   const cell = new Cell(bench, cluster, options);
   try {
     return await cell.measure(row, column);
@@ -44,32 +42,33 @@ export async function measureCell(bench: Bench, row: Row, column: Column, option
     throw error;
   } finally {
     await cell.stopClients();
-    await (options.logs === null ? Promise.resolve() : cluster.copyLogs(options.logs)).finally(() => cluster.destroy());
+    await cluster.destroy(options.logs);
   }
 }
 
 class Cell {
-  /** The clients whose downtime is measured. Each inserts rows with its index and the number of the statement. */
-  readonly #writers: ReconnectingClient[] = [];
+  /** The clients whose downtime is measured. */
+  readonly #load: WriteLoad;
   readonly #bulkLoads: ReconnectingClient[] = [];
   readonly #finished = new AbortController();
 
   constructor(
     private readonly bench: Bench,
-    private readonly cluster: RtoCluster,
+    private readonly cluster: NamespaceCluster,
     private readonly options: CellOptions,
-  ) {}
+  ) {
+ this.#load = new WriteLoad(cluster);
+}
 
   async measure(row: Row, column: Column): Promise<Measurement> {
     const { cluster } = this;
     const { signal } = this.bench;
     const { program, limitMs } = this.options;
-    const leader = await cluster.start(program, row === "disk");
+    const leader = await startThreeHosts(cluster, program, row === "disk");
     const followers = cluster.nodes.filter((node) => node !== leader);
     const primary = await cluster.session(leader);
     const standbys = await Promise.all(followers.map((node) => cluster.session(node)));
-    await primary.query(`create role ${ROLE} login; create table written (client int, number int);
-      grant insert on written to ${ROLE}; ${CREATE_BULK_TABLE}`);
+    await primary.query(`${CREATE_WRITTEN_TABLE}; ${CREATE_BULK_TABLE}`);
 
     const stoppedReplay = await this.#prepare(column, primary, standbys);
     const before = await this.#startClients(column);
@@ -84,17 +83,17 @@ class Cell {
       for (const [i, standby] of standbys.entries())
         sampling.set(followers[i], sampleReplay(standby, this.#finished.signal));
     };
-    const clients = [...this.#writers, ...this.#bulkLoads];
+    const clients = [...this.#load.clients, ...this.#bulkLoads];
     const verify = await FAULTS[row]({ cluster, leader, primary, standbys, clients, limitMs, signal, begin });
 
-    const resumed = await this.#commit("on a new primary", limitMs, ({ timeline }) => timeline > before.timeline);
+    const resumed = await this.#load.commit("on a new primary", ({ timeline }) => timeline > before.timeline, limitMs);
     ensure(resumed.atMs > faultMs, "the leader changed before the fault");
     const [last, tolerantMs] = await Promise.all([
-      this.#commit("after the failover", limitMs, ({ atMs }) => atMs > resumed.atMs + WRITE_AFTER_MS),
+      this.#load.commit("after the failover", ({ atMs }) => atMs > resumed.atMs + WRITE_AFTER_MS, limitMs),
       REJOINS.includes(row) ? this.#untilFaultTolerant(resumed.node) : null,
     ]);
     await this.stopClients();
-    const commitTimes = this.#commits().map(({ atMs }) => Math.max(atMs, faultMs));
+    const commitTimes = this.#load.acked().map(({ atMs }) => Math.max(atMs, faultMs));
 
     const newPrimary = await cluster.session(last.node);
     const switchPoint = await endOfTimeline(newPrimary, before.timeline, last.timeline);
@@ -110,13 +109,13 @@ class Cell {
       backlog_ms: rounded(backlog.ms, 0),
       unavoidable_ms: rounded(Math.min(backlog.ms, ...readyMs), 0),
       acked: commitTimes.length,
-      lost: await this.#countLost(newPrimary),
+      lost: (await this.#load.missingOn(last.node)).length,
     };
   }
 
   async stopClients(): Promise<void> {
     this.#finished.abort();
-    await Promise.all([...this.#writers, ...this.#bulkLoads].map((client) => client.stop()));
+    await Promise.all([...this.#load.clients, ...this.#bulkLoads].map((client) => client.stop()));
   }
 
   /** Writes the WAL that a column requires. Returns the startup process that it stopped, if any. */
@@ -148,14 +147,10 @@ class Cell {
   /** Resolves with a commit, once the clients have been writing for a while. */
   async #startClients(column: Column): Promise<Commit> {
     const { nodes } = this.cluster;
-    for (let i = 0; i < CLIENTS; i++) {
-      const hosts = [...nodes.slice(i), ...nodes.slice(0, i)];
-      const insert = (number: number) => `insert into written values (${i}, ${number})`;
-      this.#writers.push(new ReconnectingClient(hosts, insert, CLIENT_EVERY_MS));
-    }
+    this.#load.start((i) => [...nodes.slice(i), ...nodes.slice(0, i)]);
     if (column === "heavy")
       this.#bulkLoads.push(startBulkLoad(nodes, this.options.megabytesPerSecond, ROW_BYTES.heavy));
-    const first = await this.#commit("before the fault", FIRST_COMMIT_MS, () => true);
+    const first = await this.#load.commit("before the fault", () => true, FIRST_COMMIT_MS);
     // Jitter, so that the fault does not always hit the same phase of the sidecars' timers.
     await pause(WRITE_BEFORE_MS * (1 + Math.random() / 2), this.bench.signal);
     return first;
@@ -187,22 +182,6 @@ class Cell {
     const reached = async () => ((await firstRow<{ both: boolean }>(primary, sql)).both ? performance.now() : null);
     const wait = { deadlineMs: this.options.limitMs, everyMs: 50, signal: this.bench.signal };
     return until(reached, { ...wait, what: "the old primary to count toward the quorum" });
-  }
-
-  #commits(): readonly Commit[] {
-    return this.#writers.flatMap(({ commits }) => commits).sort((a, b) => a.atMs - b.atMs);
-  }
-
-  #commit(when: string, deadlineMs: number, matches: (commit: Commit) => boolean): Promise<Commit> {
-    const what = () => `a commit ${when} (last client error: ${this.#writers[0]?.lastError})`;
-    return until(() => this.#commits().find(matches), { what, deadlineMs, signal: this.bench.signal });
-  }
-
-  async #countLost(primary: pg.Client): Promise<number> {
-    const { rows } = await primary.query<{ key: string }>("select client || '/' || number as key from written");
-    const present = new Set(rows.map(({ key }) => key));
-    const acked = this.#writers.flatMap(({ commits }, i) => commits.map(({ number }) => `${i}/${number}`));
-    return acked.filter((key) => !present.has(key)).length;
   }
 }
 

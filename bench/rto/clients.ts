@@ -1,11 +1,15 @@
+import { until } from "../../src/local_cluster/waiting.js";
 import { setTimeout as delay } from "node:timers/promises";
 import type pg from "pg";
 import { connect, disconnect, voidsAcknowledgement } from "../../src/local_cluster/client.js";
-import { type Node, PG_PORT } from "./cluster.js";
+import { LIMIT_MS, type NamespaceCluster, type Node } from "./cluster.js";
 
 /** Not a superuser, so that abandoned sessions cannot take the reserved connection slots. */
 export const ROLE = "app";
+export const CREATE_WRITTEN_TABLE = `create role ${ROLE} login; create table written (n int); grant insert on written to ${ROLE}`;
 
+const CLIENTS = 3;
+const CLIENT_EVERY_MS = 20;
 const CONNECT_TIMEOUT_MS = 500;
 const QUERY_TIMEOUT_MS = 1000;
 const RETRY_MS = 50;
@@ -67,7 +71,7 @@ export class ReconnectingClient {
   async #writeTo(node: Node): Promise<void> {
     this.#reconnect = false;
     const client = await connect(
-      { host: node.host.address, port: node.pgPort ?? PG_PORT, user: ROLE },
+      { host: node.host.address, port: node.pgPort, user: ROLE },
       CONNECT_TIMEOUT_MS,
     );
     try {
@@ -94,4 +98,57 @@ export class ReconnectingClient {
 function query<T extends pg.QueryResultRow>(client: pg.Client, text: string): Promise<pg.QueryResult<T>> {
   const limited = { text, query_timeout: QUERY_TIMEOUT_MS };
   return client.query<T>(limited);
+}
+
+export interface AckedRow extends Commit {
+  /** The value of the table's only column. */
+  readonly n: number;
+}
+
+/** Clients that insert distinct numbers into the table `written`, and their ledger of acknowledged rows. */
+export class WriteLoad {
+  readonly clients: ReconnectingClient[] = [];
+
+  constructor(private readonly cluster: Pick<NamespaceCluster, "bench" | "withSession">) {}
+
+  /** @param hostsOf the nodes in the order in which a client tries them. */
+  start(hostsOf: (client: number) => readonly Node[]): void {
+    for (let index = 0; index < CLIENTS; index++) {
+      const insert = (number: number) => `insert into written values (${number * CLIENTS + index})`;
+      this.clients.push(new ReconnectingClient(hostsOf(index), insert, CLIENT_EVERY_MS));
+    }
+  }
+
+  /** In the order of acknowledgement. */
+  acked(): readonly AckedRow[] {
+    return this.clients
+      .flatMap(({ commits }, index) => commits.map((commit) => ({ ...commit, n: commit.number * CLIENTS + index })))
+      .sort((a, b) => a.atMs - b.atMs);
+  }
+
+  /** Waits for the first commit that satisfies the predicate. */
+  commit(when: string, matches: (commit: Commit) => boolean, deadlineMs = LIMIT_MS): Promise<Commit> {
+    const first = () =>
+      this.clients.flatMap(({ commits }) => commits.find(matches) ?? []).sort((a, b) => a.atMs - b.atMs)[0];
+    const what = () => `a commit ${when} (last client error: ${this.clients[0]?.lastError})`;
+    return until(first, { what, deadlineMs, signal: this.cluster.bench.signal });
+  }
+
+  /** Waits for a commit that is acknowledged at least `ms` from now. */
+  commitAfter(ms: number): Promise<Commit> {
+    const fromMs = performance.now() + ms;
+    return this.commit(`after ${Math.round(ms)} ms`, ({ atMs }) => atMs > fromMs);
+  }
+
+  /** The rows that were acknowledged before this call and that this primary lacks. */
+  async missingOn(primary: Node): Promise<readonly AckedRow[]> {
+    const acked = this.acked();
+    const { rows } = await this.cluster.withSession(primary, (client) => client.query<{ n: number }>("table written"));
+    const present = new Set(rows.map(({ n }) => n));
+    return acked.filter(({ n }) => !present.has(n));
+  }
+
+  async stop(): Promise<void> {
+    await Promise.all(this.clients.map((client) => client.stop()));
+  }
 }

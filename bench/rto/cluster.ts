@@ -1,3 +1,4 @@
+import type { TlsMaterial } from "../../src/tls/material.js";
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { closeSync, openSync } from "node:fs";
@@ -17,7 +18,7 @@ import {
 import { LOW_MEMORY_SETTINGS } from "../../src/local_cluster/plan.js";
 import type { ProcEntry } from "../../src/local_cluster/proc_files.js";
 import { CLUSTER_DIR_VARIABLE } from "../../src/local_cluster/processes.js";
-import { logFile, logTail } from "../../src/local_cluster/sidecars.js";
+import { logFile, logTail, quorateCommand } from "../../src/local_cluster/sidecars.js";
 import { until } from "../../src/local_cluster/waiting.js";
 import { releaseSharedMemory } from "../../src/postgres/server/fence.js";
 import { killAll, listNode } from "../../test/pg/cluster/processes.js";
@@ -29,8 +30,9 @@ export const CLUSTER = "rto";
 export const PG_PORT = 5432;
 export const SIDECAR_PORT = 7432;
 
-const BOOTSTRAP_TIMEOUT_MS = 120_000;
-const LOG_LINES = 12;
+/** Detects a hang. No step takes nearly as long. */
+export const LIMIT_MS = 180_000;
+const LOG_LINES = 20;
 
 const SETTINGS = {
   ...LOW_MEMORY_SETTINGS,
@@ -45,8 +47,8 @@ export interface Node {
   readonly id: string;
   readonly host: Host;
   readonly dataDir: string;
-  /** Defaults to `PG_PORT`. */
-  readonly pgPort?: number;
+  readonly pgPort: number;
+  readonly port: number;
 }
 
 interface Overrides {
@@ -54,44 +56,138 @@ interface Overrides {
   readonly timings?: { readonly detect: string };
 }
 
-/** Three nodes with default timings, each with its own network and file system. The first one bootstraps the cluster and leads it. */
-export class RtoCluster {
-  readonly nodes: Node[] = [];
+/** A cluster whose nodes run in network namespaces. Fill in `nodes` and write the configuration before starting them. */
+export class NamespaceCluster<N extends Node = Node> {
+  readonly nodes: N[] = [];
   readonly disks: StallingDisks;
-  readonly #sidecarPids = new Map<Node, number>();
+  protected name = CLUSTER;
+  protected tls: TlsMaterial | null = null;
+  readonly #sidecars = new Map<N, ChildProcess>();
   readonly #sessions: pg.Client[] = [];
+  readonly #ownHosts: Host[] = [];
 
-  private constructor(
-    private readonly bench: Bench,
+  constructor(
+    readonly bench: Bench,
     readonly home: ClusterPaths,
   ) {
     this.disks = new StallingDisks(home.dir);
   }
 
-  static async create(bench: Bench): Promise<RtoCluster> {
-    return new RtoCluster(bench, await createClusterDir(join(bench.home.dir, "cell")));
+  static async create(bench: Bench): Promise<NamespaceCluster> {
+    return new NamespaceCluster(bench, await createClusterDir(join(bench.home.dir, "cell")));
   }
 
-  /** Resolves with the leader once the cluster is healthy. */
-  async start(entryPoint: string, leaderDiskCanHang: boolean, overrides: Overrides = {}): Promise<Node> {
-    const { home, nodes } = this;
+  /** Creates a host that lasts until `destroy`. */
+  async addHost(number: number): Promise<Host> {
+    const host = await Host.create(this.home.dir, number);
+    this.#ownHosts.push(host);
+    return host;
+  }
+
+  async start(nodes: readonly N[], entryPoint = quorateCommand()): Promise<void> {
+    for (const node of nodes) this.#sidecars.set(node, await spawnSidecar(this.home, node, entryPoint));
+  }
+
+  node(id: string): N {
+    const match = this.nodes.find((node) => node.id === id);
+    if (match === undefined) throw new Error(`${id} is not a node of this cluster`);
+    return match;
+  }
+
+  /** Polls the sidecars of these nodes, which must keep running. */
+  untilStatus(polled: readonly N[], what: string, predicate: (status: LocalStatus) => boolean): Promise<LocalStatus> {
+    const nodes = polled.map(({ id, host, port }) => ({ id, host: host.address, port }));
+    let last: LocalStatus | null = null;
+    const matching = async () => {
+      const exited = polled.find((node) => this.sidecarPid(node) === null);
+      if (exited !== undefined) throw new Error(`the sidecar of ${exited.id} has exited`);
+      last = await fetchClusterStatus({ cluster: this.name, nodes }, this.tls);
+      return last !== null && predicate(last) ? last : null;
+    };
+    const describe = () => `${what}: ${describeProblem(last)}`;
+    return until(matching, { what: describe, deadlineMs: LIMIT_MS, everyMs: 250, signal: this.bench.signal });
+  }
+
+  healthy(): Promise<LocalStatus> {
+    return this.untilStatus(this.nodes, "a healthy cluster", isHealthy);
+  }
+
+  /** A superuser session that lasts until `destroy`. */
+  async session({ id, host, pgPort }: Node): Promise<pg.Client> {
+    let last = "";
+    const attempt = () =>
+      connect({ host: host.address, port: pgPort }, LONG_CONNECT_TIMEOUT_MS).catch((error: unknown) => {
+        last = String(error);
+        return null;
+      });
+    const what = () => `a connection to ${id}: ${last}`;
+    const client = await until(attempt, { what, deadlineMs: LIMIT_MS, signal: this.bench.signal });
+    this.#sessions.push(client);
+    return client;
+  }
+
+  /** Runs `work` in a superuser session, and closes it. */
+  async withSession<T>(node: Node, work: (client: pg.Client) => Promise<T>): Promise<T> {
+    const client = await this.session(node);
+    return work(client).finally(() => disconnect(client));
+  }
+
+  sidecarPid(node: N): number | null {
+    const child = this.#sidecars.get(node);
+    return child?.exitCode === null && child.signalCode === null ? (child.pid ?? null) : null;
+  }
+
+  processesOf(...nodes: readonly N[]): readonly ProcEntry[] {
+    return nodes.flatMap((node) => listNode({ sidecarPid: this.sidecarPid(node), dataDir: node.dataDir }));
+  }
+
+  async kill(nodes: readonly N[]): Promise<void> {
+    await killAll(() => this.processesOf(...nodes));
+    for (const { dataDir } of nodes) await releaseSharedMemory(join(dataDir, "pgdata"));
+  }
+
+  async logTails(): Promise<string> {
+    const tails = this.nodes.map(async ({ id }) => `${id}:\n${await logTail(this.home, id, LOG_LINES)}`);
+    return (await Promise.all(tails)).join("\n");
+  }
+
+  /**
+   * Kills the nodes: a clean shutdown would write a checkpoint of data that is about to be removed.
+   * @param logDir where to keep the logs, or null.
+   */
+  async destroy(logDir: string | null): Promise<void> {
+    for (const client of this.#sessions) disconnect(client);
+    await this.disks.resume();
+    await this.kill(this.nodes);
+    await this.disks.unmount();
+    for (const host of this.#ownHosts) await host.remove();
+    if (logDir !== null) await cp(this.home.logs, logDir, { recursive: true });
+    const left = await destroyLocalCluster(this.home);
+    if (left.length > 0) throw new Error(`could not remove the cluster: ${left.join("; ")}`);
+  }
+}
+
+/** Starts three nodes, each with its own network and file system. Resolves with the first, which is the leader. */
+export async function startThreeHosts(cluster: NamespaceCluster, entryPoint: string, leaderDiskCanHang: boolean, overrides: Overrides = {}): Promise<Node> {
+  const { home, nodes } = cluster;
     for (const number of [1, 2, 3])
       nodes.push({
         id: `n${number}`,
-        host: await Host.create(home.dir, number),
+        host: await cluster.addHost(number),
+ pgPort: PG_PORT, port: SIDECAR_PORT,
         dataDir: join(home.dir, `n${number}`),
       });
-    const first = this.node("n1");
+    const first = cluster.node("n1");
     for (const node of nodes)
       await (leaderDiskCanHang && node === first
-        ? this.disks.mount(node.dataDir)
-        : this.disks.mountSeparate(node.dataDir));
+        ? cluster.disks.mount(node.dataDir)
+        : cluster.disks.mountSeparate(node.dataDir));
     const members = nodes.map(({ id, host }) => [
       id,
       { host: host.address, port: SIDECAR_PORT, data_dir: id, postgres: { port: PG_PORT } },
     ]);
     const settings = { ...SETTINGS, ...overrides.settings };
-    const postgres = { bin_dir: this.bench.binaries.binDir, settings, hba: [`host all all ${SUBNET} trust`] };
+    const postgres = { bin_dir: cluster.bench.binaries.binDir, settings, hba: [`host all all ${SUBNET} trust`] };
     const config = {
       cluster: CLUSTER,
       policy: "majority",
@@ -101,84 +197,14 @@ export class RtoCluster {
       timings: overrides.timings,
     };
     await writeFile(home.config, stringify(config));
-    for (const node of nodes) await this.#startSidecar(node, entryPoint);
-    const { leader } = await this.healthy();
+    await cluster.start(nodes, entryPoint);
+    const { leader } = await cluster.healthy();
     if (leader !== first.id) throw new Error(`${leader} leads the new cluster instead of ${first.id}`);
     return first;
   }
 
-  node(id: string): Node {
-    const match = this.nodes.find((node) => node.id === id);
-    if (match === undefined) throw new Error(`${id} is not a node of this cluster`);
-    return match;
-  }
-
-  healthy(): Promise<LocalStatus> {
-    const nodes = this.nodes.map(({ id, host }) => ({ id, host: host.address, port: SIDECAR_PORT }));
-    let last: LocalStatus | null = null;
-    const what = () => `a healthy cluster: ${describeProblem(last)}`;
-    return until(
-      async () => {
-        if (this.#sidecarPids.size < nodes.length) throw new Error("a sidecar has exited");
-        last = await fetchClusterStatus({ cluster: CLUSTER, nodes });
-        return last !== null && isHealthy(last) ? last : null;
-      },
-      { what, deadlineMs: BOOTSTRAP_TIMEOUT_MS, everyMs: 200, signal: this.bench.signal },
-    );
-  }
-
-  /** A superuser session that lasts until `destroy`. */
-  async session({ id, host }: Node): Promise<pg.Client> {
-    let last = "";
-    const attempt = () =>
-      connect({ host: host.address, port: PG_PORT }, LONG_CONNECT_TIMEOUT_MS).catch((error: unknown) => {
-        last = String(error);
-        return null;
-      });
-    const what = () => `a connection to ${id}: ${last}`;
-    const client = await until(attempt, { what, deadlineMs: LONG_CONNECT_TIMEOUT_MS, signal: this.bench.signal });
-    this.#sessions.push(client);
-    return client;
-  }
-
-  sidecarPid(node: Node): number | null {
-    return this.#sidecarPids.get(node) ?? null;
-  }
-
-  processesOf(node: Node): readonly ProcEntry[] {
-    return listNode({ sidecarPid: this.sidecarPid(node), dataDir: node.dataDir });
-  }
-
-  async logTails(): Promise<string> {
-    const tails = this.nodes.map(async ({ id }) => `${id}:\n${await logTail(this.home, id, LOG_LINES)}`);
-    return (await Promise.all(tails)).join("\n");
-  }
-
-  async copyLogs(dir: string): Promise<void> {
-    await cp(this.home.logs, dir, { recursive: true });
-  }
-
-  /** Kills the nodes: a clean shutdown would write a checkpoint of data that is about to be removed. */
-  async destroy(): Promise<void> {
-    for (const client of this.#sessions) disconnect(client);
-    await this.disks.resume();
-    await killAll(() => this.nodes.flatMap((node) => this.processesOf(node)));
-    for (const { dataDir } of this.nodes) await releaseSharedMemory(join(dataDir, "pgdata"));
-    await this.disks.unmount();
-    for (const { host } of this.nodes) await host.remove();
-    const left = await destroyLocalCluster(this.home);
-    if (left.length > 0) throw new Error(`could not remove the cluster: ${left.join("; ")}`);
-  }
-
-  async #startSidecar(node: Node, entryPoint: string): Promise<void> {
-    const child = await spawnSidecar(this.home, node, entryPoint);
-    child.once("exit", () => this.#sidecarPids.delete(node));
-    if (child.pid !== undefined) this.#sidecarPids.set(node, child.pid);
-  }
-}
-
 /** Starts `quorate run` in the node's network namespace. */
-export async function spawnSidecar(home: ClusterPaths, node: Node, entryPoint: string): Promise<ChildProcess> {
+async function spawnSidecar(home: ClusterPaths, node: Node, entryPoint: string): Promise<ChildProcess> {
   const log = openSync(logFile(home, node.id), "a");
   try {
     const command = node.host.enter(process.execPath, entryPoint, "run", "-c", home.config, "--node", node.id);

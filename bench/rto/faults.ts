@@ -9,7 +9,7 @@ import { ADMIN_CALLS, sendAdminRequest } from "../../src/transport/admin_request
 import { killAll, killOne, listPostgresOf } from "../../test/pg/cluster/processes.js";
 import { MB } from "./bulk_load.js";
 import type { ReconnectingClient } from "./clients.js";
-import { CLUSTER, lsnOf, type Node, PG_PORT, type RtoCluster, SIDECAR_PORT } from "./cluster.js";
+import { CLUSTER, lsnOf, type Node, PG_PORT, type NamespaceCluster, SIDECAR_PORT } from "./cluster.js";
 import type { Row } from "./matrix.js";
 import { SUBNET } from "./network.js";
 import { positionsOf } from "./replay_sampler.js";
@@ -20,7 +20,7 @@ const LARGE_RECORD_MS = 60_000;
 const INSUFFICIENT_PRIVILEGE = "42501";
 
 export interface Target {
-  readonly cluster: RtoCluster;
+  readonly cluster: NamespaceCluster;
   readonly leader: Node;
   readonly primary: pg.Client;
   readonly standbys: readonly pg.Client[];
