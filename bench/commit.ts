@@ -1,27 +1,36 @@
+import { type ProcEntry, readEntry, sendSignal } from "../src/local_cluster/proc_files.js";
+import { listPostgres } from "../src/local_cluster/processes.js";
 import { join } from "node:path";
 import type * as z from "zod";
 import { type ConnectTarget, connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../src/local_cluster/client.js";
 import type { LocalCluster } from "../src/local_cluster/cluster.js";
 import { leaderOf } from "../src/local_cluster/failover.js";
-import { HOST, parsePolicy } from "../src/local_cluster/plan.js";
+import { dataNodes, HOST, parsePolicy, withLastAsWitness } from "../src/local_cluster/plan.js";
 import { buildCommitGuard } from "../src/postgres/commit_guard/install.js";
 import { startBaselineCluster } from "./baseline_cluster.js";
-import { type Bench, describeMachine, runBench, startCluster } from "./bench.js";
+import { type Bench, describeMachine, leaderIn, runBench, startCluster } from "./bench.js";
 import { measureCommits, prepareLoad } from "./commit_load.js";
 import type { benchCommitShape } from "./json_schemas.js";
-import { choicesFlag, flag, integerFlag, integerListFlag, millisecondsFlag, UsageError } from "./options.js";
-import { pairedRatio, rounded } from "./statistics.js";
+import { choicesFlag, flag, integerFlag, integerListFlag, UsageError } from "./options.js";
+import { pairedRatio, quantile, rounded } from "./statistics.js";
 
 /**
  * Measures commit throughput against a baseline without Quorate that has the same `synchronous_standby_names` and
  * settings. Both clusters run throughout and receive load in turn, in alternating order.
+ *
+ * With `--witness on`, one cluster serves both sides: commits wait only for its witness, or as the baseline only for its
+ * standby. The other node is frozen meanwhile.
  */
 
 type Result = z.output<typeof benchCommitShape>;
 type Pair = Result["pairs"][number];
 
+/** One side of the comparison. Measures commits per second. */
+type Side = (clients: number) => Promise<number>;
+
 const NODES = 3;
 const MEASURE_MS = 2_000;
+const FROZEN_MS = 1_500;
 const RECOVERY_TIMEOUT_MS = 90_000;
 
 async function measure(bench: Bench): Promise<Result> {
@@ -32,8 +41,8 @@ async function measure(bench: Bench): Promise<Result> {
     throw new UsageError(
       `invalid value for --policy: "${flag(bench.flags, "policy")}". Specify majority, at_least:2 or zones:2.`,
     );
-  if (millisecondsFlag(bench.flags, "delay") > 0)
-    throw new UsageError("--delay is not supported: this benchmark cannot add network latency");
+  const witness = choicesFlag(bench.flags, "witness", ["on", "off"]).includes("on");
+  if (witness && policy !== "majority") throw new UsageError("--witness on requires --policy majority");
   // The baseline standbys do not start with less than the value of initdb.
   const settings = { max_connections: Math.max(100, ...levels.map((clients) => clients + 20)) };
   const commitGuard = choicesFlag(bench.flags, "commit-guard", ["on", "off"]).includes("on");
@@ -41,16 +50,17 @@ async function measure(bench: Bench): Promise<Result> {
     await buildCommitGuard(join(import.meta.dirname, "../commit_guard"), bench.binaries, bench.home.dir);
     process.env.QUORATE_COMMIT_GUARD_DIR = bench.home.dir;
   }
-  const cluster = await startCluster(bench, { policy, nodes: NODES, settings, commitGuard });
+  const options = { policy, nodes: NODES, settings, commitGuard };
+  const cluster = await startCluster(bench, witness ? { ...options, adjustNodes: withLastAsWitness } : options);
   if (commitGuard)
     await cluster.untilStatus("the commit guard", RECOVERY_TIMEOUT_MS, ({ nodes }) =>
-      nodes.every((n) => n.commit_guard),
+      nodes.every((n) => n.commit_guard || n.role === "witness"),
     );
-  const { quorate, plain, needed } = await startBoth(bench, cluster);
+  const { measured, baseline, needed } = await (witness ? againstStandby : againstPlain)(bench, cluster);
   const pairs: Pair[] = [];
   for (let round = 0; round < count; round++) {
     for (const clients of levels) {
-      const pair = await measurePair(bench, { quorate, plain, clients, quorateFirst: round % 2 === 0 });
+      const pair = await measurePair(measured, baseline, clients, round % 2 === 0);
       pairs.push(pair);
       bench.log(
         `pair ${round + 1}/${count}, ${clients} clients: baseline ${pair.baseline_tps}, Quorate ${pair.tps} ` +
@@ -65,8 +75,9 @@ async function measure(bench: Bench): Promise<Result> {
     settings: {
       nodes: NODES,
       policy,
+      witness,
       commit_guard: commitGuard,
-      measure_ms: MEASURE_MS,
+      measure_ms: witness ? FROZEN_MS : MEASURE_MS,
       names: `ANY ${needed} of ${NODES - 1}`,
     },
     pairs,
@@ -74,8 +85,7 @@ async function measure(bench: Bench): Promise<Result> {
   };
 }
 
-/** Returns Quorate's primary and the baseline primary, each with an empty table. */
-async function startBoth(bench: Bench, cluster: LocalCluster) {
+async function againstPlain(bench: Bench, cluster: LocalCluster) {
   const status = await cluster.untilHealthy("a leader", RECOVERY_TIMEOUT_MS);
   const leader = leaderOf(status);
   // The baseline waits for as many standbys as the leader does.
@@ -87,24 +97,36 @@ async function startBoth(bench: Bench, cluster: LocalCluster) {
   try {
     const plain = await startBaselineCluster({ bench, model, standbys: NODES - 1, needed });
     for (const address of [quorate, plain]) await prepareLoad(address);
-    return { quorate, plain, needed };
+    const side = (address: ConnectTarget) => (clients: number) => measureCommits(address, clients, MEASURE_MS, bench.signal);
+    return { measured: side(quorate), baseline: side(plain), needed };
   } finally {
     disconnect(model);
   }
 }
 
-interface PairOptions {
-  readonly quorate: ConnectTarget;
-  readonly plain: ConnectTarget;
-  readonly clients: number;
-  readonly quorateFirst: boolean;
+async function againstStandby({ signal }: Bench, cluster: LocalCluster) {
+  const leader = await leaderIn(cluster);
+  const address = { host: HOST, port: leader.pgPort };
+  await prepareLoad(address);
+  const { nodes } = cluster.plan;
+  const standby = dataNodes(nodes).find((node) => node !== leader);
+  const witness = readEntry(cluster.pidOf(nodes.at(-1)?.id ?? "") ?? 0);
+  if (standby === undefined || witness === null) throw new Error("the standby or the witness is not running");
+  const without = (processes: () => readonly ProcEntry[]) => async (clients: number) => {
+    await cluster.untilHealthy("the frozen node to recover", RECOVERY_TIMEOUT_MS);
+    const frozen = processes();
+    for (const entry of frozen) sendSignal(entry, "SIGSTOP");
+    return measureCommits(address, clients, FROZEN_MS, signal).finally(() => {
+      for (const entry of frozen) sendSignal(entry, "SIGCONT");
+    });
+  };
+  return { measured: without(() => listPostgres(standby.dataDir)), baseline: without(() => [witness]), needed: 1 };
 }
 
-async function measurePair({ signal }: Bench, { quorate, plain, clients, quorateFirst }: PairOptions): Promise<Pair> {
-  const load = (address: ConnectTarget) => measureCommits(address, clients, MEASURE_MS, signal);
-  const first = await load(quorateFirst ? quorate : plain);
-  const second = await load(quorateFirst ? plain : quorate);
-  const [tps, baseline_tps] = quorateFirst ? [first, second] : [second, first];
+async function measurePair(measured: Side, baseline: Side, clients: number, baselineLast: boolean): Promise<Pair> {
+  const first = await (baselineLast ? measured : baseline)(clients);
+  const second = await (baselineLast ? baseline : measured)(clients);
+  const [tps, baseline_tps] = baselineLast ? [first, second] : [second, first];
   return { clients, baseline_tps: rounded(baseline_tps, 1), tps: rounded(tps, 1) };
 }
 
@@ -113,17 +135,21 @@ function summarize(pairs: readonly Pair[], clients: number): Result["summary"][s
   const { ratio, ci95 } = pairedRatio(
     matching.map(({ baseline_tps, tps }) => ({ baseline: baseline_tps, value: tps })),
   );
-  return { ratio: rounded(ratio, 4), ci95: [rounded(ci95[0], 4), rounded(ci95[1], 4)] };
+  const latency = (rate: "tps" | "baseline_tps") => {
+ const times = matching.map((pair) => (1000 * clients) / pair[rate]);
+ return rounded(quantile(times, 0.5) ?? 0, 2);
+};
+  return { commit_ms: latency("tps"), baseline_commit_ms: latency("baseline_tps"), ratio: rounded(ratio, 4), ci95: [rounded(ci95[0], 4), rounded(ci95[1], 4)] };
 }
 
 function render({ summary }: Result): string {
   return Object.entries(summary)
-    .map(([clients, { ratio, ci95 }]) => `${clients} clients: ratio ${ratio} (95 %: ${ci95[0]} to ${ci95[1]})`)
+    .map(([clients, { ratio, ci95, commit_ms, baseline_commit_ms }]) => `${clients} clients: ratio ${ratio} (95 %: ${ci95[0]} to ${ci95[1]}), ` + `median latency ${commit_ms} ms against ${baseline_commit_ms} ms`)
     .join("\n");
 }
 
 await runBench(
-  { clients: "1,8,32", pairs: "10", policy: "majority", "commit-guard": "off", delay: "" },
+  { clients: "1,8,32", pairs: "10", policy: "majority", "commit-guard": "off", witness: "off" },
   measure,
   render,
 );

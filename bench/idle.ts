@@ -1,19 +1,20 @@
+import { execFile } from "node:child_process";
+import { join, resolve } from "node:path";
+import { promisify } from "node:util";
 import type * as z from "zod";
-import { pause } from "../src/local_cluster/waiting.js";
-import { startBaselinePeers } from "./baseline_peers.js";
+import { quorateCommand } from "../src/local_cluster/sidecars.js";
 import { type Bench, describeMachine, runBench, startCluster } from "./bench.js";
-import { compareIdle, renderPairs } from "./idle_comparison.js";
 import type { benchIdleShape } from "./json_schemas.js";
 import { flag, integerFlag } from "./options.js";
-import { cpuSeconds, memory } from "./process_usage.js";
-import { rounded } from "./statistics.js";
+import { quantile, rounded } from "./statistics.js";
+import { destroyLocalCluster } from "../src/local_cluster/cleanup.js";
+import type { LocalCluster } from "../src/local_cluster/cluster.js";
+import { createClusterDir } from "../src/local_cluster/cluster_dir.js";
+import { sidecarUsage } from "./process_usage.js";
 
 /**
- * Measures the CPU time and memory of the sidecars in an idle, healthy cluster, and reports the highest values.
- * Baseline processes that only exchange similar messages run alongside, to show the cost of messaging alone.
- *
- * `--beside DIR` instead compares the leader with that of another version, given as a built checkout. `--age 60` first
- * runs both for an hour, so that V8 has optimized the hot code.
+ * Measures what an idle, healthy cluster costs: the CPU time and memory of its sidecars (unless `--seconds 0`), and then
+ * the CPU time of frequent commands. `--beside DIR` measures another version, given as a built checkout, at the same time.
  */
 
 type Result = z.output<typeof benchIdleShape>;
@@ -22,89 +23,99 @@ type Result = z.output<typeof benchIdleShape>;
  * The first minute is measured separately: V8 compiles code, and needs about 25 s to collect the garbage from
  * bootstrap.
  */
-const WARM_UP_MS = 60_000;
+const WARM_UP_SECONDS = 60;
 
-interface Cost {
-  readonly id: string;
-  readonly first_minute_cpu_percent: number;
-  readonly cpu_percent: number;
-  readonly pss_mb: number;
-  readonly rss_mb: number;
-}
+const COMMANDS = [
+  ["status"],
+  ["explain"],
+  ["history"],
+  ["uri"],
+  ["psql", "--", "-c", "select 1"],
+  ["config", "check"],
+  ["--help"],
+  ["--version"],
+] as const;
+
+/** Prints the user and system CPU seconds of the command and its children, and discards its output. */
+const TIMED = 'TIMEFORMAT="%3U %3S"; time "$@" > /dev/null 2>&1';
 
 async function measure(bench: Bench): Promise<Result> {
-  const finished = new AbortController();
-  try {
-    return await measureWithBaseline(bench, AbortSignal.any([bench.signal, finished.signal]));
-  } finally {
-    finished.abort();
-  }
-}
-
-async function measureWithBaseline(bench: Bench, stopSignal: AbortSignal): Promise<Result> {
-  const seconds = integerFlag(bench.flags, "seconds", 1);
+  const seconds = integerFlag(bench.flags, "seconds", 0);
+  const rounds = integerFlag(bench.flags, "rounds", 1);
+  const checkout = flag(bench.flags, "beside");
+  const other = checkout === "" ? null : resolve(checkout, "bin/quorate.js");
   const cluster = await startCluster(bench);
-  const sidecars = cluster.plan.nodes.flatMap(({ id }) => {
-    const pid = cluster.pidOf(id);
-    return pid === null ? [] : [{ id, pid }];
-  });
-  const baselinePids = await startBaselinePeers(cluster.plan.nodes, stopSignal);
-  const pids = [...sidecars.map(({ pid }) => pid), ...baselinePids];
-  bench.log(`measuring for ${WARM_UP_MS / 1000} s, and then for ${seconds} s`);
-  const first = await cpuPercents(pids, WARM_UP_MS, bench.signal);
-  const later = await cpuPercents(pids, seconds * 1000, bench.signal);
-  const costs: Cost[] = [];
-  for (const [index, { id, pid }] of sidecars.entries())
-    costs.push({
-      id,
-      first_minute_cpu_percent: first[index] ?? Number.NaN,
-      cpu_percent: later[index] ?? Number.NaN,
-      ...(await memory(pid)),
-    });
-  const baselineMax = (percents: readonly number[]) => Math.max(...percents.slice(sidecars.length));
-  const maxOf = (figure: "first_minute_cpu_percent" | "cpu_percent" | "pss_mb") =>
-    Math.max(...costs.map((cost) => cost[figure]));
+  const [summary = null, beside = null] = seconds === 0 ? [] : await measureSidecars(bench, cluster, other, seconds);
   return {
     schema: "quorate.bench/1",
     bench: "idle",
     machine: describeMachine(bench.binaries),
-    settings: { nodes: cluster.plan.nodes.length, seconds },
-    sidecars: costs,
-    summary: {
-      first_minute_cpu_percent: maxOf("first_minute_cpu_percent"),
-      cpu_percent: maxOf("cpu_percent"),
-      pss_mb: maxOf("pss_mb"),
-      bare_first_minute_cpu_percent: baselineMax(first),
-      bare_cpu_percent: baselineMax(later),
-    },
+    settings: { nodes: cluster.plan.nodes.length, seconds, rounds },
+    summary,
+    beside,
+    commands: await measureCommands(bench, other, rounds),
   };
 }
 
-/** Measures the percentage of a core that each process uses over the next `ms`. */
-async function cpuPercents(pids: readonly number[], ms: number, signal: AbortSignal): Promise<readonly number[]> {
-  const before = await Promise.all(pids.map(cpuSeconds));
-  const startedAt = performance.now();
-  await pause(ms, signal);
-  const after = await Promise.all(pids.map(cpuSeconds));
-  const elapsed = (performance.now() - startedAt) / 1000;
-  return after.map((used, index) => rounded(((used - (before[index] ?? 0)) / elapsed) * 100, 2));
+async function measureSidecars(bench: Bench, own: LocalCluster, other: string | null, seconds: number) {
+  const costOf = async (cluster: LocalCluster) => {
+    bench.log(`measuring for ${WARM_UP_SECONDS} s, and then for ${seconds} s`);
+    const first = await sidecarUsage(cluster, WARM_UP_SECONDS, bench.signal);
+    const later = await sidecarUsage(cluster, seconds, bench.signal);
+    return { first_minute_cpu_percent: first.cpu_percent, ...later };
+  };
+  if (other === null) return [await costOf(own)];
+  const home = await createClusterDir(join(bench.home.dir, "beside"));
+  try {
+    const beside = await startCluster({ ...bench, home }, { entryPoint: other });
+    return await Promise.all([own, beside].map(costOf));
+  } finally {
+    for (const left of await destroyLocalCluster(home)) bench.log(`could not clean up: ${left}`);
+  }
 }
 
-function render({ summary }: Result): string {
-  const { first_minute_cpu_percent: first, cpu_percent: later, pss_mb } = summary;
-  const { bare_first_minute_cpu_percent: baselineFirst, bare_cpu_percent: baselineLater } = summary;
-  return [
-    `one idle sidecar: ${first} % of a core in its first minute, then ${later} %, ${pss_mb} MB`,
-    `baseline process that only exchanges messages: ${baselineFirst} %, then ${baselineLater} %`,
-  ].join("\n");
+async function measureCommands(bench: Bench, other: string | null, rounds: number): Promise<Result["commands"]> {
+  const runs = COMMANDS.map((args) => ({ args, own: [] as number[], beside: [] as number[] }));
+  for (let round = 1; round <= rounds; round++) {
+    bench.log(`commands: round ${round} of ${rounds}`);
+    for (const { args, own, beside } of runs) {
+      own.push(await measureCpuMs(bench, [quorateCommand(), ...args]));
+      if (other !== null) beside.push(await measureCpuMs(bench, [other, ...args]));
+    }
+  }
+  const median = (times: readonly number[]) => rounded(quantile(times, 0.5) ?? 0, 0);
+  return runs.map(({ args, own, beside }) => ({
+    command: args.join(" "),
+    cpu_ms: median(own),
+    beside_cpu_ms: other === null ? undefined : median(beside),
+  }));
 }
 
-await runBench(
-  { seconds: "60", age: "0", beside: "" },
-  async (bench) => {
-    const other = flag(bench.flags, "beside");
-    if (other === "") return measure(bench);
-    return compareIdle(bench, other, integerFlag(bench.flags, "age", 0), integerFlag(bench.flags, "seconds", 1));
-  },
-  (result) => (result.bench === "idle" ? render(result) : renderPairs(result)),
-);
+async function measureCpuMs({ home, signal }: Bench, command: readonly string[]): Promise<number> {
+  const env: NodeJS.ProcessEnv = { ...process.env, QUORATE_CONFIG: home.config };
+  // With this variable, Node.js loads all system certificates at startup.
+  delete env.NODE_EXTRA_CA_CERTS;
+  const { stderr } = await promisify(execFile)("bash", ["-c", TIMED, "bash", process.execPath, ...command], {
+    env,
+    signal,
+  });
+  const [user, system] = stderr.trim().split(" ").map(Number);
+  return ((user ?? Number.NaN) + (system ?? Number.NaN)) * 1000;
+}
+
+function render({ summary, beside, commands }: Result): string {
+  const lines: string[] = [];
+  for (const [name, cost] of Object.entries({ "idle sidecar": summary, "other version": beside })) {
+    if (cost === null) continue;
+    const { first_minute_cpu_percent: first, cpu_percent: later, pss_mb } = cost;
+    lines.push(`${name}: ${first} % of a core in its first minute, then ${later} %, ${pss_mb} MB`);
+  }
+  lines.push("median CPU time per command");
+  for (const { command, cpu_ms, beside_cpu_ms } of commands) {
+    const other = beside_cpu_ms === undefined ? "" : `, other version ${beside_cpu_ms} ms`;
+    lines.push(`  ${command.padEnd(22)} ${cpu_ms} ms${other}`);
+  }
+  return lines.join("\n");
+}
+
+await runBench({ seconds: "60", rounds: "15", beside: "" }, measure, render);

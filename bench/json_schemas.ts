@@ -18,6 +18,7 @@ const outages = z.partialRecord(
   benchFault,
   z.looseObject({
     n: count,
+    min_ms: ms.nullable().optional(),
     median_ms: ms.nullable(),
     /** Null for a kill, whose downtime starts with the fault. */
     unserved_median_ms: ms.nullable().optional(),
@@ -33,6 +34,7 @@ export const benchFailoverShape = z.looseObject({
   bench: z.literal("failover"),
   trials: z.array(
     z.looseObject({
+      peer: z.string().optional(),
       fault: benchFault,
       /** From the fault or request to the first acknowledged write. Null for a stuck trial. */
       outage_ms: ms.nullable(),
@@ -49,6 +51,8 @@ export const benchFailoverShape = z.looseObject({
   summary: outages,
   /** The summary of the other version. */
   beside: outages.optional(),
+  /** `patroni` uses Patroni's defaults, and `patroni_quick` the shortest timeouts that it allows. */
+  peers: z.record(z.string(), outages).optional(),
 });
 
 export const benchMigrationShape = z.looseObject({
@@ -79,49 +83,22 @@ export const benchCommitShape = z.looseObject({
   ),
 });
 
+/** The highest values among the sidecars. Null if they were not measured. */
+const idleCost = z.looseObject({
+  /** Measured in the first minute after the cluster became healthy. */
+  first_minute_cpu_percent: z.number().nonnegative(),
+  cpu_percent: z.number().nonnegative(),
+  pss_mb: z.number().nonnegative(),
+}).nullable();
+
 export const benchIdleShape = z.looseObject({
   ...bench,
   bench: z.literal("idle"),
-  summary: z.looseObject({
-    /** Measured in the first minute after the cluster became healthy. */
-    first_minute_cpu_percent: z.number().nonnegative(),
-    cpu_percent: z.number().nonnegative(),
-    pss_mb: z.number().nonnegative(),
-    /** The highest value among the baseline processes. */
-    bare_first_minute_cpu_percent: z.number().nonnegative().optional(),
-    bare_cpu_percent: z.number().nonnegative().optional(),
-  }),
-});
-
-/** With `--beside`: the leader's CPU usage relative to the other version's, in the same time windows. */
-export const benchIdlePairsShape = z.looseObject({
-  ...bench,
-  bench: z.literal("idle_pairs"),
-  pairs: z.array(
-    z.looseObject({ cpu_percent: z.number().nonnegative(), beside_cpu_percent: z.number().nonnegative() }),
-  ),
-  summary: z.looseObject({ ratio: z.number(), ci95: z.tuple([z.number(), z.number()]) }),
-});
-
-export const benchCommandsShape = z.looseObject({
-  ...bench,
-  bench: z.literal("commands"),
-  /** Medians. `beside_cpu_ms` is for the other version, with `--beside`. */
-  summary: z.array(z.looseObject({ command: z.string(), cpu_ms: ms, beside_cpu_ms: ms.optional() })),
-});
-
-const httpLoad = z.looseObject({
-  max_delay_ms: z.number().nonnegative(),
-  max_held_ms: z.number().nonnegative(),
-  answers_per_s: count,
-});
-
-export const benchHttpShape = z.looseObject({
-  ...bench,
-  bench: z.literal("http"),
-  settings: z.looseObject({ clients: count, seconds: count, paths: z.array(z.string()) }),
-  /** The maximum event loop delay without clients, with a plain node:http server, and with Quorate's server. */
-  summary: z.looseObject({ idle: httpLoad, plain: httpLoad, quorate: httpLoad }),
+  summary: idleCost,
+  /** The other version, with `--beside`. */
+  beside: idleCost,
+  /** Medians. */
+  commands: z.array(z.looseObject({ command: z.string(), cpu_ms: ms, beside_cpu_ms: ms.optional() })),
 });
 
 export const benchFeedShape = z.looseObject({
@@ -130,29 +107,6 @@ export const benchFeedShape = z.looseObject({
   pairs: z.array(z.looseObject({ recvlogical_rows_per_s: count, feed_rows_per_s: count })),
   /** Median throughput of `quorate feed` relative to `pg_recvlogical`. */
   summary: z.looseObject({ ratio: z.number().nonnegative() }),
-});
-
-/** `patroni` uses Patroni's defaults, and `patroni_quick` the shortest timeouts that it allows. */
-const peer = z.enum(["quorate", "patroni", "patroni_quick"]);
-const kill = z.enum(["postmaster", "node"]);
-
-export const benchPeersShape = z.looseObject({
-  ...bench,
-  bench: z.literal("peers"),
-  /** `outage_ms` runs from the fault to the first acknowledged write, and is null for a stuck trial. */
-  trials: z.array(z.looseObject({ peer, fault: kill, outage_ms: ms.nullable(), acked: count, lost: count })),
-  summary: z.array(
-    z.looseObject({
-      peer,
-      fault: kill,
-      n: count,
-      min_ms: ms.nullable(),
-      median_ms: ms.nullable(),
-      max_ms: ms.nullable(),
-      lost: count,
-      stuck: count,
-    }),
-  ),
 });
 
 export const benchScaleShape = z.looseObject({

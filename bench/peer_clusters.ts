@@ -1,16 +1,17 @@
+import type { Writer } from "../src/local_cluster/writer.js";
+import { rounded } from "./statistics.js";
+import { measureSwitchover, type SwitchoverResult } from "./switchover.js";
 import { join } from "node:path";
 import { connect, disconnect } from "../src/local_cluster/client.js";
-import type { LocalCluster } from "../src/local_cluster/cluster.js";
-import type { LocalStatusNode } from "../src/local_cluster/cluster_status.js";
-import { leaderOf } from "../src/local_cluster/failover.js";
-import { type Fault, injectFault, type KillResult, kill } from "../src/local_cluster/fault.js";
+import { failOver } from "../src/local_cluster/failover.js";
+import { type Fault, kill } from "../src/local_cluster/fault.js";
 import { freePorts } from "../src/local_cluster/free_ports.js";
 import { HOST, LOW_MEMORY_SETTINGS, type NodePlan, planNodes, portsNeeded } from "../src/local_cluster/plan.js";
 import { readEntry } from "../src/local_cluster/proc_files.js";
 import { LocalClusterError, until } from "../src/local_cluster/waiting.js";
 import { chooseOsUser } from "../src/platform/os_user.js";
 import { readPostmasterPid } from "../src/postgres/data_directory/postmaster_pid.js";
-import { type Bench, startCluster } from "./bench.js";
+import { type Bench, type ClusterOptions, leaderIn, startCluster } from "./bench.js";
 import { PatroniCluster } from "./patroni.js";
 
 /** A cluster managed by Quorate or Patroni, whose leader the benchmark kills. */
@@ -19,37 +20,55 @@ export interface Peer {
   /** The interval at which the manager checks PostgreSQL and renews its lease. Faults are spread over this interval. */
   readonly cycleMs: number;
   /** Waits until all other nodes follow the leader, and returns it. */
-  healthy(): Promise<string>;
-  /** Kills the leader that `healthy` last returned. */
-  injectFault(fault: Fault): Promise<KillResult>;
+  healthy(): Promise<NodePlan>;
+  /** Injects the fault into the leader, and resolves when the clients write again. */
+  failOver(fault: BenchFault, leader: NodePlan, writer: Writer): Promise<Outage>;
   /** Restarts whatever the fault killed and nothing else restarts. */
-  restartKilled(fault: Fault): void;
+  restartKilled(): void;
 }
 
-const RECOVERY_TIMEOUT_MS = 180_000;
+export type BenchFault = Fault | "switchover";
 
-export async function quoratePeer(bench: Bench): Promise<Peer> {
-  const cluster: LocalCluster = await startCluster(bench);
-  let leader: LocalStatusNode | null = null;
+/** Only Quorate reports a term and phases. */
+type Outage = Pick<SwitchoverResult, "outage_ms"> & Partial<SwitchoverResult>;
+
+export const PATRONI_NAMES = ["patroni", "patroni_quick"] as const;
+type PatroniName = (typeof PATRONI_NAMES)[number];
+
+/** The default and the minimum timeouts, according to Patroni's documentation. */
+const PATRONI: Readonly<Record<PatroniName, PatroniTimes>> = {
+  patroni: { ttl: 30, loop_wait: 10, retry_timeout: 10, primary_start_timeout: 300, synchronous_mode: false },
+  // With a start timeout of 0, Patroni fails over after a crash instead of restarting in place. Only synchronous mode
+  // then preserves acknowledged rows.
+  patroni_quick: { ttl: 20, loop_wait: 1, retry_timeout: 3, primary_start_timeout: 0, synchronous_mode: true },
+};
+
+const RECOVERY_TIMEOUT_MS = 180_000;
+const OUTAGE_MAX_MS = 120_000;
+
+export async function quoratePeer(bench: Bench, options: ClusterOptions): Promise<Peer> {
+  const { signal } = bench;
+  const cluster = await startCluster(bench, options);
   return {
     nodes: cluster.plan.nodes,
     cycleMs: 0,
-    async healthy() {
-      leader = leaderOf(await cluster.untilHealthy("a healthy cluster", RECOVERY_TIMEOUT_MS));
-      return leader.id;
+    healthy: () => leaderIn(cluster),
+    async failOver(fault, _leader, writer) {
+      try {
+        if (fault === "switchover") return await measureSwitchover(cluster, writer, signal);
+        return await failOver({ cluster, writer, fault, signal });
+      } catch (error) {
+        if (!signal.aborted) bench.log(await cluster.logTails());
+        throw error;
+      }
     },
-    injectFault(fault) {
-      if (leader === null) throw new LocalClusterError("the leader is unknown: call healthy() first");
-      if (fault === "node") cluster.expectDeath(leader.id);
-      return injectFault(fault, bench.home, leader, bench.signal);
-    },
-    restartKilled(fault) {
-      if (fault === "node" && leader !== null) cluster.start(leader.id);
+    restartKilled() {
+      for (const { id } of cluster.plan.nodes) if (cluster.pidOf(id) === null) cluster.start(id);
     },
   };
 }
 
-export interface PatroniTimes {
+interface PatroniTimes {
   readonly ttl: number;
   readonly loop_wait: number;
   readonly retry_timeout: number;
@@ -57,8 +76,9 @@ export interface PatroniTimes {
   readonly synchronous_mode: boolean;
 }
 
-/** @param scope a name that is unique among the benchmark's clusters. */
-export async function patroniPeer(bench: Bench, scope: string, times: PatroniTimes): Promise<Peer> {
+export async function patroniPeer(bench: Bench, peer: PatroniName): Promise<Peer> {
+  const scope = peer.replace("_", "-");
+  const times = PATRONI[peer];
   const { home, binaries, signal } = bench;
   const nodes = planNodes(home, 3, await freePorts(portsNeeded(3))).map((node) => {
     const id = `${scope}-${node.id}`;
@@ -74,12 +94,12 @@ export async function patroniPeer(bench: Bench, scope: string, times: PatroniTim
     shared: LOW_MEMORY_SETTINGS,
     local: {},
   });
-  let leader: NodePlan | null = null;
+  const killed: string[] = [];
   return {
     nodes,
     cycleMs: times.loop_wait * 1000,
-    async healthy() {
-      leader = await until(
+    healthy() {
+      return until(
         async () => {
           const name = await cluster.healthy(signal);
           const node = nodes.find(({ id }) => id === name);
@@ -89,17 +109,22 @@ export async function patroniPeer(bench: Bench, scope: string, times: PatroniTim
         },
         { what: `the followers in ${scope} to stream`, deadlineMs: RECOVERY_TIMEOUT_MS, everyMs: 200, signal },
       );
-      return leader.id;
     },
-    async injectFault(fault) {
-      if (leader === null) throw new LocalClusterError("the leader is unknown: call healthy() first");
+    async failOver(fault, leader, writer) {
+      if (fault === "switchover") throw new Error("unreachable: switchovers are not compared with Patroni");
       const manager = readEntry(cluster.pidOf(leader.id));
       const postmaster = readEntry((await readPostmasterPid(join(leader.dataDir, "pgdata")))?.pid ?? 0);
       if (manager === null || postmaster === null) throw new LocalClusterError(`${leader.id} exited before the fault`);
-      return kill(fault, { manager, postmaster, dir: leader.dataDir }, signal);
+      const { atMs } = await kill(fault, { manager, postmaster, dir: leader.dataDir }, signal);
+      if (fault === "node") killed.push(leader.id);
+      const deadline = AbortSignal.any([signal, AbortSignal.timeout(OUTAGE_MAX_MS)]);
+      const firstMs = await writer.firstAckSince(atMs, deadline).catch(() => {
+        throw new LocalClusterError(`${scope} accepted no write for ${OUTAGE_MAX_MS / 1000} s`);
+      });
+      return { outage_ms: rounded(firstMs - atMs, 1) };
     },
-    restartKilled(fault) {
-      if (fault === "node" && leader !== null) cluster.startNode(leader.id);
+    restartKilled() {
+      for (const id of killed.splice(0)) cluster.startNode(id);
     },
   };
 }

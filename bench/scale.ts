@@ -18,7 +18,7 @@ import { measureCrashRestart, measurePromotion } from "./baseline_recovery.js";
 import { type Bench, describeMachine, leaderIn, runBench, startCluster } from "./bench.js";
 import type { benchScaleShape } from "./json_schemas.js";
 import { choicesFlag, integerFlag } from "./options.js";
-import { cpuSeconds, memory } from "./process_usage.js";
+import { sidecarUsage } from "./process_usage.js";
 import { DIMENSIONS, type Size, sizeOf } from "./scale_sizes.js";
 import { quantile, rounded } from "./statistics.js";
 
@@ -76,7 +76,8 @@ async function measureSize(outer: Bench, size: Size, { trials, idle_s }: Options
     await cluster.untilHealthy("the followers to catch up", RECOVERY_TIMEOUT_MS);
     log(`${size.name}: filled after ${elapsed()}`);
     const release = await size.applyLoad(first, signal);
-    const idle = await idleCost(cluster, idle_s, signal);
+    await pause(SETTLE_MS, signal);
+    const idle = await sidecarUsage(cluster, idle_s, signal);
     const status_ms = await statusTime(bench.home.config, signal);
     release();
     log(`${size.name}: idle ${idle.cpu_percent} % and ${idle.pss_mb} MB, status ${status_ms} ms, after ${elapsed()}`);
@@ -113,20 +114,6 @@ async function measureSize(outer: Bench, size: Size, { trials, idle_s }: Options
 
 function addressOf({ pgPort }: NodePlan): ConnectTarget {
   return { host: HOST, port: pgPort };
-}
-
-/** Returns the highest CPU and memory usage among the sidecars. */
-async function idleCost(cluster: LocalCluster, seconds: number, signal: AbortSignal) {
-  await pause(SETTLE_MS, signal);
-  const pids = cluster.plan.nodes.flatMap(({ id }) => cluster.pidOf(id) ?? []);
-  const before = await Promise.all(pids.map(cpuSeconds));
-  const fromMs = performance.now();
-  await pause(seconds * 1000, signal);
-  const after = await Promise.all(pids.map(cpuSeconds));
-  const elapsedS = (performance.now() - fromMs) / 1000;
-  const used = after.map((cpu, i) => ((cpu - (before[i] ?? 0)) / elapsedS) * 100);
-  const sizes = await Promise.all(pids.map(memory));
-  return { cpu_percent: rounded(Math.max(...used), 1), pss_mb: Math.max(...sizes.map(({ pss_mb }) => pss_mb)) };
 }
 
 /** Measures the whole command, including process startup. */

@@ -2,18 +2,7 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import type * as z from "zod";
-import {
-  benchCommandsShape,
-  benchCommitShape,
-  benchFailoverShape,
-  benchFeedShape,
-  benchHttpShape,
-  benchIdlePairsShape,
-  benchIdleShape,
-  benchMigrationShape,
-  benchPeersShape,
-  benchScaleShape,
-} from "../../bench/json_schemas.js";
+import { benchCommitShape, benchFailoverShape, benchFeedShape, benchIdleShape, benchMigrationShape, benchScaleShape } from "../../bench/json_schemas.js";
 import { configDiffShape, explainShape, historyShape, uriShape, watchShape } from "../../src/api/inspection_schemas.js";
 import { configShape, demoShape, ledgerLineShape, statusShape, tlsShape, versionShape } from "../../src/api/schemas.js";
 import { reportShape } from "../../src/api/support_bundle_schemas.js";
@@ -122,12 +111,6 @@ const FAILOVER = {
   trials: [{ fault: "node", outage_ms: 1900, phases: PHASES, acked: 10, lost: 0, term: 3 }],
   summary: { node: { n: 1, median_ms: 1900, p90_ms: 1900, max_ms: 1900, lost: 0, stuck: 0 } },
 };
-const PEERS = {
-  ...BENCH,
-  bench: "peers",
-  trials: [{ peer: "patroni", fault: "node", outage_ms: 26_000, acked: 10, lost: 0 }],
-  summary: [{ peer: "patroni", fault: "node", n: 1, min_ms: 1, median_ms: 1, max_ms: 1, lost: 0, stuck: 0 }],
-};
 const SCALE = {
   ...BENCH,
   bench: "scale",
@@ -183,11 +166,6 @@ const EXPLANATION = {
   nodes: [{ id: "n1", answers: true, says: "-" }],
 };
 
-const LOADED = { max_delay_ms: 2.5, max_held_ms: 2, answers_per_s: 9000 };
-const HTTP_LOAD = {
-  settings: { clients: 100, seconds: 10, paths: ["/metrics"] },
-  summary: { idle: { ...LOADED, answers_per_s: 0 }, plain: LOADED, quorate: LOADED },
-};
 
 const SAMPLES: readonly (readonly [string, z.ZodType, object])[] = [
   ["status before bootstrap", statusShape, STATUS],
@@ -247,23 +225,12 @@ const SAMPLES: readonly (readonly [string, z.ZodType, object])[] = [
       lost: 0,
     },
   ],
-  ["bench peers", benchPeersShape, PEERS],
   ["bench scale", benchScaleShape, SCALE],
   ["bench commit", benchCommitShape, COMMIT],
   [
     "bench idle",
     benchIdleShape,
-    { ...BENCH, bench: "idle", summary: { first_minute_cpu_percent: 0.6, cpu_percent: 0.3, pss_mb: 51 } },
-  ],
-  [
-    "bench idle --beside",
-    benchIdlePairsShape,
-    {
-      ...BENCH,
-      bench: "idle_pairs",
-      pairs: [{ cpu_percent: 1.5, beside_cpu_percent: 2.1 }],
-      summary: { ratio: 0.71, ci95: [0.67, 0.75] },
-    },
+    { ...BENCH, bench: "idle", summary: { first_minute_cpu_percent: 0.6, cpu_percent: 0.3, pss_mb: 51 }, beside: null, commands: [{ command: "status", cpu_ms: 200 }] },
   ],
   [
     "bench feed",
@@ -275,12 +242,6 @@ const SAMPLES: readonly (readonly [string, z.ZodType, object])[] = [
       summary: { ratio: 0.8 },
     },
   ],
-  [
-    "bench commands",
-    benchCommandsShape,
-    { ...BENCH, bench: "commands", summary: [{ command: "status", cpu_ms: 200, beside_cpu_ms: 400 }] },
-  ],
-  ["bench http", benchHttpShape, { ...BENCH, bench: "http", ...HTTP_LOAD }],
   [
     "sim",
     simShape,
