@@ -1,11 +1,11 @@
-import { type ProcEntry, readEntry, sendSignal } from "../src/local_cluster/proc_files.js";
-import { listPostgres } from "../src/local_cluster/processes.js";
 import { join } from "node:path";
 import type * as z from "zod";
 import { type ConnectTarget, connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../src/local_cluster/client.js";
 import type { LocalCluster } from "../src/local_cluster/cluster.js";
 import { leaderOf } from "../src/local_cluster/failover.js";
 import { dataNodes, HOST, parsePolicy, withLastAsWitness } from "../src/local_cluster/plan.js";
+import { type ProcEntry, readEntry, sendSignal } from "../src/local_cluster/proc_files.js";
+import { listPostgres } from "../src/local_cluster/processes.js";
 import { buildCommitGuard } from "../src/postgres/commit_guard/install.js";
 import { startBaselineCluster } from "./baseline_cluster.js";
 import { type Bench, describeMachine, leaderIn, runBench, startCluster } from "./bench.js";
@@ -97,7 +97,8 @@ async function againstPlain(bench: Bench, cluster: LocalCluster) {
   try {
     const plain = await startBaselineCluster({ bench, model, standbys: NODES - 1, needed });
     for (const address of [quorate, plain]) await prepareLoad(address);
-    const side = (address: ConnectTarget) => (clients: number) => measureCommits(address, clients, MEASURE_MS, bench.signal);
+    const side = (address: ConnectTarget) => (clients: number) =>
+      measureCommits(address, clients, MEASURE_MS, bench.signal);
     return { measured: side(quorate), baseline: side(plain), needed };
   } finally {
     disconnect(model);
@@ -136,15 +137,24 @@ function summarize(pairs: readonly Pair[], clients: number): Result["summary"][s
     matching.map(({ baseline_tps, tps }) => ({ baseline: baseline_tps, value: tps })),
   );
   const latency = (rate: "tps" | "baseline_tps") => {
- const times = matching.map((pair) => (1000 * clients) / pair[rate]);
- return rounded(quantile(times, 0.5) ?? 0, 2);
-};
-  return { commit_ms: latency("tps"), baseline_commit_ms: latency("baseline_tps"), ratio: rounded(ratio, 4), ci95: [rounded(ci95[0], 4), rounded(ci95[1], 4)] };
+    const times = matching.map((pair) => (1000 * clients) / pair[rate]);
+    return rounded(quantile(times, 0.5) ?? 0, 2);
+  };
+  return {
+    commit_ms: latency("tps"),
+    baseline_commit_ms: latency("baseline_tps"),
+    ratio: rounded(ratio, 4),
+    ci95: [rounded(ci95[0], 4), rounded(ci95[1], 4)],
+  };
 }
 
 function render({ summary }: Result): string {
   return Object.entries(summary)
-    .map(([clients, { ratio, ci95, commit_ms, baseline_commit_ms }]) => `${clients} clients: ratio ${ratio} (95 %: ${ci95[0]} to ${ci95[1]}), ` + `median latency ${commit_ms} ms against ${baseline_commit_ms} ms`)
+    .map(
+      ([clients, { ratio, ci95, commit_ms, baseline_commit_ms }]) =>
+        `${clients} clients: ratio ${ratio} (95 %: ${ci95[0]} to ${ci95[1]}), ` +
+        `median latency ${commit_ms} ms against ${baseline_commit_ms} ms`,
+    )
     .join("\n");
 }
 

@@ -1,5 +1,3 @@
-import { missingBinaries } from "./patroni.js";
-import { type BenchFault, PATRONI_NAMES, type Peer, patroniPeer, quoratePeer } from "./peer_clusters.js";
 import { join, resolve } from "node:path";
 import type * as z from "zod";
 import { destroyLocalCluster } from "../src/local_cluster/cleanup.js";
@@ -12,6 +10,8 @@ import { CLIENTS, RETRY_MS, Writer } from "../src/local_cluster/writer.js";
 import { type Bench, describeMachine, runBench } from "./bench.js";
 import type { benchFailoverShape } from "./json_schemas.js";
 import { choicesFlag, type Flags, flag, integerFlag, UsageError } from "./options.js";
+import { missingBinaries } from "./patroni.js";
+import { type BenchFault, PATRONI_NAMES, type Peer, patroniPeer, quoratePeer } from "./peer_clusters.js";
 import { quantile, rounded } from "./statistics.js";
 
 /**
@@ -35,7 +35,6 @@ const KNOWN_FAULTS: readonly BenchFault[] = [...FAULTS, "switchover"];
 
 const WRITE_BEFORE_MS = 500;
 const WRITE_AFTER_MS = 300;
-
 
 /** The trials of one cluster. */
 interface Series {
@@ -65,7 +64,10 @@ async function measure(bench: Bench): Promise<Result> {
     const walSegment = flag(flags, "wal-segment");
     await add("quorate", await quoratePeer(bench, walSegment === "" ? {} : { walSegment }));
     if (otherHome !== null)
-      await add("beside", await quoratePeer({ ...bench, home: otherHome }, { entryPoint: resolve(other, "dist/main.js") }));
+      await add(
+        "beside",
+        await quoratePeer({ ...bench, home: otherHome }, { entryPoint: resolve(other, "dist/main.js") }),
+      );
     for (const name of patronis) await add(name, await patroniPeer(bench, name));
     for (let round = 0; round < each; round++) {
       // Alternate faults and clusters, so that each runs at about the same age.
@@ -79,7 +81,9 @@ async function measure(bench: Bench): Promise<Result> {
   }
   const trials = all.flatMap((series) => series.trials);
   const summaryOf = (peer: string) =>
-    Object.fromEntries(faults.map((fault) => [fault, summarize(trials.filter((t) => t.peer === peer && t.fault === fault))]));
+    Object.fromEntries(
+      faults.map((fault) => [fault, summarize(trials.filter((t) => t.peer === peer && t.fault === fault))]),
+    );
   return {
     schema: "quorate.bench/1",
     bench: "failover",
@@ -95,7 +99,9 @@ async function measure(bench: Bench): Promise<Result> {
 function readPeers(flags: Flags, faults: readonly BenchFault[]) {
   if (flag(flags, "peers") === "") return [];
   if (missingBinaries.length > 0)
-    throw new UsageError(`not installed: ${missingBinaries.join(", ")}. Hint: run apt-get install patroni etcd-server.`);
+    throw new UsageError(
+      `not installed: ${missingBinaries.join(", ")}. Hint: run apt-get install patroni etcd-server.`,
+    );
   if (flag(flags, "find") !== "postgres" || faults.includes("switchover"))
     throw new UsageError("--peers requires --find postgres, and does not support --fault switchover");
   return choicesFlag(flags, "peers", PATRONI_NAMES);
@@ -207,7 +213,15 @@ function render({ summary, beside = {}, peers = {} }: Result): string {
 }
 
 await runBench(
-  { fault: "postmaster,node", trials: "20", clients: String(CLIENTS), find: "health", beside: "", peers: "", "wal-segment": "" },
+  {
+    fault: "postmaster,node",
+    trials: "20",
+    clients: String(CLIENTS),
+    find: "health",
+    beside: "",
+    peers: "",
+    "wal-segment": "",
+  },
   measure,
   render,
 );

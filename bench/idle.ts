@@ -2,15 +2,15 @@ import { execFile } from "node:child_process";
 import { join, resolve } from "node:path";
 import { promisify } from "node:util";
 import type * as z from "zod";
+import { destroyLocalCluster } from "../src/local_cluster/cleanup.js";
+import type { LocalCluster } from "../src/local_cluster/cluster.js";
+import { createClusterDir } from "../src/local_cluster/cluster_dir.js";
 import { quorateCommand } from "../src/local_cluster/sidecars.js";
 import { type Bench, describeMachine, runBench, startCluster } from "./bench.js";
 import type { benchIdleShape } from "./json_schemas.js";
 import { flag, integerFlag } from "./options.js";
-import { quantile, rounded } from "./statistics.js";
-import { destroyLocalCluster } from "../src/local_cluster/cleanup.js";
-import type { LocalCluster } from "../src/local_cluster/cluster.js";
-import { createClusterDir } from "../src/local_cluster/cluster_dir.js";
 import { sidecarUsage } from "./process_usage.js";
+import { quantile, rounded } from "./statistics.js";
 
 /**
  * Measures what an idle, healthy cluster costs: the CPU time and memory of its sidecars (unless `--seconds 0`), and then

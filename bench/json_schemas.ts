@@ -84,12 +84,14 @@ export const benchCommitShape = z.looseObject({
 });
 
 /** The highest values among the sidecars. Null if they were not measured. */
-const idleCost = z.looseObject({
-  /** Measured in the first minute after the cluster became healthy. */
-  first_minute_cpu_percent: z.number().nonnegative(),
-  cpu_percent: z.number().nonnegative(),
-  pss_mb: z.number().nonnegative(),
-}).nullable();
+const idleCost = z
+  .looseObject({
+    /** Measured in the first minute after the cluster became healthy. */
+    first_minute_cpu_percent: z.number().nonnegative(),
+    cpu_percent: z.number().nonnegative(),
+    pss_mb: z.number().nonnegative(),
+  })
+  .nullable();
 
 export const benchIdleShape = z.looseObject({
   ...bench,

@@ -1,6 +1,3 @@
-import type { Writer } from "../src/local_cluster/writer.js";
-import { rounded } from "./statistics.js";
-import { measureSwitchover, type SwitchoverResult } from "./switchover.js";
 import { join } from "node:path";
 import { connect, disconnect } from "../src/local_cluster/client.js";
 import { failOver } from "../src/local_cluster/failover.js";
@@ -9,10 +6,13 @@ import { freePorts } from "../src/local_cluster/free_ports.js";
 import { HOST, LOW_MEMORY_SETTINGS, type NodePlan, planNodes, portsNeeded } from "../src/local_cluster/plan.js";
 import { readEntry } from "../src/local_cluster/proc_files.js";
 import { LocalClusterError, until } from "../src/local_cluster/waiting.js";
+import type { Writer } from "../src/local_cluster/writer.js";
 import { chooseOsUser } from "../src/platform/os_user.js";
 import { readPostmasterPid } from "../src/postgres/data_directory/postmaster_pid.js";
 import { type Bench, type ClusterOptions, leaderIn, startCluster } from "./bench.js";
 import { PatroniCluster } from "./patroni.js";
+import { rounded } from "./statistics.js";
+import { measureSwitchover, type SwitchoverResult } from "./switchover.js";
 
 /** A cluster managed by Quorate or Patroni, whose leader the benchmark kills. */
 export interface Peer {

@@ -1,6 +1,6 @@
+import { readFile } from "node:fs/promises";
 import type { LocalCluster } from "../src/local_cluster/cluster.js";
 import { pause } from "../src/local_cluster/waiting.js";
-import { readFile } from "node:fs/promises";
 import { rounded } from "./statistics.js";
 
 /** Linux reports CPU time in units of 10 ms, regardless of the kernel's tick rate. */

@@ -6,13 +6,13 @@ import { injectFault } from "../src/local_cluster/fault.js";
 import { HOST } from "../src/local_cluster/plan.js";
 import { sendSignal } from "../src/local_cluster/proc_files.js";
 import { listPostgres } from "../src/local_cluster/processes.js";
+import { createTable } from "../src/local_cluster/verify.js";
 import { LocalClusterError, pause, wallMs } from "../src/local_cluster/waiting.js";
+import { Writer } from "../src/local_cluster/writer.js";
 import { ADMIN_CALLS, sendAdminRequest } from "../src/transport/admin_request_client.js";
 import { type Bench, describeMachine, leaderIn, runBench, startCluster } from "./bench.js";
 import { integerFlag } from "./options.js";
 import { longestPause, quantile, rounded } from "./statistics.js";
-import { createTable } from "../src/local_cluster/verify.js";
-import { Writer } from "../src/local_cluster/writer.js";
 
 /**
  * Measures how long commits stall during a ruleset change under load, and after the loss of a follower that
@@ -146,7 +146,10 @@ async function measureChange({ bench, cluster, load }: Context, policy: Policy) 
   await pause(AFTER_MS, bench.signal);
   const toMs = wallMs();
   await pause(AFTER_MS, bench.signal);
-  return { quiet: longestPause(load.ledger.ackTimesMs, quietFromMs, fromMs), change: longestPause(load.ledger.ackTimesMs, fromMs, toMs) };
+  return {
+    quiet: longestPause(load.ledger.ackTimesMs, quietFromMs, fromMs),
+    change: longestPause(load.ledger.ackTimesMs, fromMs, toMs),
+  };
 }
 
 /** Kills or freezes the zone b node that `synchronous_standby_names` lists, and waits for it to recover. */

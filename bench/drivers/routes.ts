@@ -7,7 +7,7 @@ import { until } from "../../src/local_cluster/waiting.js";
 import { chooseOsUser } from "../../src/platform/os_user.js";
 import { haproxySection, keepalivedConfig, VIRTUAL_IP_CHECK } from "../../test/reference/proxy_configs.js";
 import { ROLE } from "../rto/clients.js";
-import { PG_PORT, type NamespaceCluster } from "../rto/cluster.js";
+import { type NamespaceCluster, PG_PORT } from "../rto/cluster.js";
 import { type Host, VIRTUAL_IP } from "../rto/network.js";
 import type { Route } from "./matrix.js";
 import { debian, type Prerequisite } from "./programs.js";

@@ -28,7 +28,11 @@ export interface SiteNode extends Node {
 
 /** One of the example configurations, with TLS. The nodes of a site share its network namespace and address. */
 export class SiteCluster extends NamespaceCluster<SiteNode> {
-  private constructor(bench: Bench, readonly sites: Sites, home: ClusterPaths) {
+  private constructor(
+    bench: Bench,
+    readonly sites: Sites,
+    home: ClusterPaths,
+  ) {
     super(bench, home);
   }
 
@@ -69,7 +73,9 @@ export class SiteCluster extends NamespaceCluster<SiteNode> {
   async healthyIn(site: Site): Promise<SiteNode> {
     const leaderIn = ({ leader }: LocalStatus) => this.nodesIn(site).find(({ id }) => id === leader);
     const matches = (status: LocalStatus) => isHealthy(status) && leaderIn(status) !== undefined;
-    const leader = leaderIn(await this.untilStatus(this.nodesIn(site), `a healthy cluster with a leader in ${site}`, matches));
+    const leader = leaderIn(
+      await this.untilStatus(this.nodesIn(site), `a healthy cluster with a leader in ${site}`, matches),
+    );
     if (leader === undefined) throw new Error("unreachable: the status has no leader");
     return leader;
   }

@@ -1,10 +1,10 @@
 import { forceRemovalShape } from "../../src/api/operation_schemas.js";
 import { lostShape } from "../../src/features/regions/schema/lost.js";
 import { isHealthy } from "../../src/local_cluster/cluster_status.js";
+import type { WriteLoad } from "../rto/clients.js";
 import { ensure } from "../rto/faults.js";
 import { rounded } from "../statistics.js";
 import type { SiteCluster } from "./cluster.js";
-import type { WriteLoad } from "../rto/clients.js";
 
 const WRITE_BEFORE_MS = 1000;
 const WRITE_CUT_OFF_MS = 2000;

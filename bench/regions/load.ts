@@ -1,6 +1,6 @@
 import { CREATE_WRITTEN_TABLE, WriteLoad } from "../rto/clients.js";
 import { quantile, rounded } from "../statistics.js";
-import { type SiteCluster, type SiteNode } from "./cluster.js";
+import type { SiteCluster, SiteNode } from "./cluster.js";
 
 const WARM_UP_COMMITS = 20;
 const MEASURED_COMMITS = 500;
@@ -25,7 +25,11 @@ export function measureLatency(cluster: SiteCluster, leader: SiteNode): Promise<
 }
 
 /** Runs `work` while clients write. Like an application in the home region, each tries the east first. */
-export async function underLoad<T>(cluster: SiteCluster, leader: SiteNode, work: (load: WriteLoad) => Promise<T>): Promise<T> {
+export async function underLoad<T>(
+  cluster: SiteCluster,
+  leader: SiteNode,
+  work: (load: WriteLoad) => Promise<T>,
+): Promise<T> {
   await cluster.withSession(leader, (client) => client.query(CREATE_WRITTEN_TABLE));
   const load = new WriteLoad(cluster);
   load.start(() => cluster.nodes.filter(({ witness }) => !witness));

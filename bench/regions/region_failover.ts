@@ -1,8 +1,8 @@
 import { mergePhases, type OutagePhases, splitOutage } from "../../src/local_cluster/failover.js";
+import type { WriteLoad } from "../rto/clients.js";
 import { ensure } from "../rto/faults.js";
 import { longestPause, rounded } from "../statistics.js";
 import type { SiteCluster } from "./cluster.js";
-import type { WriteLoad } from "../rto/clients.js";
 
 const WRITE_BEFORE_MS = 500;
 const WEST_LAG_MS = 300;

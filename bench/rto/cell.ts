@@ -7,7 +7,7 @@ import type { Bench } from "../bench.js";
 import { longestPause, rounded } from "../statistics.js";
 import { CREATE_BULK_TABLE, fillWal, MB, redoLsn, startBulkLoad } from "./bulk_load.js";
 import { type Commit, CREATE_WRITTEN_TABLE, type ReconnectingClient, WriteLoad } from "./clients.js";
-import { firstRow, lsnOf, type Node, NamespaceCluster, startThreeHosts } from "./cluster.js";
+import { firstRow, lsnOf, NamespaceCluster, type Node, startThreeHosts } from "./cluster.js";
 import { ensure, FAULTS } from "./faults.js";
 import type { Column, Measurement, Row } from "./matrix.js";
 import { backlogOf, positionsOf, readyAfterMs, type Sample, sampleReplay } from "./replay_sampler.js";
@@ -57,8 +57,8 @@ class Cell {
     private readonly cluster: NamespaceCluster,
     private readonly options: CellOptions,
   ) {
- this.#load = new WriteLoad(cluster);
-}
+    this.#load = new WriteLoad(cluster);
+  }
 
   async measure(row: Row, column: Column): Promise<Measurement> {
     const { cluster } = this;

@@ -1,7 +1,7 @@
-import { until } from "../../src/local_cluster/waiting.js";
 import { setTimeout as delay } from "node:timers/promises";
 import type pg from "pg";
 import { connect, disconnect, voidsAcknowledgement } from "../../src/local_cluster/client.js";
+import { until } from "../../src/local_cluster/waiting.js";
 import { LIMIT_MS, type NamespaceCluster, type Node } from "./cluster.js";
 
 /** Not a superuser, so that abandoned sessions cannot take the reserved connection slots. */
@@ -70,10 +70,7 @@ export class ReconnectingClient {
 
   async #writeTo(node: Node): Promise<void> {
     this.#reconnect = false;
-    const client = await connect(
-      { host: node.host.address, port: node.pgPort, user: ROLE },
-      CONNECT_TIMEOUT_MS,
-    );
+    const client = await connect({ host: node.host.address, port: node.pgPort, user: ROLE }, CONNECT_TIMEOUT_MS);
     try {
       const timeline = (await query<{ timeline: number | null }>(client, TIMELINE)).rows[0]?.timeline ?? null;
       if (timeline === null) return;

@@ -1,4 +1,3 @@
-import type { TlsMaterial } from "../../src/tls/material.js";
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { closeSync, openSync } from "node:fs";
@@ -21,6 +20,7 @@ import { CLUSTER_DIR_VARIABLE } from "../../src/local_cluster/processes.js";
 import { logFile, logTail, quorateCommand } from "../../src/local_cluster/sidecars.js";
 import { until } from "../../src/local_cluster/waiting.js";
 import { releaseSharedMemory } from "../../src/postgres/server/fence.js";
+import type { TlsMaterial } from "../../src/tls/material.js";
 import { killAll, listNode } from "../../test/pg/cluster/processes.js";
 import type { Bench } from "../bench.js";
 import { StallingDisks } from "../stalling_disk.js";
@@ -168,40 +168,46 @@ export class NamespaceCluster<N extends Node = Node> {
 }
 
 /** Starts three nodes, each with its own network and file system. Resolves with the first, which is the leader. */
-export async function startThreeHosts(cluster: NamespaceCluster, entryPoint: string, leaderDiskCanHang: boolean, overrides: Overrides = {}): Promise<Node> {
+export async function startThreeHosts(
+  cluster: NamespaceCluster,
+  entryPoint: string,
+  leaderDiskCanHang: boolean,
+  overrides: Overrides = {},
+): Promise<Node> {
   const { home, nodes } = cluster;
-    for (const number of [1, 2, 3])
-      nodes.push({
-        id: `n${number}`,
-        host: await cluster.addHost(number),
- pgPort: PG_PORT, port: SIDECAR_PORT,
-        dataDir: join(home.dir, `n${number}`),
-      });
-    const first = cluster.node("n1");
-    for (const node of nodes)
-      await (leaderDiskCanHang && node === first
-        ? cluster.disks.mount(node.dataDir)
-        : cluster.disks.mountSeparate(node.dataDir));
-    const members = nodes.map(({ id, host }) => [
-      id,
-      { host: host.address, port: SIDECAR_PORT, data_dir: id, postgres: { port: PG_PORT } },
-    ]);
-    const settings = { ...SETTINGS, ...overrides.settings };
-    const postgres = { bin_dir: cluster.bench.binaries.binDir, settings, hba: [`host all all ${SUBNET} trust`] };
-    const config = {
-      cluster: CLUSTER,
-      policy: "majority",
-      insecure: true,
-      nodes: Object.fromEntries(members),
-      postgres,
-      timings: overrides.timings,
-    };
-    await writeFile(home.config, stringify(config));
-    await cluster.start(nodes, entryPoint);
-    const { leader } = await cluster.healthy();
-    if (leader !== first.id) throw new Error(`${leader} leads the new cluster instead of ${first.id}`);
-    return first;
-  }
+  for (const number of [1, 2, 3])
+    nodes.push({
+      id: `n${number}`,
+      host: await cluster.addHost(number),
+      pgPort: PG_PORT,
+      port: SIDECAR_PORT,
+      dataDir: join(home.dir, `n${number}`),
+    });
+  const first = cluster.node("n1");
+  for (const node of nodes)
+    await (leaderDiskCanHang && node === first
+      ? cluster.disks.mount(node.dataDir)
+      : cluster.disks.mountSeparate(node.dataDir));
+  const members = nodes.map(({ id, host }) => [
+    id,
+    { host: host.address, port: SIDECAR_PORT, data_dir: id, postgres: { port: PG_PORT } },
+  ]);
+  const settings = { ...SETTINGS, ...overrides.settings };
+  const postgres = { bin_dir: cluster.bench.binaries.binDir, settings, hba: [`host all all ${SUBNET} trust`] };
+  const config = {
+    cluster: CLUSTER,
+    policy: "majority",
+    insecure: true,
+    nodes: Object.fromEntries(members),
+    postgres,
+    timings: overrides.timings,
+  };
+  await writeFile(home.config, stringify(config));
+  await cluster.start(nodes, entryPoint);
+  const { leader } = await cluster.healthy();
+  if (leader !== first.id) throw new Error(`${leader} leads the new cluster instead of ${first.id}`);
+  return first;
+}
 
 /** Starts `quorate run` in the node's network namespace. */
 async function spawnSidecar(home: ClusterPaths, node: Node, entryPoint: string): Promise<ChildProcess> {

@@ -9,7 +9,7 @@ import { ADMIN_CALLS, sendAdminRequest } from "../../src/transport/admin_request
 import { killAll, killOne, listPostgresOf } from "../../test/pg/cluster/processes.js";
 import { MB } from "./bulk_load.js";
 import type { ReconnectingClient } from "./clients.js";
-import { CLUSTER, lsnOf, type Node, PG_PORT, type NamespaceCluster, SIDECAR_PORT } from "./cluster.js";
+import { CLUSTER, lsnOf, type NamespaceCluster, type Node, PG_PORT, SIDECAR_PORT } from "./cluster.js";
 import type { Row } from "./matrix.js";
 import { SUBNET } from "./network.js";
 import { positionsOf } from "./replay_sampler.js";

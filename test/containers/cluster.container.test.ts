@@ -1,13 +1,13 @@
 import { afterAll, beforeAll, describe, expect, onTestFailed, test } from "vitest";
+import { HOST } from "../../src/local_cluster/plan.js";
+import { createTable, readAllNodes, verifyRows } from "../../src/local_cluster/verify.js";
+import { Writer } from "../../src/local_cluster/writer.js";
 import { shutdownCause } from "../../src/node/shutdown.js";
 import { byDepth } from "../depth.js";
 import { FIRST_RELEASED, hasReleased } from "../pg/cluster/released.js";
 import { ContainerCluster } from "./cluster.js";
 import { dockerSkipReason } from "./docker.js";
 import { buildImages, CURRENT_IMAGE, RELEASED_IMAGE } from "./images.js";
-import { HOST } from "../../src/local_cluster/plan.js";
-import { createTable, readAllNodes, verifyRows } from "../../src/local_cluster/verify.js";
-import { Writer } from "../../src/local_cluster/writer.js";
 import { asRoot, NODES, RestrictedContainers, UID } from "./restricted.js";
 
 /** The tests share the image and one cluster under load, because creating these takes longer than most tests. */

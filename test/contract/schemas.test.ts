@@ -2,7 +2,14 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import type * as z from "zod";
-import { benchCommitShape, benchFailoverShape, benchFeedShape, benchIdleShape, benchMigrationShape, benchScaleShape } from "../../bench/json_schemas.js";
+import {
+  benchCommitShape,
+  benchFailoverShape,
+  benchFeedShape,
+  benchIdleShape,
+  benchMigrationShape,
+  benchScaleShape,
+} from "../../bench/json_schemas.js";
 import { configDiffShape, explainShape, historyShape, uriShape, watchShape } from "../../src/api/inspection_schemas.js";
 import { configShape, demoShape, ledgerLineShape, statusShape, tlsShape, versionShape } from "../../src/api/schemas.js";
 import { reportShape } from "../../src/api/support_bundle_schemas.js";
@@ -166,7 +173,6 @@ const EXPLANATION = {
   nodes: [{ id: "n1", answers: true, says: "-" }],
 };
 
-
 const SAMPLES: readonly (readonly [string, z.ZodType, object])[] = [
   ["status before bootstrap", statusShape, STATUS],
   ["status of a healthy cluster", statusShape, HEALTHY],
@@ -230,7 +236,13 @@ const SAMPLES: readonly (readonly [string, z.ZodType, object])[] = [
   [
     "bench idle",
     benchIdleShape,
-    { ...BENCH, bench: "idle", summary: { first_minute_cpu_percent: 0.6, cpu_percent: 0.3, pss_mb: 51 }, beside: null, commands: [{ command: "status", cpu_ms: 200 }] },
+    {
+      ...BENCH,
+      bench: "idle",
+      summary: { first_minute_cpu_percent: 0.6, cpu_percent: 0.3, pss_mb: 51 },
+      beside: null,
+      commands: [{ command: "status", cpu_ms: 200 }],
+    },
   ],
   [
     "bench feed",

@@ -15,7 +15,10 @@ describe("ledger", () => {
     expect(ledger.counts()).toEqual({ acked: 1, refused: 1, unknown: 1 });
     expect(ledger.highest()).toBe(3);
     await ledger.close();
-    const lines = (await readFile(path, "utf8")).trimEnd().split("\n").map((line): unknown => JSON.parse(line));
+    const lines = (await readFile(path, "utf8"))
+      .trimEnd()
+      .split("\n")
+      .map((line): unknown => JSON.parse(line));
     for (const line of lines) ledgerLineShape.parse(line);
     expect(lines).toEqual([
       { n: 1, outcome: "acked", at_ms: 1000.123 },

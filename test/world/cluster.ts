@@ -1,4 +1,3 @@
-import { isClean, verifyRows } from "../../src/local_cluster/verify.js";
 import { chmod, mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -6,6 +5,8 @@ import type { StatusJson } from "../../src/api/schemas.js";
 import { registerStatus } from "../../src/cli/commands/status.js";
 import { isOnlyWarning } from "../../src/core/status/cluster_state.js";
 import { type ClusterPlan, configText, HOST, LOW_MEMORY_SETTINGS } from "../../src/local_cluster/plan.js";
+import { isClean, verifyRows } from "../../src/local_cluster/verify.js";
+import { Writer } from "../../src/local_cluster/writer.js";
 import { chownToUser } from "../../src/platform/os_user.js";
 import { cli } from "../cli/cli_run.js";
 import { recommendedCommand } from "../pg/cluster/backup_restore.js";
@@ -14,7 +15,6 @@ import { type CommandResult, quorate } from "../pg/cluster/command.js";
 import { DEFAULT_TIMINGS } from "../pg/cluster/timings.js";
 import { waitForValue } from "../pg/cluster/waiting.js";
 import { testUser } from "../pg/harness/instance.js";
-import { Writer } from "../../src/local_cluster/writer.js";
 import { type Behavior, probeBehavior } from "./behavior.js";
 import { type Statement, tableOf, type World } from "./part.js";
 import { runAll } from "./standalone.js";
@@ -164,7 +164,13 @@ export class WorldCluster {
   /** Starts the application. It stops when the cluster is destroyed, at the latest. */
   application(): Writer {
     const addresses = this.tested.plan.nodes.map((node) => this.#addressOf(node));
-    this.#application = new Writer({ targets: addresses, table: tableOf(this.world.names), clients: 2, pauseMs: 15, retryMs: 100 });
+    this.#application = new Writer({
+      targets: addresses,
+      table: tableOf(this.world.names),
+      clients: 2,
+      pauseMs: 15,
+      retryMs: 100,
+    });
     this.#application.start();
     return this.#application;
   }
@@ -195,7 +201,9 @@ export class WorldCluster {
           if (text === null) return null;
           const rows = text === "" ? [] : text.split(",").map(Number);
           const result = verifyRows(application.ledger, [{ id, rows }]);
-          last = isClean(result) ? "" : `${result.lost} rows are lost, ${result.duplicated} duplicated, and ${result.phantom} refused but present`;
+          last = isClean(result)
+            ? ""
+            : `${result.lost} rows are lost, ${result.duplicated} duplicated, and ${result.phantom} refused but present`;
           return last === "" ? true : null;
         },
       );

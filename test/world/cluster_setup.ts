@@ -1,10 +1,10 @@
 import { join } from "node:path";
 import { parse } from "yaml";
 import { adoptShape } from "../../src/api/operation_schemas.js";
+import type { Writer } from "../../src/local_cluster/writer.js";
 import { clusterBinaries } from "../pg/cluster/binaries.js";
 import { quorate } from "../pg/cluster/command.js";
 import { waitForValue } from "../pg/cluster/waiting.js";
-import type { Writer } from "../../src/local_cluster/writer.js";
 import { SETTLE_TIMEOUT_MS, type WorldCluster } from "./cluster.js";
 import { setupStatements } from "./part.js";
 import { StandalonePostgres } from "./standalone.js";

@@ -1,9 +1,9 @@
 import { exec } from "node:child_process";
 import { promisify } from "node:util";
 import { leaveShape } from "../../src/api/operation_schemas.js";
+import type { Writer } from "../../src/local_cluster/writer.js";
 import { spawnIdentity } from "../../src/platform/os_user.js";
 import { testUser } from "../pg/harness/instance.js";
-import type { Writer } from "../../src/local_cluster/writer.js";
 import { SETTLE_TIMEOUT_MS, type WorldCluster } from "./cluster.js";
 import { verifyFeed } from "./feed.js";
 import type { Operation } from "./part.js";

@@ -1,9 +1,9 @@
+import { longestPause } from "../../bench/statistics.js";
 import type { ConnectTarget } from "../../src/local_cluster/client.js";
 import { HOST, type NodePlan } from "../../src/local_cluster/plan.js";
 import { readAllNodes, verifyRows } from "../../src/local_cluster/verify.js";
 import { wallMs } from "../../src/local_cluster/waiting.js";
 import { Writer } from "../../src/local_cluster/writer.js";
-import { longestPause } from "../../bench/statistics.js";
 import { ADMINISTRATOR, singleLine, type YearCluster } from "./cluster.js";
 
 const CLIENTS = 4;

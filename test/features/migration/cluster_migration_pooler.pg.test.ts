@@ -1,4 +1,3 @@
-import { PooledClients } from "../pooler/harness/pooled_clients.js";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { describe, expect, onTestFinished, test } from "vitest";
@@ -13,6 +12,7 @@ import { StandaloneServer } from "../../pg/cluster/standalone_server.js";
 import { waitFor } from "../../pg/cluster/waiting.js";
 import { firstSkip } from "../../setup/skip.js";
 import { Bouncer, NEEDS_PGBOUNCER } from "../pooler/harness/bouncer.js";
+import { PooledClients } from "../pooler/harness/pooled_clients.js";
 import { pauseCutoverAt } from "./harness/paused_cutover.js";
 import { NEEDS_DUMP, untilProblem } from "./harness/running_migration.js";
 

@@ -1,4 +1,3 @@
-import { PooledClients } from "./harness/pooled_clients.js";
 import type pg from "pg";
 import { describe, expect, test } from "vitest";
 import { STATUS_EXIT } from "../../../src/admin/errors.js";
@@ -7,6 +6,7 @@ import { quorate } from "../../pg/cluster/command.js";
 import { sharedCluster } from "../../pg/cluster/scenarios.js";
 import { waitFor } from "../../pg/cluster/waiting.js";
 import { Bouncer, KILLS_CLIENTS, NEEDS_PGBOUNCER } from "./harness/bouncer.js";
+import { PooledClients } from "./harness/pooled_clients.js";
 
 describe("clients of a PgBouncer managed by quorate pooler", NEEDS_PGBOUNCER, () => {
   const shared = sharedCluster();

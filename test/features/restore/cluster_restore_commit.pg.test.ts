@@ -1,6 +1,5 @@
 /** Point-in-time recovery of a running cluster with real pgBackRest: `quorate restore --commit` and `--undo`. */
 import { readdir } from "node:fs/promises";
-import { join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { statusShape } from "../../../src/api/schemas.js";
 import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../../../src/local_cluster/client.js";

@@ -1,4 +1,3 @@
-import { NEEDS_ROOT } from "../../setup/skip.js";
 import { execFileSync } from "node:child_process";
 import { once } from "node:events";
 import { chmod, lstat, mkdir, readlink, rm, stat, symlink } from "node:fs/promises";
@@ -15,6 +14,7 @@ import {
   socketDirFor,
   socketFile,
 } from "../../../src/postgres/session/socket_dir.js";
+import { NEEDS_ROOT } from "../../setup/skip.js";
 import { tempDir } from "../../temp_dir.js";
 
 const PORT = 5432;

@@ -18,7 +18,10 @@ export class PooledClients {
   private readonly loops: Promise<void>[];
 
   /** @param pauseMs the time between two transactions of a client. */
-  constructor(private readonly clients: readonly pg.Client[], private readonly pauseMs = 0) {
+  constructor(
+    private readonly clients: readonly pg.Client[],
+    private readonly pauseMs = 0,
+  ) {
     this.loops = clients.map((client) => this.write(client));
   }
 
