@@ -1,4 +1,4 @@
-import { describe, expect, test } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import type { Problem } from "../../../src/core/messages/postgres_facts.js";
 import { type Passwords, RoleManager } from "../../../src/postgres/roles/role_manager.js";
 import type { Instance } from "../../../src/postgres/server/instance.js";
@@ -63,6 +63,8 @@ function createManager(changed: Partial<Credentials>, outdated: readonly (keyof 
     withSession: async (use: (with_: typeof session) => Promise<unknown>) => use(session),
   };
   const shutdown = new AbortController();
+  // Only the test triggers checks.
+  vi.useFakeTimers({ toFake: ["setInterval", "clearInterval"] });
   const roles = new RoleManager({
     leading: () => (state.leads ? (instance as unknown as Instance) : null),
     established: () => state.established,
@@ -73,8 +75,10 @@ function createManager(changed: Partial<Credentials>, outdated: readonly (keyof 
     reportProblems: (_source, problems) => recorded.problems.push(problems),
     shutdownSignal: shutdown.signal,
   });
-  // Stop the background loop, so that only the test triggers checks.
-  shutdown.abort();
+  onTestFinished(() => {
+    shutdown.abort();
+    vi.useRealTimers();
+  });
   return { roles, recorded, state, passwords };
 }
 
