@@ -2,8 +2,8 @@
 
 import { errorMessage } from "../platform/errors.js";
 import type { OsUser } from "../platform/os_user.js";
+import { checkBackrest } from "./pgbackrest/cli.js";
 import { checkSetup } from "./pgbackrest/setup.js";
-import { checkBackrest } from "./pgbackrest/version.js";
 import { RepositoryError } from "./repository.js";
 import type { RepositoryConfig } from "./settings.js";
 import { readSecret } from "./tool_files.js";

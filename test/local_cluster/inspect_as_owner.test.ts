@@ -2,7 +2,7 @@ import { type ChildProcess, execFile, spawn } from "node:child_process";
 import { chmod, realpath } from "node:fs/promises";
 import { promisify } from "node:util";
 import { afterEach, describe, expect, it } from "vitest";
-import { inspectAsOwner } from "../../src/local_cluster/inspect_as_owner.js";
+import { inspectAsOwner } from "../../src/local_cluster/proc_files.js";
 import { NEEDS_ROOT } from "../setup/skip.js";
 import { tempDir } from "../temp_dir.js";
 

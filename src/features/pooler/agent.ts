@@ -16,15 +16,9 @@ import {
   type RouteClientOptions,
   type RouteUpdate,
 } from "../../transport/route_client.js";
-import { FollowerDrain } from "./service/follower_drain.js";
-import type { Targets } from "./service/hosts_file.js";
-import { reportedMembers, sidecarsOf } from "./service/members.js";
-import { Monitor, type MonitorOptions } from "./service/monitor.js";
-import { nodesOfClusters } from "./service/node_addresses.js";
-import type { HostPort } from "./service/node_view.js";
-import { PgBouncerController, type PgBouncerOptions, type PoolerLog } from "./service/pgbouncer_controller.js";
-import { needsPlaceholder, Placeholder, placeholderAddress } from "./service/placeholder.js";
-import { isReplaced } from "./service/replaced_side.js";
+import { reportedMembers, sidecarsOf } from "./decide/members.js";
+import type { HostPort } from "./decide/node_view.js";
+import { isReplaced } from "./decide/replaced_side.js";
 import {
   handleRoutingEvent,
   initialRoutingState,
@@ -35,9 +29,15 @@ import {
   replacedLeaders,
   routesToReplacedSide,
   withNodes,
-} from "./service/routing.js";
+} from "./decide.js";
+import { FollowerDrain } from "./service/follower_drain.js";
+import type { Targets } from "./service/hosts_file.js";
+import { loadStandaloneSource } from "./service/hosts_file.js";
+import { Monitor, type MonitorOptions } from "./service/monitor.js";
+import { nodesOfClusters } from "./service/node_addresses.js";
+import { PgBouncerController, type PgBouncerOptions, type PoolerLog } from "./service/pgbouncer_controller.js";
+import { needsPlaceholder, Placeholder, placeholderAddress } from "./service/placeholder.js";
 import { isPostgresReachable } from "./service/server_probe.js";
-import { loadStandaloneSource } from "./service/standalone_source.js";
 
 export interface ClusterConnection {
   readonly config: ClusterConfig;

@@ -11,14 +11,16 @@ import { delimiter, join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { initialCopyProgress } from "../../core/messages/postgres_facts.js";
 import type { NodeIdentity } from "../../core/ruleset/members.js";
+import { conflictingTimeline, type History } from "../../core/wal/history.js";
 import type { Term } from "../../core/wal/position.js";
 import { guardKeptWal } from "../../datadir/kept_data.js";
 import { childEnvironment } from "../../platform/child_environment.js";
-import { errorMessage } from "../../platform/errors.js";
+import { CodedError, errorMessage } from "../../platform/errors.js";
 import { runProgram } from "../../platform/run_program.js";
 import { isExecutable } from "../binaries/binaries.js";
 import { readControlData } from "../data_directory/control_data.js";
 import { clearRewindMarker, markRewindBegun } from "../data_directory/data_dir.js";
+import { readHistory } from "../data_directory/history_file.js";
 import { slotName } from "../replication/slots.js";
 import { localTransaction } from "../rulesets/ruleset_table.js";
 import { fence } from "../server/fence.js";
@@ -35,7 +37,6 @@ import { grantExecute } from "../sql/roles.js";
 import { inspectLeader } from "./leader_wal.js";
 import { keepingOwnLogs } from "./own_logs.js";
 import { ProgressTracker, type ProgressUpdate } from "./progress_tracker.js";
-import { checkRewindable } from "./rewind_check.js";
 
 export interface RewindOptions {
   readonly self: NodeIdentity;
@@ -278,4 +279,23 @@ function lowerPriority(pid: number | undefined, logLine: (line: string) => void)
   } catch (error) {
     logLine(`could not lower the priority of pg_rewind: ${errorMessage(error)}`);
   }
+}
+
+/**
+ * pg_rewind takes two timelines with one number and one branch point for the same, and keeps the rows of a fork.
+ * @throws if the history file of the stopped directory gives a timeline another origin than the source's history.
+ */
+export async function checkRewindable(dataDir: string, source: History): Promise<void> {
+  const { checkpointTimeline, minRecoveryTimeline } = await readControlData(dataDir);
+  const own = await readHistory(
+    dataDir,
+    minRecoveryTimeline > checkpointTimeline ? minRecoveryTimeline : checkpointTimeline,
+  );
+  // pg_rewind itself fails without a valid file.
+  const timeline = own.kind === "history" ? conflictingTimeline(own.history, source) : null;
+  if (timeline !== null)
+    throw new CodedError(
+      "history_forked",
+      `could not rewind: timeline ${timeline} of ${dataDir} is not the source's timeline ${timeline}`,
+    );
 }

@@ -2,6 +2,8 @@
 
 import { join } from "node:path";
 import { errorMessage } from "../../platform/errors.js";
+import type { OsUser } from "../../platform/os_user.js";
+import { traitsOf } from "../../postgres/versions.js";
 import { RepositoryError, type RepositoryErrorCode, type ToolHost, type Transfer } from "../repository.js";
 import { describeRepository, type RepositoryConfig } from "../settings.js";
 import { makePrivateDirectory, writeIfChanged } from "../tool_files.js";
@@ -104,4 +106,22 @@ export class BackrestCli {
       detail.replace(/\s+/g, " ").slice(0, DETAIL_CHARS_MAX) + (hint === undefined ? "" : `. Hint: ${hint}.`);
     return new RepositoryError(code, `pgbackrest ${command} failed for ${describeRepository(this.config)}: ${text}`);
   }
+}
+
+/** Returns N for release 2.N. @throws RepositoryError if pgBackRest is missing, or too old for this major version of PostgreSQL. */
+export async function checkBackrest(major: number, user: OsUser, signal: AbortSignal): Promise<number> {
+  const { status, stdout, stderr } = await runTool({ program: PROGRAM, args: ["version"], user, signal });
+  const [version, first, second] = /(\d+)\.(\d+)\S*/.exec(stdout.toString()) ?? [];
+  if (status !== 0 || version === undefined)
+    throw new RepositoryError(
+      "backup_tool_failed",
+      `pgbackrest version failed with status ${status}: ${stderr.trim()}`,
+    );
+  const needed = traitsOf(major).backrestRelease;
+  if (Number(first) > 2) return Number.POSITIVE_INFINITY;
+  if (Number(first) === 2 && Number(second) >= needed) return Number(second);
+  throw new RepositoryError(
+    "backup_tool_too_old",
+    `pgBackRest ${version} does not support PostgreSQL ${major}. Hint: install pgBackRest 2.${needed} or later.`,
+  );
 }

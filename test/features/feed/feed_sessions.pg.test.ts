@@ -1,9 +1,9 @@
 /** @module-tag gate */
 import pg from "pg";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { ADOPTION_FACTS, type AdoptionFactsRow } from "../../../src/features/adoption/service/sql.js";
 import { addressesOf, destroyClient, openSession } from "../../../src/features/feed/sessions.js";
 import { LeaderSession } from "../../../src/postgres/session/leader_session.js";
-import { ADOPTION_FACTS, type AdoptionFactsRow } from "../../../src/postgres/sql/adoption.js";
 import { binaries, Instance, SUPERUSER } from "../../pg/harness/instance.js";
 
 const TIMEOUTS = ["statement_timeout", "lock_timeout", "idle_session_timeout"];

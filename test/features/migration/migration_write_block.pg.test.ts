@@ -3,14 +3,9 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { promisify } from "node:util";
 import { describe, expect, onTestFinished, test } from "vitest";
+import { type Access, applyStep, STEPS, type StepName } from "../../../src/features/migration/decide.js";
 import type { Endpoint } from "../../../src/features/migration/schema.js";
 import { runStep } from "../../../src/features/migration/service/cutover/write_block.js";
-import {
-  type Access,
-  applyStep,
-  STEPS,
-  type StepName,
-} from "../../../src/features/migration/service/cutover/write_block_rules.js";
 import { STATE_DATABASE, withSession } from "../../../src/features/migration/service/session.js";
 import { createState, stateIn } from "../../../src/features/migration/service/state.js";
 import { migration } from "../../../src/features/migration/service.js";

@@ -2,7 +2,7 @@ import { chmod, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { probeServer } from "../../../src/features/pooler/service/server_probe.js";
-import { readServerTls } from "../../../src/features/pooler/service/server_tls.js";
+import { readServerTls } from "../../../src/features/pooler/service/tls_files.js";
 import { freePorts } from "../../../src/local_cluster/free_ports.js";
 import { HOST } from "../../../src/local_cluster/plan.js";
 import { HEAL_MS } from "../../pg/cluster/cluster.js";

@@ -3,7 +3,7 @@ import type { ReloadAllJson } from "../../../src/api/operation_schemas.js";
 import { statusShape } from "../../../src/api/schemas.js";
 import { clusterState } from "../../../src/core/status/cluster_state.js";
 import type { LocalStatus } from "../../../src/local_cluster/cluster_status.js";
-import { checkRewindable } from "../../../src/postgres/clone/rewind_check.js";
+import { checkRewindable } from "../../../src/postgres/clone/rewind_job.js";
 import { readHistory } from "../../../src/postgres/data_directory/history_file.js";
 import { isRemovedInRepository } from "../../../src/repository/forks.js";
 import { HEAL_MS, type TestCluster } from "../../pg/cluster/cluster.js";

@@ -17,12 +17,12 @@ import { endOfRecordAt } from "../../../postgres/data_directory/wal_records.js";
 import { DATABASE_REFUSED, MAIN_DATABASE } from "../../../postgres/session/local_connector.js";
 import { oneRow } from "../../../postgres/session/runner.js";
 import type { Session } from "../../../postgres/session/session.js";
-import { ADOPTION_FACTS, type AdoptionFactsRow } from "../../../postgres/sql/adoption.js";
 import { findFileBlockers, highestTimeline } from "./file_blockers.js";
 import { validateFirstRecord } from "./first_record_validation.js";
 import { findServerBlockers } from "./server_blockers.js";
 import type { AdoptionOptions } from "./session.js";
 import { openUnmanagedSession } from "./session.js";
+import { ADOPTION_FACTS, type AdoptionFactsRow } from "./sql.js";
 import { hasQuorateSchema } from "./stopped_schema.js";
 import { compareWalSample, takeWalSample } from "./wal_sample.js";
 

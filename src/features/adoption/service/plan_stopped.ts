@@ -4,15 +4,15 @@ import { readFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { hasCode } from "../../../platform/errors.js";
 import { chooseOsUser } from "../../../platform/os_user.js";
-import { type ConfigSource, readSetting } from "../../../postgres/binaries/read_setting.js";
 import { readDataMajorVersion, selectBinariesFor } from "../../../postgres/binaries/selection.js";
 import { readAutoConf } from "../../../postgres/data_directory/auto_conf.js";
 import { hasData } from "../../../postgres/data_directory/data_dir.js";
-import type { PlanFactsRow, PlanSettingRow } from "../../../postgres/sql/adoption.js";
 import { readConfigParts, settingValue } from "../../../postgres/validation/parts.js";
 import { configLocationOf, findConfigLocation } from "../config_location.js";
 import { hasLogicalSlot } from "./file_blockers.js";
 import { readLastCommandLine } from "./last_command_line.js";
+import { type ConfigSource, readSetting } from "./read_setting.js";
+import type { PlanFactsRow, PlanSettingRow } from "./sql.js";
 
 export interface StoppedServerConfig {
   readonly facts: PlanFactsRow;

@@ -9,8 +9,6 @@ import { loginPaths, usesPassword } from "../../../postgres/roles/login_check.js
 import { archiveCommandOf } from "../../../postgres/server/archiving.js";
 import { oneRow } from "../../../postgres/session/runner.js";
 import type { Session } from "../../../postgres/session/session.js";
-import type { AdoptionFactsRow } from "../../../postgres/sql/adoption.js";
-import { FILE_SETTINGS_CTE, SESSION_SOURCES } from "../../../postgres/sql/adoption.js";
 import { DEFAULT_RULES, type QueryValue, readLogins } from "../../../postgres/sql/authentication.js";
 import {
   DATABASES,
@@ -21,6 +19,8 @@ import {
 import { findPreviousManager } from "./previous_manager.js";
 import type { AdoptionOptions } from "./session.js";
 import { openUnmanagedSession } from "./session.js";
+import type { AdoptionFactsRow } from "./sql.js";
+import { FILE_SETTINGS_CTE, SESSION_SOURCES } from "./sql.js";
 import { findSupervisor } from "./supervisor.js";
 
 const DEFAULT_REPLICATION_ROLE = "quorate_replication";

@@ -7,7 +7,7 @@
 import type { Client, Connection, Submittable } from "pg";
 import type { Lsn } from "../../../core/wal/lsn.js";
 import { Periodic } from "../../../platform/periodic.js";
-import { missingChangesError } from "./failure.js";
+import { missingChangesError } from "../decide/failure.js";
 import { Decoder, type Message } from "./pgoutput.js";
 
 /** The buffer limit. It can be exceeded by one socket read. */

@@ -7,8 +7,8 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type { Client } from "pg";
 import { type Lsn, parseLsn } from "../../../core/wal/lsn.js";
+import { FeedError } from "../decide/feed_error.js";
 import { firstRow } from "../sessions.js";
-import { FeedError } from "./feed_error.js";
 
 /** The probe modifies no table. Subscribers see it only if they request logical decoding messages. */
 const PROBE_SQL = `

@@ -2,9 +2,9 @@
 
 import type { Client } from "pg";
 import { connectionErrorMessage } from "../../../platform/errors.js";
+import { FeedError } from "../decide/feed_error.js";
 import type { Address } from "../login.js";
 import { destroyClient, firstRow, hostPortOf, openSession, WRONG_PASSWORD } from "../sessions.js";
-import { FeedError } from "./feed_error.js";
 
 export interface Leader {
   /** Host and port. */

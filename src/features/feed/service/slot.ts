@@ -2,9 +2,9 @@
 import { type Client, escapeIdentifier, escapeLiteral } from "pg";
 import { type Lsn, parseLsn } from "../../../core/wal/lsn.js";
 import { traitsOf } from "../../../postgres/versions.js";
+import { RESTART_HINT } from "../decide/failure.js";
+import { FeedError } from "../decide/feed_error.js";
 import { firstRow } from "../sessions.js";
-import { RESTART_HINT } from "./failure.js";
-import { FeedError } from "./feed_error.js";
 import type { Leader } from "./leader.js";
 
 /** PostgreSQL 15 has neither `failover` nor `invalidation_reason`, so these columns are read through JSON. */

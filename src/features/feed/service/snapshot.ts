@@ -7,8 +7,8 @@
  */
 import { type Client, escapeIdentifier, escapeLiteral } from "pg";
 import type { Insert } from "../api.js";
-import { SNAPSHOT_FAILED, startupError } from "./failure.js";
-import { FeedError } from "./feed_error.js";
+import { SNAPSHOT_FAILED, startupError } from "../decide/failure.js";
+import { FeedError } from "../decide/feed_error.js";
 import type { Leader } from "./leader.js";
 import { type Part, type PublishedTable, publishedTables, type RowFilter } from "./published_tables.js";
 import { TableCopy, type Values } from "./table_copy.js";

@@ -4,8 +4,8 @@
  */
 
 import { type Client, escapeIdentifier, escapeLiteral } from "pg";
+import type { Access, AccessState } from "../decide.js";
 import type { Endpoint } from "../schema.js";
-import type { Access, AccessState } from "./cutover/write_block_rules.js";
 import { MigrationRefused } from "./error.js";
 import { firstValue, hasStateDatabase, inStateDatabase, rowsOf, STATE_DATABASE, withSession } from "./session.js";
 import { closeIdleSessions } from "./session_reuse.js";

@@ -2,9 +2,9 @@
 
 import type { Client } from "pg";
 import { connectionErrorMessage } from "../../../platform/errors.js";
+import type { AccessState } from "../decide.js";
 import type { DatabaseProgress, Endpoint, Progress } from "../schema.js";
 import { schemaDifferences } from "./cutover/completeness.js";
-import type { AccessState } from "./cutover/write_block_rules.js";
 import { MigrationRefused } from "./error.js";
 import { isStartRunning } from "./lock.js";
 import { howToFinish, leaderChangeSince, NO_LEADER } from "./replication/leader_tracking.js";

@@ -5,13 +5,13 @@ import { userInfo } from "node:os";
 import type { ClusterConfig } from "../../../config/cluster_config.js";
 import { inKubernetes } from "../../../platform/deployment.js";
 import { shellQuote } from "../../../platform/shell_quote.js";
+import type { HostPort } from "../decide/node_view.js";
 import { Console, type ConsoleAddress, socketOf } from "./console.js";
 import { DatabasesFile } from "./databases_file.js";
 import { errorFinding, type Finding } from "./finding.js";
 import { type Inspection, inspect } from "./inspect.js";
 import { listenerOn } from "./listener.js";
 import { NodeAddresses, nodesOfClusters } from "./node_addresses.js";
-import type { HostPort } from "./node_view.js";
 
 export interface CheckOptions {
   readonly console: ConsoleAddress;

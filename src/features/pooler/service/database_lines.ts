@@ -1,7 +1,7 @@
 /** Lines of PgBouncer's `[databases]` section. They may contain passwords, so no message quotes one. */
 import { readFile, realpath } from "node:fs/promises";
 import { isAbsolute } from "node:path";
-import type { HostPort } from "./node_view.js";
+import type { HostPort } from "../decide/node_view.js";
 
 export interface DatabaseLine {
   /** `*` is the fallback for names without a line. */

@@ -7,8 +7,8 @@ import { BlockList, isIP } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { PoolerResponse } from "../../../core/messages/poolers.js";
 import { isFollowerLeaving } from "../../../core/view/route.js";
+import type { HostPort, NodeView } from "../decide/node_view.js";
 import { type Console, formatClients, type Row } from "./console.js";
-import type { HostPort, NodeView } from "./node_view.js";
 
 export interface FollowerDrainOptions {
   /** Whether PgBouncer routes any clients to followers. */

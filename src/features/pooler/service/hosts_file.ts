@@ -3,8 +3,9 @@
 import { readFileSync } from "node:fs";
 import { chmod, open, rename, stat, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
+import type { HostPort } from "../decide/node_view.js";
+import type { StandaloneSource } from "../decide/standalone_source.js";
 import { type DatabaseLine, FALLBACK, formatLine, parseLines, quoteValue } from "./database_lines.js";
-import type { HostPort } from "./node_view.js";
 
 export interface Targets {
   readonly leader: HostPort;
@@ -115,4 +116,9 @@ export async function writeHosts(path: string, text: string): Promise<void> {
     if (mode !== before) await chmod(path, mode);
     await writeFile(path, text, { flush: true });
   }
+}
+
+/** @param file the include file, as an earlier agent wrote it. */
+export function loadStandaloneSource(address: HostPort, file: string): StandaloneSource {
+  return { ...address, isCutOver: hostsFileText(file).split("\n").includes(migratedLine(address)) };
 }

@@ -2,6 +2,7 @@
 
 import { realpath } from "node:fs/promises";
 import { errorMessage } from "../../../platform/errors.js";
+import type { HostPort } from "../decide/node_view.js";
 import type { Console, Row } from "./console.js";
 import {
   addressOf,
@@ -15,7 +16,6 @@ import {
 import { errorFinding, type Finding, warningFinding } from "./finding.js";
 import { hostsFileText, MARKER } from "./hosts_file.js";
 import type { NodeAddress, NodeAddresses } from "./node_addresses.js";
-import type { HostPort } from "./node_view.js";
 import { notLoaded } from "./route_loader.js";
 import { checkSettings, checkVersion } from "./settings.js";
 

@@ -3,15 +3,15 @@
 import { PGBOUNCER_SETTINGS } from "../../../config/pgbouncer_settings.js";
 import { errorMessage } from "../../../platform/errors.js";
 import { Periodic } from "../../../platform/periodic.js";
+import type { HostPort } from "../decide/node_view.js";
 import { DatabasesFile } from "./databases_file.js";
 import { errorFinding, type Finding } from "./finding.js";
 import { type Inspection, inspect } from "./inspect.js";
 import { type NodeAddress, NodeAddresses } from "./node_addresses.js";
-import type { HostPort } from "./node_view.js";
 import type { PgBouncerController, PoolerLog } from "./pgbouncer_controller.js";
 import { PrimaryCheck } from "./primary_check.js";
 import { probeServer } from "./server_probe.js";
-import { readServerTls } from "./server_tls.js";
+import { readServerTls } from "./tls_files.js";
 
 export interface MonitorOptions {
   readonly file: string;

@@ -2,7 +2,7 @@
 import { lookup } from "node:dns/promises";
 import { networkInterfaces } from "node:os";
 import type { ClusterConfig } from "../../../config/cluster_config.js";
-import type { HostPort } from "./node_view.js";
+import type { HostPort } from "../decide/node_view.js";
 
 export interface NodeAddress extends HostPort {
   readonly node: string;

@@ -10,10 +10,10 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { errorMessage } from "../../../platform/errors.js";
 import { deadlineAfter } from "../../../platform/polling.js";
+import type { HostPort } from "../decide/node_view.js";
 import { type Console, formatClients, type Row, type SpareConsole, tryCommand } from "./console.js";
 import type { Guard } from "./guard.js";
 import { MARKER } from "./hosts_file.js";
-import type { HostPort } from "./node_view.js";
 
 /** What distinguishes the cluster's databases from those on other servers. */
 export interface Scope {

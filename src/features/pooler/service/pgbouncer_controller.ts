@@ -4,6 +4,7 @@
  */
 
 import { errorMessage } from "../../../platform/errors.js";
+import type { HostPort } from "../decide/node_view.js";
 import { Console, type ConsoleAddress, formatClients, SpareConsole, socketOf } from "./console.js";
 import type { DatabaseLine } from "./database_lines.js";
 import { errorFinding, type Finding } from "./finding.js";
@@ -12,7 +13,6 @@ import type { ReadName, Targets } from "./hosts_file.js";
 import type { Inspection } from "./inspect.js";
 import { killAfterLogins } from "./kill_database.js";
 import { listenerOn } from "./listener.js";
-import type { HostPort } from "./node_view.js";
 import { argumentOf, FIRST_LOGINS_MS, Pause, resumeDatabases, resumeLeftovers, type Scope } from "./pause.js";
 import type { Placeholder } from "./placeholder.js";
 import { RouteLoader } from "./route_loader.js";

@@ -5,10 +5,10 @@
 import { existsSync, rmSync } from "node:fs";
 import { createServer, type Socket } from "node:net";
 import { errorMessage } from "../../../platform/errors.js";
+import type { HostPort } from "../decide/node_view.js";
 import { type ConsoleAddress, socketOf } from "./console.js";
 import { type DatabaseLine, quoteValue } from "./database_lines.js";
 import { hostsFileText, hostsText, markerLine, NO_LEADER_LINE, type ReadName, writeHosts } from "./hosts_file.js";
-import type { HostPort } from "./node_view.js";
 
 export interface PlaceholderOptions {
   readonly console: ConsoleAddress;

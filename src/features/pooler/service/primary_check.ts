@@ -1,6 +1,7 @@
 /** Checks that PgBouncer could open a new connection to the primary. Pooled connections can hide a failure for hours. */
+
+import type { Leader } from "../decide.js";
 import { errorFinding, type Finding } from "./finding.js";
-import type { Leader } from "./routing.js";
 
 /** With `log_connections`, each check adds a line to the server log. */
 const CHECK_EVERY_MS = 10_000;

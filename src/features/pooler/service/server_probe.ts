@@ -4,7 +4,7 @@ import { createConnection, isIP, type Socket } from "node:net";
 import { checkServerIdentity, connect, type SecureContext } from "node:tls";
 import { errorMessage } from "../../../platform/errors.js";
 import { withTimeout } from "../../../platform/polling.js";
-import type { HostPort } from "./node_view.js";
+import type { HostPort } from "../decide/node_view.js";
 
 export interface ServerTls {
   /** PgBouncer's `server_tls_sslmode`. */

@@ -1,9 +1,14 @@
-/** Detects changes of PgBouncer's certificate files and auth_file, which it reads again only at a RELOAD. */
-import { stat } from "node:fs/promises";
+/** Loads PgBouncer's certificate files, and detects changes of them and of auth_file, which require a RELOAD. */
+
+import { existsSync } from "node:fs";
+import { readFile, stat } from "node:fs/promises";
 import { isAbsolute } from "node:path";
+import { createSecureContext } from "node:tls";
+import { errorMessage } from "../../../platform/errors.js";
 import { deadlineAfter, pollUntil } from "../../../platform/polling.js";
 import { type Console, tryCommand } from "./console.js";
 import { type Finding, warningFinding } from "./finding.js";
+import type { ServerTls } from "./server_probe.js";
 
 const FILE_SETTING = /^((client|server)_tls_(ca|cert|key)|auth)_file$/;
 const LOGIN_POLL_MS = 10;
@@ -60,4 +65,33 @@ async function versionOf(path: string, pid: number | null): Promise<string> {
     if (file !== null) return `${file.ino} ${file.size} ${file.ctimeMs}`;
   }
   return "missing";
+}
+
+/**
+ * Reads the TLS settings with which PgBouncer connects to PostgreSQL.
+ * @param config from SHOW CONFIG. @returns `tls: null` if PgBouncer uses no TLS.
+ */
+export async function readServerTls(
+  config: ReadonlyMap<string, unknown>,
+  pid: number | null,
+): Promise<{ readonly tls: ServerTls | null; readonly findings: readonly Finding[] }> {
+  const mode = String(config.get("server_tls_sslmode") ?? "disable");
+  if (mode === "disable" || mode === "allow") return { tls: null, findings: [] };
+  const unverified = mode === "prefer" ? mode : "require";
+  const read = (kind: string) => {
+    const path = String(config.get(`server_tls_${kind}_file`) ?? "");
+    return path === "" ? undefined : readFile(pathsSeenBy(pid, path).find(existsSync) ?? path);
+  };
+  try {
+    const [ca, cert, key] = await Promise.all(["ca", "cert", "key"].map(read));
+    // PgBouncer's default CAs depend on its build, and differ from those of Node.js.
+    return {
+      tls: { mode: ca === undefined ? unverified : mode, context: createSecureContext({ ca, cert, key }) },
+      findings: [],
+    };
+  } catch (error) {
+    const what = `could not load PgBouncer's server_tls files, so the agent does not check the primary's certificate: ${errorMessage(error)}`;
+    const next = "check that the files are valid, and readable by the agent";
+    return { tls: { mode: unverified }, findings: [warningFinding("tls_files_unreadable", what, next)] };
+  }
 }

@@ -7,7 +7,7 @@ import { parseDocument } from "yaml";
 import { loadConfig } from "../../../../src/config/load.js";
 import { repositoriesOf } from "../../../../src/node/repositories.js";
 import { chooseOsUser, chownToUser } from "../../../../src/platform/os_user.js";
-import { checkBackrest } from "../../../../src/repository/pgbackrest/version.js";
+import { checkBackrest } from "../../../../src/repository/pgbackrest/cli.js";
 import { type Repository, RepositoryError } from "../../../../src/repository/repository.js";
 import { makePrivateDirectory } from "../../../../src/repository/tool_files.js";
 import { clusterBinaries } from "../../../pg/cluster/binaries.js";

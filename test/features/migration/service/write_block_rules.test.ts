@@ -6,7 +6,7 @@ import {
   STEPS,
   type StepName,
   turnToEnter,
-} from "../../../../src/features/migration/service/cutover/write_block_rules.js";
+} from "../../../../src/features/migration/decide.js";
 
 /**
  * Model checks the write block: explores every interleaving of cutover commands, the guard in PostgreSQL and an

@@ -4,20 +4,16 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import type { MigrationStatus } from "../../../../src/core/messages/postgres_facts.js";
 import { type Route, routeDuringMigration } from "../../../../src/core/view/route.js";
-import {
-  type Access,
-  applyStep,
-  type StepName,
-} from "../../../../src/features/migration/service/cutover/write_block_rules.js";
-import { hostsText } from "../../../../src/features/pooler/service/hosts_file.js";
+import { type Access, applyStep, type StepName } from "../../../../src/features/migration/decide.js";
+import { STANDALONE_NODE } from "../../../../src/features/pooler/decide/standalone_source.js";
 import {
   handleRoutingEvent,
   initialRoutingState,
   pendingPauseRequest,
   type RoutingEvent,
   type RoutingState,
-} from "../../../../src/features/pooler/service/routing.js";
-import { loadStandaloneSource, STANDALONE_NODE } from "../../../../src/features/pooler/service/standalone_source.js";
+} from "../../../../src/features/pooler/decide.js";
+import { hostsText, loadStandaloneSource } from "../../../../src/features/pooler/service/hosts_file.js";
 import { tempDir } from "../../../temp_dir.js";
 
 /** The source and target clusters of a migration. The source has the higher term, which must not affect routing. */

@@ -21,7 +21,6 @@ import { syncDirectory, syncFile } from "../../../../platform/durable_files.js";
 import { errorMessage, hasCode } from "../../../../platform/errors.js";
 import type { OsUser } from "../../../../platform/os_user.js";
 import type { Binaries } from "../../../../postgres/binaries/binaries.js";
-import { readSetting } from "../../../../postgres/binaries/read_setting.js";
 import {
   MANAGED_AUTO_CONF_PARAMETERS,
   readAutoConf,
@@ -29,6 +28,7 @@ import {
 } from "../../../../postgres/data_directory/auto_conf.js";
 import { readConfigParts } from "../../../../postgres/validation/parts.js";
 import { type ConfigLocation, findConfigLocation } from "../../config_location.js";
+import { readSetting } from "../../service/read_setting.js";
 import type { StandaloneLocalAccess } from "./local_access.js";
 import { hbaText, linesInEffect, neutralizeStaleSettings, withSettings } from "./standalone_config.js";
 

@@ -8,6 +8,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { connectionErrorMessage } from "../../../../platform/errors.js";
 import { deadlineAfter } from "../../../../platform/polling.js";
 import { destroyClient } from "../../../feed/sessions.js";
+import { turnToEnter } from "../../decide.js";
 import type { CutoverRequest, CutoverResult, Endpoint } from "../../schema.js";
 import { MigrationRefused } from "../error.js";
 import { howToFinish } from "../replication/leader_tracking.js";
@@ -41,7 +42,6 @@ import { terminateSessions } from "./terminate_sessions.js";
 import { OPEN_LIMIT_MS, tryCleanup, withTimeLimit } from "./time_limit.js";
 import { copySequences } from "./unreplicated.js";
 import { blockWritesFor, runStep } from "./write_block.js";
-import { turnToEnter } from "./write_block_rules.js";
 import { createWriteTriggers, dropWriteTriggersAfterCutover } from "./write_triggers.js";
 
 const RECONNECT_LIMIT_MS = 60_000;

@@ -6,6 +6,7 @@
 import { randomUUID } from "node:crypto";
 import type { Client } from "pg";
 import { destroyClient } from "../../../feed/sessions.js";
+import type { Attempt } from "../../decide.js";
 import type { CutoverRequest, Endpoint } from "../../schema.js";
 import { MigrationRefused } from "../error.js";
 import { dropUnusedSlots, takeMigrationLock } from "../lock.js";
@@ -39,7 +40,6 @@ import {
   materializedViews,
   refreshMaterializedView,
 } from "./unreplicated.js";
-import type { Attempt } from "./write_block_rules.js";
 import { createWriteTriggers, dropWriteTriggers } from "./write_triggers.js";
 
 const TRIGGER_RETRY_MS = 1_000;

@@ -6,9 +6,9 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Client, escapeLiteral } from "pg";
 import { hasCode } from "../../../../platform/errors.js";
+import { type Attempt, type StepName, stepSql } from "../../decide.js";
 import { firstValue } from "../session.js";
 import { commitDurably, existingDatabasesSql } from "../state.js";
-import { type Attempt, type StepName, stepSql } from "./write_block_rules.js";
 import { SET_READ_ONLY } from "./write_triggers.js";
 
 const STATE_CHANGED = "QM001";

@@ -3,8 +3,9 @@
  * rows are missing for good, without any error. The subscribing cluster must therefore keep one leader. For the
  * publishing cluster, see publisher_failover.ts.
  */
+
+import type { Access } from "../../decide.js";
 import type { Endpoint } from "../../schema.js";
-import type { Access } from "../cutover/write_block_rules.js";
 import { firstValue, rowsOf, STATE_DATABASE, withSession } from "../session.js";
 import { readState } from "../state.js";
 import { type Leadership, leadershipOf, promotedByQuorate, termsSince, timelineOf } from "./leadership.js";

@@ -1,8 +1,8 @@
 import { join } from "node:path";
-import { childEnvironment } from "../../platform/child_environment.js";
-import type { OsUser } from "../../platform/os_user.js";
-import { runProgram } from "../../platform/run_program.js";
-import type { Binaries } from "./binaries.js";
+import { childEnvironment } from "../../../platform/child_environment.js";
+import type { OsUser } from "../../../platform/os_user.js";
+import { runProgram } from "../../../platform/run_program.js";
+import type { Binaries } from "../../../postgres/binaries/binaries.js";
 
 const TIMEOUT_MS = 10_000;
 

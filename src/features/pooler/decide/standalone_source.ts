@@ -3,7 +3,6 @@
  * whether clients still belong on it and when to pause them.
  */
 import type { Route } from "../../../core/view/route.js";
-import { hostsFileText, migratedLine } from "./hosts_file.js";
 import { type HostPort, leaderRoute, type NodeView } from "./node_view.js";
 
 export interface StandaloneSource extends HostPort {
@@ -44,9 +43,4 @@ export function standalonePauseRequest(nodes: Nodes): { readonly node: string; r
     if (node !== STANDALONE_NODE && connected && route?.state === "closed" && route.askedMs !== null)
       return { node, askedMs: route.askedMs };
   return null;
-}
-
-/** @param file the include file, as an earlier agent wrote it. */
-export function loadStandaloneSource(address: HostPort, file: string): StandaloneSource {
-  return { ...address, isCutOver: hostsFileText(file).split("\n").includes(migratedLine(address)) };
 }

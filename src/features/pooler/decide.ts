@@ -5,9 +5,9 @@
  * Clients are paused from the moment their leader is about to step down, or has failed, until a leader with a higher
  * term accepts clients. No pause is longer than `holdMs`.
  */
-import { lookUp } from "../../../core/lookup.js";
-import type { MigrationRouting, Route } from "../../../core/view/route.js";
-import { type HostPort, migrationRoleOf, type NodeView } from "./node_view.js";
+import { lookUp } from "../../core/lookup.js";
+import type { MigrationRouting, Route } from "../../core/view/route.js";
+import { type HostPort, migrationRoleOf, type NodeView } from "./decide/node_view.js";
 import {
   isOfAnotherHistory,
   isReplaced,
@@ -15,13 +15,13 @@ import {
   succeeds,
   termReportOf,
   withTermReport,
-} from "./replaced_side.js";
+} from "./decide/replaced_side.js";
 import {
   STANDALONE_NODE,
   type StandaloneSource,
   standalonePauseRequest,
   withStandaloneNode,
-} from "./standalone_source.js";
+} from "./decide/standalone_source.js";
 
 export interface Leader extends HostPort {
   readonly node: string;

@@ -2,10 +2,10 @@
  * Tracks what a feed has delivered, to drop duplicates: after a reconnect, PostgreSQL resends everything that was not
  * confirmed.
  */
-import { type Lsn, minLsn } from "../../../core/wal/lsn.js";
-import { RESTART_HINT } from "./failure.js";
-import { FeedError } from "./feed_error.js";
-import type { Message } from "./pgoutput.js";
+import { type Lsn, minLsn } from "../../core/wal/lsn.js";
+import { RESTART_HINT } from "./decide/failure.js";
+import { FeedError } from "./decide/feed_error.js";
+import type { Message } from "./service/pgoutput.js";
 
 export class DeliveryTracker {
   /** The last transaction that was delivered completely. */

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { DeliveryTracker } from "../../../../src/features/feed/service/delivery_tracker.js";
-import type { Message } from "../../../../src/features/feed/service/pgoutput.js";
+import { DeliveryTracker } from "../../../src/features/feed/decide.js";
+import type { Message } from "../../../src/features/feed/service/pgoutput.js";
 
 const begin = (lsn: bigint): Message => ({ kind: "begin", lsn, committedAt: new Date(Number(lsn)) });
 const table = { schema: "public", name: "t", columns: [] };

@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { lookUp } from "../../../../src/core/lookup.js";
-import type { Route } from "../../../../src/core/view/route.js";
+import { lookUp } from "../../../src/core/lookup.js";
+import type { Route } from "../../../src/core/view/route.js";
 import {
   handleRoutingEvent,
   initialRoutingState,
@@ -12,7 +12,7 @@ import {
   replacedLeaders,
   routesToReplacedSide,
   withNodes,
-} from "../../../../src/features/pooler/service/routing.js";
+} from "../../../src/features/pooler/decide.js";
 
 const HOLD_MS = 60_000;
 const NODES = { n1: { host: "10.0.0.1" }, n2: { host: "10.0.0.2" } };
