@@ -20,7 +20,12 @@ export function requireDeletable(deletion: Deletion): void {
   if (refusal !== null) throw new CodedError(refusal.code, `${refusal.reason}. Hint: ${refusal.nextStep}.`);
 }
 
-/** The directory is renamed first, so that a partly deleted one is never taken for a complete copy. */
+/**
+ * The directory is renamed first, so that a partly deleted one is never taken for a complete copy.
+ *
+ * Example: power fails when half of `pgdata.previous.7` is deleted. Under that name, `quorate restore --undo` could use
+ * it.
+ */
 export async function deleteDirectory(dir: string, deletion: Deletion): Promise<void> {
   requireDeletable(deletion);
   if (dir.endsWith(REMOVING)) return finishDeletion(dir);

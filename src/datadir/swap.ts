@@ -126,7 +126,12 @@ function oldDirExistsError({ dataDir, oldDir }: Pick<SwapPaths, "dataDir" | "old
   );
 }
 
-/** Completes a swap that was interrupted by a crash. Must be called before anything else accesses `dataDir`. */
+/**
+ * Completes a swap that was interrupted by a crash. Must be called before anything else accesses `dataDir`.
+ *
+ * Example: power fails after `pgdata` was renamed to `pgdata.old`, but before the clone took its place. Without the
+ * marker, the node would appear to have no data. With it, the next start performs the second rename.
+ */
 export async function finishSwap(dataDir: string, user: OsUser): Promise<"nothing_to_do" | "finished"> {
   const data = resolve(dataDir);
   const intent = await readSwapMarker(data);

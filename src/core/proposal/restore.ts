@@ -73,7 +73,12 @@ function decideReplacement(all: readonly RestoreReply[], { self }: RestoreFacts)
   return { ok: true, records: effectiveRecordsOf(records), replaced: { position, holders } };
 }
 
-/** Like any bootstrap, it needs all configured nodes, all empty (docs/development/protocol.md#h9). */
+/**
+ * Like any bootstrap, it needs all configured nodes, all empty (docs/development/protocol.md#h9).
+ *
+ * Example: n1 and n2 have new disks, and n3 is unreachable. n3 may have commits that the archive lacks, so the two must
+ * not start a cluster from the backup, although they are a majority.
+ */
 function decideBootstrap(replies: readonly RestoreReply[], { self, term, initial }: RestoreFacts): RestoreDecision {
   const holders = idsOf(replies.filter((reply) => !isEmptyPosition(reply.position)));
   if (holders.length > 0)
@@ -106,7 +111,12 @@ function hasOtherConfiguration({ initial: text }: NodeReply, initial: InitialRul
   return text !== BOOTSTRAP_DISABLED && withoutBootstrapHold(text) !== initialRulesetText(initial);
 }
 
-/** A sufficient recruitment is not enough: every member must record that its data is to be kept. */
+/**
+ * A sufficient recruitment is not enough: every member must record that its data is to be kept.
+ *
+ * Example: n1 and n2 restore a backup while n3, which has the newest WAL, is down. On its return, n3 would treat that
+ * WAL as an ordinary divergence and discard it, although an undo needs it.
+ */
 function checkMembers(ruleset: Ruleset, replies: readonly RestoreReply[], self: NodeId): Refused | null {
   const members = replies.filter(({ id, incarnation }) => memberOf(ruleset, id)?.incarnation === incarnation);
   const missing = idsOf(ruleset.cohort).filter((id) => !idsOf(members).includes(id));

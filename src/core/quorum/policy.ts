@@ -19,7 +19,12 @@ export function satisfied(ruleset: Ruleset, leader: NodeId, holders: ReadonlySet
   return ruleset.cohort.some((m) => m.eligible && others.has(m.id) && hasQuorum(ruleset, m, others));
 }
 
-/** Whether the set is a joint quorum, that is, satisfies every ruleset. */
+/**
+ * Whether the set is a joint quorum, that is, satisfies every ruleset.
+ *
+ * Example: under `majority`, leader n1 changes {n1, n2, n3} to {n1, n4, n5}. {n1, n2, n4} is a joint quorum. {n1, n4}
+ * is not: n2 and n3 could elect a leader without its commits.
+ */
 export function satisfiedAll(rulesets: readonly Ruleset[], leader: NodeId, holders: ReadonlySet<NodeId>): boolean {
   return rulesets.every((ruleset) => satisfied(ruleset, leader, holders));
 }

@@ -40,7 +40,12 @@ function keep(code: string, reason: string, nextStep: string, missing: readonly 
   return { code, reason, missing, nextStep };
 }
 
-/** If every other member streams from the leader and they are a quorum, they have all commits of its history. */
+/**
+ * If every other member streams from the leader and they are a quorum, they have all commits of its history.
+ *
+ * Example: n1 leads n2 and n3 under `majority`. The data of n3 may be deleted while n2 streams. While n2 is down, the
+ * newest commits are only on n1 and n3, so the deletion would leave a single copy.
+ */
 function whyClusterNeedsNode({ node, cluster }: NodeDataDeletion): Blocked | null {
   const { leader, ruleset } = cluster;
   if (leader === node) return keep("leads", `${node} is the leader`, "run quorate switchover first");
@@ -101,6 +106,10 @@ function whyOnlyCopy(deletion: NodeDataDeletion): Blocked | null {
   return deletion.acceptsLoss ? null : whyOutsideHistory(deletion, stored);
 }
 
+/**
+ * Example: n3 has recorded 2:0/90 as committed. If the leader's timeline 3 begins at 2:0/A0, the leader has those
+ * commits. If it begins at 2:0/50, n3 may have their only copy.
+ */
 function whyOutsideHistory(deletion: NodeDataDeletion, stored: StoredFacts): Blocked | null {
   const { node, isWitness, cluster } = deletion;
   const rejoin = `let the sidecar of ${node} run until it is streaming. ${ACCEPT_LOSS}`;
@@ -143,12 +152,21 @@ function differsInRemovals({ cluster: { removedNodes } }: NodeDataDeletion, stor
   return removedNodes !== null && !sameItems([...removedNodes].sort(), [...stored.removedNodes].sort());
 }
 
-/** Otherwise WAL outside the leader's history is the unacknowledged tail of a former leader. */
+/**
+ * Otherwise WAL outside the leader's history is the unacknowledged tail of a former leader.
+ *
+ * Example: n1 wrote up to 2:0/90, and timeline 3 begins at 2:0/50. Its data is deleted after the clone, unless n1 has
+ * recorded that a quorum had flushed WAL beyond 2:0/50.
+ */
 function whyKeepReplacedData(data: ReplacedDataDeletion): Blocked | null {
   if (data.isInLeadersHistory || !(data.hasDiscardedCommits || data.isWitnessBeforeRemoval)) return null;
   return keep(COMMITS_DISCARDED, "the replaced data may have commits that the leader lacks", "copy what is needed");
 }
 
+/**
+ * Example: n1 sets its data aside for a restored copy, and fails before it is established as the leader. The restore
+ * may never take effect, so the cluster may still need the commits in that data.
+ */
 function whyKeepPreviousData({ isRestoring, isRestoreSettled }: PreviousDataDeletion): Blocked | null {
   if (isRestoring === false && isRestoreSettled === true) return null;
   const cause = isRestoring ? "a restore is in progress" : "this node does not have the data of an established leader";
@@ -159,6 +177,10 @@ function whyKeepPreviousData({ isRestoring, isRestoreSettled }: PreviousDataDele
   );
 }
 
+/**
+ * Example: n1 acknowledged 4:0/60, was force-removed at 4:0/50, and has rejoined. Until `quorate lost` has saved the
+ * commits in between, they exist only in old data.
+ */
 function whyKeepForceRemovedData({ isLossSaved, acceptsLoss }: ForceRemovedDataDeletion): Blocked | null {
   if (isLossSaved === true || acceptsLoss) return null;
   return keep(
@@ -168,7 +190,12 @@ function whyKeepForceRemovedData({ isLossSaved, acceptsLoss }: ForceRemovedDataD
   );
 }
 
-/** A full backup follows every restore and undo, so a few attempts would expire all backups from before a mistake. */
+/**
+ * A full backup follows every restore and undo, so a few attempts would expire all backups from before a mistake.
+ *
+ * Example: two full backups are retained. A restore to the wrong time and its undo add two, which would expire the
+ * backup that the next attempt needs.
+ */
 function whyKeepBackups({ restoreTerm, members }: BackupExpiry): Blocked | null {
   if (restoreTerm === TERM_NONE) return null;
   // Until a member has rejoined, its data directory is the previous data.

@@ -124,6 +124,9 @@ function rejoinFacts(ctx: StepContext, following: Following): RejoinChoiceFacts 
  * Whether the other nodes could elect a leader without this one, under all rulesets in effect in the leader's WAL. Only
  * the leader and its streaming followers count, since none of them can be about to rewind too. If the leader is
  * unreachable, the rulesets are unknown and the result is `too_few`.
+ *
+ * Example: five nodes use `majority`, n1 leads, and n4 and n5 have diverged. Both may rewind while n2 and n3 stream. If
+ * n3 is down, neither may count on the other: two rewinds would leave only n1 and n2 with data.
  */
 function sufficiencyWithoutSelf(
   ctx: StepContext,
@@ -170,7 +173,12 @@ function reportRewindWait(ctx: StepContext, { leader, term }: Following): void {
   ctx.logEvent("info", "rewind_awaited", text, { term: Number(term), leader });
 }
 
-/** Persists the position first: once the rewind starts, this node has no valid WAL to read it from. */
+/**
+ * Persists the position first: once the rewind starts, this node has no valid WAL to read it from.
+ *
+ * Example: n3 has acknowledged 2:0/50, and restarts during its rewind. If it voted as an empty node, it could help to
+ * elect n2 at 2:0/40. Its persisted position rules out every candidate with older WAL.
+ */
 function beginRewind(ctx: StepContext, { leader, term }: Following): void {
   const old = ctx.postgres.finalPosition?.position ?? POSITION_EMPTY;
   keepPositionOnlyVote(ctx, old);

@@ -12,6 +12,9 @@ import type { Timings } from "../timings.js";
 /**
  * Grants the lease that a status requests, but only to the leader that this node follows, in the term that it promised.
  * A newer promise clears `following` in the same step, so no grant can follow it.
+ *
+ * Example: n2 follows n1 in term 2, then promises term 3 and reports 900 ms left on its grant. If it granted a delayed
+ * request of n1 now, n1 could still serve after the new leader has waited those 900 ms.
  */
 export function grantLease(ctx: StepContext, leader: NodeId, status: NodeStatus): void {
   const { following, lease } = ctx.volatile;
@@ -39,6 +42,9 @@ function longestMs({ leaseMs, backWithinMs }: Timings, { backWithinMs: requested
  * Persists the longest lease granted before the grant is sent. This node must honor it after a restart, even if it is
  * then configured with a shorter lease or none. The value decreases once every longer grant expires no later than an
  * ordinary one would.
+ *
+ * Example: n2 grants n1 a lease of 10 s, and restarts with leases of 1 s. Without the persisted value, it would let a
+ * new leader accept clients while n1 still does.
  */
 function persistLongestLease(ctx: StepContext, grantedMs: number): void {
   const { lease } = ctx.volatile;
