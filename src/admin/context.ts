@@ -19,6 +19,8 @@ export interface AdminContext {
   readonly hosts: readonly string[];
   /** The version of Quorate. */
   readonly version: string;
+  readonly interrupts: Interrupts;
+  readonly prompter: Prompter;
   /** Reads a file in a node's `data_dir`. As root, it reads with the privileges of the PostgreSQL user. */
   readonly readNodeFile: (node: NodeConfig, path: string) => Promise<string>;
   /**
@@ -50,9 +52,6 @@ export interface Prompter {
   readonly isTty: boolean;
   /** Asks for confirmation. Ctrl-C and end of input count as no. */
   confirm(question: string): Promise<boolean>;
-}
-
-export interface TextPrompter extends Prompter {
   /** Reads a line. Returns an empty string on Ctrl-C or end of input. */
   readLine(question: string): Promise<string>;
 }
@@ -63,14 +62,12 @@ export interface Interrupts {
   off(signal: "SIGINT", listener: () => void): unknown;
 }
 
-/** The user's terminal, or a test's substitute. */
-export interface UserTerminal {
-  readonly interrupts: Interrupts;
-  readonly prompter: Prompter;
-}
-
 export function writeLines(output: Output, text: string): void {
   output.write(text.endsWith("\n") ? text : `${text}\n`);
+}
+
+export function stderrLines({ stderr }: Pick<AdminContext, "stderr">): (line: string) => void {
+  return (line) => writeLines(stderr, line);
 }
 
 export interface Cluster {

@@ -8,14 +8,11 @@ export interface CliContext extends AdminContext {
   /** Standard output without the escaping of `printable`, for commands that draw on a terminal. */
   readonly screen: Output;
   readonly nodeVersion: string;
-  /**
-   * Generates a configuration for a running PostgreSQL server, given its data directory or a connection string. Given a
-   * directory, a root process permanently switches to the directory's owner.
-   */
-  readonly planAdoption?: (target: string, patroniFiles: readonly string[]) => Promise<string>;
+  /** Unlike `env`, it includes PGPASSWORD and the other libpq variables. */
+  readonly originalEnv: NodeJS.ProcessEnv;
   /** Sets the exit code, which defaults to 0. The last call wins. */
   exitWith(code: ExitCode): void;
 }
 
-/** Exported by each file in `commands/`. main.ts injects the commands that need adapters. */
+/** Exported by each file in `commands/` and by a feature's command.ts, and listed in main.ts. */
 export type RegisterCommand = (program: Command, context: CliContext) => void;

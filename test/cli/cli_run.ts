@@ -1,8 +1,10 @@
+import { EventEmitter } from "node:events";
 import { readFile } from "node:fs/promises";
 import { Command } from "commander";
+import type { Prompter } from "../../src/admin/context.js";
 import { commandModule, commandNames } from "../../src/cli/command_modules.js";
-import type { CliContext, RegisterCommand } from "../../src/cli/context.js";
-import { runCli } from "../../src/cli/main.js";
+import type { RegisterCommand } from "../../src/cli/context.js";
+import { type CliDependencies, runCli } from "../../src/cli/main.js";
 
 export interface CliRun {
   readonly code: number;
@@ -17,12 +19,17 @@ export function errorCode({ stderr }: { readonly stderr: string }): string | nul
   return /^error code: (\w+)$/m.exec(stderr)?.[1] ?? null;
 }
 
+/** A user who confirms, declines or types a text. With null, there is no terminal. */
+export function answering(answer: boolean | string | null): Prompter {
+  return { isTty: answer !== null, confirm: async () => answer === true, readLine: async () => String(answer) };
+}
+
 /** Runs the command line in this process. */
 export async function cli(
   argv: readonly string[],
   commands: readonly RegisterCommand[] = [],
   env: Readonly<Record<string, string>> = {},
-  overrides: Pick<CliContext, "validateNode" | "planAdoption"> = {},
+  overrides: Partial<CliDependencies> = {},
 ): Promise<CliRun> {
   const out: string[] = [];
   const err: string[] = [];
@@ -30,6 +37,9 @@ export async function cli(
     stdout: { write: (text: string) => out.push(text) },
     stderr: { write: (text: string) => err.push(text) },
     env,
+    originalEnv: env,
+    interrupts: new EventEmitter(),
+    prompter: answering(null),
     readNodeFile: (_: unknown, path: string) => readFile(path, "utf8"),
     hosts: ["10.0.0.1"],
     version: "1.2.3",

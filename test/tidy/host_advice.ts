@@ -17,7 +17,7 @@ const HOSTS_ONLY: readonly RegExp[] = [
   /^src\/(cli\/commands\/(reinit|tls_init)\.ts|admin\/node\/reinit\.ts|features\/adoption\/command\/leave)/,
   /^src\/tls\/authority\.ts/,
   // They write the configuration of a new cluster on hosts.
-  /^src\/features\/(installation\/|adoption\/(command\/(config_import|plan_adoption)|service\/plan)\.ts)/,
+  /^src\/features\/(installation\/|adoption\/(config_import|command\/plan_adoption|service\/plan)\.ts)/,
   // They describe another HA manager or server, which they have found on a host.
   /^src\/features\/(adoption\/service\/(previous_manager|server_blockers)|migration\/service\/replication\/server_log)\.ts/,
   // In Kubernetes, `quorate reload` asks the sidecar to reload itself.

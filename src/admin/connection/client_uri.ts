@@ -7,7 +7,7 @@ import { requireNode } from "../configuration/lookup.js";
 import type { AdminContext } from "../context.js";
 import { CommandFailed, EXIT } from "../errors.js";
 import { requireClientTls } from "../sidecars/certificates.js";
-import { fetchAllStatuses, mostCurrentStatus, type StatusResponse } from "../sidecars/status_query.js";
+import { fetchAllStatuses, mostCurrentStatus, noSidecarAnswered } from "../sidecars/status_query.js";
 
 /** sun_path has 108 bytes on Linux, the final NUL included. */
 const SOCKET_PATH_BYTES_MAX = 107;
@@ -36,7 +36,7 @@ export async function requireCluster(
   if (node !== undefined) requireNode(context, config, node);
   const responses = await fetchAllStatuses(config, await requireClientTls(context, config, node));
   const status = mostCurrentStatus(responses);
-  if (status === null) throw new CommandFailed(EXIT.unreachable, "no_sidecar_answered", unreachableMessage(responses));
+  if (status === null) throw noSidecarAnswered(responses, "start a sidecar; quorate status shows how");
   const { uri } = status;
   if (uri !== null) return { ...status, uri };
   const detail = status.blocked === null ? "" : ` (${status.blocked.reason})`;
@@ -45,11 +45,6 @@ export async function requireCluster(
     "not_bootstrapped",
     `the cluster has not been bootstrapped yet${detail}. Hint: run quorate status.`,
   );
-}
-
-function unreachableMessage(responses: readonly StatusResponse[]): string {
-  const reasons = responses.map(({ id, reason }) => `${id}: ${reason}`).join("; ");
-  return `could not reach any sidecar: ${reasons}. Hint: start a sidecar; quorate status shows how.`;
 }
 
 /** The URI of one node, built from the configuration. Works without a sidecar. */

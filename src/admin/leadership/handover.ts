@@ -10,11 +10,18 @@ import { memberRegion } from "../../features/regions/decide.js";
 import { deadlineAfter } from "../../platform/polling.js";
 import type { TlsMaterial } from "../../tls/material.js";
 import { ADMIN_CALLS, type AdminRequestReply, sendAdminRequest } from "../../transport/admin_request_client.js";
-import type { AdminContext, Cluster, Interrupts } from "../context.js";
+import type { AdminContext, Cluster } from "../context.js";
 import { CommandFailed, EXIT } from "../errors.js";
+import { refusalJson, withHint } from "../refusal.js";
 import { sendInterruptibly } from "../sidecars/cancellation.js";
-import { refusalJson, requestCause, requestTarget, withHint } from "../sidecars/requests.js";
-import { fetchAllStatuses, fetchNodeStatus, mostCurrentStatus, type StatusResponse } from "../sidecars/status_query.js";
+import { requestCause, requestTarget } from "../sidecars/requests.js";
+import {
+  fetchAllStatuses,
+  fetchNodeStatus,
+  mostCurrentStatus,
+  noSidecarAnswered,
+  type StatusResponse,
+} from "../sidecars/status_query.js";
 
 const POLL_INTERVAL_MS = 100;
 /** Does not cover a clone, which takes too long to wait for. */
@@ -104,12 +111,11 @@ export async function transferLeadership(
   context: AdminContext,
   { config, tls }: Cluster,
   options: HandoverOptions,
-  interrupts: Interrupts,
 ): Promise<HandoverJson | null> {
   const { kind, deadlineMs } = options;
   const responses = await fetchAllStatuses(config, tls);
   const before = mostCurrentStatus(responses);
-  if (before === null) throw new CommandFailed(EXIT.unreachable, "no_sidecar_answered", unreachableMessage(responses));
+  if (before === null) throw noSidecarAnswered(responses);
   const recipient = selectRecipient(config, options, responses, before);
   const goal = options.to ?? "the best candidate";
   context.stderr.write(`requesting a ${kind} from ${before.leader ?? "no leader"} to ${goal}, via ${recipient.id}\n`);
@@ -128,7 +134,6 @@ export async function transferLeadership(
   };
   const reply = await sendInterruptibly({
     context,
-    interrupts,
     to,
     cause: request.cause,
     send: (signal) => sendAdminRequest(to, ADMIN_CALLS[kind], request, signal),
@@ -221,8 +226,4 @@ export async function outcomeFromStatus(
   const known =
     observed?.established === true ? { leader: observed.leader, term: observed.term } : { leader: null, term: null };
   return { ok: false, ...known, refusal: null, reason };
-}
-
-function unreachableMessage(responses: readonly StatusResponse[]): string {
-  return `could not reach any sidecar: ${responses.map(({ id, reason }) => `${id}: ${reason}`).join("; ")}`;
 }

@@ -5,7 +5,7 @@ import { membersOf, type NodeConfig } from "../../config/cluster_config.js";
 import type { RulesetChangeRequest } from "../../core/messages/admin_requests.js";
 import { ADMIN_CALLS, sendAdminRequest } from "../../transport/admin_request_client.js";
 import { whatIf } from "../analysis/what_if.js";
-import type { AdminContext, Cluster, UserTerminal } from "../context.js";
+import type { AdminContext, Cluster } from "../context.js";
 import { CommandFailed, EXIT } from "../errors.js";
 import { sendInterruptibly } from "../sidecars/cancellation.js";
 import { requestCause, requestTarget } from "../sidecars/requests.js";
@@ -28,10 +28,9 @@ type Step = (
   cluster: Cluster,
   node: NodeConfig,
   options: MaintenanceSettings,
-  terminal: UserTerminal,
 ) => Promise<{ readonly outcome: Outcome; readonly done: readonly string[] } | null>;
 
-export const beginMaintenance: Step = async (context, cluster, node, options, terminal) => {
+export const beginMaintenance: Step = async (context, cluster, node, options) => {
   const { leader, status } = await findLeader(cluster);
   const without = forecastWithout(status, node.id);
   if (without.writes === "stop" && options.force !== true) {
@@ -39,11 +38,11 @@ export const beginMaintenance: Step = async (context, cluster, node, options, te
     return { outcome: refused(leader.id, "writes_would_stop", without.says, next), done: [] };
   }
   if (leader.id === node.id) {
-    const failure = await switchOverFrom(context, cluster, node, options, terminal);
+    const failure = await switchOverFrom(context, cluster, node, options);
     if (failure === "interrupted") return null;
     if (failure !== null) return { outcome: failure, done: [] };
   }
-  const outcome = await setEligibility(context, cluster, node, { ...options, eligible: false }, terminal);
+  const outcome = await setEligibility(context, cluster, node, { ...options, eligible: false });
   if (outcome === null) return null;
   const forecast = forecastWithout((await findLeader(cluster)).status, node.id).says;
   const done = isConfiguredEligible(cluster, node)
@@ -62,13 +61,13 @@ function isConfiguredEligible({ config }: Cluster, { id }: NodeConfig): boolean 
   return membersOf(config.nodes).find((member) => member.id === id)?.lead === true;
 }
 
-export const endMaintenance: Step = async (context, cluster, node, options, terminal) => {
+export const endMaintenance: Step = async (context, cluster, node, options) => {
   if (!isConfiguredEligible(cluster, node)) {
     const reason = `${node.id} is configured in ${cluster.config.file} never to become leader`;
     const next = "no action is needed; this node does not need --end";
     return { outcome: refused(node.id, "never_leads", reason, next), done: [] };
   }
-  const outcome = await setEligibility(context, cluster, node, { ...options, eligible: true }, terminal);
+  const outcome = await setEligibility(context, cluster, node, { ...options, eligible: true });
   return outcome === null ? null : { outcome, done: [`${node.id} is eligible as leader again`] };
 };
 
@@ -93,7 +92,6 @@ async function switchOverFrom(
   { config, tls }: Cluster,
   node: NodeConfig,
   { reason, force }: MaintenanceSettings,
-  { interrupts }: UserTerminal,
 ): Promise<Outcome | "interrupted" | null> {
   const { id } = node;
   context.stderr.write(`${id} is the leader: switching over to the best candidate first\n`);
@@ -102,7 +100,6 @@ async function switchOverFrom(
   const ends = force === true ? { force } : {};
   const reply = await sendInterruptibly({
     context,
-    interrupts,
     to,
     cause,
     send: (signal) =>
@@ -125,7 +122,6 @@ async function setEligibility(
   { config, tls }: Cluster,
   { id }: NodeConfig,
   { eligible, reason, end: ends }: MaintenanceSettings & { readonly eligible: boolean },
-  { interrupts }: UserTerminal,
 ): Promise<Outcome | null> {
   const cause = `${ends === true ? "end of the " : ""}maintenance of ${id}: ${requestCause(context, reason)}`;
   const members = [{ id, eligible, labels: null, priority: null }];
@@ -140,10 +136,9 @@ async function setEligibility(
   };
   const what = `make ${id} ${eligible ? "eligible as leader again" : "ineligible as leader"}`;
   const options = { config, tls, description: what, cause, waitMs: WAIT_MS, joiningNode: null };
-  const changeResponse = await requestRulesetChange(
-    context,
-    { ...options, send: (to, signal) => sendAdminRequest(to, ADMIN_CALLS.changeRules, request, signal) },
-    interrupts,
-  );
+  const changeResponse = await requestRulesetChange(context, {
+    ...options,
+    send: (to, signal) => sendAdminRequest(to, ADMIN_CALLS.changeRules, request, signal),
+  });
   return changeResponse?.outcome ?? null;
 }

@@ -8,12 +8,13 @@ import type { MembershipJson } from "../../features/membership/schema.js";
 import { deadlineAfter } from "../../platform/polling.js";
 import type { AdminRequestReply, AdminRequestTarget } from "../../transport/admin_request_client.js";
 import { rejoinProgress } from "../analysis/rejoin_progress.js";
-import type { AdminContext, Cluster, Interrupts } from "../context.js";
+import { type AdminContext, type Cluster, stderrLines } from "../context.js";
 import { CommandFailed, EXIT } from "../errors.js";
+import { refusalJson, withHint } from "../refusal.js";
 import { sendInterruptibly } from "../sidecars/cancellation.js";
-import { formatRefusal, refusalJson, requestTarget, withHint } from "../sidecars/requests.js";
-import { abortableSleep } from "../sidecars/status_polling.js";
-import { fetchAllStatuses, mostCurrentStatus } from "../sidecars/status_query.js";
+import { requestTarget } from "../sidecars/requests.js";
+import { fetchAllStatuses, mostCurrentStatus, noSidecarAnswered } from "../sidecars/status_query.js";
+import { abortableSleep, progressPrinter } from "../waiting.js";
 
 /** Longer than a leader needs to finish a change that can no longer be rolled back. */
 const RESPONSE_MARGIN_MS = 120_000;
@@ -45,14 +46,13 @@ interface ChangeResponse {
 export async function requestRulesetChange(
   context: AdminContext,
   options: RulesetChangeOptions,
-  interrupts: Interrupts,
 ): Promise<ChangeResponse | null> {
   const startedMs = performance.now();
   for (;;) {
     const { leader } = await findLeader(options);
     if (options.description !== null)
       context.stderr.write(`requesting leader ${leader.id} to ${options.description}\n`);
-    const reply = await sendWithProgress(context, options, leader, interrupts);
+    const reply = await sendWithProgress(context, options, leader);
     if (reply === null) return null;
     const leaderChanged = reply.ok && reply.result.kind === "refused" && reply.result.refusal.code === "not_leader";
     const took_ms = Math.round(performance.now() - startedMs);
@@ -69,10 +69,7 @@ export async function findLeader({ config, tls }: Cluster): Promise<{ leader: No
   for (;;) {
     const responses = await fetchAllStatuses(config, tls);
     const observed = mostCurrentStatus(responses);
-    if (observed === null) {
-      const reasons = responses.map(({ id, reason }) => `${id}: ${reason}`).join("; ");
-      throw new CommandFailed(EXIT.unreachable, "no_sidecar_answered", `could not reach any sidecar: ${reasons}`);
-    }
+    if (observed === null) throw noSidecarAnswered(responses);
     if (observed.leader !== null && observed.established) {
       const leaderNode = config.nodes.find(({ id }) => id === observed.leader);
       if (leaderNode !== undefined) return { leader: leaderNode, status: observed };
@@ -100,26 +97,22 @@ async function sendWithProgress(
   context: AdminContext,
   { config, tls, waitMs, cause, joiningNode, send }: RulesetChangeOptions,
   leader: NodeConfig,
-  interrupts: Interrupts,
 ): Promise<AdminRequestReply<ChangeResult> | null> {
   const to = requestTarget(config, leader, tls);
   const finished = new AbortController();
   const reply = sendInterruptibly({
     context,
-    interrupts,
     to,
     cause,
     send: (signal) => send({ ...to, deadlineMs: waitMs + RESPONSE_MARGIN_MS }, signal),
   }).finally(() => finished.abort());
-  let lastPrinted = "";
+  const print = progressPrinter(stderrLines(context));
   while (!finished.signal.aborted) {
     await abortableSleep(POLL_INTERVAL_MS, finished.signal);
     const status = finished.signal.aborted
       ? null
       : mostCurrentStatus(await fetchAllStatuses(config, tls, finished.signal));
-    const text = finished.signal.aborted ? "" : formatProgress(status, joiningNode);
-    if (text !== "" && text !== lastPrinted) context.stderr.write(`${text}\n`);
-    lastPrinted = text;
+    if (!finished.signal.aborted) print(formatProgress(status, joiningNode));
   }
   return reply;
 }
@@ -164,11 +157,6 @@ function resultOf(result: ChangeResult): Partial<Outcome> {
       return refusal === null ? { ok: true } : { refusal: refusalJson(refusal) };
     }
   }
-}
-
-/** Describes a change that was refused, failed, or has an unknown outcome. */
-export function describeChangeFailure({ refusal, reason }: Pick<Outcome, "refusal" | "reason">): string {
-  return refusal === null ? (reason ?? "") : formatRefusal(refusal, "nothing was changed");
 }
 
 /**

@@ -4,16 +4,17 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Refusal, ReinitJson } from "../../api/operation_schemas.js";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
-import type { Blocked } from "../../core/messages/nodes.js";
 import { whyKeep } from "../../core/retention/rule.js";
 import { deadlineAfter } from "../../platform/polling.js";
 import type { RequestedSource } from "../../platform/requested_source.js";
 import type { TlsMaterial } from "../../tls/material.js";
 import { rejoinProgress } from "../analysis/rejoin_progress.js";
-import type { AdminContext } from "../context.js";
-import { invocationCommand, type Prompter } from "../context.js";
+import { requireConfirmation } from "../confirmation.js";
+import { type AdminContext, invocationCommand, stderrLines } from "../context.js";
 import { CommandFailed, EXIT } from "../errors.js";
+import { refusalJson } from "../refusal.js";
 import { fetchAllStatuses, fetchNodeStatus } from "../sidecars/status_query.js";
+import { progressPrinter } from "../waiting.js";
 import {
   dataRemovalBlocker,
   hasLocalState,
@@ -55,7 +56,7 @@ function refused(refusal: Refusal): Outcome {
   return { ...DONE, ok: false, refusal };
 }
 
-export async function reinit(request: ReinitRequest, prompter: Prompter): Promise<Outcome> {
+export async function reinit(request: ReinitRequest): Promise<Outcome> {
   const { context, options, node, ports } = request;
   if (!hasLocalState(node))
     throw new CommandFailed(
@@ -78,15 +79,15 @@ export async function reinit(request: ReinitRequest, prompter: Prompter): Promis
   const unit = await unitToStop(request);
   if (unit !== null && "reason" in unit) return refused(unit);
   if (options.dryRun === true) return { ...DONE, leader };
-  if (options.yes !== true) await requireConfirmation(prompter, node, describeSource(node, options.from, leader));
+  const source = describeSource(node, options.from, leader);
+  const question = `delete the data of ${node.id} in ${node.data_dir} and clone it again from ${source}?`;
+  await requireConfirmation(context, options, { question });
   // Ignore Ctrl-C, which would leave the node stopped.
   const ignore = () => undefined;
   process.on("SIGINT", ignore);
   const outcome = await removeAndRestart(request, leader, unit).finally(() => process.off("SIGINT", ignore));
   if (!outcome.ok || unit === null || !options.wait) return outcome;
-  context.stderr.write(
-    `${node.id} is cloning from ${describeSource(node, options.from, leader)}; Ctrl-C stops waiting but does not cancel the clone\n`,
-  );
+  context.stderr.write(`${node.id} is cloning from ${source}; Ctrl-C stops waiting but does not cancel the clone\n`);
   await waitUntilStreaming(request);
   return { ...outcome, streams: true, next_step: null };
 }
@@ -101,18 +102,15 @@ export function describeSource(
 }
 
 async function checkSafety(request: ReinitRequest): Promise<RemovalSafety> {
-  const refuse = ({ code, reason, missing, nextStep }: Blocked) => ({
-    refusal: { code, reason, missing: [...missing], next_step: nextStep },
-  });
   const acceptsLoss = request.options.discardOldData === true;
   for (const deadline = deadlineAfter(FIRST_CHECK_MS); ; await sleep(POLL_INTERVAL_MS)) {
     const cluster = await fetchClusterFacts(request);
-    if ("code" in cluster) return refuse(cluster);
+    if ("code" in cluster) return { refusal: refusalJson(cluster) };
     const local = await readLocalFacts(request.node, request.ports);
     const deletion = { kind: "node_data", ...local, cluster, acceptsLoss } as const;
     const refusal = whyKeep(deletion);
     if (refusal === null) return { deletion, refusal };
-    if (refusal.code !== "not_checked" || deadline.hasPassed()) return refuse(refusal);
+    if (refusal.code !== "not_checked" || deadline.hasPassed()) return { refusal: refusalJson(refusal) };
   }
 }
 
@@ -152,17 +150,6 @@ async function unitToStop({ node, ports, unit }: ReinitRequest): Promise<Sidecar
   };
 }
 
-async function requireConfirmation(prompter: Prompter, { id, data_dir }: NodeConfig, source: string): Promise<void> {
-  if (!prompter.isTty)
-    throw new CommandFailed(
-      EXIT.usage,
-      "confirmation_required",
-      "confirmation required, but there is no terminal; nothing was changed. Hint: add --yes.",
-    );
-  if (await prompter.confirm(`delete the data of ${id} in ${data_dir} and clone it again from ${source}?`)) return;
-  throw new CommandFailed(EXIT.refused, "not_confirmed", "not confirmed; nothing was changed");
-}
-
 async function removeAndRestart(request: ReinitRequest, leader: string, unit: SidecarUnit | null): Promise<Outcome> {
   const { context, config, node, ports } = request;
   if (unit !== null) {
@@ -182,7 +169,8 @@ async function removeAndRestart(request: ReinitRequest, leader: string, unit: Si
 
 /** Waits until the node is streaming, and prints the progress of the clone when it changes. */
 async function waitUntilStreaming({ context, config, node, tls }: ReinitRequest): Promise<void> {
-  for (let lastStep = ""; ; await sleep(POLL_INTERVAL_MS)) {
+  const print = progressPrinter(stderrLines(context));
+  for (; ; await sleep(POLL_INTERVAL_MS)) {
     const { status } = await fetchNodeStatus(config, node, tls);
     const row = status?.nodes.find(({ id }) => id === node.id);
     if (row === undefined) continue;
@@ -190,8 +178,6 @@ async function waitUntilStreaming({ context, config, node, tls }: ReinitRequest)
     const { line, percent } = rejoinProgress(row.rejoin);
     const progress = `${node.id}: ${line ?? row.why_not ?? `PostgreSQL ${row.postgres ?? "unknown"}`}`;
     // Print in steps of 10%, because the byte count and rate change on every poll.
-    const step = `${Math.floor((percent ?? 0) / 10)} ${row.postgres}`;
-    if (step !== lastStep) context.stderr.write(`${progress}\n`);
-    lastStep = step;
+    print(progress, `${Math.floor((percent ?? 0) / 10)} ${row.postgres}`);
   }
 }

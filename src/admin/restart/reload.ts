@@ -13,7 +13,7 @@ import { validateWithPostgres } from "../configuration/checks.js";
 import type { AdminContext } from "../context.js";
 import { CommandFailed, EXIT } from "../errors.js";
 import type { SidecarUnit } from "../node/systemd_unit.js";
-import { refusalJson } from "../sidecars/requests.js";
+import { refusalJson } from "../refusal.js";
 import { fetchAllStatuses, fetchNodeStatus, mostCurrentStatus, type StatusResponse } from "../sidecars/status_query.js";
 
 type NodeJson = StatusJson["nodes"][number];

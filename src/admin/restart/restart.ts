@@ -8,14 +8,15 @@ import { hasPostgres } from "../../core/status/cluster_state.js";
 import type { TlsMaterial } from "../../tls/material.js";
 import { ADMIN_CALLS, sendAdminRequest } from "../../transport/admin_request_client.js";
 import { formatPendingSettings, pendingSettings } from "../analysis/pending_settings.js";
-import type { AdminContext, Interrupts } from "../context.js";
+import type { AdminContext } from "../context.js";
 import { CommandFailed, EXIT } from "../errors.js";
 import { warnOfUnloggedTables } from "../leadership/handover.js";
+import { refusalJson, withHint } from "../refusal.js";
 import { sendInterruptibly } from "../sidecars/cancellation.js";
 import { requireClientTls } from "../sidecars/certificates.js";
-import { refusalJson, requestCause, requestTarget, withHint } from "../sidecars/requests.js";
-import { abortableSleep } from "../sidecars/status_polling.js";
+import { requestCause, requestTarget } from "../sidecars/requests.js";
 import { fetchAllStatuses, fetchNodeStatus, mostCurrentStatus } from "../sidecars/status_query.js";
+import { abortableSleep } from "../waiting.js";
 
 /** Exceeds the time that the leader may take after its deadline to respond to a switchover. */
 const RESPONSE_MARGIN_MS = 30_000;
@@ -26,12 +27,11 @@ export interface NodeRestartOptions {
   readonly config: ClusterConfig;
   readonly options: { readonly force?: boolean; readonly pending?: boolean; readonly reason: string };
   readonly deadlineMs: number;
-  readonly interrupts: Interrupts;
 }
 
 /** Returns null if interrupted by Ctrl-C. */
 export async function restartNode(restartOptions: NodeRestartOptions, node: NodeConfig): Promise<RestartJson | null> {
-  const { context, config, options, deadlineMs, interrupts } = restartOptions;
+  const { context, config, options, deadlineMs } = restartOptions;
   const tls = await requireClientTls(context, config, node.id);
   const responses = await fetchAllStatuses(config, tls);
   const nodeResponse = responses.find(({ id }) => id === node.id);
@@ -66,7 +66,6 @@ export async function restartNode(restartOptions: NodeRestartOptions, node: Node
   let progress: Promise<void> | null = null;
   const reply = await sendInterruptibly({
     context,
-    interrupts,
     to,
     cause: request.cause,
     send: (signal) => {

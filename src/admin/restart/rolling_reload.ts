@@ -10,9 +10,9 @@ import { SIDECAR_CALLS, sendAdminRequest } from "../../transport/admin_request_c
 import { pendingSettings, unavailableMembers } from "../analysis/pending_settings.js";
 import { diffConfigs } from "../configuration/differences.js";
 import { fetchRunningConfig } from "../configuration/running_config.js";
-import { CommandFailed, EXIT } from "../errors.js";
-import { refusalJson, requestTarget } from "../sidecars/requests.js";
-import { fetchAllStatuses, fetchNodeStatus, mostCurrentStatus } from "../sidecars/status_query.js";
+import { refusalJson } from "../refusal.js";
+import { requestTarget } from "../sidecars/requests.js";
+import { fetchAllStatuses, fetchNodeStatus, mostCurrentStatus, noSidecarAnswered } from "../sidecars/status_query.js";
 import { ignoredEditsWarning, SIDECAR_RESTART_TIMEOUT_MS, waitForSidecarRestart } from "./reload.js";
 
 /** The sidecar responds only after PostgreSQL has validated all parameters. */
@@ -41,10 +41,7 @@ export async function reloadAll(options: RollingReloadOptions): Promise<ReloadAl
   const { config, tls, report } = options;
   const responses = await fetchAllStatuses(config, tls);
   const status = mostCurrentStatus(responses);
-  if (status === null) {
-    const reasons = responses.map(({ id, reason }) => `${id}: ${reason}`).join("; ");
-    throw new CommandFailed(EXIT.unreachable, "no_sidecar_answered", `could not reach any sidecar: ${reasons}`);
-  }
+  if (status === null) throw noSidecarAnswered(responses);
   const isLeader = ({ id }: NodeConfig) => id === status.leader;
   const nodes: NodeReloadResult[] = [];
   const selected = config.nodes.filter(({ id }) => options.only === null || id === options.only);

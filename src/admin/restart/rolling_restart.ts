@@ -9,8 +9,7 @@ import { hasPostgres } from "../../core/status/cluster_state.js";
 import { deadlineAfter } from "../../platform/polling.js";
 import type { TlsMaterial } from "../../tls/material.js";
 import { type PendingJson, pendingSettings, unavailableMembers } from "../analysis/pending_settings.js";
-import { CommandFailed, EXIT } from "../errors.js";
-import { fetchAllStatuses, mostCurrentStatus } from "../sidecars/status_query.js";
+import { fetchAllStatuses, mostCurrentStatus, noSidecarAnswered } from "../sidecars/status_query.js";
 
 const POLL_INTERVAL_MS = 500;
 /** A sidecar checks its parameters every two seconds. */
@@ -103,10 +102,7 @@ async function waitUntilSettled(
   for (;;) {
     const responses = await fetchAllStatuses(config, tls);
     const status = mostCurrentStatus(responses);
-    if (status === null) {
-      const reasons = responses.map(({ id, reason }) => `${id}: ${reason}`).join("; ");
-      throw new CommandFailed(EXIT.unreachable, "no_sidecar_answered", `could not reach any sidecar: ${reasons}`);
-    }
+    if (status === null) throw noSidecarAnswered(responses);
     const isReady = status.leader !== null && status.established && unavailableMembers(status).length === 0;
     mayWait ||= status.nodes.some(({ postgres, reachable }) => reachable && postgres === "starting");
     const isOutdated =

@@ -1,5 +1,6 @@
 /** Cancels requests in progress, on Ctrl-C or with `quorate cancel`. */
 
+import { once } from "node:events";
 import type { CancelJson } from "../../api/operation_schemas.js";
 import type { CancelResult } from "../../core/messages/admin_requests.js";
 import { withTimeout } from "../../platform/polling.js";
@@ -9,8 +10,9 @@ import {
   type AdminRequestTarget,
   sendAdminRequest,
 } from "../../transport/admin_request_client.js";
-import type { AdminContext, Cluster, Interrupts } from "../context.js";
+import type { AdminContext, Cluster } from "../context.js";
 import { CommandFailed, EXIT } from "../errors.js";
+import { withInterrupt } from "../waiting.js";
 import { requestTarget } from "./requests.js";
 import { fetchAllStatuses, type StatusResponse } from "./status_query.js";
 
@@ -23,7 +25,6 @@ const RESPONSE_TIMEOUT_MS = 5000;
 /** A request that Ctrl-C can cancel. */
 export interface InterruptibleRequest<T> {
   readonly context: AdminContext;
-  readonly interrupts: Interrupts;
   readonly to: Omit<AdminRequestTarget, "deadlineMs">;
   /** The cause sent with the request, which distinguishes it from other users' requests. */
   readonly cause: string;
@@ -33,16 +34,10 @@ export interface InterruptibleRequest<T> {
 
 /** Returns null on Ctrl-C, after printing the result of the cancellation. A second Ctrl-C exits immediately. */
 export async function sendInterruptibly<T>(request: InterruptibleRequest<T>): Promise<AdminRequestReply<T> | null> {
-  const { interrupts, send } = request;
+  const { context, send } = request;
   const finished = new AbortController();
   const reply = send(finished.signal);
-  let stop: () => void = () => undefined;
-  const interrupted = new Promise<null>((resolve) => {
-    stop = () => resolve(null);
-    interrupts.once("SIGINT", stop);
-  });
-  const first = await Promise.race([reply, interrupted]);
-  interrupts.off("SIGINT", stop);
+  const first = await withInterrupt(context, (signal) => Promise.race([reply, once(signal, "abort").then(() => null)]));
   if (first === null) await cancelRequest(request, reply);
   finished.abort();
   return first;

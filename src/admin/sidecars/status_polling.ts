@@ -1,5 +1,6 @@
 /** Polls each node independently, so that an unresponsive node does not delay the others. */
-import { setTimeout as sleep } from "node:timers/promises";
+
+import { abortableSleep } from "../waiting.js";
 import type { StatusResponse } from "./status_query.js";
 
 export interface PollingOptions {
@@ -47,11 +48,4 @@ export class StatusPoller {
     const delayMs = Math.max(0, intervalMs - (performance.now() - startedMs));
     void abortableSleep(delayMs, signal).then(() => (signal.aborted ? undefined : this.poll(id)));
   }
-}
-
-/** Sleeps, and returns early without an error if the signal aborts. */
-export function abortableSleep(ms: number, signal: AbortSignal): Promise<void> {
-  return sleep(ms, undefined, { signal }).catch((error: unknown) => {
-    if (!signal.aborted) throw error;
-  });
 }

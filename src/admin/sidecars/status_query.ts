@@ -5,6 +5,7 @@ import { type StatusJson, statusShape } from "../../api/schemas.js";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
 import type { TlsMaterial } from "../../tls/material.js";
 import { fetchStatus } from "../../transport/admin_client.js";
+import { CommandFailed, EXIT } from "../errors.js";
 import { isReplaced, withReplacedLeader } from "./replaced_side.js";
 import { parseJson } from "./requests.js";
 
@@ -116,4 +117,13 @@ export function parseResponse<Shape extends z.ZodType>(
   json: string,
 ): z.ZodSafeParseResult<z.output<Shape>> {
   return shape.safeParse(parseJson(json), { jitless: true });
+}
+
+export function noSidecarAnswered(
+  responses: readonly Pick<StatusResponse, "id" | "reason">[],
+  hint?: string,
+): CommandFailed {
+  const reasons = responses.map(({ id, reason }) => `${id}: ${reason}`).join("; ");
+  const detail = hint === undefined ? reasons : `${reasons}. Hint: ${hint}.`;
+  return new CommandFailed(EXIT.unreachable, "no_sidecar_answered", `could not reach any sidecar: ${detail}`);
 }

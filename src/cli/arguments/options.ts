@@ -1,14 +1,11 @@
 import { existsSync, statSync } from "node:fs";
 import { resolve } from "node:path";
-import { type Command, InvalidArgumentError, Option } from "commander";
+import { type Command, Option } from "commander";
 import { CONFIG_OPTION_HELP, missingConfigMessage } from "../../admin/configuration/lookup.js";
-import { writeLines } from "../../admin/context.js";
 import { CommandFailed, EXIT } from "../../admin/errors.js";
 import type { ClusterConfig } from "../../config/cluster_config.js";
 import { type LoadOptions, type LoadResult, loadConfig } from "../../config/load.js";
 import { formatProblem } from "../../config/problems.js";
-import { parseDuration } from "../../config/units.js";
-import { redactText } from "../../telemetry/redact.js";
 import type { CliContext } from "../context.js";
 
 export type OutputFormat = "text" | "json";
@@ -99,21 +96,6 @@ export function requireNodeArgument(argument: string | undefined, flag: string |
   return id;
 }
 
-/** The format of a password file entry, for help and warnings. */
-export const PASSFILE_LINE = "HOST:PORT:*:USER:PASSWORD";
-
-/**
- * Warns if an option value contains a password. The value is still accepted, because scripts rely on it.
- * @param hint advice on where to put the password.
- */
-export function warnAboutPassword({ stderr }: CliContext, option: string, value: string, hint: string): void {
-  if (redactText(value) === value) return;
-  writeLines(
-    stderr,
-    `warning: the password in ${option} is visible to all local users in the process list. Hint: ${hint}.`,
-  );
-}
-
 export const EXIT_CODES_HELP = `
 
 Exit codes: 0 success, 1 change rolled back or outcome unknown (see the message), 3 no sidecar responded,
@@ -125,19 +107,4 @@ export function addClientOptions(command: Command): Command {
     .option("-U, --user <name>", "database user name (default: the superuser)")
     .option("-d, --database <name>", "database name", "postgres")
     .option("--prefer-standby", "connect to a standby if one is available; requires libpq 14 or later", false);
-}
-
-const DAYS_MAX = 3650;
-
-export function parseCertificateDays(text: string): number {
-  const days = Number(text);
-  if (!Number.isInteger(days) || days < 1 || days > DAYS_MAX)
-    throw new InvalidArgumentError(`Expected an integer from 1 to ${DAYS_MAX}.`);
-  return days;
-}
-
-export function parseDurationOption(text: string): number {
-  const ms = parseDuration(text);
-  if (ms === undefined) throw new InvalidArgumentError("Expected a duration such as 30s or 5m.");
-  return ms;
 }

@@ -1,11 +1,10 @@
 import { resolve } from "node:path";
-import { writeLines } from "../../admin/context.js";
 import { CommandFailed, EXIT, errorCodeOf } from "../../admin/errors.js";
 import type { CommitGuardJson } from "../../features/installation/schema.js";
 import { errorMessage } from "../../platform/errors.js";
 import { addOutputOption, type OutputFormat } from "../arguments/options.js";
 import type { RegisterCommand } from "../context.js";
-import { writeJson } from "../output/render.js";
+import { printResult } from "../output/render.js";
 
 const EXAMPLES = `
 Examples:
@@ -42,7 +41,7 @@ const failWith = (code: string, what: string) => (error: unknown) => {
 };
 
 export function registerCommitGuard({ install, test }: CommitGuardActions): RegisterCommand {
-  return (program, { stdout }) => {
+  return (program, context) => {
     const parent = program.command("commit-guard").description("manage the module that protects cancelled commits");
     const subcommand = (name: string) =>
       addOutputOption(
@@ -60,9 +59,9 @@ export function registerCommitGuard({ install, test }: CommitGuardActions): Regi
         const result = await install(absolute(binDir)).catch(
           failWith("install_failed", "could not install the commit guard"),
         );
-        if (output === "json") return writeJson(stdout, { schema: SCHEMA, ...result });
         const state = result.changed ? "installed" : "is up to date";
-        writeLines(stdout, `${result.path} ${state}, tested with PostgreSQL ${result.postgres}\n${NEXT}`);
+        const text = `${result.path} ${state}, tested with PostgreSQL ${result.postgres}\n${NEXT}`;
+        printResult(context, { output }, { schema: SCHEMA, ...result }, () => text);
       });
     subcommand("test")
       .description("test the commit guard on a temporary server")
@@ -72,8 +71,8 @@ export function registerCommitGuard({ install, test }: CommitGuardActions): Regi
         const result = await test(absolute(binDir), absolute(file)).catch(
           failWith("commit_guard_failed", "the module failed its test"),
         );
-        if (output === "json") writeJson(stdout, { schema: SCHEMA, ...result });
-        else writeLines(stdout, `${result.path} works with PostgreSQL ${result.postgres}`);
+        const text = `${result.path} works with PostgreSQL ${result.postgres}`;
+        printResult(context, { output }, { schema: SCHEMA, ...result }, () => text);
       });
   };
 }

@@ -1,10 +1,10 @@
 import type { Command } from "commander";
 import { prepareLocalDriftCheck, validateWithPostgres } from "../../admin/configuration/checks.js";
 import { writeLines } from "../../admin/context.js";
-import { EXIT } from "../../admin/errors.js";
+import { EXIT, type ExitCode } from "../../admin/errors.js";
 import { dependsOnZones } from "../../config/automatic_zone.js";
 import { timingBounds } from "../../config/bounds.js";
-import { type ClusterConfig, membersOf, type NodeConfig, type RejoinConfig } from "../../config/cluster_config.js";
+import { type ClusterConfig, membersOf, type RejoinConfig } from "../../config/cluster_config.js";
 import { expectedRuleset, faultTolerance } from "../../config/policy.js";
 import { formatProblem, type Problem } from "../../config/problems.js";
 import { selectNode } from "../../config/select_node.js";
@@ -57,46 +57,27 @@ async function checkConfig(context: CliContext, file: string | undefined, option
     hosts: context.hosts,
   });
   const json = options.output === "json";
-  if (result.kind === "refused") {
-    for (const problem of result.problems) writeLines(context.stderr, formatProblem(problem));
-    if (json) writeJson(context.stdout, { schema: "quorate.config/1", ok: false, problems: result.problems });
-    context.exitWith(EXIT.configuration);
-    return;
-  }
+  const reject = (problems: readonly Problem[], code: ExitCode = EXIT.configuration, format = formatProblem) => {
+    for (const problem of problems) writeLines(context.stderr, format(problem));
+    if (json) writeJson(context.stdout, { schema: "quorate.config/1", ok: false, problems });
+    context.exitWith(code);
+  };
+  if (result.kind === "refused") return reject(result.problems);
   const { config, warnings } = result;
   // Read the certificate now: validating the node switches to the PostgreSQL user, who may not have access to it.
   const fetchLocalDifferences = json ? null : await prepareLocalDriftCheck(context, config);
   if (options.node !== undefined) {
     const selection = selectNode(config, { flag: options.node, hosts: context.hosts });
     if (selection.kind === "refused") {
-      writeLines(context.stderr, selection.message);
       const problem: Problem = { file: config.file, line: 1, column: 1, path: "", message: selection.message };
-      if (json) writeJson(context.stdout, { schema: "quorate.config/1", ok: false, problems: [problem] });
-      context.exitWith(EXIT.usage);
-      return;
+      return reject([problem], EXIT.usage, ({ message }) => message);
     }
-    if (await reportPostgresProblems(context, config, selection.node, json)) return;
+    const problems = await validateWithPostgres(context, config, selection.node, true);
+    if (problems.length > 0) return reject(problems);
   }
   if (json) writeJson(context.stdout, describeConfig(config, warnings));
   else writeLines(context.stdout, renderConfig(config, warnings, options.details === true));
   for (const text of (await fetchLocalDifferences?.()) ?? []) writeLines(context.stdout, `warning: ${text}`);
-}
-
-/**
- * Validates the node's configuration with the local PostgreSQL. Prints any problems and returns true if there are some.
- */
-async function reportPostgresProblems(
-  context: CliContext,
-  config: ClusterConfig,
-  node: NodeConfig,
-  json: boolean,
-): Promise<boolean> {
-  const problems = await validateWithPostgres(context, config, node, true);
-  if (problems.length === 0) return false;
-  for (const problem of problems) writeLines(context.stderr, formatProblem(problem));
-  if (json) writeJson(context.stdout, { schema: "quorate.config/1", ok: false, problems });
-  context.exitWith(EXIT.configuration);
-  return true;
 }
 
 function describeConfig(config: ClusterConfig, warnings: readonly Problem[]): object {

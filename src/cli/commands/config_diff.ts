@@ -1,16 +1,15 @@
 import { resolve } from "node:path";
 import type { Command } from "commander";
 import type { NodeConfigDiff } from "../../admin/configuration/running_config.js";
-import { writeLines } from "../../admin/context.js";
+import type { Cluster } from "../../admin/context.js";
 import { EXIT } from "../../admin/errors.js";
-import { requireClientTlsForNode } from "../../admin/sidecars/certificates.js";
 import type { ConfigDiffJson } from "../../api/inspection_schemas.js";
 import type { ClusterConfig } from "../../config/cluster_config.js";
 import { isOnThisHost } from "../../config/hosts.js";
 import { shellQuote } from "../../platform/shell_quote.js";
-import { addCommonOptions, type CommonOptions, requireConfig } from "../arguments/options.js";
+import { addCommonOptions, type CommonOptions } from "../arguments/options.js";
 import type { CliContext } from "../context.js";
-import { writeJson } from "../output/render.js";
+import { runQuery } from "../query.js";
 
 const EXAMPLES = `
 Examples:
@@ -27,23 +26,25 @@ export function addConfigDiff(config: Command, context: CliContext): void {
     .command("diff")
     .description("compare the local file with the running configuration of every node")
     .addHelpText("after", EXAMPLES);
-  addCommonOptions(command, "node whose certificate to use; all nodes are queried").action(
-    async (_: unknown, self: Command) => {
-      const options = self.opts<CommonOptions>();
-      const file = await requireConfig(context, { config: options.config, secrets: "skip" });
-      const tls = await requireClientTlsForNode(context, file, options.node);
-      // Imported lazily, because `config check` also loads this module and does not need it.
-      const { compareWithRunningConfig } = await import("../../admin/configuration/running_config.js");
-      const nodes = await Promise.all(file.nodes.map((node) => compareWithRunningConfig(context, file, node, tls)));
-      const next = nodes.flatMap((node) => applyCommandFor(context, file, node) ?? []);
-      const ok = nodes.every(({ reason, differs }) => reason === null && differs.length === 0);
-      const json: ConfigDiffJson = { schema: "quorate.config_diff/1", ok, file: file.file, nodes, next };
-      const noneResponded = nodes.every(({ reason }) => reason !== null);
-      context.exitWith(ok ? EXIT.done : noneResponded ? EXIT.unreachable : EXIT.failed);
-      if (options.output === "json") return writeJson(context.stdout, json);
-      writeLines(context.stdout, formatDiff(json, file));
-    },
+  addCommonOptions(command, "node whose certificate to use; all nodes are queried").action((options: CommonOptions) =>
+    runQuery(context, options, {
+      fetch: (cluster) => compare(context, cluster),
+      render: (json, { config: file }) => formatDiff(json, file),
+      exitCode: ({ ok, nodes }) => {
+        if (ok) return EXIT.done;
+        return nodes.every(({ reason }) => reason !== null) ? EXIT.unreachable : EXIT.failed;
+      },
+    }),
   );
+}
+
+async function compare(context: CliContext, { config, tls }: Cluster): Promise<ConfigDiffJson> {
+  // Imported lazily, because `config check` also loads this module and does not need it.
+  const { compareWithRunningConfig } = await import("../../admin/configuration/running_config.js");
+  const nodes = await Promise.all(config.nodes.map((node) => compareWithRunningConfig(context, config, node, tls)));
+  const next = nodes.flatMap((node) => applyCommandFor(context, config, node) ?? []);
+  const ok = nodes.every(({ reason, differs }) => reason === null && differs.length === 0);
+  return { schema: "quorate.config_diff/1", ok, file: config.file, nodes, next };
 }
 
 /**

@@ -3,18 +3,17 @@ import { explainCluster } from "../../admin/analysis/explanation.js";
 import { fetchLeaderElection } from "../../admin/analysis/history.js";
 import { sidecarStartHint } from "../../admin/analysis/warnings.js";
 import { type NodeSelector, whatIf } from "../../admin/analysis/what_if.js";
-import { requireNode } from "../../admin/configuration/lookup.js";
-import { writeLines } from "../../admin/context.js";
+import type { Cluster } from "../../admin/context.js";
 import { CommandFailed, EXIT } from "../../admin/errors.js";
-import { requireClientTls } from "../../admin/sidecars/certificates.js";
 import { fetchAllStatuses, mostCurrentStatus } from "../../admin/sidecars/status_query.js";
 import type { WhatIfJson } from "../../api/inspection_schemas.js";
 import type { StatusJson } from "../../api/schemas.js";
-import { addCommonOptions, type CommonOptions, requireConfig } from "../arguments/options.js";
+import { addCommonOptions, type CommonOptions } from "../arguments/options.js";
+import { collect } from "../arguments/values.js";
 import type { CliContext } from "../context.js";
 import { renderExplanation } from "../output/inspection_text.js";
-import { writeJson } from "../output/render.js";
 import { paintFor } from "../output/terminal.js";
+import { runQuery } from "../query.js";
 import { ALL_NODES_HELP } from "./status.js";
 
 const EXAMPLES = `
@@ -38,33 +37,28 @@ export function registerExplain(program: Command, context: CliContext): void {
     )
     .option("--without-zone <zone>", "simulate the loss of all nodes in this zone; repeatable", collect)
     .addHelpText("after", EXAMPLES);
-  addCommonOptions(command, ALL_NODES_HELP).action(async (_: unknown, self: Command) => {
-    const options = self.opts<ExplainOptions>();
-    const config = await requireConfig(context, { config: options.config, secrets: "skip" });
-    if (options.node !== undefined) requireNode(context, config, options.node);
-    const tls = await requireClientTls(context, config, options.node);
-    const answers = await fetchAllStatuses(config, tls);
-    const start = sidecarStartHint({ config, answers, hosts: context.hosts });
-    const explained = explainCluster({ cluster: config.cluster, answers, startHint: start });
-    const lost = simulatedLosses(options);
-    const explanation =
-      lost.length === 0
-        ? { ...explained, elected: await fetchLeaderElection(config, explained, tls) }
-        : { ...explained, what_if: simulateLoss(mostCurrentStatus(answers), lost) };
-    if (options.output === "json") writeJson(context.stdout, explanation);
-    else
-      writeLines(context.stdout, renderExplanation(explanation, paintFor(context.env, process.stdout.isTTY === true)));
-    context.exitWith(explanation.state === "unreachable" ? EXIT.unreachable : EXIT.done);
-  });
+  addCommonOptions(command, ALL_NODES_HELP).action((options: ExplainOptions) =>
+    runQuery(context, options, {
+      fetch: (cluster) => explain(context, cluster, options),
+      render: (json) => renderExplanation(json, paintFor(context.env, process.stdout.isTTY === true)),
+      exitCode: ({ state }) => (state === "unreachable" ? EXIT.unreachable : EXIT.done),
+    }),
+  );
+}
+
+async function explain(context: CliContext, { config, tls }: Cluster, options: ExplainOptions) {
+  const answers = await fetchAllStatuses(config, tls);
+  const start = sidecarStartHint({ config, answers, hosts: context.hosts });
+  const explained = explainCluster({ cluster: config.cluster, answers, startHint: start });
+  const lost = simulatedLosses(options);
+  return lost.length === 0
+    ? { ...explained, elected: await fetchLeaderElection(config, explained, tls) }
+    : { ...explained, what_if: simulateLoss(mostCurrentStatus(answers), lost) };
 }
 
 interface ExplainOptions extends CommonOptions {
   readonly without?: readonly string[];
   readonly withoutZone?: readonly string[];
-}
-
-function collect(value: string, before: readonly string[] = []): readonly string[] {
-  return [...before, value];
 }
 
 function simulatedLosses({ without = [], withoutZone = [] }: ExplainOptions): NodeSelector[] {

@@ -1,13 +1,11 @@
 import type { Command } from "commander";
 import { fetchClusterHistory } from "../../admin/analysis/history.js";
-import { requireNode } from "../../admin/configuration/lookup.js";
-import { writeLines } from "../../admin/context.js";
-import { CommandFailed, EXIT } from "../../admin/errors.js";
-import { requireClientTls } from "../../admin/sidecars/certificates.js";
-import { addCommonOptions, type CommonOptions, requireConfig } from "../arguments/options.js";
+import type { Cluster } from "../../admin/context.js";
+import { addCommonOptions, type CommonOptions } from "../arguments/options.js";
+import { requireLimit } from "../arguments/values.js";
 import type { CliContext } from "../context.js";
 import { renderHistory } from "../output/inspection_text.js";
-import { writeJson } from "../output/render.js";
+import { runQuery } from "../query.js";
 
 const EXAMPLES = `
 Examples:
@@ -34,24 +32,14 @@ export function registerHistory(program: Command, context: CliContext): void {
     .description("show the history of failovers, switchovers and timelines, with causes and durations")
     .option("-n, --last <count>", "show only this number of most recent terms")
     .addHelpText("after", EXAMPLES);
-  addCommonOptions(command, NODE_HELP).action(async (_: unknown, self: Command) => {
-    const options = self.opts<HistoryOptions>();
-    const last = parseCount(options.last);
-    const config = await requireConfig(context, { config: options.config, secrets: "skip" });
-    const only = options.node === undefined ? null : requireNode(context, config, options.node).id;
-    const tls = await requireClientTls(context, config, options.node);
-    const history = await fetchClusterHistory(config, only, tls);
-    const omitted = history.terms.at(-last - 1)?.term ?? 0;
-    const restores = history.restores?.filter(({ term }) => term > omitted);
-    const recent = { ...history, terms: history.terms.slice(-last), restores };
-    if (options.output === "json") writeJson(context.stdout, recent);
-    else writeLines(context.stdout, renderHistory(recent));
+  addCommonOptions(command, NODE_HELP).action(async (options: HistoryOptions) => {
+    const last = requireLimit("--last", options.last);
+    const fetch = async ({ config, tls }: Cluster) => {
+      const history = await fetchClusterHistory(config, options.node ?? null, tls);
+      const omitted = history.terms.at(-last - 1)?.term ?? 0;
+      const restores = history.restores?.filter(({ term }) => term > omitted);
+      return { ...history, terms: history.terms.slice(-last), restores };
+    };
+    await runQuery(context, options, { fetch, render: renderHistory });
   });
-}
-
-function parseCount(text: string | undefined): number {
-  if (text === undefined) return Number.MAX_SAFE_INTEGER;
-  if (!/^[1-9]\d{0,8}$/.test(text))
-    throw new CommandFailed(EXIT.usage, "invalid_argument", `invalid --last ${text}: expected a positive integer`);
-  return Number(text);
 }

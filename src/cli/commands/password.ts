@@ -1,4 +1,3 @@
-import type { Command } from "commander";
 import { requireNode } from "../../admin/configuration/lookup.js";
 import {
   readSuperuserPassword,
@@ -6,12 +5,11 @@ import {
   type SuperuserLogin,
   warnIfPasswordRejected,
 } from "../../admin/connection/passwords.js";
-import { writeLines } from "../../admin/context.js";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
 import { isOnThisHost } from "../../config/hosts.js";
 import { addCommonOptions, type CommonOptions, requireConfig } from "../arguments/options.js";
 import type { CliContext, RegisterCommand } from "../context.js";
-import { writeJson } from "../output/render.js";
+import { printResult } from "../output/render.js";
 
 const EXAMPLES = `
 Examples:
@@ -32,16 +30,14 @@ export function registerPassword(login: SuperuserLogin): RegisterCommand {
       .description("print the superuser password; run on a cluster host")
       .option("--restore", "first reset the superuser's password to the stored one, if it was changed with SQL", false)
       .addHelpText("after", EXAMPLES);
-    addCommonOptions(command).action(async (_: unknown, self: Command) => {
-      const options = self.opts<PasswordOptions>();
+    addCommonOptions(command).action(async (options: PasswordOptions) => {
       const config = await requireConfig(context, { config: options.config, secrets: "skip" });
       const node = nodeFor(context, config, options);
       const password = await readSuperuserPassword(context, node);
       if (options.restore) await restoreSuperuserPassword(login, node, password);
       else await warnIfPasswordRejected(context, login, node, password);
       const user = node.postgres.superuser.user;
-      if (options.output === "json") writeJson(context.stdout, { schema: "quorate.password/1", user, password });
-      else writeLines(context.stdout, password);
+      printResult(context, options, { schema: "quorate.password/1", user, password }, () => password);
     });
   };
 }

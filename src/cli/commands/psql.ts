@@ -1,9 +1,8 @@
 import { existsSync } from "node:fs";
-import type { Command } from "commander";
 import { CONFIG_OPTION_HELP } from "../../admin/configuration/lookup.js";
 import { type ClientOptions, resolveConnectionTarget, superuserUri } from "../../admin/connection/client_uri.js";
 import { localSuperuserPassword } from "../../admin/connection/passwords.js";
-import type { RunPsql } from "../../admin/connection/psql_process.js";
+import { createPsqlRunner, type RunPsql } from "../../admin/connection/psql_process.js";
 import { CommandFailed, EXIT, type ExitCode } from "../../admin/errors.js";
 import type { ClusterConfig } from "../../config/cluster_config.js";
 import { restoredCopyUri } from "../../features/restore/copy_uri.js";
@@ -26,7 +25,7 @@ interface PsqlOptions extends CommonOptions, ClientOptions {
   readonly restored?: boolean;
 }
 
-export function registerPsql(runPsql: RunPsql): RegisterCommand {
+export function registerPsql(runPsql?: RunPsql): RegisterCommand {
   return (program, context) => {
     const command = program
       .command("psql")
@@ -37,8 +36,8 @@ export function registerPsql(runPsql: RunPsql): RegisterCommand {
     command.option("-c, --config <file>", CONFIG_OPTION_HELP);
     command.option("--node <id>", "connect to this node, regardless of its role (default: the leader)");
     command.option("--restored", "connect to the copy that quorate restore has prepared on this host");
-    addClientOptions(command).action(async (words: readonly string[], _: unknown, self: Command) => {
-      const code = await openPsql(context, runPsql, self.opts<PsqlOptions>(), words);
+    addClientOptions(command).action(async (words: readonly string[], options: PsqlOptions) => {
+      const code = await openPsql(context, runPsql ?? createPsqlRunner(context.originalEnv), options, words);
       context.exitWith(code as ExitCode);
     });
   };

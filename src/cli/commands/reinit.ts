@@ -1,18 +1,16 @@
 import { type Command, Option } from "commander";
 import { CONFIG_OPTION_HELP, requireNode } from "../../admin/configuration/lookup.js";
-import { type Prompter, writeLines } from "../../admin/context.js";
 import { CommandFailed, EXIT, errorCodeOf } from "../../admin/errors.js";
 import type { NodeDataPorts } from "../../admin/node/data_removal.js";
-import { describeSource, type Outcome, reinit } from "../../admin/node/reinit.js";
+import { describeSource, reinit } from "../../admin/node/reinit.js";
 import { SidecarUnit } from "../../admin/node/systemd_unit.js";
 import { requireClientTls } from "../../admin/sidecars/certificates.js";
 import type { ReinitJson } from "../../api/operation_schemas.js";
 import type { NodeConfig } from "../../config/cluster_config.js";
 import { CLONE_SOURCES, type RequestedSource } from "../../platform/requested_source.js";
-import { terminalPrompter } from "../arguments/confirmation.js";
 import { addOutputOption, type CommonOptions, requireConfig } from "../arguments/options.js";
 import type { CliContext } from "../context.js";
-import { writeJson } from "../output/render.js";
+import { reportOutcome } from "../operation.js";
 
 const EXAMPLES = `
 Examples:
@@ -40,7 +38,7 @@ interface ReinitOptions extends CommonOptions {
   readonly unit: string;
 }
 
-export function registerReinit(ports: NodeDataPorts, answerer: Prompter = terminalPrompter()) {
+export function registerReinit(ports: NodeDataPorts) {
   return (program: Command, context: CliContext): void => {
     const command = program
       .command("reinit")
@@ -59,8 +57,7 @@ export function registerReinit(ports: NodeDataPorts, answerer: Prompter = termin
       .option("--unit <name>", "systemd unit of the sidecar", "quorate")
       .option("-c, --config <file>", CONFIG_OPTION_HELP)
       .addHelpText("after", EXAMPLES);
-    addOutputOption(command).action(async (nodeName: string | undefined, _: unknown, self: Command) => {
-      const options = self.opts<ReinitOptions>();
+    addOutputOption(command).action(async (nodeName: string | undefined, options: ReinitOptions) => {
       const config = await requireConfig(context, { config: options.config, secrets: "skip" });
       const node = requireNode(context, config, nodeName);
       const tls = await requireClientTls(context, config, node.id);
@@ -70,31 +67,23 @@ export function registerReinit(ports: NodeDataPorts, answerer: Prompter = termin
       });
       const request = { context, options, config, node, tls, ports, unit };
       const startedMs = performance.now();
-      const outcome = await reinit(request, answerer);
-      report(context, options, node, { ...outcome, took_ms: Math.round(performance.now() - startedMs) });
+      const outcome = await reinit(request);
+      const head = { schema: "quorate.reinit/1", node: node.id, dry_run: options.dryRun === true } as const;
+      const json: ReinitJson = { ...head, ...outcome, took_ms: Math.round(performance.now() - startedMs) };
+      reportOutcome(context, options, json, () => formatResult(json, node, options));
     });
   };
 }
 
-function report(
-  context: CliContext,
-  options: ReinitOptions,
-  node: NodeConfig,
-  result: Outcome & Pick<ReinitJson, "took_ms">,
-): void {
-  const { ok, refusal, leader, streams, next_step, took_ms } = result;
-  context.exitWith(ok ? EXIT.done : EXIT.refused);
-  const dry_run = options.dryRun === true;
-  const json: ReinitJson = { schema: "quorate.reinit/1", node: node.id, dry_run, ...result };
-  if (options.output === "json") writeJson(context.stdout, json);
-  const message =
-    refusal !== null
-      ? `refused, the data of ${node.id} is unchanged: ${refusal.reason}. Hint: ${refusal.next_step}`
-      : dry_run
-        ? `dry run: the data of ${node.id} in ${node.data_dir} would be deleted and cloned from ` +
-          `${describeSource(node, options.from, leader)}; nothing was changed`
-        : streams
-          ? `${node.id} is streaming from ${leader} again (took ${took_ms} ms)`
-          : `the data of ${node.id} was deleted. Hint: ${next_step}`;
-  writeLines(options.output === "json" || !ok ? context.stderr : context.stdout, message);
+function formatResult(json: ReinitJson, node: NodeConfig, { from }: ReinitOptions): string {
+  const { refusal, dry_run, leader, streams, next_step, took_ms } = json;
+  if (refusal !== null)
+    return `refused, the data of ${node.id} is unchanged: ${refusal.reason}. Hint: ${refusal.next_step}`;
+  if (dry_run)
+    return (
+      `dry run: the data of ${node.id} in ${node.data_dir} would be deleted and cloned from ` +
+      `${describeSource(node, from, leader)}; nothing was changed`
+    );
+  if (streams) return `${node.id} is streaming from ${leader} again (took ${took_ms} ms)`;
+  return `the data of ${node.id} was deleted. Hint: ${next_step}`;
 }

@@ -3,19 +3,22 @@ import type { Command } from "commander";
 import { formatPendingSettings } from "../../admin/analysis/pending_settings.js";
 import { requireNode } from "../../admin/configuration/lookup.js";
 import { compareWithRunningConfig } from "../../admin/configuration/running_config.js";
-import { writeLines } from "../../admin/context.js";
+import { stderrLines, writeLines } from "../../admin/context.js";
 import { CommandFailed, EXIT } from "../../admin/errors.js";
 import { SidecarUnit } from "../../admin/node/systemd_unit.js";
+import { formatRefusal } from "../../admin/refusal.js";
 import { reload, requireValidConfig } from "../../admin/restart/reload.js";
 import { type NodeReloadResult, reloadAll } from "../../admin/restart/rolling_reload.js";
 import { requireClientTls } from "../../admin/sidecars/certificates.js";
-import { DEFAULT_REASON, exitCodeOf, formatRefusal, requestCause } from "../../admin/sidecars/requests.js";
+import { DEFAULT_REASON, requestCause } from "../../admin/sidecars/requests.js";
 import type { ReloadAllJson, ReloadJson } from "../../api/operation_schemas.js";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
 import { isOnThisHost } from "../../config/hosts.js";
 import { addCommonOptions, type CommonOptions, nodeArgument, requireConfig } from "../arguments/options.js";
 import type { CliContext } from "../context.js";
-import { writeJson } from "../output/render.js";
+import { reportOutcome } from "../operation.js";
+import { printResult } from "../output/render.js";
+import { openCluster } from "../query.js";
 
 const EXAMPLES = `
 Examples:
@@ -53,55 +56,54 @@ export function registerReload(restartReason: (node: NodeConfig) => Promise<stri
       .option("--force", "proceed even if PostgreSQL must restart on the leader, or another member is down")
       .option("--unit <name>", "systemd unit of the sidecar", "quorate")
       .addHelpText("after", EXAMPLES);
-    addCommonOptions(command, "same as the argument").action(async (argument: string | undefined, _, self: Command) => {
-      const options = self.opts<ReloadOptions>();
-      const nodeName = nodeArgument(argument, options.node);
-      if (options.all === true && nodeName !== undefined)
-        throw new CommandFailed(
-          EXIT.usage,
-          "conflicting_arguments",
-          `--all cannot be used together with node ${nodeName}`,
+    addCommonOptions(command, "same as the argument").action(
+      async (argument: string | undefined, options: ReloadOptions) => {
+        const nodeName = nodeArgument(argument, options.node);
+        if (options.all === true && nodeName !== undefined)
+          throw new CommandFailed(
+            EXIT.usage,
+            "conflicting_arguments",
+            `--all cannot be used together with node ${nodeName}`,
+          );
+        if (options.all === true) return reloadEach(context, options, null);
+        const loaded = await requireConfig(
+          { ...context, stderr: { write: () => undefined } },
+          { config: options.config, secrets: "skip" },
         );
-      if (options.all === true) return reloadEach(context, options, null);
-      const loaded = await requireConfig(
-        { ...context, stderr: { write: () => undefined } },
-        { config: options.config, secrets: "skip" },
-      );
-      const { id, host, data_dir: dataDir } = requireNode(context, loaded, nodeName);
-      // Behind NAT or a host alias, only the data directory shows that the node is local.
-      const isRemote = nodeName !== undefined && !isOnThisHost(host, context.hosts) && !existsSync(dataDir);
-      // All pods have the same data_dir, and none has a systemd unit.
-      if (isRemote || loaded.kubernetes !== undefined) return reloadEach(context, options, id);
-      const config = await requireConfig(context, { config: options.config, secrets: "read", node: id });
-      const node = requireNode(context, config, id);
-      const tls = await requireClientTls(context, config, id);
-      const unit = new SidecarUnit(options.unit);
-      await requireValidConfig(context, config, node);
-      const warn = (line: string) => writeLines(context.stderr, line);
-      report(context, options, await reload({ options, config, node, tls, unit, warn }, restartReason));
-    });
+        const { id, host, data_dir: dataDir } = requireNode(context, loaded, nodeName);
+        // Behind NAT or a host alias, only the data directory shows that the node is local.
+        const isRemote = nodeName !== undefined && !isOnThisHost(host, context.hosts) && !existsSync(dataDir);
+        // All pods have the same data_dir, and none has a systemd unit.
+        if (isRemote || loaded.kubernetes !== undefined) return reloadEach(context, options, id);
+        const config = await requireConfig(context, { config: options.config, secrets: "read", node: id });
+        const node = requireNode(context, config, id);
+        const tls = await requireClientTls(context, config, id);
+        const unit = new SidecarUnit(options.unit);
+        await requireValidConfig(context, config, node);
+        const warn = stderrLines(context);
+        const json = await reload({ options, config, node, tls, unit, warn }, restartReason);
+        reportOutcome(context, options, json, formatResult);
+      },
+    );
   };
 }
 
 /** @param only the node to reload, or null for all nodes. */
 async function reloadEach(context: CliContext, options: ReloadOptions, only: string | null): Promise<void> {
-  const { config: file, force, output } = options;
-  const config = await requireConfig(context, { config: file, secrets: "skip" });
-  const tls = await requireClientTls(context, config, undefined);
+  const { config, tls } = await openCluster(context, { config: options.config });
   const json = await reloadAll({
     config,
     tls,
     only,
-    force: force === true,
+    force: options.force === true,
     cause: requestCause(context, DEFAULT_REASON),
-    report: (line) => writeLines(context.stderr, line),
+    report: stderrLines(context),
     differs: async (node) => (await compareWithRunningConfig(context, config, node, tls)).differs.length > 0,
   });
   const differing = json.nodes.filter(({ file_differs }) => file_differs === true).map(({ node }) => node);
   const isRefused = json.nodes.some(({ refusal }) => refusal !== null);
   context.exitWith(json.ok ? EXIT.done : isRefused ? EXIT.refused : EXIT.failed);
-  if (output === "json") writeJson(context.stdout, json);
-  else writeLines(context.stdout, formatAllResults(json, config));
+  printResult(context, options, json, () => formatAllResults(json, config));
   if (differing.length > 0) writeLines(context.stderr, differingFilesWarning(config, differing));
 }
 
@@ -113,12 +115,6 @@ function differingFilesWarning({ file, automatic }: ClusterConfig, nodes: readon
       : "quorate config diff prints the commands to copy this file; quorate config apply FILE distributes only its " +
         "PostgreSQL settings";
   return `the local ${file} differs from the file on ${nodes.join(", ")}. Hint: ${hint} (warning)`;
-}
-
-function report(context: CliContext, { output }: ReloadOptions, json: ReloadJson): void {
-  context.exitWith(exitCodeOf(json));
-  if (output === "json") writeJson(context.stdout, json);
-  writeLines(output === "json" || !json.ok ? context.stderr : context.stdout, formatResult(json));
 }
 
 function formatResult({ node, pending, postgres_restarted, refusal, reason }: ReloadJson): string {

@@ -3,15 +3,15 @@ import { promisify } from "node:util";
 import { gzip } from "node:zlib";
 import type { Command } from "commander";
 import { CONFIG_OPTION_HELP, requireNode } from "../../admin/configuration/lookup.js";
-import { writeLines } from "../../admin/context.js";
 import { CommandFailed, EXIT } from "../../admin/errors.js";
 import { buildTar, bundleName, writeArchive } from "../../admin/support_bundle/archive.js";
 import { collectBundle } from "../../admin/support_bundle/collect.js";
 import type { MissingPart, ReportJson } from "../../api/support_bundle_schemas.js";
 import type { ClusterConfig } from "../../config/cluster_config.js";
 import { loadCommandConfig } from "../arguments/options.js";
+import { collect } from "../arguments/values.js";
 import type { CliContext } from "../context.js";
-import { writeJson } from "../output/render.js";
+import { printResult } from "../output/render.js";
 import { bundleFiles } from "../output/support_bundle_files.js";
 
 const EXAMPLES = `
@@ -47,8 +47,7 @@ export function registerReport(program: Command, context: CliContext): void {
     .option("--log <file>", "read the local sidecar's log from this file instead of the journal; repeatable", collect)
     .option("--unit <name>", "systemd unit of the sidecar (default: quorate, and quorate@NAME for NAME.yaml)")
     .addHelpText("after", EXAMPLES)
-    .action(async (_: unknown, self: Command) => {
-      const options = self.opts<ReportOptions>();
+    .action(async (options: ReportOptions) => {
       // In all other commands, --output selects a format.
       if (["json", "text"].includes(options.output ?? ""))
         throw new CommandFailed(
@@ -75,13 +74,8 @@ export function registerReport(program: Command, context: CliContext): void {
         files: contents.map(({ path }) => path),
         missing: [...gathered.missing],
       };
-      if (options.json === true) writeJson(context.stdout, json);
-      else writeLines(context.stdout, formatResult(json));
+      printResult(context, { output: options.json === true ? "json" : "text" }, json, formatResult);
     });
-}
-
-function collect(value: string, before: readonly string[] = []): readonly string[] {
-  return [...before, value];
 }
 
 interface BundleConfig {

@@ -1,23 +1,23 @@
 /** The `switchover` and `failover` commands. */
 
-import { setTimeout as sleep } from "node:timers/promises";
 import type { Command } from "commander";
 import { requireNodeByName } from "../../admin/configuration/lookup.js";
-import { type Interrupts, writeLines } from "../../admin/context.js";
+import type { Interrupts } from "../../admin/context.js";
 import { CommandFailed, EXIT } from "../../admin/errors.js";
 import { transferLeadership } from "../../admin/leadership/handover.js";
+import { formatRefusal } from "../../admin/refusal.js";
 import { requireClientTlsForNode } from "../../admin/sidecars/certificates.js";
-import { DEFAULT_REASON, exitCodeOf, formatRefusal } from "../../admin/sidecars/requests.js";
+import { DEFAULT_REASON } from "../../admin/sidecars/requests.js";
+import { abortableSleep, withInterrupt } from "../../admin/waiting.js";
 import type { HandoverJson } from "../../api/operation_schemas.js";
 import type { ClusterConfig } from "../../config/cluster_config.js";
-import { parseDuration } from "../../config/units.js";
 import type { LeaderTransfer } from "../../core/state/operations.js";
 import { confirmRegion } from "../../features/regions/confirm_region.js";
 import { switchRegion } from "../../features/regions/region_switch.js";
-import { terminalPrompter } from "../arguments/confirmation.js";
 import { addCommonOptions, type CommonOptions, requireConfig } from "../arguments/options.js";
+import { requireDuration } from "../arguments/values.js";
 import type { CliContext } from "../context.js";
-import { writeJson } from "../output/render.js";
+import { reportOutcome } from "../operation.js";
 
 const SWITCHOVER_EXAMPLES = `
 Examples:
@@ -65,14 +65,14 @@ interface HandoverOptions extends CommonOptions {
   readonly reason: string;
 }
 
-export function registerSwitchover(program: Command, context: CliContext, interrupts: Interrupts = process): void {
+export function registerSwitchover(program: Command, context: CliContext): void {
   const description = "perform a planned switchover from a healthy leader to a standby";
-  register(program, context, { kind: "switchover", description, examples: SWITCHOVER_EXAMPLES }, interrupts);
+  register(program, context, { kind: "switchover", description, examples: SWITCHOVER_EXAMPLES });
 }
 
-export function registerFailover(program: Command, context: CliContext, interrupts: Interrupts = process): void {
+export function registerFailover(program: Command, context: CliContext): void {
   const description = "perform a manual failover: promote a standby to replace a failed leader";
-  register(program, context, { kind: "failover", description, examples: FAILOVER_EXAMPLES }, interrupts);
+  register(program, context, { kind: "failover", description, examples: FAILOVER_EXAMPLES });
 }
 
 interface CommandSpec {
@@ -81,12 +81,7 @@ interface CommandSpec {
   readonly examples: string;
 }
 
-function register(
-  program: Command,
-  context: CliContext,
-  { kind, description, examples }: CommandSpec,
-  interrupts: Interrupts,
-): void {
+function register(program: Command, context: CliContext, { kind, description, examples }: CommandSpec): void {
   const command = program
     .command(kind)
     .description(description)
@@ -109,10 +104,9 @@ function register(
     kind === "failover"
       ? "node to send the request to (default: the candidate, or a follower)"
       : "node whose certificate to use; the request goes to the leader",
-  ).action(async (_: unknown, self: Command) => {
-    const options = self.opts<HandoverOptions>();
+  ).action(async (options: HandoverOptions) => {
     const config = await requireConfig(context, { config: options.config, secrets: "skip" });
-    await run(context, config, kind, options, interrupts);
+    await run(context, config, kind, options);
   });
 }
 
@@ -121,34 +115,25 @@ async function run(
   config: ClusterConfig,
   kind: LeaderTransfer["kind"],
   options: HandoverOptions,
-  interrupts: Interrupts,
 ): Promise<void> {
-  const deadlineMs = parseDuration(options.deadline);
-  if (deadlineMs === undefined)
-    throw new CommandFailed(
-      EXIT.usage,
-      "invalid_argument",
-      `invalid --deadline ${options.deadline}: expected a duration such as 5s, 1500ms or 1m`,
-    );
+  const deadlineMs = requireDuration("--deadline", options.deadline, "5s, 1500ms or 1m");
   const { region } = options;
   if (options.dryRun === true && region === undefined)
     throw new CommandFailed(EXIT.usage, "invalid_argument", "--dry-run requires --region");
   for (const id of [options.to, options.node]) if (id !== undefined) requireNodeByName(config, id);
-  if (!(await waitForSchedule(context, options.at, interrupts))) return context.exitWith(EXIT.interrupted);
+  if (!(await waitForSchedule(context, options.at))) return context.exitWith(EXIT.interrupted);
   const tls = await requireClientTlsForNode(context, config, options.node);
   const cluster = { config, tls };
   const request = { ...options, kind, deadlineMs };
-  const { confirmRegion: confirmed } = options;
-  const terminal = { interrupts, prompter: terminalPrompter() };
-  const json =
-    confirmed !== undefined
-      ? await confirmRegion(context, cluster, { ...request, confirmRegion: confirmed }, terminal)
-      : region === undefined
-        ? await transferLeadership(context, cluster, request, interrupts)
-        : await switchRegion({ context, cluster, options: { ...options, region, deadlineMs }, interrupts });
-  if (json === null) return context.exitWith(EXIT.interrupted);
-  report(context, options, json);
-  const inProgress = json.under_way ?? null;
+  const execute = () => {
+    const { confirmRegion: confirmed } = options;
+    if (confirmed !== undefined) return confirmRegion(context, cluster, { ...request, confirmRegion: confirmed });
+    if (region !== undefined) return switchRegion({ context, cluster, options: { ...options, region, deadlineMs } });
+    return transferLeadership(context, cluster, request);
+  };
+  const json = await execute();
+  reportOutcome(context, options, json, formatResult);
+  const inProgress = json?.under_way ?? null;
   if (inProgress !== null)
     context.stderr.write(
       `still in progress: ${inProgress}; do not restart any sidecar until quorate status shows that the cluster has ` +
@@ -157,7 +142,7 @@ async function run(
 }
 
 /** Waits until the time given with --at. Returns false if interrupted. */
-async function waitForSchedule(context: CliContext, at: string | undefined, interrupts: Interrupts): Promise<boolean> {
+async function waitForSchedule(context: CliContext, at: string | undefined): Promise<boolean> {
   if (at === undefined) return true;
   const atMs = parseWallTime(at, Date.now());
   if (atMs === undefined || atMs < Date.now())
@@ -170,21 +155,18 @@ async function waitForSchedule(context: CliContext, at: string | undefined, inte
   context.stderr.write(
     `waiting until ${new Date(atMs).toString()} to request the switchover; press Ctrl-C to cancel\n`,
   );
-  if (await untilWallTime(atMs, interrupts)) return true;
+  if (await untilWallTime(atMs, context.interrupts)) return true;
   context.stderr.write("cancelled: no switchover was requested\n");
   return false;
 }
 
-function report(context: CliContext, { output }: HandoverOptions, json: HandoverJson): void {
+function formatResult(json: HandoverJson): string {
   const { ok, leader, term, refusal, reason, took_ms } = json;
-  context.exitWith(exitCodeOf(json));
-  if (output === "json") writeJson(context.stdout, json);
   const leaderText = leader === null ? "no leader is known" : `${leader} is the leader in term ${term}`;
-  const done = json.dry_run
-    ? `the switch to ${json.candidate} in region ${json.region} can start now; nothing was changed`
-    : `${leaderText}${json.home == null ? "" : `, and ${json.home} is the home region`} (took ${took_ms} ms)`;
-  const message = ok ? done : refusal !== null ? formatRefusal(refusal) : `${leaderText}: ${reason}`;
-  writeLines(output === "json" || !ok ? context.stderr : context.stdout, message);
+  if (!ok) return refusal !== null ? formatRefusal(refusal) : `${leaderText}: ${reason}`;
+  if (json.dry_run)
+    return `the switch to ${json.candidate} in region ${json.region} can start now; nothing was changed`;
+  return `${leaderText}${json.home == null ? "" : `, and ${json.home} is the home region`} (took ${took_ms} ms)`;
 }
 
 const TIME_OF_DAY = /^([01]?\d|2[0-3]):([0-5]\d)$/;
@@ -209,18 +191,10 @@ export function parseWallTime(text: string, nowMs: number): number | undefined {
 }
 
 /** Resolves to true at `atMs`, or to false on Ctrl-C. */
-export async function untilWallTime(atMs: number, interrupts: Interrupts): Promise<boolean> {
-  const controller = new AbortController();
-  const stop = () => controller.abort();
-  interrupts.once("SIGINT", stop);
-  try {
-    for (let leftMs = atMs - Date.now(); leftMs > 0; leftMs = atMs - Date.now())
-      await sleep(Math.min(leftMs, CLOCK_POLL_MS), undefined, { signal: controller.signal });
-    return true;
-  } catch (error) {
-    if (controller.signal.aborted) return false;
-    throw error;
-  } finally {
-    interrupts.off("SIGINT", stop);
-  }
+export function untilWallTime(atMs: number, interrupts: Interrupts): Promise<boolean> {
+  return withInterrupt({ interrupts }, async (signal) => {
+    for (let leftMs = atMs - Date.now(); leftMs > 0 && !signal.aborted; leftMs = atMs - Date.now())
+      await abortableSleep(Math.min(leftMs, CLOCK_POLL_MS), signal);
+    return !signal.aborted;
+  });
 }

@@ -1,16 +1,16 @@
 import { dirname, join, relative, resolve } from "node:path";
 import type { Command } from "commander";
 import { CONFIG_OPTION_HELP } from "../../admin/configuration/lookup.js";
-import { writeLines } from "../../admin/context.js";
 import { CommandFailed, EXIT, errorCodeOf } from "../../admin/errors.js";
 import type { ClusterConfig } from "../../config/cluster_config.js";
 import { isNodeName, NODE_NAME_HINT } from "../../core/ruleset/node_names.js";
 import { CERTIFICATE_DAYS, TLS_DIR } from "../../features/installation/layout.js";
 import { errorMessage } from "../../platform/errors.js";
 import type { CertificateDirResult, IssuedCertificate } from "../../tls/certificate_dir.js";
-import { addOutputOption, type OutputFormat, parseCertificateDays, requireConfig } from "../arguments/options.js";
+import { addOutputOption, type OutputFormat, requireConfig } from "../arguments/options.js";
+import { parseCertificateDays } from "../arguments/values.js";
 import type { CliContext } from "../context.js";
-import { renderTable, writeJson } from "../output/render.js";
+import { printResult, renderTable } from "../output/render.js";
 
 const EXAMPLES = `
 Examples:
@@ -73,8 +73,7 @@ async function tlsInit(context: CliContext, options: InitOptions): Promise<void>
       );
     },
   );
-  if (options.output === "json") writeJson(context.stdout, resultJson(config, dir, result));
-  else writeLines(context.stdout, render(config, dir, result));
+  printResult(context, options, resultJson(config, dir, result), () => render(config, dir, result));
 }
 
 /** Returns all nodes and an administrator, or only the nodes given with --node, which need not be configured yet. */

@@ -13,7 +13,7 @@ import type { ClusterConfig } from "../../config/cluster_config.js";
 import { readHost } from "../../config/hosts.js";
 import { addClientOptions, addCommonOptions, type CommonOptions, requireConfig } from "../arguments/options.js";
 import type { CliContext } from "../context.js";
-import { writeJson } from "../output/render.js";
+import { printResult } from "../output/render.js";
 import { processTerminal } from "../output/terminal.js";
 
 const EXAMPLES = `
@@ -60,16 +60,13 @@ export function registerUri(program: Command, context: CliContext, isTty = proce
     )
     .addHelpText("after", EXAMPLES);
   addCommonOptions(addClientOptions(command), "node whose certificate to use; all nodes are queried").action(
-    async (_: unknown, self: Command) => {
-      const options = self.opts<UriOptions>();
+    async (options: UriOptions) => {
       const { driver } = options;
       if (driver === undefined && (options.proxy ?? options.pgbouncer) !== undefined)
         throw new CommandFailed(EXIT.usage, "driver_required", "--proxy and --pgbouncer require --driver.");
       const config = await requireConfig(context, { config: options.config, secrets: "skip" });
       const print = (text: string, fields: object) =>
-        options.output === "json"
-          ? writeJson(context.stdout, { schema: "quorate.uri/1", cluster: config.cluster, ...fields })
-          : writeLines(context.stdout, text);
+        printResult(context, options, { schema: "quorate.uri/1", cluster: config.cluster, ...fields }, () => text);
       if (driver === undefined) {
         const uri = clientUri(await requireClusterUri(context, config, options.node), options);
         print(uri, { uri });

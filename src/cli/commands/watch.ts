@@ -1,16 +1,16 @@
 import type { Command } from "commander";
 import { statusWithWarnings } from "../../admin/analysis/warnings.js";
-import { requireNode } from "../../admin/configuration/lookup.js";
-import { CommandFailed, EXIT } from "../../admin/errors.js";
-import { requireClientTls } from "../../admin/sidecars/certificates.js";
-import { abortableSleep, StatusPoller } from "../../admin/sidecars/status_polling.js";
+import { EXIT } from "../../admin/errors.js";
+import { StatusPoller } from "../../admin/sidecars/status_polling.js";
 import { fetchNodeStatus, mostCurrentStatus, type StatusResponse } from "../../admin/sidecars/status_query.js";
+import { abortableSleep } from "../../admin/waiting.js";
 import type { WatchJson } from "../../api/inspection_schemas.js";
 import type { StatusJson } from "../../api/schemas.js";
 import type { ClusterConfig } from "../../config/cluster_config.js";
 import { parseDuration } from "../../config/units.js";
 import type { TlsMaterial } from "../../tls/material.js";
-import { addCommonOptions, type CommonOptions, requireConfig } from "../arguments/options.js";
+import { addCommonOptions, type CommonOptions } from "../arguments/options.js";
+import { invalidOption, requireLimit } from "../arguments/values.js";
 import type { CliContext, RegisterCommand } from "../context.js";
 import {
   ENTER_ALTERNATE_SCREEN,
@@ -19,10 +19,12 @@ import {
   overwriteScreen,
   paintFor,
   printable,
+  processTerminal,
   type StopReason,
   type Terminal,
 } from "../output/terminal.js";
 import { changesBetween, NO_ANSWER, renderFrame, type WatchFrame } from "../output/watch_screen.js";
+import { openCluster } from "../query.js";
 import { ALL_NODES_HELP } from "./status.js";
 
 const EXAMPLES = `
@@ -46,7 +48,7 @@ interface WatchOptions extends CommonOptions {
 }
 
 /** @param onSignal is called if a signal has stopped the command, which must then exit even with unread output. */
-export function registerWatch(terminal: Terminal, onSignal?: () => void): RegisterCommand {
+export function registerWatch(onSignal: () => void, terminal = processTerminal()): RegisterCommand {
   return (program: Command, context: CliContext): void => {
     const command = program
       .command("watch")
@@ -54,16 +56,13 @@ export function registerWatch(terminal: Terminal, onSignal?: () => void): Regist
       .option("--interval <duration>", "polling interval, such as 500ms, 1s or 1m", "1s")
       .option("--count <n>", "exit after this number of updates")
       .addHelpText("after", EXAMPLES);
-    addCommonOptions(command, ALL_NODES_HELP).action(async (_: unknown, self: Command) => {
-      const options = self.opts<WatchOptions>();
+    addCommonOptions(command, ALL_NODES_HELP).action(async (options: WatchOptions) => {
       const intervalMs = parseInterval(options.interval);
-      const count = parseCount(options.count);
-      const config = await requireConfig(context, { config: options.config, secrets: "skip" });
-      if (options.node !== undefined) requireNode(context, config, options.node);
-      const tls = await requireClientTls(context, config, options.node);
+      const count = requireLimit("--count", options.count);
+      const { config, tls } = await openCluster(context, options);
       const view = viewFor(options.output, { context, terminal, config, tls, intervalMs });
       const reason = await pollStatus({ config, tls, terminal, view, intervalMs, count });
-      if (reason !== "counted" && reason !== "closed") onSignal?.();
+      if (reason !== "counted" && reason !== "closed") onSignal();
       context.exitWith(reason === "SIGINT" ? EXIT.interrupted : EXIT.done);
     });
   };
@@ -72,18 +71,7 @@ export function registerWatch(terminal: Terminal, onSignal?: () => void): Regist
 function parseInterval(text: string): number {
   const ms = parseDuration(text);
   if (ms !== undefined && ms >= INTERVAL_MS.min && ms <= INTERVAL_MS.max) return ms;
-  throw new CommandFailed(
-    EXIT.usage,
-    "invalid_argument",
-    `invalid --interval ${text}: expected a duration from 100ms to 60m, such as 500ms or 2s`,
-  );
-}
-
-function parseCount(text: string | undefined): number {
-  if (text === undefined) return Number.POSITIVE_INFINITY;
-  if (!/^[1-9]\d{0,8}$/.test(text))
-    throw new CommandFailed(EXIT.usage, "invalid_argument", `invalid --count ${text}: expected a positive integer`);
-  return Number(text);
+  throw invalidOption("--interval", text, "a duration from 100ms to 60m, such as 500ms or 2s");
 }
 
 /** An output format. `redraw` redraws the last frame after the terminal is resized. */

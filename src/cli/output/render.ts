@@ -1,5 +1,5 @@
 import Table from "cli-table3";
-import type { Output } from "../../admin/context.js";
+import { type Output, writeLines } from "../../admin/context.js";
 
 const NO_BORDER = {
   top: "",
@@ -39,6 +39,18 @@ export function renderFields(fields: readonly (readonly [string, string])[]): st
 /** Prints one JSON document. The caller must convert bigints (LSNs, terms) to strings or numbers. */
 export function writeJson(output: Output, value: unknown): void {
   output.write(`${JSON.stringify(value, null, 2)}\n`);
+}
+
+/** Prints either the JSON or its text, unless that is empty. */
+export function printResult<Json>(
+  { stdout }: { readonly stdout: Output },
+  { output }: { readonly output: "text" | "json" },
+  json: Json,
+  render: (json: Json) => string,
+): void {
+  if (output === "json") return writeJson(stdout, json);
+  const text = render(json);
+  if (text !== "") writeLines(stdout, text);
 }
 
 function withoutTrailingSpace(text: string): string {

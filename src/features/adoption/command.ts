@@ -1,23 +1,14 @@
 import type { Command } from "commander";
-import { type UserTerminal, writeLines } from "../../admin/context.js";
 import { CommandFailed, EXIT, errorCodeOf } from "../../admin/errors.js";
-import { requireClientTlsForNode } from "../../admin/sidecars/certificates.js";
-import { DEFAULT_REASON, exitCodeOf, formatRefusal } from "../../admin/sidecars/requests.js";
-import type { AdoptJson, Refusal } from "../../api/operation_schemas.js";
-import { terminalPrompter } from "../../cli/arguments/confirmation.js";
-import {
-  addCommonOptions,
-  type CommonOptions,
-  PASSFILE_LINE,
-  requireConfig,
-  warnAboutPassword,
-} from "../../cli/arguments/options.js";
+import { DEFAULT_REASON } from "../../admin/sidecars/requests.js";
+import { PASSFILE_LINE, restoreClientSettings, warnAboutPassword } from "../../cli/arguments/client_login.js";
+import { addCommonOptions, type CommonOptions } from "../../cli/arguments/options.js";
+import { requireDuration } from "../../cli/arguments/values.js";
 import type { CliContext } from "../../cli/context.js";
-import { writeJson } from "../../cli/output/render.js";
-import { parseDuration } from "../../config/units.js";
-import type { AdoptionPlan } from "../../core/messages/admin_requests.js";
-import { inKubernetes } from "../../platform/deployment.js";
+import { runOperation } from "../../cli/operation.js";
+import { printResult } from "../../cli/output/render.js";
 import { adopt } from "./command/adopt.js";
+import { formatAdoption } from "./text.js";
 
 const EXAMPLES = `
 Examples:
@@ -56,11 +47,7 @@ interface AdoptOptions extends CommonOptions {
   readonly reason: string;
 }
 
-export function registerAdopt(
-  program: Command,
-  context: CliContext,
-  person: UserTerminal = { interrupts: process, prompter: terminalPrompter() },
-): void {
+export function registerAdopt(program: Command, context: CliContext): void {
   const command = program
     .command("adopt")
     .description("convert an existing PostgreSQL cluster in place, with its primary as the first leader")
@@ -77,93 +64,30 @@ export function registerAdopt(
     .option("--reason <text>", "reason to record in the logs and the history", DEFAULT_REASON)
     .addHelpText("after", EXAMPLES);
   addCommonOptions(command, "node whose certificate to use; the request goes to the primary's node").action(
-    async (_: unknown, self: Command) => {
-      const options = self.opts<AdoptOptions>();
+    async (options: AdoptOptions) => {
       if (options.patroni !== undefined && options.plan === undefined)
         throw new CommandFailed(EXIT.usage, "missing_argument", "--patroni requires --plan. Hint: add --plan SOURCE.");
-      return options.plan === undefined ? run(context, options, person) : plan(context, options.plan, options);
+      return options.plan === undefined ? run(context, options) : plan(context, options.plan, options);
     },
   );
 }
 
 /** Generates a configuration, and therefore needs neither a configuration nor a sidecar. */
-export async function plan(context: CliContext, source: string, { output, patroni = [] }: AdoptOptions): Promise<void> {
-  const { planAdoption, stdout } = context;
-  if (planAdoption === undefined)
-    throw new CommandFailed(EXIT.failed, "not_implemented", "this build cannot inspect a PostgreSQL server");
+async function plan(context: CliContext, source: string, { output, patroni = [] }: AdoptOptions): Promise<void> {
   warnAboutPassword(context, "--plan", source, PASSFILE_HINT);
+  restoreClientSettings(context, /^PGPASS(WORD|FILE)$/);
+  // Given a data directory, a root process then switches permanently to its owner.
+  const { planAdoption } = await import("./command/plan_adoption.js");
   const config = await planAdoption(source, patroni).catch((error: Error) => {
     throw new CommandFailed(EXIT.failed, errorCodeOf(error, "inspection_failed"), error.message);
   });
-  if (output === "json") writeJson(stdout, { schema: "quorate.adopt_plan/1", config });
-  else writeLines(stdout, config.trimEnd());
+  printResult(context, { output }, { schema: "quorate.adopt_plan/1", config }, () => config.trimEnd());
 }
 
-async function run(context: CliContext, options: AdoptOptions, person: UserTerminal): Promise<void> {
-  const deadlineMs = parseDuration(options.deadline);
-  if (deadlineMs === undefined)
-    throw new CommandFailed(
-      EXIT.usage,
-      "invalid_argument",
-      `invalid --deadline ${options.deadline}: expected a duration such as 30s, 5m or 1h`,
-    );
-  const config = await requireConfig(context, { config: options.config, secrets: "skip" });
-  const tls = await requireClientTlsForNode(context, config, options.node);
-  const showPlan = (adoptionPlan: AdoptionPlan) =>
-    writeLines(options.output === "json" ? context.stderr : context.stdout, formatPlan(adoptionPlan));
-  const json = await adopt(context, { config, tls }, { ...options, deadlineMs, showPlan }, person);
-  if (json === null) return context.exitWith(EXIT.interrupted);
-  report(context, options, json);
-}
-
-const NODE_ACTION_TEXT = {
-  leads: "primary, becomes the leader and keeps its data",
-  follows: "standby, becomes a follower and keeps its data",
-  clones: "empty, will be cloned from the leader",
-} as const;
-
-function formatPlan({ systemIdentifier, term, nodes, toDo = [] }: AdoptionPlan): string {
-  const lines = nodes.map(({ id, does }) => `  ${id}  ${NODE_ACTION_TEXT[does]}`);
-  const steps = toDo.map(({ reason, nextStep }) => `  ${reason}\n    ${nextStep}`);
-  return [
-    `plan for PostgreSQL system identifier ${systemIdentifier}, starting with term ${term}:`,
-    ...lines,
-    ...(steps.length === 0 ? [] : [`${steps.length === 1 ? "1 problem" : `${steps.length} problems`} to fix first:`]),
-    ...steps,
-  ].join("\n");
-}
-
-function report(context: CliContext, { output }: AdoptOptions, json: AdoptJson): void {
-  const { ok, leader, term, refusal, reason, took_ms, dry_run } = json;
-  context.exitWith(exitCodeOf(json));
-  if (output === "json") writeJson(context.stdout, json);
-  const message = ok
-    ? dry_run
-      ? "dry run: nothing was changed"
-      : `${leader} is the leader in term ${term} (took ${took_ms} ms)\n${formatNextSteps(leader)}`
-    : refusal !== null
-      ? refusalText(refusal, output !== "json" && (json.plan?.to_do?.length ?? 0) > 0)
-      : (reason ?? "the outcome of the adoption is unknown. Hint: run quorate status");
-  writeLines(output === "json" || !ok ? context.stderr : context.stdout, message);
-}
-
-function formatNextSteps(leader: string | null): string {
-  return [
-    "next: check the followers with quorate status, and see docs/installation/existing-cluster.md#what-changes",
-    "  The standbys' old replication slots remain, and retain WAL until the cluster becomes degraded. On the " +
-      `host of ${leader}, this command prints a statement to drop each inactive slot. Run them, except for slots ` +
-      "used by backups:",
-    `  ${inKubernetes() ? `kubectl exec ${leader} --` : "sudo"} quorate psql -- -Atc "${IDLE_SLOTS}"`,
-  ].join("\n");
-}
-
-const IDLE_SLOTS =
-  "select format('select pg_drop_replication_slot(%L);', slot_name) from pg_replication_slots " +
-  "where slot_type = 'physical' and not active and not starts_with(slot_name, 'quorate_')";
-
-/** @param listedInPlan the printed plan already lists all blockers. */
-function refusalText(refusal: Refusal, listedInPlan: boolean): string {
-  return listedInPlan
-    ? "refused, nothing was changed: fix the problems listed in the plan, then repeat the command"
-    : formatRefusal(refusal, "nothing was changed");
+async function run(context: CliContext, options: AdoptOptions): Promise<void> {
+  const deadlineMs = requireDuration("--deadline", options.deadline, "30s, 5m or 1h");
+  await runOperation(context, options, {
+    execute: (cluster) => adopt(context, cluster, { ...options, deadlineMs }),
+    render: (json) => formatAdoption(json, options.output !== "json"),
+  });
 }

@@ -3,6 +3,7 @@ import type { Command } from "commander";
 import { writeLines } from "../../admin/context.js";
 import { CommandFailed, EXIT } from "../../admin/errors.js";
 import { addOutputOption, type OutputFormat } from "../../cli/arguments/options.js";
+import { collect } from "../../cli/arguments/values.js";
 import type { CliContext } from "../../cli/context.js";
 import { renderFields, writeJson } from "../../cli/output/render.js";
 import { loadConfig } from "../../config/load.js";
@@ -32,8 +33,6 @@ interface ImportOptions {
   readonly write?: string;
   readonly output: OutputFormat;
 }
-
-const collect = (value: string, earlier: readonly string[] = []) => [...earlier, value];
 
 export function addConfigImport(config: Command, context: CliContext): void {
   const command = config

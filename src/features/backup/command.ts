@@ -1,11 +1,12 @@
 import { type Command, Option } from "commander";
 import { requireNode } from "../../admin/configuration/lookup.js";
-import { type Cluster, type Interrupts, writeLines } from "../../admin/context.js";
+import type { Cluster } from "../../admin/context.js";
 import { CommandFailed, EXIT } from "../../admin/errors.js";
-import { requireClientTls } from "../../admin/sidecars/certificates.js";
-import { addCommonOptions, type CommonOptions, requireConfig } from "../../cli/arguments/options.js";
+import { withInterrupt } from "../../admin/waiting.js";
+import { addCommonOptions, type CommonOptions } from "../../cli/arguments/options.js";
 import type { CliContext } from "../../cli/context.js";
-import { writeJson } from "../../cli/output/render.js";
+import { printResult } from "../../cli/output/render.js";
+import { openCluster, runQuery } from "../../cli/query.js";
 import {
   awaitJob,
   fetchStoredConfiguration,
@@ -62,71 +63,62 @@ of their own.`;
 
 const CERTIFICATE_HELP = "node whose certificate to use";
 
-export function registerBackup(interrupts: Interrupts) {
-  return (program: Command, context: CliContext): void => {
-    const group = program.command("backup").description("take, list, verify and expire base backups");
-    const type = new Option("--type <type>", "type of the backup")
-      .choices(["full", "differential", "incremental"])
-      .default("incremental");
-    const now = group.command("now").description("take a base backup").addOption(type);
-    now.option("--new-repository", "create the stanza again, if it has disappeared and its backups are lost for good");
-    addCommonOptions(now.addHelpText("after", NOW_HELP + EXIT_CODES), CERTIFICATE_HELP).action(async () => {
-      const options = now.opts<CommonOptions & { type: BackupJson["type"]; newRepository?: boolean }>();
-      const cluster = await openCluster(context, options);
+type NowOptions = CommonOptions & { readonly type: BackupJson["type"]; readonly newRepository?: boolean };
+type SelectOptions = CommonOptions & { readonly backup?: string; readonly on?: string };
+
+export function registerBackup(program: Command, context: CliContext): void {
+  const group = program.command("backup").description("take, list, verify and expire base backups");
+  const type = new Option("--type <type>", "type of the backup")
+    .choices(["full", "differential", "incremental"])
+    .default("incremental");
+  const now = group.command("now").description("take a base backup").addOption(type);
+  now.option("--new-repository", "create the stanza again, if it has disappeared and its backups are lost for good");
+  addCommonOptions(now.addHelpText("after", NOW_HELP + EXIT_CODES), CERTIFICATE_HELP).action(
+    async (options: NowOptions) => {
       const job = { kind: "backup", type: options.type, new_repository: options.newRepository } as const;
-      await follow({ context, options, cluster, interrupts }, await startOnLeader(context, cluster, job));
-    });
+      await runJob(context, options, (cluster) => startOnLeader(context, cluster, job));
+    },
+  );
 
-    const expire = group.command("expire").description("apply backup.retention now, and remove incomplete backups");
-    addCommonOptions(expire.addHelpText("after", EXPIRE_HELP + EXIT_CODES), CERTIFICATE_HELP).action(async () => {
-      const options = expire.opts<CommonOptions>();
-      const cluster = await openCluster(context, options);
-      await follow(
-        { context, options, cluster, interrupts },
-        await startOnLeader(context, cluster, { kind: "expire" }),
+  const expire = group.command("expire").description("apply backup.retention now, and remove incomplete backups");
+  addCommonOptions(expire.addHelpText("after", EXPIRE_HELP + EXIT_CODES), CERTIFICATE_HELP).action(
+    async (options: CommonOptions) => {
+      await runJob(context, options, (cluster) => startOnLeader(context, cluster, { kind: "expire" }));
+    },
+  );
+
+  const list = group.command("list").description("list the base backups and the recoverable time range");
+  list.addHelpText("after", LIST_HELP + EXIT_CODES);
+  addCommonOptions(list, "node that reads the repository (default: the leader)").action(
+    async (options: CommonOptions) => {
+      const fetch = (cluster: Cluster) => listBackups(cluster, dataNode(context, cluster, options.node));
+      await runQuery(context, options, { fetch, render: renderBackupList });
+    },
+  );
+
+  const config = group
+    .command("config")
+    .description("print the configuration that is stored with the backups")
+    .option("--backup <label>", "backup whose configuration to print (default: the newest)");
+  addCommonOptions(config.addHelpText("after", CONFIG_HELP + EXIT_CODES), CERTIFICATE_HELP).action(
+    async (options: SelectOptions) => {
+      const fetch = (cluster: Cluster) => fetchStoredConfiguration(cluster, options.backup ?? null);
+      await runQuery(context, options, { fetch, render: renderStoredConfiguration });
+    },
+  );
+
+  const verify = group
+    .command("verify")
+    .description("test a restore: restore a backup into a scratch directory, replay the WAL archive and check it")
+    .option("--backup <label>", "backup to verify (default: the newest)")
+    .option("--on <node>", "node on which to restore (default: the follower with the most free disk space)");
+  addCommonOptions(verify.addHelpText("after", VERIFY_HELP + EXIT_CODES), CERTIFICATE_HELP).action(
+    async (options: SelectOptions) => {
+      await runJob(context, options, (cluster) =>
+        startVerification(context, cluster, dataNode(context, cluster, options.on), options.backup ?? null),
       );
-    });
-
-    const list = group.command("list").description("list the base backups and the recoverable time range");
-    list.addHelpText("after", LIST_HELP + EXIT_CODES);
-    addCommonOptions(list, "node that reads the repository (default: the leader)").action(async () => {
-      const options = list.opts<CommonOptions>();
-      const cluster = await openCluster(context, options);
-      const json = await listBackups(cluster, dataNode(context, cluster, options.node));
-      if (options.output === "json") writeJson(context.stdout, json);
-      else writeLines(context.stdout, renderBackupList(json));
-    });
-
-    const config = group
-      .command("config")
-      .description("print the configuration that is stored with the backups")
-      .option("--backup <label>", "backup whose configuration to print (default: the newest)");
-    addCommonOptions(config.addHelpText("after", CONFIG_HELP + EXIT_CODES), CERTIFICATE_HELP).action(async () => {
-      const options = config.opts<CommonOptions & { backup?: string }>();
-      const json = await fetchStoredConfiguration(await openCluster(context, options), options.backup ?? null);
-      if (options.output === "json") writeJson(context.stdout, json);
-      else writeLines(context.stdout, renderStoredConfiguration(json));
-    });
-
-    const verify = group
-      .command("verify")
-      .description("test a restore: restore a backup into a scratch directory, replay the WAL archive and check it")
-      .option("--backup <label>", "backup to verify (default: the newest)")
-      .option("--on <node>", "node on which to restore (default: the follower with the most free disk space)");
-    addCommonOptions(verify.addHelpText("after", VERIFY_HELP + EXIT_CODES), CERTIFICATE_HELP).action(async () => {
-      const options = verify.opts<CommonOptions & { backup?: string; on?: string }>();
-      const cluster = await openCluster(context, options);
-      const node = dataNode(context, cluster, options.on);
-      const started = await startVerification(context, cluster, node, options.backup ?? null);
-      await follow({ context, options, cluster, interrupts }, started);
-    });
-  };
-}
-
-async function openCluster(context: CliContext, options: CommonOptions): Promise<Cluster> {
-  const config = await requireConfig(context, { config: options.config, secrets: "skip" });
-  if (options.node !== undefined) requireNode(context, config, options.node);
-  return { config, tls: await requireClientTls(context, config, options.node) };
+    },
+  );
 }
 
 function dataNode(context: CliContext, { config }: Cluster, id: string | undefined) {
@@ -136,25 +128,14 @@ function dataNode(context: CliContext, { config }: Cluster, id: string | undefin
   throw new CommandFailed(EXIT.usage, "invalid_argument", message);
 }
 
-interface Invocation {
-  readonly context: CliContext;
-  readonly options: CommonOptions;
-  readonly cluster: Cluster;
-  readonly interrupts: Interrupts;
-}
-
-async function follow({ context, options, cluster, interrupts }: Invocation, started: StartedJob): Promise<void> {
+async function runJob(context: CliContext, options: CommonOptions, start: (cluster: Cluster) => Promise<StartedJob>) {
+  const cluster = await openCluster(context, options);
+  const started = await start(cluster);
   const interrupted = new AbortController();
-  const interrupt = () => interrupted.abort();
-  interrupts.once("SIGINT", interrupt);
-  const job = await awaitJob(context, cluster, started, interrupted.signal).finally(() =>
-    interrupts.off("SIGINT", interrupt),
-  );
+  const job = await withInterrupt(context, (signal) => awaitJob(context, cluster, started, signal), interrupted);
   await recordVerdict(context, cluster, job, interrupted.signal);
   const json: BackupJobJson = { schema: "quorate.backup_job/1", ok: job.state === "succeeded", ...job };
-  const text = renderJob(job);
-  if (options.output === "json") writeJson(context.stdout, json);
-  else if (text !== "") writeLines(context.stdout, text);
+  printResult(context, options, json, renderJob);
   if (job.error !== null) throw new CommandFailed(EXIT.failed, job.error.code, job.error.message);
   if (json.ok) return;
   const message = `interrupted: the job continues on ${job.node}, and quorate status reports it if it fails`;

@@ -5,10 +5,12 @@ import { CONFIG_OPTION_HELP } from "../../admin/configuration/lookup.js";
 import { clientUri, requireClusterUri } from "../../admin/connection/client_uri.js";
 import { localReplicationPassword, localSuperuserPassword } from "../../admin/connection/passwords.js";
 import { CommandFailed, EXIT } from "../../admin/errors.js";
-import { requireConfig, warnAboutPassword } from "../../cli/arguments/options.js";
+import { restoreClientSettings, warnAboutPassword } from "../../cli/arguments/client_login.js";
+import { requireConfig } from "../../cli/arguments/options.js";
 import type { CliContext, RegisterCommand } from "../../cli/context.js";
-import type { StopReason, Terminal } from "../../cli/output/terminal.js";
+import { processTerminal, type StopReason, type Terminal } from "../../cli/output/terminal.js";
 import type { ClusterConfig } from "../../config/cluster_config.js";
+import { FEED_ROLE, feedPassword } from "../../postgres/roles/feed_role.js";
 import type { Feed, FeedFailure, FeedOptions } from "./api.js";
 import { beginLine, ChangeLines, commitLine, FeedOutput, type FeedStdout, kindOfOutput } from "./command/output.js";
 import type { Login, Logins } from "./login.js";
@@ -50,13 +52,12 @@ export interface FeedProcess {
   readonly stderr: Writable & { readonly isTTY?: boolean };
   /** Makes the process exit when the command ends, even if a stalled consumer has not read all output. */
   readonly abandonReader: () => void;
-  /** The original environment, including PGPASSWORD and the other libpq variables. */
-  readonly environment: NodeJS.ProcessEnv;
-  /** Returns the login of the role that the leader creates for CDC streams. */
-  readonly roleOf: (credentials: { readonly replicationPassword: string }) => Login;
 }
 
-export function registerFeed(feedProcess: FeedProcess): RegisterCommand {
+/** Tests substitute the streams and the terminal. */
+export function registerFeed(given: Pick<FeedProcess, "abandonReader"> & Partial<FeedProcess>): RegisterCommand {
+  const { stdin, stdout, stderr } = process;
+  const feedProcess = { stdin, stdout, stderr, terminal: processTerminal(), ...given };
   return (program: Command, context: CliContext): void => {
     const command = program
       .command("feed")
@@ -87,9 +88,8 @@ export function registerFeed(feedProcess: FeedProcess): RegisterCommand {
       )
       .option("--metrics <port>", "serve Prometheus metrics, including consumer lag, at /metrics on this port")
       .addHelpText("after", EXAMPLES);
-    command.action(async (publication: readonly string[], _: unknown, self: Command) => {
-      const options = self.opts<FeedCommandOptions>();
-      const { uri, logins } = await resolveConnection(context, feedProcess, options);
+    command.action(async (publication: readonly string[], options: FeedCommandOptions) => {
+      const { uri, logins } = await resolveConnection(context, options);
       const start: FeedOptions["start"] =
         options.snapshot === true ? "snapshot" : options.now === true ? "now" : "resume";
       const { after } = options;
@@ -108,14 +108,8 @@ interface Connection {
   readonly logins: Logins | null;
 }
 
-/** Restores the PG* variables that `main.ts` removed, because `pg` reads the password and other settings from them. */
-async function resolveConnection(
-  context: CliContext,
-  feedProcess: FeedProcess,
-  options: FeedCommandOptions,
-): Promise<Connection> {
-  for (const [name, value] of Object.entries(feedProcess.environment))
-    if (name.startsWith("PG")) process.env[name] = value;
+async function resolveConnection(context: CliContext, options: FeedCommandOptions): Promise<Connection> {
+  restoreClientSettings(context);
   if (options.uri !== undefined) {
     warnAboutPassword(context, "--uri", options.uri, "set PGPASSWORD, or use ~/.pgpass (mode 600)");
     return { uri: options.uri, logins: null };
@@ -125,18 +119,15 @@ async function resolveConnection(
   const client = { database, preferStandby: false, ...(user === undefined ? {} : { user }) };
   const uri = clientUri(await requireClusterUri(context, config, undefined), client);
   const useLocalLogins = user === undefined && process.env.PGPASSWORD === undefined;
-  return { uri, logins: useLocalLogins ? () => localLogins(context, config, feedProcess) : null };
+  return { uri, logins: useLocalLogins ? () => localLogins(context, config) : null };
 }
 
 /** Falls back to the superuser if an older leader has not created the CDC role, or `postgres.hba` rejects it. */
-async function localLogins(
-  context: CliContext,
-  config: ClusterConfig,
-  { roleOf }: FeedProcess,
-): Promise<readonly Login[]> {
+async function localLogins(context: CliContext, config: ClusterConfig): Promise<readonly Login[]> {
   const replicationPassword = await localReplicationPassword(context, config);
   const superuser = { user: null, password: await localSuperuserPassword(context, config) };
-  return replicationPassword === null ? [superuser] : [roleOf({ replicationPassword }), superuser];
+  if (replicationPassword === null) return [superuser];
+  return [{ user: FEED_ROLE, password: feedPassword({ replicationPassword }) }, superuser];
 }
 
 /** A consumer that crashes loses the output that it has read but not processed, so a pipe requires an explicit mode. */

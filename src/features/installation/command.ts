@@ -1,9 +1,9 @@
 import { join, relative } from "node:path";
 import type { Command } from "commander";
-import { writeLines } from "../../admin/context.js";
 import { addOutputOption, type OutputFormat } from "../../cli/arguments/options.js";
+import { collect } from "../../cli/arguments/values.js";
 import type { CliContext } from "../../cli/context.js";
-import { renderTable, writeJson } from "../../cli/output/render.js";
+import { printResult, renderTable } from "../../cli/output/render.js";
 import { formatProblem } from "../../config/problems.js";
 import { shellQuote } from "../../platform/shell_quote.js";
 import { bundleDir, type InitResult, initWorkingDirectory } from "./command/init.js";
@@ -53,12 +53,9 @@ export function registerInit(program: Command, context: CliContext): void {
         dir: options.dir,
       });
       const json = resultJson(result);
-      if (options.output === "json") writeJson(context.stdout, json);
-      else writeLines(context.stdout, render(json));
+      printResult(context, options, json, render);
     });
 }
-
-const collect = (value: string, earlier: readonly string[] = []) => [...earlier, value];
 
 function shown(path: string): string {
   const short = relative(process.cwd(), path);

@@ -1,14 +1,10 @@
 import { type Command, Option } from "commander";
 import { writeLines } from "../../admin/context.js";
 import { CommandFailed, EXIT, errorCodeOf } from "../../admin/errors.js";
-import {
-  addOutputOption,
-  type OutputFormat,
-  parseCertificateDays,
-  parseDurationOption,
-} from "../../cli/arguments/options.js";
+import { addOutputOption, type OutputFormat } from "../../cli/arguments/options.js";
+import { parseCertificateDays, parseDurationOption } from "../../cli/arguments/values.js";
 import type { CliContext } from "../../cli/context.js";
-import { renderTable, writeJson } from "../../cli/output/render.js";
+import { printResult, renderTable } from "../../cli/output/render.js";
 import { errorMessage } from "../../platform/errors.js";
 import { CERTIFICATE_DAYS } from "../installation/layout.js";
 import type { SecretsJson } from "../installation/schema.js";
@@ -107,9 +103,7 @@ async function kubernetesSecrets(context: CliContext, options: SecretsOptions): 
     })),
     errors: outcome.failures.map(({ code, message }) => ({ code, message })),
   };
-  const rows = result.secrets.map(({ name, action, until }) => [name, action, until ?? ""]);
-  if (options.output === "json") writeJson(context.stdout, result);
-  else if (rows.length > 0) writeLines(context.stdout, renderTable(["secret", "action", "valid until"], rows));
+  printResult(context, options, result, formatSecrets);
   const [first] = result.errors;
   if (first !== undefined)
     throw new CommandFailed(EXIT.failed, first.code, result.errors.map(({ message }) => message).join("\n"));
@@ -126,4 +120,9 @@ function selectSecrets(options: SecretsOptions) {
   if (duplicate !== undefined)
     throw new CommandFailed(EXIT.usage, "duplicate_secret", `Secret "${duplicate}" is specified more than once`);
   return { ca, certificates, passwords, connections };
+}
+
+function formatSecrets({ secrets }: SecretsJson): string {
+  const rows = secrets.map(({ name, action, until }) => [name, action, until ?? ""]);
+  return rows.length === 0 ? "" : renderTable(["secret", "action", "valid until"], rows);
 }

@@ -1,28 +1,19 @@
 import type { Command } from "commander";
-import { type UserTerminal, writeLines } from "../../admin/context.js";
-import { CommandFailed, EXIT } from "../../admin/errors.js";
-import { describeChangeFailure } from "../../admin/leadership/ruleset_change.js";
-import { requireClientTlsForNode } from "../../admin/sidecars/certificates.js";
-import { DEFAULT_REASON, exitCodeOf, requestCause } from "../../admin/sidecars/requests.js";
-import { TERMINAL_OPERATOR } from "../../cli/arguments/confirmation.js";
+import { EXIT } from "../../admin/errors.js";
+import { describeChangeFailure, exitCodeOf } from "../../admin/refusal.js";
+import { DEFAULT_REASON, requestCause } from "../../admin/sidecars/requests.js";
 import {
   addCommonOptions,
   type CommonOptions,
   EXIT_CODES_HELP,
   NODE_OR_CERTIFICATE_HELP,
-  requireConfig,
   requireNodeArgument,
 } from "../../cli/arguments/options.js";
+import { requireDuration, requireNodeName } from "../../cli/arguments/values.js";
 import type { CliContext } from "../../cli/context.js";
-import { writeJson } from "../../cli/output/render.js";
-import { parseDuration } from "../../config/units.js";
-import { isNodeName, NODE_NAME_HINT } from "../../core/ruleset/node_names.js";
-import {
-  changeMembership,
-  type MembershipAction,
-  type MembershipChange,
-  type MembershipOutcome,
-} from "./command/membership.js";
+import { runOperation } from "../../cli/operation.js";
+import { changeMembership, type MembershipAction } from "./command/membership.js";
+import type { MembershipJson } from "./schema.js";
 
 const JOIN = {
   description: "add a node (replica) to the cluster as a voting member",
@@ -58,21 +49,15 @@ interface MembershipOptions extends CommonOptions {
   readonly singleNode?: boolean;
 }
 
-export function registerJoin(program: Command, context: CliContext, person = TERMINAL_OPERATOR): void {
-  register(program, context, "join", JOIN, person);
+export function registerJoin(program: Command, context: CliContext): void {
+  register(program, context, "join", JOIN);
 }
 
-export function registerRemove(program: Command, context: CliContext, person = TERMINAL_OPERATOR): void {
-  register(program, context, "remove", REMOVE, person);
+export function registerRemove(program: Command, context: CliContext): void {
+  register(program, context, "remove", REMOVE);
 }
 
-function register(
-  program: Command,
-  context: CliContext,
-  verb: MembershipAction,
-  help: typeof JOIN,
-  person: UserTerminal,
-): void {
+function register(program: Command, context: CliContext, verb: MembershipAction, help: typeof JOIN): void {
   const command = program
     .command(verb)
     .argument(verb === "join" ? "[node]" : "<node>", "node name")
@@ -87,42 +72,26 @@ function register(
   // For `remove`, --node never names the node to remove: `quorate remove $EMPTY --node n1` must not remove n1.
   const nodeHelp =
     verb === "join" ? NODE_OR_CERTIFICATE_HELP : "node whose certificate to use; the request goes to the leader";
-  addCommonOptions(command, nodeHelp).action(async (argument: string | undefined, _: unknown, self: Command) => {
-    const options = self.opts<MembershipOptions>();
+  addCommonOptions(command, nodeHelp).action(async (argument: string | undefined, options: MembershipOptions) => {
     const node = requireNodeArgument(argument, options.node);
-    const waitMs = parseDuration(options.wait);
-    if (waitMs === undefined)
-      throw new CommandFailed(
-        EXIT.usage,
-        "invalid_argument",
-        `invalid --wait ${options.wait}: expected a duration such as 30s, 5m or 0s`,
-      );
-    if (!isNodeName(node))
-      throw new CommandFailed(
-        EXIT.usage,
-        "invalid_node_id",
-        `invalid node name ${node}: expected a name such as n4; ${NODE_NAME_HINT}`,
-      );
-    const config = await requireConfig(context, { config: options.config, secrets: "skip" });
-    const tls = await requireClientTlsForNode(context, config, options.node === node ? undefined : options.node);
+    const waitMs = requireDuration("--wait", options.wait, "30s, 5m or 0s");
+    requireNodeName(node);
     const cause = `${verb} ${node}: ${requestCause(context, options.reason)}`;
-    const request = { config, tls, verb, node, waitMs, cause, singleNode: options.singleNode };
-    const outcome = await changeMembership(context, request, options.yes === true, person);
-    if (outcome === null) return context.exitWith(EXIT.interrupted);
-    report(context, options, request, outcome);
+    const request = { verb, node, waitMs, cause, singleNode: options.singleNode };
+    const connection = { ...options, node: options.node === node ? undefined : options.node };
+    await runOperation<MembershipJson>(context, connection, {
+      execute: async (cluster) => {
+        const outcome = await changeMembership(context, { ...cluster, ...request }, options);
+        return outcome && { schema: `quorate.${verb}/1`, node, ...outcome };
+      },
+      render: (json) => formatMembershipChange(verb, json),
+      exitCode: (json) => (json.refusal?.code === "member_unknown" ? EXIT.usage : exitCodeOf(json)),
+    });
   });
 }
 
-function report(
-  context: CliContext,
-  { output }: MembershipOptions,
-  { verb, node }: MembershipChange,
-  outcome: MembershipOutcome,
-): void {
-  const { ok, took_ms, next_step } = outcome;
-  context.exitWith(outcome.refusal?.code === "member_unknown" ? EXIT.usage : exitCodeOf(outcome));
-  if (output === "json") writeJson(context.stdout, { schema: `quorate.${verb}/1`, node, ...outcome });
-  const done = verb === "join" ? `${node} is now a member` : `${node} is no longer a member`;
-  const message = ok ? `${done} (took ${took_ms} ms)\nnext: ${next_step}` : describeChangeFailure(outcome);
-  writeLines(output === "json" || !ok ? context.stderr : context.stdout, message);
+function formatMembershipChange(verb: "join" | "remove", json: MembershipJson): string {
+  const { ok, node, took_ms, next_step, refusal, reason } = json;
+  if (!ok) return describeChangeFailure({ refusal, reason });
+  return `${node} is ${verb === "join" ? "now" : "no longer"} a member (took ${took_ms} ms)\nnext: ${next_step}`;
 }

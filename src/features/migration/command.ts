@@ -1,16 +1,13 @@
 import { type Command, Option } from "commander";
 import { CommandFailed, EXIT, errorCodeOf } from "../../admin/errors.js";
-import { addCommonOptions, warnAboutPassword } from "../../cli/arguments/options.js";
-import type { RegisterCommand } from "../../cli/context.js";
+import { restoreClientSettings, warnAboutPassword } from "../../cli/arguments/client_login.js";
+import { addCommonOptions } from "../../cli/arguments/options.js";
+import { collect } from "../../cli/arguments/values.js";
+import type { CliContext } from "../../cli/context.js";
 import { runCheck, runCutover, runFinish, runSourceLost, runStart, runStatus } from "./command/actions.js";
-import {
-  type Action,
-  endpointsOf,
-  type MigrationCommandOptions,
-  type MigrationParts,
-  reportingWaits,
-} from "./command/invocation.js";
+import { type Action, type MigrationCommandOptions, reportingWaits } from "./command/invocation.js";
 import { runVerify } from "./command/verify.js";
+import { MigrationRefused } from "./service/error.js";
 
 const EXAMPLES = `
 Examples:
@@ -28,78 +25,64 @@ PGPASSWORD or ~/.pgpass. docs/operations/major-upgrade.md describes a major vers
 
 Exit codes: 0 done, 1 failed (verify: not passed), 3 no sidecar answered, 4 refused, with nothing left half done.`;
 
-export function registerMigration(parts: MigrationParts): RegisterCommand {
-  return (program, context) => {
-    const migrationCommand = program
-      .command("move")
-      .description("migrate all databases online to another cluster (major version upgrade)")
-      .addHelpText("after", EXAMPLES);
-    const add = (name: string, text: string, action: Action): Command => {
-      const command = migrationCommand.command(name).description(text);
-      command.argument("[source]", "connection string of the source (default: the one given to move start)");
-      return addCommonOptions(command, "node whose certificate to use").action(
-        async (address: string | undefined, _: unknown, self: Command) => {
-          for (const [name_, value] of Object.entries(parts.environment))
-            if (name_.startsWith("PG")) process.env[name_] = value;
-          if (address !== undefined)
-            warnAboutPassword(
-              context,
-              "the source connection string",
-              address,
-              "set PGPASSWORD, or use ~/.pgpass (mode 600)",
-            );
-          const invocation = { context, parts, options: self.opts<MigrationCommandOptions>(), address };
-          await reportingWaits(`quorate move ${name}`, invocation, action).catch((error: unknown) =>
-            fail(parts, error),
+export function registerMigration(program: Command, context: CliContext): void {
+  const migrationCommand = program
+    .command("move")
+    .description("migrate all databases online to another cluster (major version upgrade)")
+    .addHelpText("after", EXAMPLES);
+  const add = (name: string, text: string, action: Action): Command => {
+    const command = migrationCommand.command(name).description(text);
+    command.argument("[source]", "connection string of the source (default: the one given to move start)");
+    return addCommonOptions(command, "node whose certificate to use").action(
+      async (address: string | undefined, options: MigrationCommandOptions) => {
+        restoreClientSettings(context);
+        if (address !== undefined)
+          warnAboutPassword(
+            context,
+            "the source connection string",
+            address,
+            "set PGPASSWORD, or use ~/.pgpass (mode 600)",
           );
-        },
-      );
-    };
-    add("check", "run preflight checks: report blockers and objects that would not be migrated", runCheck);
-    add("start", "copy roles, schemas and rows, and start logical replication", runStart)
-      .option("--resync", "drop the copy on the target and copy everything again")
-      .addOption(new Option("--anew").implies({ resync: true }).hideHelp())
-      .option("--convert", "convert the databases to the encoding and locale of the target");
-    add("status", "show copy progress, replication lag and errors", runStatus).option(
-      "--wait",
-      "wait until the copy is complete and replication lag is low",
+        const invocation = { context, options, address };
+        await reportingWaits(`quorate move ${name}`, invocation, action).catch(fail);
+      },
     );
-    add("verify", "compare all tables by checksum at one consistent point", async (invocation) =>
-      runVerify(
-        invocation.context,
-        invocation.parts,
-        await endpointsOf(invocation),
-        invocation.options.output === "json",
-      ),
-    );
-    const cutovers = [
-      add("switch", "cut over to the target", (invocation) =>
-        (invocation.options.sourceLost === true ? runSourceLost : runCutover("switch"))(invocation),
-      )
-        .option(
-          "--source-lost",
-          "cut over although the source is permanently lost; with --force, even if the copy is incomplete",
-        )
-        .option("-y, --yes", "confirm --source-lost without a prompt"),
-      add("back", "roll back to the source, with everything written since the cutover", runCutover("back"))
-        .option(
-          "--discard-schema-changes",
-          "roll back despite schema changes on the target, which are not applied to the source",
-        )
-        .addOption(new Option("--leave-definitions").implies({ discardSchemaChanges: true }).hideHelp()),
-    ];
-    for (const cutover of cutovers) addCutoverOptions(cutover);
-    for (const command of migrationCommand.commands.filter((each) =>
-      ["check", "start", "switch"].includes(each.name()),
-    ))
-      command.option(
-        "--accept <finding>",
-        "proceed despite an overridable finding, given as CODE or CODE:OBJECT; repeatable",
-        (value: string, before: readonly string[] = []) => [...before, value],
-      );
-    add("end", "end the migration after the cutover; no rollback is possible afterwards", runFinish("end"));
-    add("cancel", "cancel the migration and restore the settings of the source", runFinish("cancel"));
   };
+  add("check", "run preflight checks: report blockers and objects that would not be migrated", runCheck);
+  add("start", "copy roles, schemas and rows, and start logical replication", runStart)
+    .option("--resync", "drop the copy on the target and copy everything again")
+    .addOption(new Option("--anew").implies({ resync: true }).hideHelp())
+    .option("--convert", "convert the databases to the encoding and locale of the target");
+  add("status", "show copy progress, replication lag and errors", runStatus).option(
+    "--wait",
+    "wait until the copy is complete and replication lag is low",
+  );
+  add("verify", "compare all tables by checksum at one consistent point", runVerify);
+  const cutovers = [
+    add("switch", "cut over to the target", (invocation) =>
+      (invocation.options.sourceLost === true ? runSourceLost : runCutover("switch"))(invocation),
+    )
+      .option(
+        "--source-lost",
+        "cut over although the source is permanently lost; with --force, even if the copy is incomplete",
+      )
+      .option("-y, --yes", "confirm --source-lost without a prompt"),
+    add("back", "roll back to the source, with everything written since the cutover", runCutover("back"))
+      .option(
+        "--discard-schema-changes",
+        "roll back despite schema changes on the target, which are not applied to the source",
+      )
+      .addOption(new Option("--leave-definitions").implies({ discardSchemaChanges: true }).hideHelp()),
+  ];
+  for (const cutover of cutovers) addCutoverOptions(cutover);
+  for (const command of migrationCommand.commands.filter((each) => ["check", "start", "switch"].includes(each.name())))
+    command.option(
+      "--accept <finding>",
+      "proceed despite an overridable finding, given as CODE or CODE:OBJECT; repeatable",
+      collect,
+    );
+  add("end", "end the migration after the cutover; no rollback is possible afterwards", runFinish("end"));
+  add("cancel", "cancel the migration and restore the settings of the source", runFinish("cancel"));
 }
 
 function addCutoverOptions(command: Command): void {
@@ -109,8 +92,8 @@ function addCutoverOptions(command: Command): void {
     .option("--force", "terminate long transactions behind quorate pooler, instead of refusing");
 }
 
-function fail(parts: MigrationParts, error: unknown): never {
-  if (error instanceof parts.MigrationRefused)
+function fail(error: unknown): never {
+  if (error instanceof MigrationRefused)
     throw new CommandFailed(EXIT.refused, errorCodeOf(error, "refused"), `refused: ${error.message}`);
   // A TypeError is a bug. Other errors come from PostgreSQL, its client programs or the network.
   if (!(error instanceof Error) || error instanceof TypeError || error instanceof CommandFailed) throw error;

@@ -3,7 +3,6 @@
 import type { Endpoint } from "./schema.js";
 import { cutover } from "./service/cutover/cutover.js";
 import { cutoverWithoutSource } from "./service/cutover/source_lost.js";
-import { MigrationRefused } from "./service/error.js";
 import { finish } from "./service/finish.js";
 import { check } from "./service/preflight/check.js";
 import { clearExcludedNodes, excludedNodes, recordExcludedNodes } from "./service/replication/leader_tracking.js";
@@ -13,7 +12,6 @@ import { migrationProgress } from "./service/status.js";
 import { guardedSourceAddress } from "./service/upgrade.js";
 import { lastVerified } from "./service/verify/history.js";
 import { verify, verifyBeforeCutover } from "./service/verify/verify.js";
-import { WaitReporter } from "./service/waits.js";
 
 /** Makes the operation reuse its sessions on the endpoints that its arguments name. */
 function command<Args extends unknown[], T>(
@@ -38,6 +36,4 @@ export const migration = {
   excludedNodes: command(excludedNodes, (target) => [target]),
   recordExcludedNodes,
   clearExcludedNodes,
-  MigrationRefused,
-  WaitReporter,
 };

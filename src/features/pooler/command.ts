@@ -2,17 +2,19 @@ import { hostname } from "node:os";
 import { join, resolve } from "node:path";
 import { type Command, Option } from "commander";
 import { missingConfigMessage } from "../../admin/configuration/lookup.js";
-import { writeLines } from "../../admin/context.js";
+import { stderrLines } from "../../admin/context.js";
 import { CommandFailed, EXIT } from "../../admin/errors.js";
 import { addCommonOptions, type CommonOptions, requireConfig } from "../../cli/arguments/options.js";
+import { invalidOption, requireDuration } from "../../cli/arguments/values.js";
 import type { CliContext } from "../../cli/context.js";
-import { writeJson } from "../../cli/output/render.js";
+import { printResult } from "../../cli/output/render.js";
 import type { ClusterConfig } from "../../config/cluster_config.js";
 import { PGBOUNCER_LINES } from "../../config/pgbouncer_settings.js";
-import { parseDuration } from "../../config/units.js";
 import { inKubernetes } from "../../platform/deployment.js";
-import type { TlsMaterial } from "../../tls/material.js";
 import { PoolerCluster } from "./command/config.js";
+import { checkPgBouncer, type PgBouncerCheckResult } from "./service/check.js";
+import { drainPgBouncer } from "./service/drain.js";
+import { startAgent } from "./service.js";
 
 const EXAMPLES = `
 Examples:
@@ -40,6 +42,7 @@ between their transactions, which takes at most another 20 s. Stop PgBouncer aft
 
 /** The interval at which the configuration and certificates are reloaded. */
 const RELOAD_INTERVAL_MS = 3_000;
+const DURATIONS = "60s, 1500ms or 2m";
 
 export interface PoolerSettings {
   readonly console: { readonly directory: string; readonly port: number };
@@ -50,43 +53,9 @@ export interface PoolerSettings {
   readonly from: { readonly host: string; readonly port: number } | undefined;
 }
 
-export interface Finding {
-  /** `wrong` is an error and `better` a recommendation. The values appear in the JSON output. */
-  readonly kind: "wrong" | "better";
-  readonly code: string;
-  readonly what: string;
-  readonly next: string;
-}
-
-export interface PoolerCheckResult {
-  readonly version: string;
-  readonly findings: readonly Finding[];
-  /** The databases whose address the agent does not control. */
-  readonly fixed: readonly { readonly name: string; readonly host: string; readonly port: number }[];
-}
-
-/** The adapters that main.ts injects. */
-export interface PoolerParts {
-  readonly check: (
-    settings: PoolerSettings & { readonly clusters: readonly ClusterConfig[] },
-  ) => Promise<PoolerCheckResult>;
-  readonly drain: (
-    settings: PoolerSettings & { readonly drainMs: number; readonly report: (text: string) => void },
-  ) => Promise<{ readonly remaining: number; readonly unfinished: readonly string[] }>;
-  readonly start: (
-    settings: PoolerSettings & {
-      readonly config: ClusterConfig;
-      readonly name: string;
-      readonly reads: readonly { readonly name: string; readonly database: string }[];
-      readonly tls: () => TlsMaterial | null;
-      readonly targetCluster: { readonly config: ClusterConfig; readonly tls: () => TlsMaterial | null } | undefined;
-    },
-  ) => {
-    close(): Promise<void>;
-    /** Replaces the cluster configurations after a reload. */
-    setClusters(config: ClusterConfig, also?: ClusterConfig): void;
-  };
-}
+const ADAPTERS = { check: checkPgBouncer, drain: drainPgBouncer, start: startAgent };
+/** Tests substitute their own. */
+export type PoolerParts = typeof ADAPTERS;
 
 interface PoolerOptions extends CommonOptions {
   readonly check?: true;
@@ -103,7 +72,7 @@ interface PoolerOptions extends CommonOptions {
   readonly from?: string;
 }
 
-export function registerPooler({ check, drain, start }: PoolerParts) {
+export function registerPooler({ check, drain, start } = ADAPTERS) {
   return (program: Command, context: CliContext): void => {
     const command = program
       .command("pooler")
@@ -133,13 +102,8 @@ export function registerPooler({ check, drain, start }: PoolerParts) {
       )
       .addHelpText("after", EXAMPLES);
     command.on("option:also", (file: string) => command.setOptionValue("targetConfig", file));
-    addCommonOptions(command, "node whose certificate to use").action(async (_: unknown, self: Command) => {
-      const options = self.opts<PoolerOptions>();
-      const settings = parseSettings(options);
-      if (options.check === true) {
-        const clusters = await clustersToCheck(context, options);
-        return report(context, options, await check({ ...settings, clusters }).catch(consoleErrorHandler(settings)));
-      }
+    addCommonOptions(command, "node whose certificate to use").action(async (options: PoolerOptions) => {
+      if (options.check === true) return runCheck(context, options, check);
       if (options.drain !== undefined) return runDrain(context, options, drain);
       return runAgent(context, options, start);
     });
@@ -147,11 +111,12 @@ export function registerPooler({ check, drain, start }: PoolerParts) {
 }
 
 async function runAgent(context: CliContext, options: PoolerOptions, start: PoolerParts["start"]): Promise<void> {
+  const settings = parseSettings(options);
   const first = await PoolerCluster.load(context, options.config, options.node);
   const target =
     options.targetConfig === undefined ? undefined : await PoolerCluster.load(context, options.targetConfig);
   const agent = start({
-    ...parseSettings(options),
+    ...settings,
     config: first.config,
     name: options.name,
     reads: parseReadDatabases(options),
@@ -174,14 +139,22 @@ async function runAgent(context: CliContext, options: PoolerOptions, start: Pool
 
 async function runDrain(context: CliContext, options: PoolerOptions, drain: PoolerParts["drain"]): Promise<void> {
   const settings = parseSettings(options);
-  const drainMs = requireDuration("--drain", options.drain ?? "");
-  const report = (text: string) => writeLines(context.stderr, text);
+  const drainMs = requireDuration("--drain", options.drain ?? "", DURATIONS);
+  const report = stderrLines(context);
   const { remaining, unfinished } = await drain({ ...settings, drainMs, report }).catch(consoleErrorHandler(settings));
   if (unfinished.length > 0)
     report(`warning: the clients of these databases did not finish in time: ${unfinished.join(", ")}`);
-  if (options.output === "json")
-    return writeJson(context.stdout, { schema: "quorate.pooler_drain/1", remaining, unfinished });
-  writeLines(context.stdout, "PgBouncer can be stopped");
+  const json = { schema: "quorate.pooler_drain/1", remaining, unfinished };
+  printResult(context, options, json, () => "PgBouncer can be stopped");
+}
+
+async function runCheck(context: CliContext, options: PoolerOptions, check: PoolerParts["check"]): Promise<void> {
+  const settings = parseSettings(options);
+  const clusters = await clustersToCheck(context, options);
+  const { version, findings, fixed } = await check({ ...settings, clusters }).catch(consoleErrorHandler(settings));
+  const ok = !findings.some(({ kind }) => kind === "wrong");
+  context.exitWith(ok ? EXIT.done : EXIT.configuration);
+  printResult(context, options, { schema: "quorate.pooler_check/1", version, ok, findings, fixed }, formatCheck);
 }
 
 /** The check needs no certificate, and also runs on a host without a configuration. */
@@ -191,25 +164,10 @@ async function clustersToCheck(context: CliContext, { config, targetConfig }: Po
   return Promise.all(files.map((file) => requireConfig(context, { config: file, secrets: "skip" })));
 }
 
-function requireDuration(option: string, text: string): number {
-  const ms = parseDuration(text);
-  if (ms !== undefined) return ms;
-  throw new CommandFailed(
-    EXIT.usage,
-    "invalid_argument",
-    `invalid ${option} ${text}: expected a duration such as 60s, 1500ms or 2m`,
-  );
-}
-
 function parseSettings(options: PoolerOptions): PoolerSettings {
   const { console: socketDir, port, file, hold, pinned = [] } = options;
-  const holdMs = requireDuration("--hold", hold);
-  if (!/^[1-9]\d{0,4}$/.test(port))
-    throw new CommandFailed(
-      EXIT.usage,
-      "invalid_argument",
-      `invalid --port ${port}: expected a port number such as 6432`,
-    );
+  const holdMs = requireDuration("--hold", hold, DURATIONS);
+  if (!/^[1-9]\d{0,4}$/.test(port)) throw invalidOption("--port", port, "a port number such as 6432");
   const databases = options.databases === undefined ? undefined : resolve(options.databases);
   if (databases === resolve(file))
     throw new CommandFailed(
@@ -235,12 +193,7 @@ function parseSourceAddress({
     );
   // Validate strictly, because the value is written to PgBouncer's configuration unescaped.
   const [, host = "", port = "5432"] = /^([a-z0-9._-]+|\[[0-9a-f:.]+\])(?::([1-9]\d{0,4}))?$/i.exec(from) ?? [];
-  if (host === "" || Number(port) > 65_535)
-    throw new CommandFailed(
-      EXIT.usage,
-      "invalid_argument",
-      `invalid --from ${from}: expected HOST:PORT, such as 10.0.0.9:5432`,
-    );
+  if (host === "" || Number(port) > 65_535) throw invalidOption("--from", from, "HOST:PORT, such as 10.0.0.9:5432");
   return { host: host.replace(/^\[|\]$/g, ""), port: Number(port) };
 }
 
@@ -248,11 +201,7 @@ function parseReadDatabases({ reads = [] }: PoolerOptions) {
   return reads.map((text) => {
     const [name = "", database = "", ...more] = text.split("=");
     if (name === "" || database === "" || more.length > 0)
-      throw new CommandFailed(
-        EXIT.usage,
-        "invalid_argument",
-        `invalid --reads ${text}: expected NAME=DATABASE, such as shop_ro=shop`,
-      );
+      throw invalidOption("--reads", text, "NAME=DATABASE, such as shop_ro=shop");
     if (/['\p{Cc}]/u.test(name) || /\p{Cc}/u.test(database))
       throw new CommandFailed(
         EXIT.usage,
@@ -287,25 +236,14 @@ function consoleErrorHandler({ console: { directory, port } }: PoolerSettings) {
   };
 }
 
-function report(context: CliContext, { output }: PoolerOptions, { version, findings, fixed }: PoolerCheckResult): void {
-  const errors = findings.filter(({ kind }) => kind === "wrong");
-  context.exitWith(errors.length === 0 ? EXIT.done : EXIT.configuration);
-  if (output === "json")
-    return writeJson(context.stdout, {
-      schema: "quorate.pooler_check/1",
-      version,
-      ok: errors.length === 0,
-      findings,
-      fixed,
-    });
+function formatCheck({ ok, version, findings, fixed }: PgBouncerCheckResult & { readonly ok: boolean }): string {
   const lines = findings.map(
     ({ kind, what, next }) => `${kind === "wrong" ? "error" : "recommendation"}: ${what}\n  next: ${next}`,
   );
   const names = fixed.map(({ name, host, port }) => `${name} (${host}:${port})`);
   const others = names.length === 0 ? [] : [`databases with a fixed address: ${names.join(", ")}`];
-  const summary =
-    errors.length === 0
-      ? `PgBouncer ${version} is configured to pause clients during a leader change`
-      : `PgBouncer ${version} is not configured correctly: clients will receive errors during a leader change`;
-  writeLines(context.stdout, [summary, ...lines, ...others].join("\n"));
+  const summary = ok
+    ? `PgBouncer ${version} is configured to pause clients during a leader change`
+    : `PgBouncer ${version} is not configured correctly: clients will receive errors during a leader change`;
+  return [summary, ...lines, ...others].join("\n");
 }

@@ -1,19 +1,15 @@
 import type { Command } from "commander";
-import { writeLines } from "../../admin/context.js";
 import { CommandFailed, EXIT } from "../../admin/errors.js";
-import { requireClientTlsForNode } from "../../admin/sidecars/certificates.js";
-import { DEFAULT_REASON, exitCodeOf, formatRefusal } from "../../admin/sidecars/requests.js";
+import { formatRefusal } from "../../admin/refusal.js";
+import { DEFAULT_REASON } from "../../admin/sidecars/requests.js";
 import type { ForceRemovalJson } from "../../api/operation_schemas.js";
-import { terminalPrompter } from "../../cli/arguments/confirmation.js";
-import { addCommonOptions, type CommonOptions, requireConfig } from "../../cli/arguments/options.js";
+import { addCommonOptions, type CommonOptions } from "../../cli/arguments/options.js";
+import { requireDuration, requireNodeName } from "../../cli/arguments/values.js";
 import type { CliContext } from "../../cli/context.js";
-import { writeJson } from "../../cli/output/render.js";
-import { parseDuration } from "../../config/units.js";
-import { isNodeName, NODE_NAME_HINT } from "../../core/ruleset/node_names.js";
+import { runOperation } from "../../cli/operation.js";
 import { readPolicy } from "../../core/ruleset/read_policy.js";
-import { forceRemove, type TextTerminal } from "./command/force_removal.js";
+import { forceRemove } from "./command/force_removal.js";
 import { formatMissingAfter } from "./command/lost/missing_after.js";
-import { type ForceRemovalPlan, formatForceRemovalPlan } from "./decide/force_removal.js";
 
 const EXAMPLES = `
 Examples:
@@ -37,11 +33,7 @@ interface ForceRemoveOptions extends CommonOptions {
   readonly yes?: boolean;
 }
 
-export function registerForceRemove(
-  program: Command,
-  context: CliContext,
-  person: TextTerminal = { interrupts: process, prompter: terminalPrompter() },
-): void {
+export function registerForceRemove(program: Command, context: CliContext): void {
   const command = program
     .command("give-up")
     .argument("<id...>", "members that are permanently lost")
@@ -56,38 +48,18 @@ export function registerForceRemove(
     .option("--reason <text>", "reason to record in the logs and the history", DEFAULT_REASON)
     .addHelpText("after", EXAMPLES);
   addCommonOptions(command, "node to send the request to (default: the one with the most recent WAL)").action(
-    async (nodes: readonly string[], _: unknown, self: Command) => run(context, nodes, self.opts(), person),
+    (nodes: readonly string[], options: ForceRemoveOptions) => run(context, nodes, options),
   );
 }
 
-async function run(
-  context: CliContext,
-  nodes: readonly string[],
-  options: ForceRemoveOptions,
-  person: TextTerminal,
-): Promise<void> {
-  const deadlineMs = parseDuration(options.deadline);
-  if (deadlineMs === undefined)
-    throw new CommandFailed(
-      EXIT.usage,
-      "invalid_argument",
-      `invalid --deadline ${options.deadline}: expected a duration such as 5s, 1500ms or 1m`,
-    );
-  const invalidName = nodes.find((id) => !isNodeName(id));
-  if (invalidName !== undefined)
-    throw new CommandFailed(
-      EXIT.usage,
-      "invalid_node_id",
-      `invalid node name ${invalidName}: expected a name such as n4; ${NODE_NAME_HINT}`,
-    );
+async function run(context: CliContext, nodes: readonly string[], options: ForceRemoveOptions): Promise<void> {
+  const deadlineMs = requireDuration("--deadline", options.deadline, "5s, 1500ms or 1m");
+  for (const id of nodes) requireNodeName(id);
   const policy = options.policy === undefined ? null : parsePolicyOption(options.policy);
-  const config = await requireConfig(context, { config: options.config, secrets: "skip" });
-  const tls = await requireClientTlsForNode(context, config, options.node);
-  const showPlan = (plan: ForceRemovalPlan) =>
-    writeLines(options.output === "json" ? context.stderr : context.stdout, formatForceRemovalPlan(plan));
-  const json = await forceRemove(context, { config, tls }, { ...options, nodes, policy, deadlineMs, showPlan }, person);
-  if (json === null) return context.exitWith(EXIT.interrupted);
-  report(context, options, json);
+  await runOperation(context, options, {
+    execute: (cluster) => forceRemove(context, cluster, { ...options, nodes, policy, deadlineMs }),
+    render: formatForceRemoval,
+  });
 }
 
 function parsePolicyOption(text: string) {
@@ -96,22 +68,14 @@ function parsePolicyOption(text: string) {
   throw new CommandFailed(EXIT.usage, "invalid_policy", `invalid --policy ${text}: ${read.message}`);
 }
 
-function report(context: CliContext, { output }: ForceRemoveOptions, json: ForceRemovalJson): void {
-  const { ok, leader, term, refusal, reason, took_ms, dry_run, next_step } = json;
-  context.exitWith(exitCodeOf(json));
-  if (output === "json") writeJson(context.stdout, json);
+function formatForceRemoval(json: ForceRemovalJson): string {
+  const { ok, leader, term, refusal, reason, took_ms, dry_run, plan, missing_after, next_step } = json;
   const leaderText = leader === null ? "no leader is known" : `${leader} is the leader in term ${term}`;
-  const message = ok
-    ? dry_run
-      ? "dry run: nothing was changed"
-      : `${leaderText} (took ${took_ms} ms)\n${formatLoss(json)}\nnext: ${next_step}`
-    : refusal !== null
-      ? formatRefusal(refusal)
-      : `${leaderText}: ${reason}`;
-  writeLines(output === "json" || !ok ? context.stderr : context.stdout, message);
-}
-
-function formatLoss({ plan, missing_after }: ForceRemovalJson): string {
-  if (plan?.lost_with.length === 0) return "no acknowledged commit is missing";
-  return `${formatMissingAfter(missing_after)}\nif the removed nodes return, quorate lost lists the missing commits`;
+  if (!ok) return refusal !== null ? formatRefusal(refusal) : `${leaderText}: ${reason}`;
+  if (dry_run) return "dry run: nothing was changed";
+  const loss =
+    plan?.lost_with.length === 0
+      ? "no acknowledged commit is missing"
+      : `${formatMissingAfter(missing_after)}\nif the removed nodes return, quorate lost lists the missing commits`;
+  return `${leaderText} (took ${took_ms} ms)\n${loss}\nnext: ${next_step}`;
 }

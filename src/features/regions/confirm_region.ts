@@ -1,12 +1,12 @@
 /** Confirms that a restarted region was not force-removed, so that it can elect a leader alone. */
 
+import { requireConfirmation } from "../../admin/confirmation.js";
 import { type AdminContext, type Cluster, writeLines } from "../../admin/context.js";
 import { CommandFailed, EXIT } from "../../admin/errors.js";
 import { transferLeadership } from "../../admin/leadership/handover.js";
 import { fetchAllStatuses } from "../../admin/sidecars/status_query.js";
 import type { HandoverJson } from "../../api/operation_schemas.js";
 import { regionOf } from "../../core/ruleset/regions.js";
-import type { TextTerminal } from "./command/force_removal.js";
 
 interface ConfirmationOptions {
   readonly confirmRegion: string;
@@ -23,7 +23,6 @@ export async function confirmRegion(
   context: AdminContext,
   cluster: Cluster,
   options: ConfirmationOptions,
-  { interrupts, prompter }: TextTerminal,
 ): Promise<HandoverJson | null> {
   const { confirmRegion: region } = options;
   const node = await selectRecipient(cluster, options);
@@ -35,18 +34,12 @@ export async function confirmRegion(
       "Check quorate status in every other region first, or make sure that their nodes are powered off and were not " +
       "promoted.",
   );
-  if (options.yes !== true) {
-    if (!prompter.isTty)
-      throw new CommandFailed(
-        EXIT.usage,
-        "confirmation_required",
-        "confirmation required, but there is no terminal; nothing was changed. Hint: add --yes.",
-      );
-    const typed = await prompter.readLine(`to confirm that no other region was promoted, type ${region}:`);
-    if (typed.trim() !== region)
-      throw new CommandFailed(EXIT.refused, "not_confirmed", `you did not type ${region}; nothing was changed`);
-  }
-  return transferLeadership(context, cluster, { ...options, kind: "failover", node }, interrupts);
+  await requireConfirmation(context, options, {
+    question: `to confirm that no other region was promoted, type ${region}:`,
+    accepts: (typed) => typed === region,
+    ifDeclined: `you did not type ${region}; nothing was changed`,
+  });
+  return transferLeadership(context, cluster, { ...options, kind: "failover", node });
 }
 
 /** An older sidecar would ignore the confirmation and run a plain failover, so no request is sent beside a leader. */

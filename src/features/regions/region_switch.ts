@@ -3,9 +3,10 @@
  * skipped if it is done already, so an interrupted switch is completed by running the command again.
  */
 
-import type { AdminContext, Cluster, Interrupts } from "../../admin/context.js";
+import type { AdminContext, Cluster } from "../../admin/context.js";
 import { transferLeadership } from "../../admin/leadership/handover.js";
-import { describeChangeFailure, findLeader, requestRulesetChange } from "../../admin/leadership/ruleset_change.js";
+import { findLeader, requestRulesetChange } from "../../admin/leadership/ruleset_change.js";
+import { describeChangeFailure } from "../../admin/refusal.js";
 import { requestCause } from "../../admin/sidecars/requests.js";
 import type { HandoverJson } from "../../api/operation_schemas.js";
 import type { StatusJson } from "../../api/schemas.js";
@@ -27,7 +28,6 @@ interface RegionSwitch {
   readonly context: AdminContext;
   readonly cluster: Cluster;
   readonly options: RegionSwitchOptions;
-  readonly interrupts: Interrupts;
 }
 
 /** The fields that differ from those of a refusal. Null if interrupted by Ctrl-C. */
@@ -84,11 +84,11 @@ async function checkAndSwitch(request: RegionSwitch, before: StatusJson, candida
     if (changed.outcome.refusal !== null) return { refusal: changed.outcome.refusal };
     if (!changed.outcome.ok) return { reason: changed.outcome.reason, home: null };
   }
-  const { context, cluster, options, interrupts } = request;
+  const { context, cluster, options } = request;
   const handover =
     candidate === before.leader
       ? { ok: true }
-      : await transferLeadership(context, cluster, { ...options, kind: "switchover", to: candidate }, interrupts);
+      : await transferLeadership(context, cluster, { ...options, kind: "switchover", to: candidate });
   if (handover === null) return null;
   const { status } = await findLeader(cluster);
   const isMoved = handover.ok || memberRegion(status, status.leader) === region;
@@ -137,21 +137,17 @@ async function rollBack(
 
 /** @param description null for a dry run. */
 function changeHome(request: RegionSwitch, homeSwitch: HomeSwitch | undefined, description: string | null) {
-  const { context, cluster, options, interrupts } = request;
+  const { context, cluster, options } = request;
   const cause = `switchover to region ${options.region}: ${requestCause(context, options.reason)}`;
   const waitMs = options.deadlineMs;
   const dryRun = description === null;
   const change = { policy: null, members: [], join: [], remove: [], homeSwitch, waitMs, cause, dryRun };
-  return requestRulesetChange(
-    context,
-    {
-      ...cluster,
-      description,
-      waitMs,
-      cause,
-      joiningNode: null,
-      send: (to, signal) => sendAdminRequest(to, ADMIN_CALLS.changeRules, change, signal),
-    },
-    interrupts,
-  );
+  return requestRulesetChange(context, {
+    ...cluster,
+    description,
+    waitMs,
+    cause,
+    joiningNode: null,
+    send: (to, signal) => sendAdminRequest(to, ADMIN_CALLS.changeRules, change, signal),
+  });
 }

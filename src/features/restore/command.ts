@@ -1,15 +1,15 @@
 import { type Command, InvalidArgumentError, Option } from "commander";
-import { requireNode, requireNodeByName } from "../../admin/configuration/lookup.js";
+import { requireNodeByName } from "../../admin/configuration/lookup.js";
+import { requireTerminal } from "../../admin/confirmation.js";
 import { type Cluster, writeLines } from "../../admin/context.js";
 import { CommandFailed, EXIT } from "../../admin/errors.js";
-import { requireClientTls } from "../../admin/sidecars/certificates.js";
-import { terminalPrompter } from "../../cli/arguments/confirmation.js";
-import { addCommonOptions, type CommonOptions, requireConfig } from "../../cli/arguments/options.js";
-import type { CliContext, RegisterCommand } from "../../cli/context.js";
-import { writeJson } from "../../cli/output/render.js";
+import { withInterrupt } from "../../admin/waiting.js";
+import { addCommonOptions, type CommonOptions } from "../../cli/arguments/options.js";
+import type { CliContext } from "../../cli/context.js";
+import { printResult } from "../../cli/output/render.js";
+import { openCluster } from "../../cli/query.js";
 import type { NodeConfig } from "../../config/cluster_config.js";
 import { TERM_MAX } from "../../core/wal/position.js";
-import { type RestoreTerminal, requireTerminal } from "./command/commit.js";
 import {
   addCommitOptions,
   type CommitFlags,
@@ -56,33 +56,27 @@ interface RestoreFlags extends CommitFlags, TargetFlags {
   readonly discard?: boolean;
 }
 
-export function registerRestore(
-  terminal: RestoreTerminal = { interrupts: process, prompter: terminalPrompter() },
-): RegisterCommand {
-  return (program, context) => {
-    const command = program
-      .command("restore")
-      .description(
-        "point-in-time recovery: restore a copy from the backups, inspect it, and make it the cluster's data",
-      )
-      .option("--to <target>", "recovery target: a time with its zone, an LSN, or latest")
-      .option("--to-lsn <lsn>", "recover up to the WAL record at this LSN")
-      .option("--to-xid <xid>", "recover up to the commit of this transaction")
-      .option("--to-name <name>", "recover up to the last restore point with this name")
-      .option("--before", "stop just before the time, record or transaction instead of including it")
-      .addOption(new Option("--exclusive").implies({ before: true }).hideHelp())
-      .option("--timeline <number>", "follow this timeline, such as one that a restore abandoned", parseTimeline)
-      .option("--backup <label>", "base backup to begin with (default: the newest before the target)")
-      .option("--on <nodes>", "use the copies or previous data of only these nodes, separated by commas")
-      .option("--status", "show the restored copies, or the progress of their preparation")
-      .option("--discard", "remove the restored copies, and stop their preparation")
-      .option("--dry-run", "check the request and change nothing")
-      .addHelpText("after", HELP);
-    addCommitOptions(command);
-    addCommonOptions(command, "node whose certificate to use; to act on only some nodes, use --on").action(() =>
-      run(context, command, terminal),
-    );
-  };
+export function registerRestore(program: Command, context: CliContext): void {
+  const command = program
+    .command("restore")
+    .description("point-in-time recovery: restore a copy from the backups, inspect it, and make it the cluster's data")
+    .option("--to <target>", "recovery target: a time with its zone, an LSN, or latest")
+    .option("--to-lsn <lsn>", "recover up to the WAL record at this LSN")
+    .option("--to-xid <xid>", "recover up to the commit of this transaction")
+    .option("--to-name <name>", "recover up to the last restore point with this name")
+    .option("--before", "stop just before the time, record or transaction instead of including it")
+    .addOption(new Option("--exclusive").implies({ before: true }).hideHelp())
+    .option("--timeline <number>", "follow this timeline, such as one that a restore abandoned", parseTimeline)
+    .option("--backup <label>", "base backup to begin with (default: the newest before the target)")
+    .option("--on <nodes>", "use the copies or previous data of only these nodes, separated by commas")
+    .option("--status", "show the restored copies, or the progress of their preparation")
+    .option("--discard", "remove the restored copies, and stop their preparation")
+    .option("--dry-run", "check the request and change nothing")
+    .addHelpText("after", HELP);
+  addCommitOptions(command);
+  addCommonOptions(command, "node whose certificate to use; to act on only some nodes, use --on").action(
+    (flags: RestoreFlags) => run(context, flags),
+  );
 }
 
 function parseTimeline(text: string): number {
@@ -104,13 +98,10 @@ function checkAction(flags: RestoreFlags, target: RecoveryTarget | null): void {
     throw new CommandFailed(EXIT.usage, "conflicting_arguments", "--timeline and --backup require a recovery target");
 }
 
-async function run(context: CliContext, command: Command, terminal: RestoreTerminal): Promise<void> {
-  const flags = command.opts<RestoreFlags>();
+async function run(context: CliContext, flags: RestoreFlags): Promise<void> {
   const target = parseTarget(flags);
   checkAction(flags, target);
-  const config = await requireConfig(context, { config: flags.config, secrets: "skip" });
-  if (flags.node !== undefined) requireNode(context, config, flags.node);
-  const cluster = { config, tls: await requireClientTls(context, config, flags.node) };
+  const cluster = await openCluster(context, flags);
   const nodes = selectedNodes(cluster, flags) ?? dataNodes(cluster);
   if (flags.status === true) return print(context, flags, await copyStatus(cluster, nodes));
   if (flags.node !== undefined && flags.on === undefined && nodes.length > 1 && (flags.discard || flags.removePrevious))
@@ -121,16 +112,18 @@ async function run(context: CliContext, command: Command, terminal: RestoreTermi
     );
   if (flags.discard === true)
     return print(context, flags, await discardCopies(context, cluster, nodes, flags.dryRun === true));
-  const options = { ...commitOptionsOf(context, flags), nodes: nodes.map(({ id }) => id), output: flags.output };
-  if (flags.removePrevious === true) return runRemovePrevious(context, cluster, options, terminal);
-  if (target === null) return runCommit(context, cluster, options, terminal);
-  if (flags.commit === true) requireTerminal(options, terminal.prompter);
-  const prepared = await prepare(context, cluster, { ...flags, target }, terminal);
+  const options = { ...commitOptionsOf(flags), nodes: nodes.map(({ id }) => id) };
+  if (flags.removePrevious === true) return runRemovePrevious(context, cluster, options);
+  if (target === null) return runCommit(context, cluster, options);
+  if (flags.commit === true && !options.yes && !options.dryRun) requireTerminal(context);
+  const request = { target, timeline: flags.timeline ?? null, backup: flags.backup ?? null };
+  const preparation = { request, nodes: selectedNodes(cluster, flags), dryRun: options.dryRun };
+  const prepared = await withInterrupt(context, (signal) => prepareCopies(context, cluster, preparation, signal));
   const commits = flags.commit === true && !options.dryRun && prepared.error === null;
   // With `-o json`, stdout carries only the result of the last step.
   if (commits && flags.output === "json") print({ ...context, stdout: context.stderr }, { output: "text" }, prepared);
   else print(context, flags, prepared);
-  if (commits) return runCommit(context, cluster, { ...options, copyId: prepared.plan?.id }, terminal);
+  if (commits) return runCommit(context, cluster, { ...options, copyId: prepared.plan?.id });
   if (flags.output === "text" && !options.dryRun) writeLines(context.stdout, `\n${NEXT_STEP}`);
 }
 
@@ -143,27 +136,9 @@ function selectedNodes({ config }: Cluster, { on }: RestoreFlags): NodeConfig[] 
   throw new CommandFailed(EXIT.usage, "invalid_argument", message);
 }
 
-async function prepare(
-  context: CliContext,
-  cluster: Cluster,
-  flags: RestoreFlags & { readonly target: RecoveryTarget },
-  { interrupts }: RestoreTerminal,
-): Promise<RestoreJson> {
-  const request = { target: flags.target, timeline: flags.timeline ?? null, backup: flags.backup ?? null };
-  const options = { request, nodes: selectedNodes(cluster, flags), dryRun: flags.dryRun === true };
-  const interrupted = new AbortController();
-  const interrupt = () => interrupted.abort();
-  interrupts.once("SIGINT", interrupt);
-  return prepareCopies(context, cluster, options, interrupted.signal).finally(() =>
-    interrupts.off("SIGINT", interrupt),
-  );
-}
-
 /** @throws CommandFailed after printing the result, if that is a failure. */
 function print(context: CliContext, { output }: Pick<CommonOptions, "output">, json: RestoreJson): void {
-  const text = renderRestore(json);
-  if (output === "json") writeJson(context.stdout, json);
-  else if (text !== "") writeLines(context.stdout, text);
+  printResult(context, { output }, json, renderRestore);
   for (const { message } of json.warnings) writeLines(context.stderr, `warning: ${message}`);
   if (json.error === null) return;
   const isUnreachable = json.action !== "prepare" && json.nodes.every(({ error }) => error?.code === "no_response");

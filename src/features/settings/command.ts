@@ -1,7 +1,8 @@
 /** Registers the commands for cluster-wide settings. Their actions are loaded lazily, for `config check`'s sake. */
 
 import { type Command, InvalidArgumentError, Option } from "commander";
-import { addCommonOptions, parseDurationOption } from "../../cli/arguments/options.js";
+import { addCommonOptions } from "../../cli/arguments/options.js";
+import { collect, parseDurationOption } from "../../cli/arguments/values.js";
 import type { CliContext } from "../../cli/context.js";
 
 const actions = () => import("./command/actions.js");
@@ -115,7 +116,7 @@ export function addSettingsCommands(config: Command, context: CliContext): void 
   );
   const set = subcommand("set", "change PostgreSQL parameters on all nodes")
     .argument("[name=value...]", "parameters to set")
-    .option("--unset <name>", "remove a parameter; can be repeated", (name, names: string[] = []) => [...names, name]);
+    .option("--unset <name>", "remove a parameter; can be repeated", collect);
   addChangeOptions(set, SET_HELP).action(async (assignments, options) =>
     (await actions()).set(context, assignments, options),
   );

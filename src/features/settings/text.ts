@@ -1,6 +1,6 @@
 /** The text output of the commands for cluster-wide settings. */
 
-import { formatRefusal } from "../../admin/sidecars/requests.js";
+import { formatRefusal } from "../../admin/refusal.js";
 import type { Base } from "./command/change.js";
 import { formatDocument, formatValue } from "./command/document_text.js";
 import { diffLines, LINE_KEYS } from "./decide.js";

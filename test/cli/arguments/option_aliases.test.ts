@@ -2,17 +2,10 @@ import type { Command } from "commander";
 import { describe, expect, test } from "vitest";
 import type { RegisterCommand } from "../../../src/cli/context.js";
 import { registerMigration } from "../../../src/features/migration/command.js";
-import { migration } from "../../../src/features/migration/service.js";
 import { registerPooler } from "../../../src/features/pooler/command.js";
-import { checkPgBouncer } from "../../../src/features/pooler/service/check.js";
-import { drainPgBouncer } from "../../../src/features/pooler/service/drain.js";
-import { startAgent } from "../../../src/features/pooler/service.js";
 import { cli } from "../cli_run.js";
 
-const COMMANDS = [
-  registerMigration({ ...migration, environment: {} }),
-  registerPooler({ check: checkPgBouncer, drain: drainPgBouncer, start: startAgent }),
-];
+const COMMANDS = [registerMigration, registerPooler()];
 
 /** The options that the action of the command would receive. The action itself does not run. */
 async function parsedOptions(argv: readonly string[]): Promise<unknown> {

@@ -1,11 +1,13 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { registerLeave } from "../../../src/features/adoption/command/leave.js";
 import { registerAdopt } from "../../../src/features/adoption/command.js";
 import { cli, errorCode } from "../cli_run.js";
 
 const leave = registerLeave(() => Promise.reject(new Error("not reached")));
-const planAdoption = (location: string) => Promise.reject(new Error(`no Postgres at ${location}`));
-const run = (...args: string[]) => cli(args, [registerAdopt, leave], {}, { planAdoption });
+vi.mock("../../../src/features/adoption/command/plan_adoption.js", () => ({
+  planAdoption: (location: string) => Promise.reject(new Error(`no Postgres at ${location}`)),
+}));
+const run = (...args: string[]) => cli(args, [registerAdopt, leave]);
 
 test.each([
   ["leave", "--standby", "host=10.0.0.1 user=standby password='open sesame'"],

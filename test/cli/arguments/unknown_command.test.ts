@@ -15,7 +15,6 @@ import { registerUri } from "../../../src/cli/commands/uri.js";
 import { registerAdopt } from "../../../src/features/adoption/command.js";
 import { registerRemove } from "../../../src/features/membership/command.js";
 import { registerMigration } from "../../../src/features/migration/command.js";
-import { migration } from "../../../src/features/migration/service.js";
 import { registerForceRemove } from "../../../src/features/regions/command.js";
 import { freePorts } from "../../../src/local_cluster/free_ports.js";
 import { tempDir } from "../../temp_dir.js";
@@ -30,7 +29,7 @@ const COMMANDS = [
   registerHistory,
   registerSwitchover,
   registerFailover,
-  registerRestart(process),
+  registerRestart,
   registerReload(UNUSED),
   registerMaintenance,
   registerPause,
@@ -44,7 +43,7 @@ const COMMANDS = [
     outsideParts: UNUSED,
   }),
   registerUri,
-  registerMigration({ ...migration, environment: {} }),
+  registerMigration,
   registerPsql(UNUSED),
 ];
 

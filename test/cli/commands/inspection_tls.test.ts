@@ -23,7 +23,10 @@ const PIPE: Terminal = {
 const HISTORY = JSON.stringify({ schema: "quorate.history/1", cluster: "shop", node: "n1", terms: [] });
 
 const run = (file: string, verb: string, ...args: string[]) =>
-  cli([verb, "-c", file, "-o", "json", ...args], [registerWatch(PIPE), registerHistory, registerExplain]);
+  cli(
+    [verb, "-c", file, "-o", "json", ...args],
+    [registerWatch(() => undefined, PIPE), registerHistory, registerExplain],
+  );
 const watchOnce = (file: string) => run(file, "watch", "--count", "1");
 
 /** Starts a fake sidecar n1 with TLS. `sameAuthority` selects whether the same CA signs the client certificate. */

@@ -1,9 +1,7 @@
-import { EventEmitter } from "node:events";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
 import { registerMaintenance } from "../../../src/cli/commands/maintenance.js";
-import type { RegisterCommand } from "../../../src/cli/context.js";
 import type { HandoverResult, RulesetChangeRequest } from "../../../src/core/messages/admin_requests.js";
 import { maintenanceShape } from "../../../src/features/membership/schema.js";
 import { freePorts } from "../../../src/local_cluster/free_ports.js";
@@ -14,12 +12,7 @@ import { statusOf } from "../statuses.js";
 
 afterEach(closeAll);
 
-const register: RegisterCommand = (program, context) =>
-  registerMaintenance(program, context, {
-    interrupts: new EventEmitter(),
-    prompter: { isTty: false, confirm: async () => false },
-  });
-const run = (...args: string[]) => cli(["maintenance", ...args], [register]);
+const run = (...args: string[]) => cli(["maintenance", ...args], [registerMaintenance]);
 
 /** Starts fake sidecars n1 to n3. n1 is the leader until a switchover to n2. */
 async function cluster({ lead = "", down = [] as readonly string[], answer = null as HandoverResult | null } = {}) {

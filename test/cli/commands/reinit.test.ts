@@ -13,7 +13,7 @@ import { type Durable, initialDurable } from "../../../src/core/state/durable.js
 import { NO_KNOWN_POSITIONS } from "../../../src/core/wal/known_positions.js";
 import { readRequestedSource } from "../../../src/platform/requested_source.js";
 import { lockDirectory } from "../../../src/store/lock.js";
-import { cli, errorCode } from "../cli_run.js";
+import { answering, cli, errorCode } from "../cli_run.js";
 import { servedCluster } from "../served_cluster.js";
 import { answersOf, type NodeJson, statusOf } from "../statuses.js";
 
@@ -81,7 +81,7 @@ const PORTS: NodeDataPorts = {
   findPostmaster: async () => null,
   outsideParts: async () => [],
 };
-const person = (yes: () => boolean) => ({ isTty: true, confirm: async () => yes() });
+const person = (yes: () => boolean) => ({ ...answering(true), confirm: async () => yes() });
 
 /** Creates a local data directory for n2, and starts fake sidecars n1 and n3. */
 async function withStoppedNode(status = statusOf(), witness?: string) {
@@ -99,7 +99,12 @@ async function withStoppedNode(status = statusOf(), witness?: string) {
   const now = { status };
   for (const id of ["n1", "n3"]) await cluster.serve(id, { snapshot: () => JSON.stringify(now.status) });
   const reinit = (args: readonly string[], ports: Partial<NodeDataPorts> = {}, yes = () => true) =>
-    cli(["reinit", "-c", cluster.file, ...args], [registerReinit({ ...PORTS, ...ports }, person(yes))]);
+    cli(
+      ["reinit", "-c", cluster.file, ...args],
+      [registerReinit({ ...PORTS, ...ports })],
+      {},
+      { prompter: person(yes) },
+    );
   return { dataDir, reinit, now };
 }
 

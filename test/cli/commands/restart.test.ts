@@ -19,7 +19,8 @@ import { statusOf } from "../statuses.js";
 afterEach(closeAll);
 
 const terminal = new EventEmitter();
-const run = (...args: string[]) => cli(args, [registerStatus, registerExplain, registerRestart(terminal)]);
+const run = (...args: string[]) =>
+  cli(args, [registerStatus, registerExplain, registerRestart], {}, { interrupts: terminal });
 
 const PENDING = [{ name: "max_connections", from: "100", to: "200" }];
 const HELD = [{ name: "work_mem", wanted: "many", runs: "4MB", why: "Postgres refuses it: invalid value" }];

@@ -45,7 +45,9 @@ describe("switchover --at", () => {
     const signals = new EventEmitter();
     const run = cli(
       ["switchover", "-c", file, "--at", "2099-01-01T00:00"],
-      [(program, context) => registerSwitchover(program, context, signals)],
+      [registerSwitchover],
+      {},
+      { interrupts: signals },
     );
     while (signals.listenerCount("SIGINT") === 0) await new Promise((resolve) => setTimeout(resolve, 10));
     signals.emit("SIGINT");

@@ -143,7 +143,8 @@ describe("polling", () => {
 });
 
 describe("quorate watch", () => {
-  const run = (terminal: Terminal, ...args: string[]) => cli(["watch", ...args], [registerWatch(terminal)]);
+  const run = (terminal: Terminal, ...args: string[]) =>
+    cli(["watch", ...args], [registerWatch(() => undefined, terminal)]);
 
   test("-o json prints one object per line, and is not delayed by a node that never responds", async () => {
     const { file, portOf, serve } = await servedCluster();

@@ -1,10 +1,9 @@
-import { EventEmitter } from "node:events";
 import { expect, test } from "vitest";
 import { adoptShape } from "../../../src/api/operation_schemas.js";
 import type { RegisterCommand } from "../../../src/cli/context.js";
 import type { AdoptRequest, AdoptResult } from "../../../src/core/messages/admin_requests.js";
 import { registerAdopt } from "../../../src/features/adoption/command.js";
-import { cli, errorCode } from "../../cli/cli_run.js";
+import { answering, cli, errorCode } from "../../cli/cli_run.js";
 import { servedCluster } from "../../cli/served_cluster.js";
 import { statusOf } from "../../cli/statuses.js";
 import { createPeer } from "../../transport/test_peers.js";
@@ -53,10 +52,7 @@ async function startSidecars(respond: (request: AdoptRequest) => AdoptResult) {
 const confirming =
   (yes: boolean, isTty = true): RegisterCommand =>
   (program, context) =>
-    registerAdopt(program, context, {
-      interrupts: new EventEmitter(),
-      prompter: { isTty, confirm: () => Promise.resolve(yes) },
-    });
+    registerAdopt(program, { ...context, prompter: answering(isTty ? yes : null) });
 
 const done = (request: AdoptRequest): AdoptResult => (request.dryRun ? PLAN : { kind: "done", leader: "n2", term: 2n });
 

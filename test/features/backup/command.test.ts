@@ -40,7 +40,7 @@ async function cluster(
     await serve(id, { snapshot: () => JSON.stringify(status), backup: handler === null ? undefined : backup });
   }
   const interrupts = new EventEmitter();
-  const run = (...args: string[]) => cli(["backup", ...args, "-c", file], [registerBackup(interrupts)]);
+  const run = (...args: string[]) => cli(["backup", ...args, "-c", file], [registerBackup], {}, { interrupts });
   return { asked, run, interrupts };
 }
 

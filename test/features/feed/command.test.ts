@@ -21,8 +21,6 @@ function run(...argv: readonly string[]) {
     stderr: new PassThrough(),
     terminal,
     abandonReader: () => undefined,
-    environment: {},
-    roleOf: () => ({ user: "quorate_feed", password: null }),
   };
   return cli(["feed", ...argv], [registerFeed(dependencies)]);
 }

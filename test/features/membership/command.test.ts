@@ -2,18 +2,16 @@ import { EventEmitter } from "node:events";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import type { UserTerminal } from "../../../src/admin/context.js";
 import { cancelShape } from "../../../src/api/operation_schemas.js";
 import type { StatusJson } from "../../../src/api/schemas.js";
 import { registerCancel } from "../../../src/cli/commands/cancel.js";
 import { registerExplain } from "../../../src/cli/commands/explain.js";
 import { registerStatus } from "../../../src/cli/commands/status.js";
-import type { CliContext, RegisterCommand } from "../../../src/cli/context.js";
 import type { ChangeResult, MembershipRequest } from "../../../src/core/messages/admin_requests.js";
 import { registerJoin, registerRemove } from "../../../src/features/membership/command.js";
 import { membershipShape } from "../../../src/features/membership/schema.js";
 import { freePorts } from "../../../src/local_cluster/free_ports.js";
-import { cli, errorCode } from "../../cli/cli_run.js";
+import { answering, cli, errorCode } from "../../cli/cli_run.js";
 import { statusOf } from "../../cli/statuses.js";
 import { tempDir } from "../../temp_dir.js";
 import { closeAll, createPeer } from "../../transport/test_peers.js";
@@ -28,24 +26,19 @@ beforeEach(() => {
   [prompts, confirms, isTty] = [[], true, false];
 });
 
-const person = (): UserTerminal => ({
+const person = () => ({
   interrupts,
   prompter: {
+    ...answering(null),
     isTty,
-    confirm: async (question) => {
+    confirm: async (question: string) => {
       prompts.push(question);
       return confirms;
     },
   },
 });
-const as =
-  (
-    register: (program: Parameters<RegisterCommand>[0], context: CliContext, person: UserTerminal) => void,
-  ): RegisterCommand =>
-  (program, context) =>
-    register(program, context, person());
 const run = (...args: string[]) =>
-  cli(args, [as(registerJoin), as(registerRemove), registerCancel, registerStatus, registerExplain]);
+  cli(args, [registerJoin, registerRemove, registerCancel, registerStatus, registerExplain], {}, person());
 
 const PENDING_REQUEST = {
   node: "n1",

@@ -1,14 +1,12 @@
-import { EventEmitter } from "node:events";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, describe, expect, test } from "vitest";
 import { forceRemovalShape } from "../../../src/api/operation_schemas.js";
-import type { RegisterCommand } from "../../../src/cli/context.js";
 import type { HandoverRequest, HandoverResult } from "../../../src/core/messages/admin_requests.js";
 import { registerForceRemove } from "../../../src/features/regions/command.js";
 import { formatForceRemovalPlan, planForceRemoval } from "../../../src/features/regions/decide/force_removal.js";
 import { freePorts } from "../../../src/local_cluster/free_ports.js";
-import { cli, errorCode } from "../../cli/cli_run.js";
+import { answering, cli, errorCode } from "../../cli/cli_run.js";
 import { answersOf, type NodeJson, statusOf } from "../../cli/statuses.js";
 import { tempDir } from "../../temp_dir.js";
 import { closeAll, createPeer } from "../../transport/test_peers.js";
@@ -127,12 +125,8 @@ async function cluster() {
   return { file, requests };
 }
 
-const run = (typed: string | null, ...args: string[]) => {
-  const answerer = { isTty: typed !== null, confirm: async () => false, readLine: async () => typed ?? "" };
-  const register: RegisterCommand = (program, context) =>
-    registerForceRemove(program, context, { interrupts: new EventEmitter(), prompter: answerer });
-  return cli(["give-up", ...args], [register]);
-};
+const run = (typed: string | null, ...args: string[]) =>
+  cli(["give-up", ...args], [registerForceRemove], {}, { prompter: answering(typed) });
 
 describe("quorate give-up", () => {
   test("does nothing until the user retypes the node names", async () => {

@@ -44,8 +44,7 @@ async function cluster(...handlers: (Handler | null)[]) {
     await serve(id, { snapshot: () => JSON.stringify(statusOf()), restoredCopy: handler ? restoredCopy : undefined });
   }
   const interrupts = new EventEmitter();
-  const prompter = { isTty: false, confirm: async () => false, readLine: async () => "" };
-  const run = (...args: string[]) => cli(["restore", ...args, "-c", file], [registerRestore({ interrupts, prompter })]);
+  const run = (...args: string[]) => cli(["restore", ...args, "-c", file], [registerRestore], {}, { interrupts });
   return { asked, run, interrupts };
 }
 

@@ -1,73 +1,60 @@
 /** Adopts an existing primary as the first leader. */
 
-import {
-  type AdminContext,
-  type Cluster,
-  type Prompter,
-  type UserTerminal,
-  writeLines,
-} from "../../../admin/context.js";
-import { CommandFailed, EXIT } from "../../../admin/errors.js";
+import { type Cluster, writeLines } from "../../../admin/context.js";
 import { handoverOutcome, outcomeFromStatus } from "../../../admin/leadership/handover.js";
 import { sendInterruptibly } from "../../../admin/sidecars/cancellation.js";
 import { requestCause, requestTarget } from "../../../admin/sidecars/requests.js";
-import { fetchAllStatuses } from "../../../admin/sidecars/status_query.js";
+import { fetchAllStatuses, noSidecarAnswered } from "../../../admin/sidecars/status_query.js";
 import type { AdoptJson } from "../../../api/operation_schemas.js";
+import type { CliContext } from "../../../cli/context.js";
+import { type ApprovalOptions, approvePlan, printText } from "../../../cli/operation.js";
 import type { ClusterConfig, NodeConfig } from "../../../config/cluster_config.js";
 import type { AdoptionPlan, AdoptRequest, AdoptResult } from "../../../core/messages/admin_requests.js";
 import type { TlsMaterial } from "../../../tls/material.js";
 import { ADMIN_CALLS, type AdminRequestReply, sendAdminRequest } from "../../../transport/admin_request_client.js";
+import { formatPlan } from "../text.js";
 
 /** Exceeds the time that the sidecar may still wait after its deadline for a leader to be established. */
 const RESPONSE_MARGIN_MS = 30_000;
 const PLAN_TIMEOUT_MS = 10_000;
 
-interface AdoptionOptions {
-  readonly dryRun?: boolean;
-  readonly yes?: boolean;
+interface AdoptionOptions extends ApprovalOptions {
   readonly emptyUnlogged?: boolean;
   readonly waitForClones?: boolean;
   readonly deadlineMs: number;
   readonly reason: string;
-  /** Called before the confirmation prompt. */
-  readonly showPlan: (plan: AdoptionPlan) => void;
 }
 
 /** Returns null if interrupted by Ctrl-C. */
 export async function adopt(
-  context: AdminContext,
+  context: CliContext,
   { config, tls }: Cluster,
   options: AdoptionOptions,
-  terminal: UserTerminal,
 ): Promise<AdoptJson | null> {
   const { deadlineMs } = options;
   const responses = await fetchAllStatuses(config, tls);
   const reachable = responses.filter(({ status }) => status !== null).map(({ id }) => id);
-  if (reachable.length === 0)
-    throw new CommandFailed(
-      EXIT.unreachable,
-      "no_sidecar_answered",
-      `could not reach any sidecar: ${responses.map(({ id, reason }) => `${id}: ${reason}`).join("; ")}. Hint: ` +
-        "start quorate run on every node first.",
-    );
+  if (reachable.length === 0) throw noSidecarAnswered(responses, "start quorate run on every node first");
   const cause = requestCause(context, options.reason);
   const accepted = { emptyUnlogged: options.emptyUnlogged === true, waitForClones: options.waitForClones === true };
   const request = { ...accepted, deadlineMs, cause };
   const planResult = await requestPlan(config, tls, reachable, { ...request, dryRun: true });
   const head = { schema: "quorate.adopt/1" as const, dry_run: options.dryRun === true, took_ms: 0 };
   const { plan } = planResult;
-  if (plan !== null) options.showPlan(plan);
   const common = { ...head, plan: plan === null ? null : planToJson(plan) };
-  if (planResult.kind === "answered") return { ...common, ...planResult.outcome };
+  if (planResult.kind === "answered") {
+    if (plan !== null) printText(context, options, formatPlan(plan));
+    return { ...common, ...planResult.outcome };
+  }
   const { node } = planResult;
-  if (head.dry_run) return { ...common, ...EMPTY_OUTCOME, ok: true };
-  await requireConfirmation(options, terminal.prompter);
+  const question = "stop this PostgreSQL server now and restart it as the leader of the cluster?";
+  const isApproved = await approvePlan(context, options, formatPlan(planResult.plan), { question });
+  if (!isApproved) return { ...common, ...EMPTY_OUTCOME, ok: true };
   const to = { ...requestTarget(config, node, tls), deadlineMs: deadlineMs + RESPONSE_MARGIN_MS };
   writeLines(context.stderr, `stopping PostgreSQL on ${node.id} and restarting it as the leader`);
   const startedMs = performance.now();
   const reply = await sendInterruptibly({
     context,
-    interrupts: terminal.interrupts,
     to,
     cause,
     send: (signal) => sendAdminRequest(to, ADMIN_CALLS.adopt, { ...request, dryRun: false }, signal),
@@ -136,17 +123,4 @@ function planToJson({
 }: AdoptionPlan): NonNullable<AdoptJson["plan"]> {
   const to_do = toDo.map(({ reason, nextStep }) => ({ reason, next_step: nextStep }));
   return { leader, system_identifier: systemIdentifier, term: Number(term), nodes: [...nodes], to_do };
-}
-
-/** @throws unless the user confirms or has passed --yes. */
-async function requireConfirmation({ yes }: AdoptionOptions, prompter: Prompter): Promise<void> {
-  if (yes === true) return;
-  if (!prompter.isTty)
-    throw new CommandFailed(
-      EXIT.usage,
-      "confirmation_required",
-      "confirmation required, but there is no terminal; nothing was changed. Hint: add --yes.",
-    );
-  if (await prompter.confirm("stop this PostgreSQL server now and restart it as the leader of the cluster?")) return;
-  throw new CommandFailed(EXIT.refused, "not_confirmed", "not confirmed; nothing was changed");
 }

@@ -1,19 +1,11 @@
 import type { Command } from "commander";
 import { CONFIG_OPTION_HELP, requireNode } from "../../../admin/configuration/lookup.js";
-import { type Prompter, writeLines } from "../../../admin/context.js";
 import { CommandFailed, EXIT } from "../../../admin/errors.js";
 import type { LeaveJson } from "../../../api/operation_schemas.js";
-import { terminalPrompter } from "../../../cli/arguments/confirmation.js";
-import {
-  addOutputOption,
-  type CommonOptions,
-  nodeArgument,
-  PASSFILE_LINE,
-  requireConfig,
-  warnAboutPassword,
-} from "../../../cli/arguments/options.js";
+import { PASSFILE_LINE, warnAboutPassword } from "../../../cli/arguments/client_login.js";
+import { addOutputOption, type CommonOptions, nodeArgument, requireConfig } from "../../../cli/arguments/options.js";
 import type { CliContext } from "../../../cli/context.js";
-import { writeJson } from "../../../cli/output/render.js";
+import { reportOutcome } from "../../../cli/operation.js";
 import { type LeaveCluster, type LeaveSettings, leaveNode } from "./leave/leave_node.js";
 
 const EXAMPLES = `
@@ -39,7 +31,9 @@ const PASSFILE_HINT = `use passfile=FILE, where FILE is owned by the PostgreSQL 
 
 type LeaveOptions = CommonOptions & LeaveSettings;
 
-export function registerLeave(leave: LeaveCluster, answerer: Prompter = terminalPrompter()) {
+const leaveCluster: LeaveCluster = async (request) => (await import("./leave/leave_cluster.js")).leaveCluster(request);
+
+export function registerLeave(leave = leaveCluster) {
   return (program: Command, context: CliContext): void => {
     const command = program
       .command("leave")
@@ -51,13 +45,12 @@ export function registerLeave(leave: LeaveCluster, answerer: Prompter = terminal
       .option("-c, --config <file>", CONFIG_OPTION_HELP)
       .option("--node <id>", "same as the argument")
       .addHelpText("after", EXAMPLES);
-    addOutputOption(command).action(async (nodeName: string | undefined, _: unknown, self: Command) => {
-      const options = self.opts<LeaveOptions>();
+    addOutputOption(command).action(async (nodeName: string | undefined, options: LeaveOptions) => {
       requireConninfo(options);
       if (typeof options.standby === "string") warnAboutPassword(context, "--standby", options.standby, PASSFILE_HINT);
       const config = await requireConfig(context, { config: options.config, secrets: "skip" });
       const node = requireNode(context, config, nodeArgument(nodeName, options.node));
-      report(context, options, await leaveNode({ context, config, node, options, leave }, answerer));
+      reportOutcome(context, options, await leaveNode({ context, config, node, options, leave }), formatLeave);
     });
   };
 }
@@ -73,26 +66,15 @@ function requireConninfo({ standby }: LeaveOptions): void {
   );
 }
 
-function report(context: CliContext, { output }: LeaveOptions, json: LeaveJson): void {
-  const { ok, node, as, timeline, kept, next_steps, refusal, plan } = json;
-  context.exitWith(ok ? EXIT.done : EXIT.refused);
-  if (output === "json") writeJson(context.stdout, json);
-  const message =
-    refusal !== null
-      ? `refused, ${node} is unchanged: ${refusal.reason}. Hint: ${refusal.next_step}`
-      : plan !== null
-        ? [
-            `${node} can be converted to a plain ${as}. quorate leave would:`,
-            ...numbered(plan),
-            "dry run: nothing was changed",
-          ].join("\n")
-        : [
-            `${node} is now a plain ${as} on timeline ${timeline}`,
-            ...(kept.length === 0 ? [] : ["backups of the modified files:", ...kept.map((path) => `  ${path}`)]),
-            "next:",
-            ...numbered(next_steps),
-          ].join("\n");
-  writeLines(output === "json" || !ok ? context.stderr : context.stdout, message);
+function formatLeave({ node, as, timeline, kept, next_steps, refusal, plan }: LeaveJson): string {
+  if (refusal !== null) return `refused, ${node} is unchanged: ${refusal.reason}. Hint: ${refusal.next_step}`;
+  if (plan !== null) {
+    const heading = `${node} can be converted to a plain ${as}. quorate leave would:`;
+    return [heading, ...numbered(plan), "dry run: nothing was changed"].join("\n");
+  }
+  const lines = [`${node} is now a plain ${as} on timeline ${timeline}`];
+  if (kept.length > 0) lines.push("backups of the modified files:", ...kept.map((path) => `  ${path}`));
+  return [...lines, "next:", ...numbered(next_steps)].join("\n");
 }
 
 function numbered(steps: readonly string[]): readonly string[] {

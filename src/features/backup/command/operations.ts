@@ -5,9 +5,8 @@ import { type AdminContext, type Cluster, writeLines } from "../../../admin/cont
 import { CommandFailed, EXIT } from "../../../admin/errors.js";
 import { NO_RESPONSE } from "../../../admin/sidecars/json_request.js";
 import { requestOrigin } from "../../../admin/sidecars/requests.js";
-import { abortableSleep } from "../../../admin/sidecars/status_polling.js";
+import { followJob } from "../../../admin/waiting.js";
 import type { NodeConfig } from "../../../config/cluster_config.js";
-import { deadlineAfter } from "../../../platform/polling.js";
 import { findCandidates, firstAccepting, sendBackupRequest } from "../client.js";
 import type { BackupJson, BackupListJson, JobJson } from "../schema.js";
 
@@ -81,27 +80,19 @@ export async function awaitJob(
   started: StartedJob,
   signal: AbortSignal,
 ): Promise<JobJson> {
-  let { job } = started;
-  let printed = "";
-  let silence = deadlineAfter(SILENCE_MS);
-  while (job.state === "queued" || job.state === "running") {
-    const progress = formatProgress(job);
-    if (progress !== printed) writeLines(context.stderr, progress);
-    printed = progress;
-    await abortableSleep(POLL_MS, signal);
-    if (signal.aborted) break;
-    try {
-      ({ job } = await sendBackupRequest(cluster, started.node, { kind: "poll", id: job.id }, "job"));
-      silence = deadlineAfter(SILENCE_MS);
-    } catch (error) {
-      if (!(error instanceof CommandFailed)) throw error;
-      if (error.code === NO_RESPONSE && !silence.hasPassed()) continue;
-      const hint = job.kind === "backup" ? "run quorate backup list to see whether it completed" : "run it again";
-      const message = `the outcome of the ${SUBJECTS[job.kind]} is unknown: ${error.message}. Hint: ${hint}.`;
-      throw new CommandFailed(EXIT.failed, "outcome_unknown", message);
-    }
-  }
-  return job;
+  const { id, kind } = started.job;
+  return followJob(context, started.job, signal, {
+    fetch: async () => (await sendBackupRequest(cluster, started.node, { kind: "poll", id }, "job")).job,
+    progress: (job) => (job.state === "queued" || job.state === "running" ? { line: formatProgress(job) } : null),
+    intervalMs: POLL_MS,
+    isTransient: ({ code }) => code === NO_RESPONSE,
+    silenceMs: SILENCE_MS,
+  }).catch((error: unknown) => {
+    if (!(error instanceof CommandFailed)) throw error;
+    const hint = kind === "backup" ? "run quorate backup list to see whether it completed" : "run it again";
+    const message = `the outcome of the ${SUBJECTS[kind]} is unknown: ${error.message}. Hint: ${hint}.`;
+    throw new CommandFailed(EXIT.failed, "outcome_unknown", message);
+  });
 }
 
 /**

@@ -27,7 +27,8 @@ export interface SetupHost {
 /** Longer than systemd's default timeouts for starting and stopping a unit. */
 const COMMAND_TIMEOUT_MS = 120_000;
 
-export function systemdHost(lookups: Pick<SetupHost, "findPostgres" | "findUser">): SetupHost {
+export function systemdHost(): SetupHost {
+  const nodeUser = () => import("../../../node/privileges/node_user.js");
   const quorate = [...process.execArgv, process.argv[1] ?? ""];
   return {
     isRoot: process.geteuid?.() === 0,
@@ -35,7 +36,11 @@ export function systemdHost(lookups: Pick<SetupHost, "findPostgres" | "findUser"
     environmentFile: "/etc/default/quorate",
     run,
     checkConfig: (file, node) => run(process.execPath, [...quorate, "config", "check", file, "--node", node]),
-    ...lookups,
+    findUser: async (node) => (await nodeUser()).resolveNodeUser(node),
+    findPostgres: async (node) => {
+      const { findNodeBinaries, resolveNodeUser } = await nodeUser();
+      return (await findNodeBinaries(node, await resolveNodeUser(node))).binaries;
+    },
   };
 }
 

@@ -1,11 +1,11 @@
 import { resolve } from "node:path";
 import { type Command, Option } from "commander";
-import { writeLines } from "../../../admin/context.js";
-import { addOutputOption, type OutputFormat, parseDurationOption } from "../../../cli/arguments/options.js";
+import { addOutputOption, type OutputFormat } from "../../../cli/arguments/options.js";
+import { parseDurationOption } from "../../../cli/arguments/values.js";
 import type { CliContext, RegisterCommand } from "../../../cli/context.js";
-import { renderFields, writeJson } from "../../../cli/output/render.js";
+import { printResult, renderFields } from "../../../cli/output/render.js";
 import type { SetupJson } from "../schema.js";
-import type { SetupHost } from "./host.js";
+import { systemdHost } from "./host.js";
 import { setUpHost } from "./setup.js";
 
 const EXAMPLES = `
@@ -30,7 +30,7 @@ interface SetupOptions {
   readonly output: OutputFormat;
 }
 
-export function registerSetup(host: SetupHost): RegisterCommand {
+export function registerSetup(host = systemdHost()): RegisterCommand {
   return (program: Command, context: CliContext): void => {
     const command = program
       .command("setup")
@@ -48,8 +48,7 @@ export function registerSetup(host: SetupHost): RegisterCommand {
           start: options.start,
           waitMs: options.wait ?? null,
         });
-        if (options.output === "json") writeJson(context.stdout, result);
-        else writeLines(context.stdout, render(result, resolve(bundle)));
+        printResult(context, options, result, () => render(result, resolve(bundle)));
       });
   };
 }

@@ -1,7 +1,8 @@
 /** Adds or removes a member, after checking its name and the consequences. */
 
 import { bootstrappedHint } from "../../../admin/analysis/warnings.js";
-import type { AdminContext, Cluster, Interrupts, UserTerminal } from "../../../admin/context.js";
+import { requireConfirmation } from "../../../admin/confirmation.js";
+import type { AdminContext, Cluster } from "../../../admin/context.js";
 import { CommandFailed, EXIT } from "../../../admin/errors.js";
 import {
   EMPTY_CHANGE_OUTCOME,
@@ -92,8 +93,7 @@ export interface MembershipChange extends Cluster {
 export async function changeMembership(
   context: AdminContext,
   change: MembershipChange,
-  confirmed: boolean,
-  terminal: UserTerminal,
+  options: { readonly yes?: boolean },
 ): Promise<MembershipOutcome | null> {
   const { config, verb, node } = change;
   const { leader, status } = await findLeader(change);
@@ -103,19 +103,16 @@ export async function changeMembership(
   const manual = { join: [], remove: [], [verb]: [node], policy: null, members: [] };
   const reverted = await checkAutomaticMembership(change, leader, manual);
   if (reverted !== null) return { ...nothing, refusal: reverted };
-  const agreed = verb === "join" || confirmed || (await confirmRemoval(terminal, status, node));
-  if (!agreed) throw new CommandFailed(EXIT.refused, "not_confirmed", "not confirmed; nothing was changed");
-  const outcome = await requestMembershipChange(context, change, terminal.interrupts);
+  // Without a terminal, as in a script, no confirmation is required.
+  if (verb === "remove" && isMember(status, node) && context.prompter.isTty) {
+    const question = [...consequencesOfRemoval(status, node), `remove ${node} from the cluster?`].join("\n");
+    await requireConfirmation(context, options, { question });
+  }
+  const outcome = await requestMembershipChange(context, change);
   if (outcome === null) return null;
   if (verb === "remove" && outcome.ok && !isMember(status, node))
     context.stderr.write(`${node} was not a member; nothing was changed\n`);
   return outcome;
-}
-
-/** Without a terminal, as in a script, no confirmation is required. */
-async function confirmRemoval({ prompter }: UserTerminal, status: StatusJson, node: string): Promise<boolean> {
-  if (!prompter.isTty || !isMember(status, node)) return true;
-  return prompter.confirm([...consequencesOfRemoval(status, node), `remove ${node} from the cluster?`].join("\n"));
 }
 
 export type MembershipOutcome = Outcome & Pick<MembershipJson, "next_step">;
@@ -124,20 +121,15 @@ export type MembershipOutcome = Outcome & Pick<MembershipJson, "next_step">;
 async function requestMembershipChange(
   context: AdminContext,
   change: MembershipChange,
-  interrupts: Interrupts,
 ): Promise<MembershipOutcome | null> {
   const { verb, node, singleNode, waitMs, cause } = change;
   const request = { join: [], remove: [], [verb]: [node], singleNode, waitMs, cause };
-  const changeResponse = await requestRulesetChange(
-    context,
-    {
-      ...change,
-      description: `${verb === "join" ? "add" : "remove"} ${node}`,
-      joiningNode: node,
-      send: (to, signal) => sendAdminRequest(to, ADMIN_CALLS.changeCohort, request, signal),
-    },
-    interrupts,
-  );
+  const changeResponse = await requestRulesetChange(context, {
+    ...change,
+    description: `${verb === "join" ? "add" : "remove"} ${node}`,
+    joiningNode: node,
+    send: (to, signal) => sendAdminRequest(to, ADMIN_CALLS.changeCohort, request, signal),
+  });
   if (changeResponse === null) return null;
   const { outcome } = changeResponse;
   return { ...outcome, next_step: outcome.ok ? await configUpdateHint(change) : null };

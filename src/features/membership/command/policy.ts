@@ -3,22 +3,20 @@ import type { Command } from "commander";
 import { parse } from "yaml";
 import { writeLines } from "../../../admin/context.js";
 import { CommandFailed, EXIT } from "../../../admin/errors.js";
-import { describeChangeFailure, type Outcome } from "../../../admin/leadership/ruleset_change.js";
+import { describeChangeFailure } from "../../../admin/refusal.js";
 import { requireClientTlsForNode } from "../../../admin/sidecars/certificates.js";
-import { DEFAULT_REASON, exitCodeOf } from "../../../admin/sidecars/requests.js";
-import { TERMINAL_OPERATOR } from "../../../cli/arguments/confirmation.js";
+import { DEFAULT_REASON } from "../../../admin/sidecars/requests.js";
 import {
   addCommonOptions,
   type CommonOptions,
   EXIT_CODES_HELP,
   requireConfig,
 } from "../../../cli/arguments/options.js";
+import { requireDuration, requireNodeName } from "../../../cli/arguments/values.js";
 import type { CliContext } from "../../../cli/context.js";
-import { writeJson } from "../../../cli/output/render.js";
+import { reportOutcome } from "../../../cli/operation.js";
 import type { ClusterConfig } from "../../../config/cluster_config.js";
-import { parseDuration } from "../../../config/units.js";
 import type { RulesetChangePlan } from "../../../core/messages/admin_requests.js";
-import { isNodeName, NODE_NAME_HINT } from "../../../core/ruleset/node_names.js";
 import type { Policy } from "../../../core/ruleset/policy.js";
 import { readPolicy } from "../../../core/ruleset/read_policy.js";
 import { formatPolicyYaml } from "../../../core/status/config_drift.js";
@@ -56,7 +54,7 @@ interface PolicyOptions extends CommonOptions {
   readonly remove?: readonly string[];
 }
 
-export function registerPolicy(program: Command, context: CliContext, person = TERMINAL_OPERATOR): void {
+export function registerPolicy(program: Command, context: CliContext): void {
   const policy = program
     .command("policy")
     .description("change the durability policy (synchronous replication quorum) online");
@@ -83,24 +81,19 @@ export function registerPolicy(program: Command, context: CliContext, person = T
         // Without --config, the file to apply also provides the node addresses.
         const useFileAsConfig = given.kind === "file" && self.getOptionValueSource("config") !== "cli";
         const effectiveOptions = useFileAsConfig ? { ...options, config: given.file } : options;
-        await changePolicy(
-          context,
-          { given, argument, options: effectiveOptions, dryRun: command === check || options.dryRun === true },
-          person,
-        );
+        await changePolicy(context, {
+          given,
+          argument,
+          options: effectiveOptions,
+          dryRun: command === check || options.dryRun === true,
+        });
       },
     );
   }
 }
 
 function collectNodeName(id: string, before: readonly string[] = []): readonly string[] {
-  if (!isNodeName(id))
-    throw new CommandFailed(
-      EXIT.usage,
-      "invalid_node_id",
-      `invalid node name ${id}: expected a name such as n4; ${NODE_NAME_HINT}`,
-    );
-  return [...before, id];
+  return [...before, requireNodeName(id)];
 }
 
 interface PolicyRequest {
@@ -110,29 +103,28 @@ interface PolicyRequest {
   readonly dryRun: boolean;
 }
 
-async function changePolicy(
-  context: CliContext,
-  request: PolicyRequest,
-  { interrupts }: typeof TERMINAL_OPERATOR,
-): Promise<void> {
+async function changePolicy(context: CliContext, request: PolicyRequest): Promise<void> {
   const { given, argument, options, dryRun } = request;
   const { wait = "0s", join = [], remove = [] } = options;
-  const waitMs = parseDuration(wait);
-  if (waitMs === undefined)
-    throw new CommandFailed(
-      EXIT.usage,
-      "invalid_argument",
-      `invalid --wait ${wait}: expected a duration such as 30s, 5m or 0s`,
-    );
+  const waitMs = requireDuration("--wait", wait, "30s, 5m or 0s");
   const config = await requireConfig(context, { config: options.config, secrets: "skip" });
   const file = given.kind === "file" ? await loadPolicyFile(context, given.file, config) : null;
   const tls = await requireClientTlsForNode(context, config, options.node);
   const policy = file?.policy ?? (given.kind === "policy" ? given.policy : null);
   const reason = options.reason ?? DEFAULT_REASON;
   const change = { policy, file, argument, join, remove, waitMs, reason, dryRun };
-  const result = await setPolicy(context, { config, tls }, change, interrupts);
+  const result = await setPolicy(context, { config, tls }, change);
   if (result === null) return context.exitWith(EXIT.interrupted);
-  report(context, request, result.outcome, result.plan);
+  const { outcome, plan } = result;
+  const json: PolicyJson = {
+    schema: "quorate.policy/1",
+    ...outcome,
+    dry_run: dryRun,
+    plan: plan === null ? null : planJson(plan),
+    next_step: outcome.ok && !dryRun && plan !== null ? configUpdateHint(given, plan) : null,
+  };
+  if (plan !== null && options.output !== "json") writeLines(context.stdout, planText(plan));
+  reportOutcome(context, options, json, formatPolicyChange);
 }
 
 /** Loads the file to apply, unless it is the configuration that is already loaded. */
@@ -140,37 +132,11 @@ async function loadPolicyFile(context: CliContext, file: string, config: Cluster
   return config.file === file ? config : requireConfig(context, { config: file, secrets: "skip" });
 }
 
-function report(
-  context: CliContext,
-  { given, options, dryRun }: PolicyRequest,
-  outcome: Outcome,
-  plan: RulesetChangePlan | null,
-): void {
-  const { ok, took_ms } = outcome;
-  context.exitWith(exitCodeOf(outcome));
-  const json: PolicyJson = {
-    schema: "quorate.policy/1",
-    ...outcome,
-    dry_run: dryRun,
-    plan: plan === null ? null : planJson(plan),
-    next_step: ok && !dryRun && plan !== null ? configUpdateHint(given, plan) : null,
-  };
-  if (options.output === "json") writeJson(context.stdout, json);
-  const output = options.output === "json" || !ok ? context.stderr : context.stdout;
-  if (plan !== null && options.output !== "json") writeLines(context.stdout, planText(plan));
-  if (!ok)
-    return writeLines(
-      output,
-      dryRun && plan !== null
-        ? `the change cannot start now: ${outcome.refusal?.reason}. Hint: ${outcome.refusal?.next_step}`
-        : describeChangeFailure(outcome),
-    );
-  writeLines(
-    output,
-    dryRun
-      ? "the change can start now; nothing was changed"
-      : `policy applied (took ${took_ms} ms)\nnext: ${json.next_step}`,
-  );
+function formatPolicyChange({ ok, dry_run, plan, refusal, reason, took_ms, next_step }: PolicyJson): string {
+  if (ok && dry_run) return "the change can start now; nothing was changed";
+  if (ok) return `policy applied (took ${took_ms} ms)\nnext: ${next_step}`;
+  if (dry_run && plan !== null) return `the change cannot start now: ${refusal?.reason}. Hint: ${refusal?.next_step}`;
+  return describeChangeFailure({ refusal, reason });
 }
 
 function configUpdateHint(given: PolicyArgument, { after }: RulesetChangePlan): string {

@@ -1,6 +1,6 @@
 /** Changes the durability policy, optionally together with the members. */
 
-import { type AdminContext, type Cluster, type Interrupts, writeLines } from "../../../admin/context.js";
+import { type AdminContext, type Cluster, writeLines } from "../../../admin/context.js";
 import {
   EMPTY_CHANGE_OUTCOME,
   findLeader,
@@ -29,7 +29,6 @@ export async function setPolicy(
   context: AdminContext,
   { config, tls }: Cluster,
   change: PolicyChange,
-  interrupts: Interrupts,
 ): Promise<{ outcome: Outcome; plan: RulesetChangePlan | null } | null> {
   const { policy, file, argument, join, remove, waitMs, reason, dryRun } = change;
   const { leader, status } = await findLeader({ config, tls });
@@ -58,17 +57,13 @@ export async function setPolicy(
     joiningNode: join[0] ?? null,
     send: (to, signal) => sendAdminRequest(to, ADMIN_CALLS.changeRules, sent, signal),
   });
-  const planned = await requestRulesetChange(
-    context,
-    changeOptions(null, { ...request, dryRun: true, waitMs: 0 }),
-    interrupts,
-  );
+  const planned = await requestRulesetChange(context, changeOptions(null, { ...request, dryRun: true, waitMs: 0 }));
   if (planned?.plan != null && file?.regions !== undefined && planned.plan.after.home === undefined)
     return { outcome: { ...planned.outcome, ok: false, refusal: OLDER_LEADER }, plan: null };
   const changeResponse =
     dryRun || planned === null
       ? planned
-      : await requestRulesetChange(context, changeOptions(`apply ${argument}`, request), interrupts);
+      : await requestRulesetChange(context, changeOptions(`apply ${argument}`, request));
   if (planned === null || changeResponse === null) return null;
   return { outcome: changeResponse.outcome, plan: planned.plan };
 }

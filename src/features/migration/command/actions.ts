@@ -1,17 +1,20 @@
 /** The commands of `quorate move`, except `verify`. */
 import { setTimeout as sleep } from "node:timers/promises";
-import { type Cluster, writeLines } from "../../../admin/context.js";
+import { requireConfirmation } from "../../../admin/confirmation.js";
+import { type Cluster, stderrLines, writeLines } from "../../../admin/context.js";
 import { CommandFailed, EXIT } from "../../../admin/errors.js";
 import { requireClientTlsForNode } from "../../../admin/sidecars/certificates.js";
 import { fetchAllStatuses, mostCurrentStatus } from "../../../admin/sidecars/status_query.js";
-import { terminalPrompter } from "../../../cli/arguments/confirmation.js";
+import { invalidOption } from "../../../cli/arguments/values.js";
 import type { CliContext } from "../../../cli/context.js";
-import { writeJson } from "../../../cli/output/render.js";
+import { printResult } from "../../../cli/output/render.js";
 import type { ClusterConfig } from "../../../config/cluster_config.js";
 import { parseDuration } from "../../../config/units.js";
 import { hasPostgres } from "../../../core/status/cluster_state.js";
 import { errorMessage } from "../../../platform/errors.js";
 import type { CheckRequest, CutoverVerification, Endpoint, FinishResult, PossibleLoss, Progress } from "../schema.js";
+import { MigrationRefused } from "../service/error.js";
+import { migration } from "../service.js";
 import {
   cutoverText,
   formatCheckResult,
@@ -57,7 +60,7 @@ async function freeSpaceOf(
     .flatMap(({ id: node, free_bytes: freeBytes }) => (freeBytes == null ? [] : [{ node, freeBytes }]));
 }
 
-export const runCheck: Action = async ({ context, parts, options, address, waits }) => {
+export const runCheck: Action = async ({ context, options, address, waits }) => {
   if (address === undefined)
     throw new CommandFailed(
       EXIT.usage,
@@ -70,11 +73,11 @@ export const runCheck: Action = async ({ context, parts, options, address, waits
     context.stderr.write(`checking only the source, because the target is unreachable (${error.message})\n`);
     return null;
   });
-  const report = (line: string) => writeLines(context.stderr, line);
+  const report = stderrLines(context);
   waits.watch(sourceAt(address), ...(target === null ? [] : [target.to]));
   const binDirs = target === null ? [] : binDirsOf(target.config);
   const freeSpace = target === null ? [] : await freeSpaceOf(context, target.config, options);
-  const result = await parts.check({
+  const result = await migration.check({
     source: sourceAt(address),
     target: target?.to ?? null,
     freeSpace,
@@ -84,17 +87,17 @@ export const runCheck: Action = async ({ context, parts, options, address, waits
   });
   const ok = !result.findings.some(({ kind }) => kind === "stop");
   context.exitWith(ok ? EXIT.done : EXIT.refused);
-  if (options.output === "json") writeJson(context.stdout, { schema: "quorate.move_check/1", ok, ...result });
-  else writeLines(context.stdout, formatCheckResult(result));
+  const json = { schema: "quorate.move_check/1", ok, ...result };
+  printResult(context, options, json, () => formatCheckResult(result));
 };
 
 export const runStart: Action = async (invocation) => {
-  const { context, parts, options } = invocation;
+  const { context, options } = invocation;
   const { config, from, to } = await endpointsOf(invocation);
-  const report = (line: string) => writeLines(context.stderr, line);
+  const report = stderrLines(context);
   const cluster = { config, tls: await requireClientTlsForNode(context, config, options.node) };
   const keepLeader = () => excludeOtherNodes(invocation, cluster, to);
-  const started = await parts.start({
+  const started = await migration.start({
     source: from,
     target: to,
     resync: options.resync === true,
@@ -104,8 +107,7 @@ export const runStart: Action = async (invocation) => {
     accepted: options.accept ?? [],
     report,
   });
-  if (options.output === "json") writeJson(context.stdout, { schema: "quorate.move_start/1", ok: true, ...started });
-  else writeLines(context.stdout, formatStartResult(started));
+  printResult(context, options, { schema: "quorate.move_start/1", ok: true, ...started }, formatStartResult);
 };
 
 const errorsIn = (progress: Progress | null) => progress?.databases.reduce((sum, { errors }) => sum + errors, 0) ?? 0;
@@ -114,13 +116,13 @@ const isCatchingUp = (progress: Progress) =>
   progress.phase === "copying" || (progress.serves !== null && !hasLowLag(progress));
 
 export const runStatus: Action = async (invocation) => {
-  const { context, parts, options } = invocation;
+  const { context, options } = invocation;
   const { from, to } = await endpointsOf(invocation);
   const startedMs = performance.now();
   let first: Progress | null = null;
   let lastActiveMs = startedMs;
   for (;;) {
-    const progress = await parts.progressOf(from, to);
+    const progress = await migration.progressOf(from, to);
     first ??= progress;
     const stalled = progress !== null && stalledDatabases(progress).length > 0;
     if (!stalled) lastActiveMs = performance.now();
@@ -132,31 +134,31 @@ export const runStatus: Action = async (invocation) => {
       continue;
     }
     context.exitWith(progress === null || progress.broken !== null || fails || stalled ? EXIT.failed : EXIT.done);
-    const verifiedAt = progress === null || progress.databases.length === 0 ? null : await parts.lastVerified(to);
-    const migration = progress === null ? null : { ...progress, verified_at: verifiedAt };
-    if (options.output === "json") writeJson(context.stdout, { schema: "quorate.move_status/1", move: migration });
-    else writeLines(context.stdout, progressText(progress, verifiedAt));
+    const verifiedAt = progress === null || progress.databases.length === 0 ? null : await migration.lastVerified(to);
+    const move = progress === null ? null : { ...progress, verified_at: verifiedAt };
+    const json = { schema: "quorate.move_status/1", move };
+    printResult(context, options, json, () => progressText(progress, verifiedAt));
     return;
   }
 };
 
 /** A failover of a subscriber could lose replicated rows, so only its current leader may lead. */
-async function excludeOtherNodes({ context, parts }: Invocation, cluster: Cluster, to: Endpoint): Promise<void> {
+async function excludeOtherNodes({ context }: Invocation, cluster: Cluster, to: Endpoint): Promise<void> {
   const nodes = await eligibleSuccessors(cluster);
-  await parts.recordExcludedNodes(to, nodes);
+  await migration.recordExcludedNodes(to, nodes);
   await setLeaderEligibility(context, cluster, nodes, false);
 }
 
-async function readmitNodes({ context, parts }: Invocation, cluster: Cluster, to: Endpoint): Promise<void> {
-  await setLeaderEligibility(context, cluster, await parts.excludedNodes(to), true);
-  await parts.clearExcludedNodes(to);
+async function readmitNodes({ context }: Invocation, cluster: Cluster, to: Endpoint): Promise<void> {
+  await setLeaderEligibility(context, cluster, await migration.excludedNodes(to), true);
+  await migration.clearExcludedNodes(to);
 }
 
 export const runSourceLost: Action = async (invocation) => {
-  const { context, parts, options, waits } = invocation;
+  const { context, options, waits } = invocation;
   const { config, from, to } = await endpointsOf(invocation);
   const cluster = { config, tls: await requireClientTlsForNode(context, config, options.node) };
-  const losses = await parts.cutoverWithoutSource({
+  const losses = await migration.cutoverWithoutSource({
     source: from,
     target: to,
     force: options.force === true,
@@ -164,30 +166,30 @@ export const runSourceLost: Action = async (invocation) => {
       if (options.yes === true) return;
       // Progress lines would overwrite the prompt.
       waits.stop();
-      await confirmSourceLost(context, possibleLosses);
+      writeLines(context.stderr, possibleLossText(possibleLosses));
+      await requireConfirmation(context, options, {
+        question: "Cut over to the target cluster without these changes?",
+        ifDeclined: "nothing was changed",
+        ifNoTerminal: "nothing was changed: to confirm without a terminal, add --yes",
+      });
     },
     settleLeaders: () => readmitNodes(invocation, cluster, to),
-    report: (line) => writeLines(context.stderr, line),
+    report: stderrLines(context),
   });
-  if (options.output === "json")
-    writeJson(context.stdout, { schema: "quorate.move_source_lost/1", ok: true, databases: losses });
-  else
-    writeLines(context.stdout, `${possibleLossText(losses)}\nthe target cluster is active. Hint: run quorate move end`);
+  const json = { schema: "quorate.move_source_lost/1", ok: true, databases: losses };
+  const text = `${possibleLossText(losses)}\nthe target cluster is active. Hint: run quorate move end`;
+  printResult(context, options, json, () => text);
 };
 
 export const runCutover =
   (what: "switch" | "back"): Action =>
   async (invocation) => {
-    const { context, parts, options } = invocation;
+    const { context, options } = invocation;
     const deadlineMs = parseDuration(options.deadline ?? "");
     if (deadlineMs === undefined || deadlineMs < 500)
-      throw new CommandFailed(
-        EXIT.usage,
-        "invalid_argument",
-        `invalid --deadline ${options.deadline}: expected a duration of at least 500ms, such as 5s`,
-      );
+      throw invalidOption("--deadline", options.deadline ?? "", "a duration of at least 500ms, such as 5s");
     const { config, from, to } = await endpointsOf(invocation);
-    const report = (line: string) => writeLines(context.stderr, line);
+    const report = stderrLines(context);
     const [publisher, subscriber] = what === "switch" ? [from, to] : [to, from];
     const settings = {
       deadlineMs,
@@ -209,11 +211,11 @@ export const runCutover =
       verification =
         options.verify === false
           ? "disabled"
-          : await withProgress(parts.stderr ?? context.stderr, (more) =>
-              parts.verifyBeforeCutover({ from: publisher, to: subscriber, ...more }),
+          : await withProgress(invocation.rawStderr, (more) =>
+              migration.verifyBeforeCutover({ from: publisher, to: subscriber, ...more }),
             );
     };
-    const result = await parts.cutover({
+    const result = await migration.cutover({
       from: publisher,
       to: subscriber,
       verify,
@@ -222,9 +224,8 @@ export const runCutover =
       report,
       ...settings,
     });
-    if (options.output === "json")
-      writeJson(context.stdout, { schema: "quorate.move_turn/1", ok: true, ...result, verification });
-    else writeLines(context.stdout, cutoverText(what, result, verification));
+    const json = { schema: "quorate.move_turn/1", ok: true, ...result, verification };
+    printResult(context, options, json, () => cutoverText(what, result, verification));
   };
 
 async function finishBoth(
@@ -232,10 +233,10 @@ async function finishBoth(
   invocation: Invocation,
   { config, from, to }: Endpoints,
 ): Promise<FinishResult> {
-  const { context, parts, options } = invocation;
+  const { context, options } = invocation;
   const cluster = { config, tls: await requireClientTlsForNode(context, config, options.node) };
-  const excluded = await parts.excludedNodes(to);
-  const finished = await (what === "end" ? parts.finish(to, from) : parts.finish(from, to));
+  const excluded = await migration.excludedNodes(to);
+  const finished = await (what === "end" ? migration.finish(to, from) : migration.finish(from, to));
   // A target that could not be cleaned up may still subscribe.
   if (what === "end" || finished.left === null) await setLeaderEligibility(context, cluster, excluded, true);
   return finished;
@@ -243,20 +244,20 @@ async function finishBoth(
 
 /** The slots on the source retain WAL until its disk is full, so cancelling must work without the target. */
 async function cancel(invocation: Invocation): Promise<FinishResult> {
-  const { context, parts, options, address } = invocation;
+  const { context, options, address } = invocation;
   const unreachable = await targetOf(context, options)
-    .then(({ to }) => parts.excludedNodes(to))
+    .then(({ to }) => migration.excludedNodes(to))
     .then(
       () => null,
       (error: unknown) => {
-        if (error instanceof parts.MigrationRefused || error instanceof CommandFailed) return error;
+        if (error instanceof MigrationRefused || error instanceof CommandFailed) return error;
         throw error;
       },
     );
   if (unreachable === null) return finishBoth("cancel", invocation, await endpointsOf(invocation));
   writeLines(context.stderr, `the target cluster is unreachable (${unreachable.message})`);
   if (address !== undefined) invocation.waits.watch(sourceAt(address));
-  if (address !== undefined) return parts.finish(sourceAt(address), null);
+  if (address !== undefined) return migration.finish(sourceAt(address), null);
   throw new CommandFailed(
     EXIT.unreachable,
     "target_unreachable",
@@ -272,8 +273,8 @@ export const runFinish =
     const finished = await (what === "end"
       ? finishBoth(what, invocation, await endpointsOf(invocation))
       : cancel(invocation));
-    if (options.output === "json") writeJson(context.stdout, { schema: "quorate.move_end/1", ok: true, ...finished });
-    else writeLines(context.stdout, formatFinishResult(what, finished));
+    const json = { schema: "quorate.move_end/1", ok: true, ...finished };
+    printResult(context, options, json, () => formatFinishResult(what, finished));
   };
 
 function possibleLossLines(loss: PossibleLoss): readonly string[] {
@@ -297,17 +298,4 @@ export function possibleLossText(losses: readonly PossibleLoss[]): string {
     "  databases, tables (with their rows), other schema changes, roles and passwords since the last quorate move start",
     "the source cluster is not fenced and would accept writes if it started again. Keep it stopped",
   ].join("\n");
-}
-
-export async function confirmSourceLost(context: CliContext, losses: readonly PossibleLoss[]): Promise<void> {
-  const answerer = terminalPrompter();
-  writeLines(context.stderr, possibleLossText(losses));
-  if (!answerer.isTty)
-    throw new CommandFailed(
-      EXIT.usage,
-      "confirmation_required",
-      "nothing was changed: to confirm without a terminal, add --yes",
-    );
-  if (!(await answerer.confirm("Cut over to the target cluster without these changes?")))
-    throw new CommandFailed(EXIT.refused, "not_confirmed", "nothing was changed");
 }

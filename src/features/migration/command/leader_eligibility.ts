@@ -5,7 +5,8 @@
 
 import type { AdminContext, Cluster } from "../../../admin/context.js";
 import { CommandFailed, EXIT } from "../../../admin/errors.js";
-import { describeChangeFailure, findLeader, requestRulesetChange } from "../../../admin/leadership/ruleset_change.js";
+import { findLeader, requestRulesetChange } from "../../../admin/leadership/ruleset_change.js";
+import { describeChangeFailure } from "../../../admin/refusal.js";
 import { requestCause } from "../../../admin/sidecars/requests.js";
 import type { StatusJson } from "../../../api/schemas.js";
 import type { RulesetChangeRequest } from "../../../core/messages/admin_requests.js";
@@ -48,11 +49,10 @@ export async function setLeaderEligibility(
     `make ${nodes.join(" and ")} ` +
     `${eligible ? "eligible as leader again" : "ineligible as leader until the migration ends"}`;
   const options = { ...cluster, description: what, cause, waitMs: WAIT_MS, joiningNode: null };
-  const changeResponse = await requestRulesetChange(
-    context,
-    { ...options, send: (to, signal) => sendAdminRequest(to, ADMIN_CALLS.changeRules, request, signal) },
-    process,
-  );
+  const changeResponse = await requestRulesetChange(context, {
+    ...options,
+    send: (to, signal) => sendAdminRequest(to, ADMIN_CALLS.changeRules, request, signal),
+  });
   if (changeResponse === null) throw new CommandFailed(EXIT.interrupted, "interrupted", "interrupted");
   if (!changeResponse.outcome.ok)
     throw new CommandFailed(

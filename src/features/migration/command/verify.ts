@@ -1,43 +1,31 @@
 /** The progress bar and report of `quorate move verify`. */
 
-import { type Output, writeLines } from "../../../admin/context.js";
 import { EXIT } from "../../../admin/errors.js";
-import type { CliContext } from "../../../cli/context.js";
-import { writeJson } from "../../../cli/output/render.js";
+import { printResult } from "../../../cli/output/render.js";
 import { printable } from "../../../cli/output/terminal.js";
 import { formatBytes, formatDuration } from "../../../platform/format.js";
-import type { Endpoint, KeyRange, TableDifference, VerifyOptions, VerifyProgress, VerifyResult } from "../schema.js";
+import type { KeyRange, TableDifference, VerifyOptions, VerifyProgress, VerifyResult } from "../schema.js";
+import { migration } from "../service.js";
 import { progressBar } from "../text.js";
+import { type Action, endpointsOf, type RawStderr } from "./invocation.js";
 
 const REDRAW_MS = 100;
 /** Shorter than the idle time after which a command reports what it is waiting for. */
 const LOG_INTERVAL_MS = 1_000;
 const CLEAR_LINE = "\r\u001b[K";
 
-type Stderr = Output & { readonly isTTY?: boolean; readonly columns?: number };
-
-export interface VerifyParts {
-  readonly verify: (source: Endpoint, target: Endpoint, options: VerifyOptions) => Promise<VerifyResult>;
-  /** Standard error, without the escaping of control characters. */
-  readonly stderr?: Stderr;
-}
-
-export async function runVerify(
-  context: CliContext,
-  parts: VerifyParts,
-  { from, to }: { readonly from: Endpoint; readonly to: Endpoint },
-  json: boolean,
-): Promise<void> {
-  const result = await withProgress(parts.stderr ?? context.stderr, (options) => parts.verify(from, to, options));
+export const runVerify: Action = async (invocation) => {
+  const { context, options, rawStderr } = invocation;
+  const { from, to } = await endpointsOf(invocation);
+  const result = await withProgress(rawStderr, (reporting) => migration.verify(from, to, reporting));
   const ok = result.outcome === "equal";
   context.exitWith(ok ? EXIT.done : EXIT.failed);
-  if (json) writeJson(context.stdout, { schema: "quorate.move_verify/1", ok, ...result });
-  else writeLines(context.stdout, verifiedText(result));
-}
+  printResult(context, options, { schema: "quorate.move_verify/1", ok, ...result }, verifiedText);
+};
 
 /** Shows progress by redrawing one line on a terminal, or otherwise by printing a line every second. */
 export async function withProgress<T>(
-  stderr: Stderr,
+  stderr: RawStderr,
   work: (options: Required<Pick<VerifyOptions, "report" | "progress">>) => Promise<T>,
 ): Promise<T> {
   const redraws = stderr.isTTY === true;

@@ -1,50 +1,42 @@
 /** Force-removes lost members, so that the remaining ones can elect a leader. */
 
-import type { AdminContext, Cluster, Interrupts, TextPrompter } from "../../../admin/context.js";
+import type { Confirmation } from "../../../admin/confirmation.js";
+import type { Cluster } from "../../../admin/context.js";
 import { CommandFailed, EXIT } from "../../../admin/errors.js";
 import { handoverOutcome, outcomeFromStatus } from "../../../admin/leadership/handover.js";
 import { sendInterruptibly } from "../../../admin/sidecars/cancellation.js";
 import { requestCause, requestTarget } from "../../../admin/sidecars/requests.js";
 import { fetchAllStatuses } from "../../../admin/sidecars/status_query.js";
 import type { ForceRemovalJson } from "../../../api/operation_schemas.js";
+import type { CliContext } from "../../../cli/context.js";
+import { type ApprovalOptions, approvePlan } from "../../../cli/operation.js";
 import { applyDelayOf } from "../../../config/apply_delay.js";
 import { type ClusterConfig, membersOf } from "../../../config/cluster_config.js";
 import type { Policy } from "../../../core/ruleset/policy.js";
 import { inKubernetes } from "../../../platform/deployment.js";
 import { ADMIN_CALLS, sendAdminRequest } from "../../../transport/admin_request_client.js";
 import { requireKnownNodes } from "../../membership/command/membership.js";
-import { type ForceRemovalPlan, planForceRemoval } from "../decide/force_removal.js";
+import { type ForceRemovalPlan, formatForceRemovalPlan, planForceRemoval } from "../decide/force_removal.js";
 import { highestArchivedTimeline } from "./archived_timelines.js";
 import { findMissingAfter, later } from "./lost/missing_after.js";
 
 /** Exceeds the time that the sidecar may still wait after its deadline for a leader to be established. */
 const RESPONSE_MARGIN_MS = 30_000;
 
-/** The user's terminal, or a test's substitute. */
-export interface TextTerminal {
-  readonly interrupts: Interrupts;
-  readonly prompter: TextPrompter;
-}
-
-interface ForceRemovalOptions {
+interface ForceRemovalOptions extends ApprovalOptions {
   readonly nodes: readonly string[];
   readonly policy: Policy | null;
   /** The node that receives the request. */
   readonly node?: string;
   readonly deadlineMs: number;
   readonly reason: string;
-  readonly dryRun?: boolean;
-  readonly yes?: boolean;
-  /** Called before the confirmation prompt. */
-  readonly showPlan: (plan: ForceRemovalPlan) => void;
 }
 
 /** Returns null if interrupted by Ctrl-C. */
 export async function forceRemove(
-  context: AdminContext,
+  context: CliContext,
   { config, tls }: Cluster,
   options: ForceRemovalOptions,
-  terminal: TextTerminal,
 ): Promise<ForceRemovalJson | null> {
   const { nodes, policy, deadlineMs } = options;
   const responses = await fetchAllStatuses(config, tls);
@@ -67,9 +59,8 @@ export async function forceRemove(
   const nothing = { ...EMPTY_OUTCOME, asked: null, took_ms: 0 };
   if (!planned.ok) return { ...head, ...nothing, refusal: planned.refusal, plan: null };
   const plan = await withMissingAfter({ config, tls }, planned.plan);
-  options.showPlan(plan);
-  if (head.dry_run) return { ...head, ...nothing, ok: true, plan: plan.json };
-  await requireConfirmation(options, terminal.prompter, nodes);
+  const isApproved = await approvePlan(context, options, formatForceRemovalPlan(plan), typeNodeNames(nodes));
+  if (!isApproved) return { ...head, ...nothing, ok: true, plan: plan.json };
   const asked = requireConfiguredNode(config, options.node ?? plan.asked);
   const { id } = asked;
   const to = { ...requestTarget(config, asked, tls), deadlineMs: deadlineMs + RESPONSE_MARGIN_MS };
@@ -79,7 +70,6 @@ export async function forceRemove(
   const startedMs = performance.now();
   const reply = await sendInterruptibly({
     context,
-    interrupts: terminal.interrupts,
     to,
     cause,
     send: (signal) => sendAdminRequest(to, ADMIN_CALLS.giveUp, { to: null, deadlineMs, cause, giveUp }, signal),
@@ -126,29 +116,13 @@ function requireConfiguredNode(config: ClusterConfig, id: string) {
   return configured;
 }
 
-/** @throws unless the user retypes the node names or has passed --yes. */
-async function requireConfirmation(
-  { yes }: ForceRemovalOptions,
-  prompter: TextPrompter,
-  nodes: readonly string[],
-): Promise<void> {
-  if (yes === true) return;
-  if (!prompter.isTty)
-    throw new CommandFailed(
-      EXIT.usage,
-      "confirmation_required",
-      "confirmation required, but there is no terminal; nothing was changed. Hint: add --yes.",
-    );
-  const input = await prompter.readLine(
-    `to confirm that these nodes will never run again, type their names (${nodes.join(" ")}):`,
-  );
-  const typed = input.split(/[\s,]+/).filter((word) => word !== "");
-  if ([...new Set(typed)].sort().join() !== [...new Set(nodes)].sort().join())
-    throw new CommandFailed(
-      EXIT.refused,
-      "not_confirmed",
-      "the names that you typed do not match the nodes to force-remove; nothing was changed",
-    );
+function typeNodeNames(nodes: readonly string[]): Confirmation {
+  const asSet = (ids: readonly string[]) => [...new Set(ids)].sort().join();
+  return {
+    question: `to confirm that these nodes will never run again, type their names (${nodes.join(" ")}):`,
+    accepts: (typed) => asSet(typed.split(/[\s,]+/).filter((word) => word !== "")) === asSet(nodes),
+    ifDeclined: "the names that you typed do not match the nodes to force-remove; nothing was changed",
+  };
 }
 
 function unsupportedVersionRefusal(id: string): NonNullable<ForceRemovalJson["refusal"]> {

@@ -1,10 +1,11 @@
 import type { Command } from "commander";
-import { type Output, writeLines } from "../../../admin/context.js";
-import { CommandFailed, EXIT } from "../../../admin/errors.js";
-import { requireClientTlsForNode } from "../../../admin/sidecars/certificates.js";
-import { addCommonOptions, type CommonOptions, requireConfig } from "../../../cli/arguments/options.js";
+import { type Output, stderrLines, writeLines } from "../../../admin/context.js";
+import { EXIT } from "../../../admin/errors.js";
+import { addCommonOptions, type CommonOptions } from "../../../cli/arguments/options.js";
+import { invalidOption } from "../../../cli/arguments/values.js";
 import type { CliContext } from "../../../cli/context.js";
 import { withBackpressure } from "../../../cli/output/stream_output.js";
+import { openCluster } from "../../../cli/query.js";
 import { formatLostRow, formatLostSummary, formatLostTransaction, TRANSACTIONS_HEAD } from "../text.js";
 import { findLost, type Lost } from "./lost/lost.js";
 
@@ -36,11 +37,10 @@ export function registerLost(program: Command, context: CliContext): void {
 
 async function run(context: CliContext, options: LostOptions): Promise<void> {
   if (options.term !== undefined && !/^\d{1,10}$/.test(options.term))
-    throw new CommandFailed(EXIT.usage, "invalid_argument", `invalid --term ${options.term}: expected a number`);
-  const config = await requireConfig(context, { config: options.config, secrets: "skip" });
-  const tls = await requireClientTlsForNode(context, config, options.node);
+    throw invalidOption("--term", options.term, "a number");
+  const { config, tls } = await openCluster(context, options);
   const term = options.term === undefined ? null : Number(options.term);
-  const onProgress = (line: string) => writeLines(context.stderr, line);
+  const onProgress = stderrLines(context);
   const lost = await findLost({ config, tls }, { term, rows: options.rows === true, onProgress });
   let unread = 0;
   async function* counted(rows: NonNullable<Lost["rows"]>) {

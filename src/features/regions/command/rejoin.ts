@@ -1,18 +1,13 @@
 import { type Command, Option } from "commander";
 import { CONFIG_OPTION_HELP } from "../../../admin/configuration/lookup.js";
-import { type Prompter, writeLines } from "../../../admin/context.js";
 import { CommandFailed, EXIT } from "../../../admin/errors.js";
+import { formatRefusal } from "../../../admin/refusal.js";
 import { requireClientTlsForNode } from "../../../admin/sidecars/certificates.js";
-import { DEFAULT_REASON, exitCodeOf, formatRefusal, requestCause } from "../../../admin/sidecars/requests.js";
-import { terminalPrompter } from "../../../cli/arguments/confirmation.js";
-import {
-  addOutputOption,
-  type CommonOptions,
-  parseDurationOption,
-  requireConfig,
-} from "../../../cli/arguments/options.js";
+import { DEFAULT_REASON, requestCause } from "../../../admin/sidecars/requests.js";
+import { addOutputOption, type CommonOptions, requireConfig } from "../../../cli/arguments/options.js";
+import { parseDurationOption } from "../../../cli/arguments/values.js";
 import type { CliContext } from "../../../cli/context.js";
-import { writeJson } from "../../../cli/output/render.js";
+import { reportOutcome } from "../../../cli/operation.js";
 import { requireKnownNodes } from "../../membership/command/membership.js";
 import type { RejoinJson } from "../schema/rejoin.js";
 import { rejoin } from "./rejoin/rejoin.js";
@@ -43,7 +38,7 @@ interface Options extends CommonOptions {
   readonly reason: string;
 }
 
-export function registerRejoin(program: Command, context: CliContext, prompter: Prompter = terminalPrompter()): void {
+export function registerRejoin(program: Command, context: CliContext): void {
   const command = program
     .command("rejoin")
     .argument("[id...]", "nodes to add again (default: all reachable force-removed nodes and their observers)")
@@ -62,8 +57,7 @@ export function registerRejoin(program: Command, context: CliContext, prompter: 
     .option("-c, --config <file>", CONFIG_OPTION_HELP)
     .option("--node <id>", "node whose certificate to use")
     .addHelpText("after", EXAMPLES);
-  addOutputOption(command).action(async (nodes: readonly string[], _: unknown, self: Command) => {
-    const options = self.opts<Options>();
+  addOutputOption(command).action(async (nodes: readonly string[], options: Options) => {
     if (options.allowUnsaved === true && nodes.length === 0)
       throw new CommandFailed(
         EXIT.usage,
@@ -73,16 +67,12 @@ export function registerRejoin(program: Command, context: CliContext, prompter: 
     const config = await requireConfig(context, { config: options.config, secrets: "skip" });
     requireKnownNodes(config, [], nodes);
     const tls = await requireClientTlsForNode(context, config, options.node);
-    const isJson = options.output === "json";
-    const showPlan = (text: string) => writeLines(isJson ? context.stderr : context.stdout, text);
     const cause = `rejoin: ${requestCause(context, options.reason)}`;
-    const request = { ...options, nodes, cause, waitMs: options.wait ?? WAIT_DEFAULT_MS, showPlan };
+    const request = { ...options, nodes, cause, waitMs: options.wait ?? WAIT_DEFAULT_MS };
     const startedMs = performance.now();
-    const outcome = await rejoin(context, { config, tls }, request, prompter);
+    const outcome = await rejoin(context, { config, tls }, request);
     const json = { ...outcome, took_ms: Math.round(performance.now() - startedMs) };
-    context.exitWith(exitCodeOf(json));
-    if (isJson) writeJson(context.stdout, json);
-    writeLines(isJson || !json.ok ? context.stderr : context.stdout, formatOutcome(json));
+    reportOutcome(context, options, json, formatOutcome);
   });
 }
 

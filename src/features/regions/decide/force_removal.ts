@@ -1,8 +1,9 @@
 /** Checks the preconditions of a force-removal and determines which commits may be lost. Performs no I/O. */
 
 import { describeSets, rulesetsFromStatus } from "../../../admin/analysis/what_if.js";
+import { newRefusal } from "../../../admin/refusal.js";
 import type { StatusResponse } from "../../../admin/sidecars/status_query.js";
-import type { ForceRemovalJson } from "../../../api/operation_schemas.js";
+import type { ForceRemovalJson, Refusal } from "../../../api/operation_schemas.js";
 import type { StatusJson } from "../../../api/schemas.js";
 import { buildRemainingRuleset } from "../../../core/proposal/force_remove.js";
 import { equivalenceClasses, findExtremalSets } from "../../../core/quorum/equivalence_classes.js";
@@ -14,7 +15,6 @@ import { describeFaultTolerance } from "../../../core/status/fault_tolerance_sum
 import { parseLsn } from "../../../core/wal/lsn.js";
 import { formatMissingAfter } from "../command/lost/missing_after.js";
 
-type Refusal = NonNullable<ForceRemovalJson["refusal"]>;
 type PlanJson = NonNullable<ForceRemovalJson["plan"]>;
 type NodeJson = StatusJson["nodes"][number];
 
@@ -127,7 +127,7 @@ function lossOf(statuses: readonly StatusJson[], rulesets: readonly Ruleset[], l
 const ONLY_LOST_HINT = "specify only members that are permanently lost";
 
 function refused(code: string, reason: string, missing: readonly NodeId[], next_step: string): PlanResult {
-  return { ok: false, refusal: { code, reason, missing: [...missing], next_step } };
+  return { ok: false, refusal: newRefusal(code, reason, next_step, missing) };
 }
 
 /** A wiped node that runs under its old name is a new incarnation, so the former member still counts as lost. */

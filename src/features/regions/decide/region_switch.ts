@@ -1,6 +1,7 @@
 /** The checks before a region switch. They change nothing. */
 
-import type { HandoverJson } from "../../../api/operation_schemas.js";
+import { newRefusal } from "../../../admin/refusal.js";
+import type { Refusal } from "../../../api/operation_schemas.js";
 import type { StatusJson } from "../../../api/schemas.js";
 import { LAG_CAUGHT_UP_BYTES } from "../../../core/limits.js";
 import { satisfied } from "../../../core/quorum/policy.js";
@@ -11,24 +12,18 @@ import { regionOf } from "../../../core/ruleset/regions.js";
 import type { Ruleset } from "../../../core/ruleset/ruleset.js";
 import { activeMembers, memberRegion, possibleLeadersIn } from "../decide.js";
 
-export type Refusal = NonNullable<HandoverJson["refusal"]>;
-
-function refusal(code: string, reason: string, next_step: string, missing: readonly string[] = []): Refusal {
-  return { code, reason, missing: [...missing], next_step };
-}
-
 /** The node that is to lead, which is the current leader if that is in the region already. */
 export function chooseRegionLeader(status: StatusJson, region: string, to: string | undefined): string | Refusal {
   const known = [...new Set((status.ruleset?.members ?? []).flatMap((member) => regionOf(member) ?? []))].sort();
   if (!known.includes(region)) {
     const hint = known.length === 0 ? "give every node the label `region`" : `use one of ${known.join(", ")}`;
-    return refusal("region_unknown", `no member is in region ${region}`, hint);
+    return newRefusal("region_unknown", `no member is in region ${region}`, hint);
   }
   if (to !== undefined && memberRegion(status, to) !== region)
-    return refusal("target_outside_region", `${to} is not a member in region ${region}`, "omit --to", [to]);
+    return newRefusal("target_outside_region", `${to} is not a member in region ${region}`, "omit --to", [to]);
   const eligible = possibleLeadersIn(status, region).filter(({ id }) => (to ?? id) === id);
   if (eligible.length === 0 && to !== undefined)
-    return refusal("target_not_eligible", `${to} may not become leader`, "specify another node, or omit --to", [to]);
+    return newRefusal("target_not_eligible", `${to} may not become leader`, "specify another node, or omit --to", [to]);
   if (eligible.length === 0) return regionCannotLead(status, region);
   if (status.leader !== null && eligible.some(({ id }) => id === status.leader)) return status.leader;
   const streaming = eligible.flatMap(({ id, priority }) => {
@@ -41,7 +36,7 @@ export function chooseRegionLeader(status: StatusJson, region: string, to: strin
   if (best !== undefined) return best.id;
   const ids = eligible.map(({ id }) => id);
   const reason = `no node that may lead in region ${region} is streaming`;
-  return refusal("target_not_streaming", reason, `check ${ids.join(" and ")} in quorate status`, ids);
+  return newRefusal("target_not_streaming", reason, `check ${ids.join(" and ")} in quorate status`, ids);
 }
 
 function regionCannotLead(status: StatusJson, region: string): Refusal {
@@ -52,17 +47,17 @@ function regionCannotLead(status: StatusJson, region: string): Refusal {
         "failover: manual }` and `policy: { at_least: 2, of: { same: region } }` to keep the leader in one region; " +
         "then run quorate policy set FILE"
       : "end the maintenance of a data node there, or remove its `lead: false` and run quorate policy set FILE";
-  return refusal("region_cannot_lead", reason, hint);
+  return newRefusal("region_cannot_lead", reason, hint);
 }
 
 /** @param during the ruleset under which the candidate is elected. */
 export function checkRegionSwitch(status: StatusJson, during: Ruleset, candidate: string): Refusal | null {
   const fault = validateRuleset(withHome(during, { ...during, previousHome: undefined }));
-  if (fault !== null) return refusal(fault.code, fault.reason, fault.nextStep);
+  if (fault !== null) return newRefusal(fault.code, fault.reason, fault.nextStep);
   const active = new Set(activeMembers(status).map(({ id }) => id));
   const needsElection = candidate !== status.leader;
   if (satisfied(during, candidate, active) && (!needsElection || revokes(during, active))) return null;
   const missing = during.cohort.map(({ id }) => id).filter((id) => !active.has(id));
   const reason = `too few members are streaming for ${candidate} to be elected and to commit`;
-  return refusal("not_possible", reason, `bring ${missing.join(" and ")} back online`, missing);
+  return newRefusal("not_possible", reason, `bring ${missing.join(" and ")} back online`, missing);
 }

@@ -1,10 +1,14 @@
 /** `quorate restore --commit` and `--undo`: confirms, sends the request, and verifies its effect on the new leader. */
 import { setTimeout as delay } from "node:timers/promises";
-import type { AdminContext, Cluster, Interrupts, TextPrompter } from "../../../admin/context.js";
+import type { Confirmation } from "../../../admin/confirmation.js";
+import type { Cluster } from "../../../admin/context.js";
 import { CommandFailed, EXIT } from "../../../admin/errors.js";
+import { refusalJson } from "../../../admin/refusal.js";
 import { sendInterruptibly } from "../../../admin/sidecars/cancellation.js";
-import { refusalJson, requestCause, requestTarget } from "../../../admin/sidecars/requests.js";
+import { requestCause, requestTarget } from "../../../admin/sidecars/requests.js";
 import type { Refusal } from "../../../api/operation_schemas.js";
+import type { CliContext } from "../../../cli/context.js";
+import { type ApprovalOptions, approvePlan } from "../../../cli/operation.js";
 import type { CommitRestoreRequest, CommitRestoreResult } from "../../../core/messages/restore.js";
 import { deadlineAfter } from "../../../platform/polling.js";
 import { ADMIN_CALLS, type AdminRequestReply, sendAdminRequest } from "../../../transport/admin_request_client.js";
@@ -18,7 +22,7 @@ const CALL_DEADLINE_MS = 24 * 3_600_000;
 const DRY_RUN_DEADLINE_MS = 90_000;
 const POLL_MS = 500;
 
-export interface CommitOptions {
+export interface CommitOptions extends ApprovalOptions {
   readonly action: CommitAction;
   /** The nodes whose directory may be used. */
   readonly nodes?: readonly string[] | undefined;
@@ -27,15 +31,7 @@ export interface CommitOptions {
   readonly deadlineMs: number;
   readonly reason: string;
   readonly dryRun: boolean;
-  readonly yes: boolean;
   readonly assumeNoMigration?: boolean | undefined;
-  /** Called before the confirmation prompt. */
-  readonly showPlan: (text: string) => void;
-}
-
-export interface RestoreTerminal {
-  readonly interrupts: Interrupts;
-  readonly prompter: TextPrompter;
 }
 
 type Outcome = Pick<RestoreCommitJson, "ok" | "changed" | "restore" | "leader" | "term" | "refusal" | "reason">;
@@ -52,10 +48,9 @@ const UNCHANGED: Outcome = {
 
 /** Returns null if interrupted by Ctrl-C. */
 export async function commitRestore(
-  context: AdminContext,
+  context: CliContext,
   cluster: Cluster,
   options: CommitOptions,
-  terminal: RestoreTerminal,
 ): Promise<RestoreCommitJson | null> {
   const { action, dryRun, deadlineMs, assumeNoMigration } = options;
   const responses = await fetchRestoreStates(cluster);
@@ -81,14 +76,14 @@ export async function commitRestore(
   const { asked, refusal } = await chooseNode(cluster, plan, requestFor);
   const described = { ...head, asked: asked.node, target: plan.target, discarded: plan.discarded, notes: plan.notes };
   if (refusal !== null) return { ...described, refusal };
-  options.showPlan(formatCommitPlan(plan, cluster.config.cluster, asked.node));
-  if (dryRun) return { ...described, ok: true };
-  await requireConfirmation(options, terminal.prompter, cluster.config.cluster, "replace the data of this cluster");
+  const name = cluster.config.cluster;
+  const confirmation = typeClusterName(name, "replace the data of this cluster");
+  const isApproved = await approvePlan(context, options, formatCommitPlan(plan, name, asked.node), confirmation);
+  if (!isApproved) return { ...described, ok: true };
   const startedMs = performance.now();
   const to = { ...targetOf(cluster, asked), deadlineMs: CALL_DEADLINE_MS };
   const reply = await sendInterruptibly({
     context,
-    interrupts: terminal.interrupts,
     to,
     cause,
     send: (signal) => sendAdminRequest(to, ADMIN_CALLS.commitRestore, requestFor(asked), signal),
@@ -130,27 +125,12 @@ async function chooseNode(
   return first;
 }
 
-/** @throws if a confirmation will be needed and cannot be given. Call it before any lengthy preparation. */
-export function requireTerminal({ yes, dryRun }: Pick<CommitOptions, "yes" | "dryRun">, { isTty }: TextPrompter): void {
-  if (!yes && !dryRun && !isTty)
-    throw new CommandFailed(
-      EXIT.usage,
-      "confirmation_required",
-      "confirmation required, but there is no terminal; nothing was changed. Hint: add --yes.",
-    );
-}
-
-/** @throws unless the user types the cluster's name or has passed --yes. */
-export async function requireConfirmation(
-  options: Pick<CommitOptions, "yes" | "dryRun">,
-  prompter: TextPrompter,
-  cluster: string,
-  what: string,
-): Promise<void> {
-  if (options.yes) return;
-  requireTerminal(options, prompter);
-  if ((await prompter.readLine(`to ${what}, type its name (${cluster}):`)).trim() !== cluster)
-    throw new CommandFailed(EXIT.refused, "not_confirmed", "that is not the name of the cluster; nothing was changed");
+export function typeClusterName(cluster: string, what: string): Confirmation {
+  return {
+    question: `to ${what}, type its name (${cluster}):`,
+    accepts: (typed) => typed === cluster,
+    ifDeclined: "that is not the name of the cluster; nothing was changed",
+  };
 }
 
 interface Sent {
@@ -181,7 +161,11 @@ async function verify(cluster: Cluster, reply: AdminRequestReply<CommitRestoreRe
   };
 }
 
-/** Returns null until a leader is established in a term after the restore's. Its data then decides for good. */
+/**
+ * Returns null until a leader is established in a term after the restore's. Its data then decides for good. For example,
+ * the restore was promised in term 5. The leader of term 4 proves nothing, because it can still be replaced. If the
+ * leader of term 6 has the record of term 5, the restore took effect, and otherwise it never will.
+ */
 export function outcomeOf(states: readonly RestoreStateJson[], { asked, action, before }: Sent): Outcome | null {
   const leader = leaderOf(states);
   if (leader?.leads_term == null) return null;

@@ -1,15 +1,17 @@
 /** The actions of `quorate restore` that replace the cluster's data, or delete data that was replaced. */
 import type { Command } from "commander";
 import { type Cluster, writeLines } from "../../../admin/context.js";
-import { CommandFailed, EXIT } from "../../../admin/errors.js";
-import { DEFAULT_REASON, exitCodeOf, formatRefusal } from "../../../admin/sidecars/requests.js";
+import { EXIT } from "../../../admin/errors.js";
+import { formatRefusal } from "../../../admin/refusal.js";
+import { DEFAULT_REASON } from "../../../admin/sidecars/requests.js";
 import type { CommonOptions } from "../../../cli/arguments/options.js";
+import { requireDuration } from "../../../cli/arguments/values.js";
 import type { CliContext } from "../../../cli/context.js";
-import { writeJson } from "../../../cli/output/render.js";
-import { parseDuration } from "../../../config/units.js";
+import { reportOutcome } from "../../../cli/operation.js";
+import { printResult } from "../../../cli/output/render.js";
 import { formatSeconds } from "../../../platform/format.js";
-import type { RestoreCommitJson } from "../schema/commit.js";
-import { type CommitOptions, commitRestore, type RestoreTerminal } from "./commit.js";
+import type { RemovePreviousJson, RestoreCommitJson } from "../schema/commit.js";
+import { type CommitOptions, commitRestore } from "./commit.js";
 import { removePrevious } from "./remove_previous.js";
 
 export interface CommitFlags extends CommonOptions {
@@ -35,14 +37,8 @@ export function addCommitOptions(command: Command): void {
 }
 
 /** @throws if an option is invalid. */
-export function commitOptionsOf(context: CliContext, flags: CommitFlags): CommitOptions {
-  const deadlineMs = parseDuration(flags.deadline);
-  if (deadlineMs === undefined || deadlineMs === 0)
-    throw new CommandFailed(
-      EXIT.usage,
-      "invalid_argument",
-      `invalid --deadline ${flags.deadline}: expected a duration such as 30s or 5m`,
-    );
+export function commitOptionsOf(flags: CommitFlags): CommitOptions {
+  const deadlineMs = requireDuration("--deadline", flags.deadline, "30s or 5m", 1);
   return {
     action: flags.undo === true ? "undo" : "commit",
     deadlineMs,
@@ -50,21 +46,12 @@ export function commitOptionsOf(context: CliContext, flags: CommitFlags): Commit
     dryRun: flags.dryRun === true,
     assumeNoMigration: flags.assumeNoMigration,
     yes: flags.yes === true,
-    showPlan: (text) => writeLines(flags.output === "json" ? context.stderr : context.stdout, text),
+    output: flags.output,
   };
 }
 
-export async function runCommit(
-  context: CliContext,
-  cluster: Cluster,
-  options: CommitOptions & Pick<CommonOptions, "output">,
-  terminal: RestoreTerminal,
-): Promise<void> {
-  const json = await commitRestore(context, cluster, options, terminal);
-  if (json === null) return context.exitWith(EXIT.interrupted);
-  context.exitWith(exitCodeOf(json));
-  if (options.output === "json") writeJson(context.stdout, json);
-  writeLines(options.output === "json" || !json.ok ? context.stderr : context.stdout, describeOutcome(json));
+export async function runCommit(context: CliContext, cluster: Cluster, options: CommitOptions): Promise<void> {
+  reportOutcome(context, options, await commitRestore(context, cluster, options), describeOutcome);
 }
 
 function describeOutcome(json: RestoreCommitJson): string {
@@ -89,20 +76,17 @@ function describeOutcome(json: RestoreCommitJson): string {
   ].join("\n");
 }
 
-export async function runRemovePrevious(
-  context: CliContext,
-  cluster: Cluster,
-  options: CommitOptions & Pick<CommonOptions, "output">,
-  { prompter }: RestoreTerminal,
-): Promise<void> {
-  const json = await removePrevious(cluster, options, prompter);
+export async function runRemovePrevious(context: CliContext, cluster: Cluster, options: CommitOptions): Promise<void> {
+  const json = await removePrevious(context, cluster, options);
   context.exitWith(json.ok ? EXIT.done : EXIT.failed);
   for (const { node, reason } of json.failed)
     writeLines(context.stderr, `could not remove the previous data of ${node}: ${reason}`);
-  if (options.output === "json") return writeJson(context.stdout, json);
-  const removed = json.previous
-    .filter((each) => each.removed)
-    .map(({ node, directory }) => `removed ${directory} on ${node}`);
-  if (json.dry_run) writeLines(context.stdout, "dry run: nothing was changed");
-  else if (removed.length > 0 || json.ok) writeLines(context.stdout, removed.join("\n") || "no node has previous data");
+  printResult(context, options, json, formatRemovedData);
+}
+
+function formatRemovedData({ ok, dry_run, previous }: RemovePreviousJson): string {
+  if (dry_run) return "dry run: nothing was changed";
+  const removed = previous.filter((each) => each.removed);
+  if (ok && removed.length === 0) return "no node has previous data";
+  return removed.map(({ node, directory }) => `removed ${directory} on ${node}`).join("\n");
 }

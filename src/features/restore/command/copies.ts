@@ -4,7 +4,7 @@ import { type AdminContext, type Cluster, writeLines } from "../../../admin/cont
 import { CommandFailed } from "../../../admin/errors.js";
 import { NO_RESPONSE, sendJsonRequest } from "../../../admin/sidecars/json_request.js";
 import { requestOrigin } from "../../../admin/sidecars/requests.js";
-import { abortableSleep } from "../../../admin/sidecars/status_polling.js";
+import { abortableSleep } from "../../../admin/waiting.js";
 import type { NodeConfig } from "../../../config/cluster_config.js";
 import { SIDECAR_CALLS } from "../../../transport/admin_request_client.js";
 import {
@@ -42,16 +42,21 @@ export interface NodeCopy extends NodeCopyJson {
   readonly running: RestorePlan | null;
 }
 
+/** @throws CommandFailed */
+export async function fetchCopy(cluster: Cluster, node: NodeConfig, request: CopyRequest): Promise<NodeCopy> {
+  const { copy, preparation, running } = await sendCopyRequest(cluster, node, request, "status");
+  return { node: node.id, copy, preparation, running, error: null };
+}
+
+export function failedCopy({ id }: NodeConfig, error: unknown): NodeCopy {
+  if (!(error instanceof CommandFailed)) throw error;
+  const { code, message } = error;
+  return { node: id, copy: null, preparation: null, running: null, error: { code, message } };
+}
+
 /** Never rejects because of the node: its failure is in `error`. */
-export async function askNode(cluster: Cluster, node: NodeConfig, request: CopyRequest): Promise<NodeCopy> {
-  try {
-    const { copy, preparation, running } = await sendCopyRequest(cluster, node, request, "status");
-    return { node: node.id, copy, preparation, running, error: null };
-  } catch (error) {
-    if (!(error instanceof CommandFailed)) throw error;
-    const { code, message } = error;
-    return { node: node.id, copy: null, preparation: null, running: null, error: { code, message } };
-  }
+export function askNode(cluster: Cluster, node: NodeConfig, request: CopyRequest): Promise<NodeCopy> {
+  return fetchCopy(cluster, node, request).catch((error: unknown) => failedCopy(node, error));
 }
 
 export function dataNodes({ config }: Cluster): NodeConfig[] {

@@ -5,10 +5,9 @@ import { type AdminContext, type Cluster, writeLines } from "../../../admin/cont
 import { CommandFailed, EXIT } from "../../../admin/errors.js";
 import { NO_RESPONSE } from "../../../admin/sidecars/json_request.js";
 import { requestOrigin } from "../../../admin/sidecars/requests.js";
-import { abortableSleep } from "../../../admin/sidecars/status_polling.js";
+import { followJob } from "../../../admin/waiting.js";
 import type { NodeConfig } from "../../../config/cluster_config.js";
 import { formatMegabytes } from "../../../platform/format.js";
-import { deadlineAfter } from "../../../platform/polling.js";
 import { findCandidates, firstAccepting } from "../../backup/client.js";
 import { describeTarget, type RestorePlan, type RestoreRequest } from "../schema/shapes.js";
 import type { RestoreJson } from "../schema.js";
@@ -17,7 +16,9 @@ import {
   askNode,
   copyWarnings,
   dataNodes,
+  failedCopy,
   fetchCopies,
+  fetchCopy,
   joinErrors,
   type NodeCopy,
   restoreJson,
@@ -104,21 +105,17 @@ interface Following {
 }
 
 async function follow({ context, cluster, plan, signal }: Following, node: NodeConfig, first: NodeCopy) {
-  let current = first;
-  let silence = deadlineAfter(SILENCE_MS);
-  let printed = { phase: "", quiet: deadlineAfter(0) };
-  while (current.running?.id === plan.id && current.preparation !== null && !signal.aborted) {
-    const { phase } = current.preparation;
-    if (phase !== printed.phase || printed.quiet.hasPassed()) {
-      writeLines(context.stderr, `${node.id}: ${describePreparation(current.preparation)}`);
-      printed = { phase, quiet: deadlineAfter(PRINT_MS) };
-    }
-    await abortableSleep(POLL_MS, signal);
-    const next = await askNode(cluster, node, { kind: "status" });
-    if (next.error === null) silence = deadlineAfter(SILENCE_MS);
-    if (next.error === null || silence.hasPassed()) current = next;
-  }
-  return current;
+  return followJob(context, first, signal, {
+    fetch: () => fetchCopy(cluster, node, { kind: "status" }),
+    progress: ({ running, preparation }) => {
+      if (running?.id !== plan.id || preparation === null || signal.aborted) return null;
+      return { line: `${node.id}: ${describePreparation(preparation)}`, step: preparation.phase };
+    },
+    intervalMs: POLL_MS,
+    repeatMs: PRINT_MS,
+    isTransient: () => true,
+    silenceMs: SILENCE_MS,
+  }).catch((error: unknown) => failedCopy(node, error));
 }
 
 function outcome(plan: RestorePlan, copies: readonly NodeCopy[], { nodes, dryRun }: PrepareOptions): RestoreJson {

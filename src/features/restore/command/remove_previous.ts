@@ -1,15 +1,17 @@
 /** `quorate restore --remove-previous` deletes the data that restores have replaced. */
 
-import type { Cluster, TextPrompter } from "../../../admin/context.js";
+import type { Cluster } from "../../../admin/context.js";
+import type { CliContext } from "../../../cli/context.js";
+import { approvePlan } from "../../../cli/operation.js";
 import { formatBytes } from "../../../platform/format.js";
 import type { RemovePreviousJson } from "../schema/commit.js";
-import { type CommitOptions, requireConfirmation } from "./commit.js";
+import { type CommitOptions, typeClusterName } from "./commit.js";
 import { fetchRestoreState, requireAnyResponse, type StateResponse, statesOf } from "./restore_states.js";
 
 export async function removePrevious(
+  context: CliContext,
   cluster: Cluster,
-  options: Pick<CommitOptions, "nodes" | "dryRun" | "yes" | "showPlan">,
-  prompter: TextPrompter,
+  options: CommitOptions,
 ): Promise<RemovePreviousJson> {
   const nodes = cluster.config.nodes.filter(({ id, witness }) => !witness && options.nodes?.includes(id) !== false);
   const responses = await Promise.all(nodes.map((node) => fetchRestoreState(cluster, node)));
@@ -25,17 +27,11 @@ export async function removePrevious(
   const lines = found.map(
     ({ node, directory, bytes }) => `  ${node}: ${directory}${bytes === null ? "" : ` (${formatBytes(bytes)})`}`,
   );
-  options.showPlan(
-    ["This previous data is deleted, and quorate restore --undo cannot return to it:", ...lines].join("\n"),
-  );
-  if (options.dryRun) return result(found, responses);
+  const plan = ["This previous data is deleted, and quorate restore --undo cannot return to it:", ...lines].join("\n");
   const holders = [...new Set(found.map(({ node }) => node))].join(", ");
-  await requireConfirmation(
-    options,
-    prompter,
-    cluster.config.cluster,
-    `delete the previous data on ${holders} of this cluster`,
-  );
+  const what = `delete the previous data on ${holders} of this cluster`;
+  const isApproved = await approvePlan(context, options, plan, typeClusterName(cluster.config.cluster, what));
+  if (!isApproved) return result(found, responses);
   // Only the listed directories are removed, even if another restore has added one since.
   const after = await Promise.all(
     nodes.map((node) =>

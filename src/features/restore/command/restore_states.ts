@@ -1,9 +1,8 @@
 /** Asks the sidecars what `quorate restore --commit` and `--undo` could use and would discard. */
 
 import type { Cluster } from "../../../admin/context.js";
-import { CommandFailed, EXIT } from "../../../admin/errors.js";
 import { requestTarget } from "../../../admin/sidecars/requests.js";
-import { parseResponse } from "../../../admin/sidecars/status_query.js";
+import { noSidecarAnswered, parseResponse } from "../../../admin/sidecars/status_query.js";
 import type { NodeConfig } from "../../../config/cluster_config.js";
 import { SIDECAR_CALLS, sendAdminRequest } from "../../../transport/admin_request_client.js";
 import { type RestoreStateJson, restoreStateShape } from "../schema/commit.js";
@@ -45,15 +44,8 @@ export function statesOf(responses: readonly StateResponse[]): RestoreStateJson[
 
 /** @throws if no sidecar is reachable. */
 export function requireAnyResponse(responses: readonly StateResponse[]): void {
-  const failures = responses.flatMap((each) =>
-    each.state === null && !each.isOlder ? `${each.id}: ${each.reason}` : [],
-  );
-  if (failures.length === responses.length)
-    throw new CommandFailed(
-      EXIT.unreachable,
-      "no_sidecar_answered",
-      `could not reach any sidecar: ${failures.join("; ")}`,
-    );
+  const failures = responses.flatMap((each) => (each.state === null && !each.isOlder ? each : []));
+  if (failures.length === responses.length) throw noSidecarAnswered(failures);
 }
 
 /** The established leader of the highest term, if it has responded. */

@@ -1,4 +1,6 @@
 /** Chooses the node and the directory for `quorate restore --commit` or `--undo`, and lists what is discarded. */
+
+import { newRefusal } from "../../../admin/refusal.js";
 import type { Refusal } from "../../../api/operation_schemas.js";
 import type { RestoreSource } from "../../../core/messages/restore.js";
 import { parseLsn } from "../../../core/wal/lsn.js";
@@ -24,9 +26,7 @@ export interface CommitPlan {
 
 export type Planned = { readonly plan: CommitPlan } | { readonly refusal: Refusal };
 
-function refuse(code: string, reason: string, next_step: string, missing: readonly string[] = []): Planned {
-  return { refusal: { code, reason, missing: [...missing], next_step } };
-}
+const refuse = (...args: Parameters<typeof newRefusal>): Planned => ({ refusal: newRefusal(...args) });
 
 /** @param only restricts the candidates to these nodes, and to those with this copy. */
 export function planCommit(

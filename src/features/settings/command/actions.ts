@@ -1,14 +1,16 @@
-/** The actions of the commands in config_settings.ts. */
+/** The actions of the commands in command.ts. */
 
-import { writeLines } from "../../../admin/context.js";
+import { requireTerminal } from "../../../admin/confirmation.js";
+import { stderrLines, writeLines } from "../../../admin/context.js";
 import { CommandFailed, EXIT, type ExitCode } from "../../../admin/errors.js";
-import { requireClientTlsForNode } from "../../../admin/sidecars/certificates.js";
 import { requestOrigin } from "../../../admin/sidecars/requests.js";
-import { TERMINAL_OPERATOR } from "../../../cli/arguments/confirmation.js";
-import { type CommonOptions, requireConfig } from "../../../cli/arguments/options.js";
+import { withInterrupt } from "../../../admin/waiting.js";
+import type { CommonOptions } from "../../../cli/arguments/options.js";
 import { formatAllResults, rollingRestart } from "../../../cli/commands/restart.js";
 import type { CliContext } from "../../../cli/context.js";
-import { writeJson } from "../../../cli/output/render.js";
+import { printText } from "../../../cli/operation.js";
+import { printResult, writeJson } from "../../../cli/output/render.js";
+import { openCluster } from "../../../cli/query.js";
 import { shellQuote } from "../../../platform/shell_quote.js";
 import { redactText } from "../../../telemetry/redact.js";
 import type { SettingsChangeJson, SettingsHistoryJson, SettingsShowJson } from "../schema.js";
@@ -36,13 +38,11 @@ interface ChangeFlags extends WaitOptions {
   readonly reason?: string;
 }
 
-const { interrupts, prompter } = TERMINAL_OPERATOR;
-
 interface Invocation {
   readonly context: CliContext;
   readonly session: Session;
   readonly outcome: SettingsChangeJson;
-  readonly interrupt: () => void;
+  readonly interrupted: AbortController;
 }
 
 async function begin(context: CliContext, options: CommonOptions & Partial<ChangeFlags>): Promise<Invocation> {
@@ -53,8 +53,7 @@ async function begin(context: CliContext, options: CommonOptions & Partial<Chang
       "--restart cannot be used together with --confirm-within, because the automatic rollback restarts no node. " +
         "Hint: add --restart to quorate config confirm.",
     );
-  const config = await requireConfig(context, { config: options.config, secrets: "skip" });
-  const tls = await requireClientTlsForNode(context, config, options.node);
+  const { config, tls } = await openCluster(context, options);
   const outcome = emptyOutcome(options.dryRun === true);
   const interrupted = new AbortController();
   const session: Session = {
@@ -62,29 +61,27 @@ async function begin(context: CliContext, options: CommonOptions & Partial<Chang
     sidecars: connectSidecars({ config, tls }, interrupted.signal),
     deadlineMs: options.deadline ?? 0,
     signal: interrupted.signal,
-    report: (line) => writeLines(context.stderr, line),
+    report: stderrLines(context),
     warn: (warning) => {
       if (!outcome.warnings.includes(warning)) outcome.warnings.push(warning);
       writeLines(context.stderr, `warning: ${warning}`);
     },
   };
-  return { context, session, outcome, interrupt: () => interrupted.abort() };
+  return { context, session, outcome, interrupted };
 }
 
 export async function show(context: CliContext, version: number | null, options: CommonOptions): Promise<void> {
   const { session, outcome } = await begin(context, options);
   const shown = await showSettings(session, version);
   const json: SettingsShowJson = { schema: "quorate.config_show/1", ...shown, warnings: outcome.warnings };
-  if (options.output === "json") writeJson(context.stdout, json);
-  else writeLines(context.stdout, text.formatShown(json));
+  printResult(context, options, json, text.formatShown);
 }
 
 export async function history(context: CliContext, options: CommonOptions & { readonly limit: number }): Promise<void> {
   const { session, outcome } = await begin(context, options);
   const versions = await settingsHistory(session, options.limit);
   const json: SettingsHistoryJson = { schema: "quorate.config_history/1", versions, warnings: outcome.warnings };
-  if (options.output === "json") writeJson(context.stdout, json);
-  else writeLines(context.stdout, text.formatHistory(json));
+  printResult(context, options, json, text.formatHistory);
 }
 
 export async function set(
@@ -154,14 +151,9 @@ async function approve({ context, session, outcome }: Invocation, flags: ChangeF
   writeLines(asks || flags.output === "json" ? context.stderr : context.stdout, text.formatPlan(outcome, base));
   for (const warning of text.planWarnings(outcome, base, flags.confirmWithin !== undefined)) session.warn(warning);
   if (!asks) return;
-  if (!prompter.isTty)
-    throw new CommandFailed(
-      EXIT.usage,
-      "confirmation_required",
-      "confirmation required, but there is no terminal; nothing was changed. Hint: add --yes.",
-    );
+  requireTerminal(context);
   const restart = flags.restart === true ? ", and restart the nodes that require it" : "";
-  if (await prompter.confirm(`apply this change to cluster ${session.config.cluster}${restart}?`)) return;
+  if (await context.prompter.confirm(`apply this change to cluster ${session.config.cluster}${restart}?`)) return;
   throw new SettingsRefused("not_confirmed", "the change was not confirmed", "run the command again to apply it");
 }
 
@@ -171,15 +163,17 @@ async function run(
   verb: "stored" | "confirmed",
   command: () => Promise<void>,
 ): Promise<void> {
-  const { context, session, outcome, interrupt } = invocation;
-  interrupts.once("SIGINT", interrupt);
-  let code = await runToOutcome(session, outcome, command).finally(() => interrupts.off("SIGINT", interrupt));
-  const results = options.output === "json" ? context.stderr : context.stdout;
+  const { context, session, outcome, interrupted } = invocation;
+  let code = await withInterrupt(context, () => runToOutcome(session, outcome, command), interrupted);
   if (outcome.ok) {
-    const restarts = await shouldRestart(outcome, options);
-    writeLines(results, text.formatSuccess(outcome, verb, restarts || session.config.automatic?.reload === true));
+    const restarts = await shouldRestart(invocation, options);
+    printText(
+      context,
+      options,
+      text.formatSuccess(outcome, verb, restarts || session.config.automatic?.reload === true),
+    );
     if (restarts) code = await restartPending(invocation, options);
-    if (outcome.restart?.ok === true) writeLines(results, formatAllResults(outcome.restart));
+    if (outcome.restart?.ok === true) printText(context, options, formatAllResults(outcome.restart));
   }
   if (!outcome.ok) writeLines(context.stderr, text.formatFailure(outcome));
   if (options.output === "json") writeJson(context.stdout, outcome);
@@ -187,7 +181,10 @@ async function run(
 }
 
 /** Without a change there was no prompt, and the operator may have left the editor in order to cancel. */
-async function shouldRestart(outcome: SettingsChangeJson, { restart, yes }: ChangeFlags): Promise<boolean> {
+async function shouldRestart(
+  { context: { prompter }, outcome }: Invocation,
+  { restart, yes }: ChangeFlags,
+): Promise<boolean> {
   const { changed, confirm_by, pending_restart } = outcome;
   if (restart !== true || pending_restart.length === 0 || confirm_by !== null) return false;
   if (changed === true || yes === true || !prompter.isTty) return true;
@@ -197,7 +194,7 @@ async function shouldRestart(outcome: SettingsChangeJson, { restart, yes }: Chan
 /** A refused restart is a failure rather than a refusal, because the settings have changed. */
 async function restartPending({ context, session, outcome }: Invocation, { deadline }: WaitOptions): Promise<ExitCode> {
   const options = { pending: true, reason: `settings version ${outcome.version}` };
-  const restart = await rollingRestart({ context, config: session.config, options, deadlineMs: deadline, interrupts });
+  const restart = await rollingRestart({ context, config: session.config, options, deadlineMs: deadline });
   outcome.restart = restart;
   if (restart.ok) return EXIT.done;
   outcome.ok = false;

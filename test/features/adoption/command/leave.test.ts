@@ -5,7 +5,7 @@ import { leaveShape } from "../../../../src/api/operation_schemas.js";
 import type { StatusJson } from "../../../../src/api/schemas.js";
 import type { LeaveCluster } from "../../../../src/features/adoption/command/leave/leave_node.js";
 import { registerLeave } from "../../../../src/features/adoption/command/leave.js";
-import { cli, errorCode } from "../../../cli/cli_run.js";
+import { answering, cli, errorCode } from "../../../cli/cli_run.js";
 import { servedCluster } from "../../../cli/served_cluster.js";
 import { statusOf } from "../../../cli/statuses.js";
 import { tempDir } from "../../../temp_dir.js";
@@ -22,8 +22,8 @@ async function cluster(status: StatusJson, confirms: boolean | null = true) {
     if (request.dryRun) return { left: null, refusal: null, would: ["put its state aside"] };
     return { left: { timeline: 4n, kept: ["/data/pg_hba.conf.kept-1"], next: ["start Postgres"] }, refusal: null };
   };
-  const answerer = { isTty: confirms !== null, confirm: async () => confirms === true };
-  const run = (...args: string[]) => cli(["leave", ...args, "-c", file], [registerLeave(leave, answerer)]);
+  const prompter = answering(confirms);
+  const run = (...args: string[]) => cli(["leave", ...args, "-c", file], [registerLeave(leave)], {}, { prompter });
   return { run, requests };
 }
 

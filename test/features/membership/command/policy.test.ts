@@ -2,7 +2,6 @@ import { EventEmitter } from "node:events";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
-import type { RegisterCommand } from "../../../../src/cli/context.js";
 import type { AdminRefusal, ChangeResult, RulesetChangeRequest } from "../../../../src/core/messages/admin_requests.js";
 import type { Ruleset } from "../../../../src/core/ruleset/ruleset.js";
 import { registerPolicy } from "../../../../src/features/membership/command/policy.js";
@@ -16,9 +15,7 @@ import { closeAll, createPeer } from "../../../transport/test_peers.js";
 afterEach(closeAll);
 
 const interrupts = new EventEmitter();
-const register: RegisterCommand = (program, context) =>
-  registerPolicy(program, context, { interrupts, prompter: { isTty: false, confirm: async () => false } });
-const run = (...args: string[]) => cli(["policy", ...args], [register]);
+const run = (...args: string[]) => cli(["policy", ...args], [registerPolicy], {}, { interrupts });
 
 const ZONES = { n1: "a", n2: "a", n3: "b" };
 const BEFORE: Ruleset = {

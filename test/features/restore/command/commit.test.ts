@@ -1,5 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { outcomeOf, requireConfirmation } from "../../../../src/features/restore/command/commit.js";
+import { requireConfirmation } from "../../../../src/admin/confirmation.js";
+import { outcomeOf, typeClusterName } from "../../../../src/features/restore/command/commit.js";
 import type { StateResponse } from "../../../../src/features/restore/command/restore_states.js";
 import {
   type CommitAction,
@@ -129,7 +130,7 @@ test.for([
   [{ yes: false, isTty: true, typed: " shop " }, null],
 ] as const)("the confirmation with %j", async ([{ yes, isTty, typed }, code]) => {
   const prompter = { isTty, readLine: async () => typed, confirm: async () => true };
-  const confirmed = requireConfirmation({ yes, dryRun: false }, prompter, "shop", "replace the data");
+  const confirmed = requireConfirmation({ prompter }, { yes }, typeClusterName("shop", "replace the data"));
   expect(
     await confirmed.then(
       () => null,

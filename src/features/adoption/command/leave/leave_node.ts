@@ -1,55 +1,19 @@
 /** Converts the local node into a standalone PostgreSQL server, if that is safe for the cluster. */
 
-import type { AdminContext } from "../../../../admin/context.js";
-import { type Prompter, writeLines } from "../../../../admin/context.js";
+import { requireConfirmation } from "../../../../admin/confirmation.js";
+import { type AdminContext, stderrLines } from "../../../../admin/context.js";
 import { CommandFailed, EXIT, errorCodeOf } from "../../../../admin/errors.js";
 import { requireClientTls } from "../../../../admin/sidecars/certificates.js";
 import { fetchAllStatuses, mostCurrentStatus, type StatusResponse } from "../../../../admin/sidecars/status_query.js";
 import type { LeaveJson } from "../../../../api/operation_schemas.js";
+import type { StatusJson } from "../../../../api/schemas.js";
 import type { ClusterConfig, NodeConfig } from "../../../../config/cluster_config.js";
+import type { LeaveRefusal, ReachableNode } from "../../../../core/proposal/last_leader.js";
 import { parseLsn } from "../../../../core/wal/lsn.js";
-import type { Position, Term } from "../../../../core/wal/position.js";
+import type { LeaveOutcome, LeaveRequest } from "./steps.js";
 
-/** The part of another sidecar's status that the safety check needs. */
-interface PeerState {
-  readonly id: string;
-  readonly member: boolean;
-  readonly paused: boolean;
-  readonly promise: Term;
-  readonly position: Position | null;
-}
-
-type TargetRole =
-  | { readonly kind: "primary"; readonly peers: readonly PeerState[] }
-  | { readonly kind: "standby"; readonly conninfo: string | null };
-
-interface LeaveRefusal {
-  readonly code: string;
-  readonly reason: string;
-  readonly missing: readonly string[];
-  readonly next_step: string;
-}
-
-/** The PostgreSQL operation behind the command. Injected by main.ts. */
-export type LeaveCluster = (request: {
-  readonly config: ClusterConfig;
-  readonly node: NodeConfig;
-  readonly as: TargetRole;
-  readonly dryRun: boolean;
-  readonly warn: (text: string) => void;
-}) => Promise<
-  | {
-      readonly left: {
-        readonly timeline: bigint;
-        readonly kept: readonly string[];
-        readonly next: readonly string[];
-      };
-      readonly refusal: null;
-    }
-  | { readonly left: null; readonly refusal: LeaveRefusal }
-  /** The result of a dry run. */
-  | { readonly left: null; readonly refusal: null; readonly would: readonly string[] }
->;
+/** The PostgreSQL operation behind the command. Tests substitute their own. */
+export type LeaveCluster = (request: LeaveRequest) => Promise<LeaveOutcome>;
 
 export interface LeaveSettings {
   /** A connection string, or true if the option was given without a value. */
@@ -58,7 +22,7 @@ export interface LeaveSettings {
   readonly yes?: boolean;
 }
 
-interface LeaveRequest {
+interface LeaveInvocation {
   readonly context: AdminContext;
   readonly config: ClusterConfig;
   readonly node: NodeConfig;
@@ -66,10 +30,7 @@ interface LeaveRequest {
   readonly leave: LeaveCluster;
 }
 
-export async function leaveNode(
-  { context, config, node, options, leave }: LeaveRequest,
-  prompter: Prompter,
-): Promise<LeaveJson> {
+export async function leaveNode({ context, config, node, options, leave }: LeaveInvocation): Promise<LeaveJson> {
   if (node.witness)
     throw new CommandFailed(
       EXIT.refused,
@@ -85,10 +46,13 @@ export async function leaveNode(
   const as = targetRole(options, others);
   const dryRun = options.dryRun === true;
   const common = { schema: "quorate.leave/1" as const, node: node.id, as: as.kind, dry_run: dryRun, plan: null };
-  const refusal = as.kind === "standby" ? refuseIfNeeded(others, node.id) : null;
+  const refusal = as.kind === "standby" ? refuseIfNeeded(mostCurrentStatus(others), others, node.id) : null;
   if (refusal !== null) return { ...common, ...refusedOutcome(refusal), took_ms: 0 };
-  if (!dryRun) await requireConfirmation(options, prompter, node, as.kind);
-  const warn = (text: string) => writeLines(context.stderr, text);
+  const consequence =
+    as.kind === "primary" ? "This dissolves the cluster" : "The node will no longer take part in elections";
+  const question = `convert ${node.id} to a standalone ${as.kind}? ${consequence}.`;
+  if (!dryRun) await requireConfirmation(context, options, { question });
+  const warn = stderrLines(context);
   const outcome = await leave({ config, node, as, dryRun, warn }).catch((error: Error) => {
     throw new CommandFailed(
       EXIT.failed,
@@ -99,12 +63,12 @@ export async function leaveNode(
   return { ...common, ...outcomeToJson(outcome), took_ms: Math.round(performance.now() - startedMs) };
 }
 
-function targetRole({ standby }: LeaveSettings, others: readonly StatusResponse[]): TargetRole {
+function targetRole({ standby }: LeaveSettings, others: readonly StatusResponse[]): LeaveRequest["as"] {
   if (standby === undefined) return { kind: "primary", peers: others.flatMap(peerState) };
   return { kind: "standby", conninfo: standby === true ? null : standby };
 }
 
-function peerState({ id, status }: StatusResponse): PeerState[] {
+function peerState({ id, status }: StatusResponse): ReachableNode[] {
   const self = status?.nodes.find((node) => node.id === id);
   if (status === null || self === undefined) return [];
   const { timeline, flush_lsn: lsn, promise, member } = self;
@@ -114,9 +78,16 @@ function peerState({ id, status }: StatusResponse): PeerState[] {
   return [{ id, member: counts, paused: status.paused, promise: BigInt(promise ?? 0), position }];
 }
 
-/** Refuses if the cluster still needs the node for its commit quorum or for an election. */
-function refuseIfNeeded(others: readonly StatusResponse[], node: string): LeaveRefusal | null {
-  const status = mostCurrentStatus(others);
+/**
+ * Refuses if the cluster still needs the node for its commit quorum or for an election. For example, n1 has crashed
+ * after a commit that only n2 has received. If n2 left now, n3 could neither be elected nor obtain that commit.
+ * @param status the most current of `others`.
+ */
+function refuseIfNeeded(
+  status: StatusJson | null,
+  others: readonly StatusResponse[],
+  node: string,
+): LeaveRefusal | null {
   if (status === null) return null;
   const { leader, established, paused, ruleset } = status;
   const hasLeader = leader !== null && others.some((other) => other.id === leader && other.status?.leader === leader);
@@ -138,7 +109,7 @@ function refuseIfNeeded(others: readonly StatusResponse[], node: string): LeaveR
   };
 }
 
-function outcomeToJson(outcome: Awaited<ReturnType<LeaveCluster>>) {
+function outcomeToJson(outcome: LeaveOutcome) {
   if ("would" in outcome) return { ...EMPTY_OUTCOME, ok: true, plan: [...outcome.would] };
   if (outcome.left === null) return refusedOutcome(outcome.refusal);
   const { timeline, kept, next } = outcome.left;
@@ -149,23 +120,4 @@ const EMPTY_OUTCOME = { ok: false, timeline: null, kept: [], next_steps: [], ref
 
 function refusedOutcome(refusal: LeaveRefusal): Pick<LeaveJson, "ok" | "timeline" | "kept" | "next_steps" | "refusal"> {
   return { ...EMPTY_OUTCOME, refusal: { ...refusal, missing: [...refusal.missing] } };
-}
-
-async function requireConfirmation(
-  { yes }: LeaveSettings,
-  prompter: Prompter,
-  { id }: NodeConfig,
-  kind: TargetRole["kind"],
-): Promise<void> {
-  if (yes === true) return;
-  if (!prompter.isTty)
-    throw new CommandFailed(
-      EXIT.usage,
-      "confirmation_required",
-      "confirmation required, but there is no terminal; nothing was changed. Hint: add --yes.",
-    );
-  const consequence =
-    kind === "primary" ? "This dissolves the cluster" : "The node will no longer take part in elections";
-  if (await prompter.confirm(`convert ${id} to a standalone ${kind}? ${consequence}.`)) return;
-  throw new CommandFailed(EXIT.refused, "not_confirmed", "not confirmed; nothing was changed");
 }

@@ -3,6 +3,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { Cluster } from "../../../../admin/context.js";
 import { CommandFailed, EXIT } from "../../../../admin/errors.js";
 import { fetchAllStatuses, mostCurrentStatus } from "../../../../admin/sidecars/status_query.js";
+import { progressPrinter } from "../../../../admin/waiting.js";
 import { deadlineAfter } from "../../../../platform/polling.js";
 import { type LostRequest, lostRowShape, type SavedReport } from "../../schema/lost.js";
 import { askSidecar, type Response, readLines } from "./requests.js";
@@ -77,7 +78,8 @@ export async function saveRows(cluster: Cluster, { node, incarnation }: SavedRep
 
 async function untilDone(cluster: Cluster, node: string, request: LostRequest, onProgress: OnProgress) {
   const notified = deadlineAfter(NOTIFY_MS);
-  for (let last = ""; ; ) {
+  const print = progressPrinter((line) => onProgress(`${node}: ${line}`));
+  for (;;) {
     const response = await askSidecar(cluster, node, request, ["working", "unnamed", "saved"]).catch(
       (error: unknown) => {
         if (error instanceof CommandFailed && error.code === "not_notified" && !notified.hasPassed()) return null;
@@ -86,10 +88,7 @@ async function untilDone(cluster: Cluster, node: string, request: LostRequest, o
     );
     if (response === null) await delay(NOTIFY_POLL_MS);
     else if (response.kind !== "working") return response;
-    else if (response.progress !== last) {
-      last = response.progress;
-      onProgress(`${node}: ${last}`);
-    }
+    else print(response.progress);
   }
 }
 

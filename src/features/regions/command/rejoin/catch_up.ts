@@ -1,9 +1,10 @@
 /** Waits until the returning nodes have cloned, and has the leader add them. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { rejoinProgress } from "../../../../admin/analysis/rejoin_progress.js";
-import type { AdminContext, Cluster } from "../../../../admin/context.js";
+import { type AdminContext, type Cluster, stderrLines } from "../../../../admin/context.js";
 import { CommandFailed, EXIT } from "../../../../admin/errors.js";
-import { withHint } from "../../../../admin/sidecars/requests.js";
+import { withHint } from "../../../../admin/refusal.js";
+import { progressPrinter } from "../../../../admin/waiting.js";
 import type { StatusJson } from "../../../../api/schemas.js";
 import { OBSERVERS_MAX } from "../../../../core/limits.js";
 import { policyText } from "../../../../core/ruleset/policy.js";
@@ -39,13 +40,12 @@ function isComplete(status: StatusJson, nodes: readonly ReturningNode[], { chang
 }
 
 /** Prints in steps of 10%, because the byte count and rate change on every poll. */
-function printProgress(context: AdminContext, status: StatusJson, each: ReturningNode, printed: Map<string, string>) {
+function printProgress(status: StatusJson, each: ReturningNode, print: (line: string, step: string) => void) {
   const row = rowOf(status, each);
   const { line, percent } = rejoinProgress(row?.rejoin);
   const text = row?.streaming === true ? "streaming" : (line ?? row?.why_not ?? "starting");
   const step = `${Math.floor((percent ?? 0) / 10)} ${row?.postgres} ${row?.streaming} ${row?.why_not?.split(";")[0]}`;
-  if (printed.get(each.node.id) !== step) context.stderr.write(`${each.node.id}: ${text}\n`);
-  printed.set(each.node.id, step);
+  print(`${each.node.id}: ${text}`, step);
 }
 
 /** Returns the leader once its status shows the result. Continues across leader changes. */
@@ -56,14 +56,14 @@ export async function catchUp(context: AdminContext, cluster: Cluster, plan: Rej
   // Beyond this limit, the leader serves the nodes only while a request waits for them.
   const mayInvite = joining.length + config.nodes.filter(({ observer }) => observer).length <= OBSERVERS_MAX;
   const deadline = deadlineAfter(waitMs);
-  const printed = new Map<string, string>();
+  const printers = nodes.map((each) => ({ each, print: progressPrinter(stderrLines(context)) }));
   let invited = { term: null as number | null, until: deadlineAfter(0) };
   let obstacle = "the nodes are not streaming yet";
   for (; !deadline.hasPassed(); await sleep(POLL_INTERVAL_MS)) {
     const found = await fetchLeader(cluster);
     if (found === null) continue;
     const { leader, status } = found;
-    for (const each of nodes) printProgress(context, status, each, printed);
+    for (const { each, print } of printers) printProgress(status, each, print);
     if (isComplete(status, nodes, plan)) return leader;
     const isReady = joining.every((each) => isStreaming(status, each));
     const isInvited = invited.term === status.term && !invited.until.hasPassed();

@@ -1,6 +1,7 @@
 /** Determines the steps that each returning node still needs, so that a repeated command resumes an interrupted one. */
 
 import type { Cluster } from "../../../../admin/context.js";
+import { newRefusal } from "../../../../admin/refusal.js";
 import type { Refusal } from "../../../../api/operation_schemas.js";
 import type { StatusJson } from "../../../../api/schemas.js";
 import type { NodeConfig } from "../../../../config/cluster_config.js";
@@ -33,13 +34,9 @@ export interface PlanOptions {
   readonly cause: string;
 }
 
-function refuse(code: string, missing: readonly string[], reason: string, next_step: string): Refusal {
-  return { code, reason, missing: [...missing], next_step };
-}
-
 function refuseOlder(ids: readonly string[]): Refusal {
   const reason = `the version of Quorate on ${ids.join(" and ")} does not support quorate rejoin`;
-  return refuse("earlier_version", ids, reason, `upgrade Quorate on ${ids.join(" and ")}, then retry`);
+  return newRefusal("earlier_version", reason, `upgrade Quorate on ${ids.join(" and ")}, then retry`, ids);
 }
 
 export async function planRejoin(
@@ -51,7 +48,7 @@ export async function planRejoin(
   if (asked.state === null && asked.isOlder) return refuseOlder([leader.id]);
   if (asked.state?.cluster == null) {
     const reason = `could not inspect leader ${leader.id}: ${asked.state === null ? asked.reason : "empty response"}`;
-    return refuse("leader_silent", [leader.id], reason, "check quorate status, then retry");
+    return newRefusal("leader_silent", reason, "check quorate status, then retry", [leader.id]);
   }
   const { removed, clone_bytes, replaced_policy } = asked.state.cluster;
   const isNamed = ({ id }: NodeConfig) => options.nodes.includes(id);
@@ -79,13 +76,13 @@ export async function planRejoin(
   const remaining = removed.filter((id) => !joining.some((node) => node.id === id));
   if (nodes.length === 0 && remaining.length > 0 && options.nodes.length === 0) {
     const reason = `no force-removed node is reachable and listed in ${cluster.config.file}: ${remaining.join(", ")}`;
-    return refuse("node_unreachable", remaining, reason, "restore the network, then start their sidecars");
+    return newRefusal("node_unreachable", reason, "restore the network, then start their sidecars", remaining);
   }
   const plan = { leader, nodes, remaining, cloneBytes: clone_bytes, change: null };
   if (joining.length === 0 || cluster.config.automatic?.membership === true) return plan;
   const read = replaced_policy === null ? null : readPolicy(replaced_policy);
   if (read?.ok === false)
-    return refuse("earlier_version", [], `could not read the former policy: ${read.message}`, "upgrade this command");
+    return newRefusal("earlier_version", `could not read the former policy: ${read.message}`, "upgrade this command");
   const change = await planChange(cluster, leader, joining, { replaced: read?.policy ?? null, cause: options.cause });
   return "code" in change ? change : { ...plan, change };
 }
@@ -114,23 +111,22 @@ function checkNode(
   { status, isNamed }: { readonly status: StatusJson; readonly isNamed: boolean },
 ): Refusal | null {
   if (reply.state === null)
-    return isNamed ? refuse("node_unreachable", [id], `${id}: ${reply.reason}`, `start the sidecar of ${id}`) : null;
+    return isNamed
+      ? newRefusal("node_unreachable", `${id}: ${reply.reason}`, `start the sidecar of ${id}`, [id])
+      : null;
   const { state } = reply;
   const row = status.nodes.find((each) => each.id === id);
   if (state.reason === null && state.is_force_removed)
-    return refuse(
-      "leader_unreachable",
-      [id],
-      `${id} has no contact with the leader`,
-      "restore the network, then retry",
-    );
+    return newRefusal("leader_unreachable", `${id} has no contact with the leader`, "restore the network, then retry", [
+      id,
+    ]);
   if (isNamed && steps.length === 0 && state.old_data.length === 0)
-    return refuse("not_force_removed", [id], `${id} is not force-removed`, "use quorate join or quorate reinit");
+    return newRefusal("not_force_removed", `${id} is not force-removed`, "use quorate join or quorate reinit", [id]);
   const isCopied = row?.streaming === true || row?.postgres === "cloning";
   const needsClone = steps.includes("renew") || (steps.includes("join") && !isCopied);
   if (!needsClone || steps.includes("discard") || state.space_shortage === null) return null;
   const reason = `not enough disk space on ${id} for a clone beside the old data: ${state.space_shortage}`;
-  return refuse("disk_full", [id], reason, "free disk space, or delete the old data with --discard-old-data");
+  return newRefusal("disk_full", reason, "free disk space, or delete the old data with --discard-old-data", [id]);
 }
 
 export function formatRejoinPlan({ leader, nodes, remaining, cloneBytes, change }: RejoinPlan): string {

@@ -1,7 +1,7 @@
 /** Chooses the policy that is applied together with the returning members. The leader must remain the leader. */
 
 import type { Cluster } from "../../../../admin/context.js";
-import { refusalJson } from "../../../../admin/sidecars/requests.js";
+import { refusalJson } from "../../../../admin/refusal.js";
 import type { Refusal } from "../../../../api/operation_schemas.js";
 import type { NodeConfig } from "../../../../config/cluster_config.js";
 import type { RulesetChangeRequest } from "../../../../core/messages/admin_requests.js";

@@ -1,8 +1,10 @@
 /** Makes force-removed nodes members again: docs/development/protocol.md#returning-nodes */
 import { setTimeout as sleep } from "node:timers/promises";
-import { type AdminContext, type Cluster, type Prompter, writeLines } from "../../../../admin/context.js";
+import { type Cluster, stderrLines } from "../../../../admin/context.js";
 import { CommandFailed, EXIT } from "../../../../admin/errors.js";
 import { findLeader } from "../../../../admin/leadership/ruleset_change.js";
+import type { CliContext } from "../../../../cli/context.js";
+import { type ApprovalOptions, approvePlan } from "../../../../cli/operation.js";
 import type { NodeConfig } from "../../../../config/cluster_config.js";
 import { regionOf } from "../../../../core/ruleset/regions.js";
 import { deadlineAfter } from "../../../../platform/polling.js";
@@ -15,21 +17,12 @@ import { askNode, fetchLeader } from "./requests.js";
 const RESTART_TIMEOUT_MS = 120_000;
 const POLL_INTERVAL_MS = 200;
 
-export interface RejoinOptions extends PlanOptions {
-  readonly dryRun?: boolean;
-  readonly yes?: boolean;
+export interface RejoinOptions extends PlanOptions, ApprovalOptions {
   readonly allowUnsaved?: boolean;
   readonly waitMs: number;
-  /** Called before the confirmation prompt. */
-  readonly showPlan: (text: string) => void;
 }
 
-export async function rejoin(
-  context: AdminContext,
-  cluster: Cluster,
-  options: RejoinOptions,
-  prompter: Prompter,
-): Promise<RejoinJson> {
+export async function rejoin(context: CliContext, cluster: Cluster, options: RejoinOptions): Promise<RejoinJson> {
   const found = (await fetchLeader(cluster)) ?? (await findLeader(cluster));
   const plan = await planRejoin(cluster, found, options);
   const head = { schema: "quorate.rejoin/1" as const, dry_run: options.dryRun === true, leader: found.leader.id };
@@ -45,10 +38,8 @@ export async function rejoin(
     policy: typeof policy === "string" ? policy : policy && { ...policy },
   };
   if (plan.nodes.length === 0) return planned;
-  options.showPlan(formatRejoinPlan(plan));
-  if (head.dry_run) return planned;
-  if (options.yes !== true) await requireConfirmation(prompter);
-  const progress = (line: string) => writeLines(context.stderr, line);
+  if (!(await approvePlan(context, options, formatRejoinPlan(plan), { question: "continue?" }))) return planned;
+  const progress = stderrLines(context);
   const renewing = plan.nodes.filter(({ state }) => state.is_force_removed).map(({ node }) => node.id);
   const allowsUnsaved = options.allowUnsaved === true;
   // No node is changed until all have tried to save their commits.
@@ -69,7 +60,11 @@ export async function rejoin(
   return { ...planned, leader: leader.id, nodes: prepared, next_step: nextStep(cluster, plan, leader) };
 }
 
-/** The operator confirmed the deletion before it was known that the old data has commits that are saved nowhere else. */
+/**
+ * The operator confirmed the deletion before it was known that the old data has commits that are saved nowhere else.
+ * For example, a1 saves its lost transactions but cannot read one of their rows. Its old data may hold the only copy of
+ * that row, so `--discard-old-data` takes effect only when the command is repeated.
+ */
 export function defersDiscard(
   { node, steps }: Pick<ReturningNode, "steps"> & { readonly node: Pick<NodeConfig, "id" | "witness"> },
   saved: readonly Pick<SavedLoss, "node" | "complete">[],
@@ -90,17 +85,6 @@ function oldDataKept(ids: readonly string[]): CommandFailed {
 
 function summarize({ id }: NodeConfig, { old_data }: RejoinStateJson, steps: readonly string[]) {
   return { id, steps: [...steps], old_data, lost: null };
-}
-
-async function requireConfirmation(prompter: Prompter): Promise<void> {
-  if (!prompter.isTty)
-    throw new CommandFailed(
-      EXIT.usage,
-      "confirmation_required",
-      "confirmation required, but there is no terminal; nothing was changed. Hint: add --yes.",
-    );
-  if (await prompter.confirm("continue?")) return;
-  throw new CommandFailed(EXIT.refused, "not_confirmed", "not confirmed; nothing was changed");
 }
 
 function failure(what: string, reason: string): CommandFailed {

@@ -1,5 +1,6 @@
 import { expect, test, vi } from "vitest";
-import type { AdminContext, Cluster } from "../../../../../src/admin/context.js";
+import type { Cluster } from "../../../../../src/admin/context.js";
+import type { CliContext } from "../../../../../src/cli/context.js";
 import { saveLostCommits } from "../../../../../src/features/regions/command/lost/save.js";
 import { rejoin } from "../../../../../src/features/regions/command/rejoin/rejoin.js";
 import { askNode } from "../../../../../src/features/regions/command/rejoin/requests.js";
@@ -30,9 +31,8 @@ vi.mock("../../../../../src/features/regions/command/rejoin/plan.js", () => ({
 
 test("--discard-old-data renews a node whose report is incomplete, but deletes nothing and fails", async () => {
   vi.mocked(saveLostCommits).mockResolvedValue([{ node: "a1", directory: "lost", transactions: 1, complete: false }]);
-  const context = { stderr: { write: () => true } } as unknown as AdminContext;
-  const options = { nodes: [], cause: "", discardOldData: true, yes: true, waitMs: 0, showPlan: () => {} };
-  const prompter = { isTty: false, confirm: async () => false };
-  await expect(rejoin(context, {} as Cluster, options, prompter)).rejects.toMatchObject({ code: "loss_not_saved" });
+  const context = { stderr: { write: () => true } } as unknown as CliContext;
+  const options = { nodes: [], cause: "", discardOldData: true, yes: true, waitMs: 0, output: "json" as const };
+  await expect(rejoin(context, {} as Cluster, options)).rejects.toMatchObject({ code: "loss_not_saved" });
   expect(new Set(vi.mocked(askNode).mock.calls.map(([, , { action }]) => action))).toEqual(new Set(["renew"]));
 });

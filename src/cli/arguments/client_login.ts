@@ -1,0 +1,25 @@
+/** Passwords and libpq settings of commands that log in to PostgreSQL on the user's behalf. */
+
+import { writeLines } from "../../admin/context.js";
+import { redactText } from "../../telemetry/redact.js";
+import type { CliContext } from "../context.js";
+
+/** The format of a password file entry, for help and warnings. */
+export const PASSFILE_LINE = "HOST:PORT:*:USER:PASSWORD";
+
+/**
+ * Warns if an option value contains a password. The value is still accepted, because scripts rely on it.
+ * @param hint advice on where to put the password.
+ */
+export function warnAboutPassword({ stderr }: CliContext, option: string, value: string, hint: string): void {
+  if (redactText(value) === value) return;
+  writeLines(
+    stderr,
+    `warning: the password in ${option} is visible to all local users in the process list. Hint: ${hint}.`,
+  );
+}
+
+/** Restores the PG* variables that `main.ts` removed, because `pg` reads the password and other settings from them. */
+export function restoreClientSettings({ originalEnv }: CliContext, names = /^PG/): void {
+  for (const [name, value] of Object.entries(originalEnv)) if (names.test(name)) process.env[name] = value;
+}
