@@ -6,7 +6,7 @@ import { buildWatchdogUpdate } from "../core/sidecar_restart/restart_record.js";
 import type { State } from "../core/state/state.js";
 import { createAdoptedPostgres, inspectUnmanaged } from "../features/adoption/service.js";
 import { LostService } from "../features/regions/service/lost/service.js";
-import { startWalHold } from "../features/regions/service/lost/wal_hold.js";
+import { startWalHold } from "../features/regions/wal_hold.js";
 import { dataNodeWal } from "../features/regions/service/lost_wal/local_wal.js";
 import { ClusterRecovery } from "../features/restore/service/commit/cluster_recovery.js";
 import { RestoreCommitService } from "../features/restore/service/commit/requests.js";

@@ -1,11 +1,11 @@
 /** Decides when a data node protects its WAL from restartpoints (`features/regions/service/lost_wal/held_wal.ts`). */
-import type { NodeConfig } from "../../../../config/cluster_config.js";
-import { regionOf } from "../../../../core/ruleset/regions.js";
-import type { State } from "../../../../core/state/state.js";
-import type { NodeEnvironment } from "../../../../node/environment.js";
-import { errorMessage } from "../../../../platform/errors.js";
-import type { Log } from "../../../../telemetry/log.js";
-import { holdWal, releaseWal } from "../lost_wal/held_wal.js";
+import type { NodeConfig } from "../../config/cluster_config.js";
+import { regionOf } from "../../core/ruleset/regions.js";
+import type { State } from "../../core/state/state.js";
+import type { NodeEnvironment } from "../../node/environment.js";
+import { errorMessage } from "../../platform/errors.js";
+import type { Log } from "../../telemetry/log.js";
+import { holdWal, releaseWal } from "./service/lost_wal/held_wal.js";
 
 interface Parts {
   readonly node: Pick<NodeConfig, "labels">;
