@@ -1,8 +1,9 @@
-/** What a sidecar manages: a PostgreSQL server, or the WAL of a witness. Part of the composition root (sidecar.ts). */
+/** What a sidecar manages: a PostgreSQL server, or the WAL of a witness. */
 
+import type { PostgresConfig } from "../config/cluster_config.js";
+import type { SettingsDocument, SettingsValidation, SettingsVersion } from "../core/messages/cluster_settings.js";
+import type { State } from "../core/state/state.js";
 import type { LeadershipLog } from "../core/status/leaderships.js";
-import type { BackupStatusJson } from "../features/backup/schema.js";
-import type { LocalSettings } from "../features/settings/local_settings.js";
 import type { PostgresTimes } from "../http/patroni_metrics.js";
 import type { StartupInspection } from "../postgres/local_options.js";
 import type { Instance } from "../postgres/server/instance.js";
@@ -27,18 +28,18 @@ export interface Sidecar {
   readonly failed: Promise<string>;
 }
 
-/** Scheduled backups, and the requests of `quorate backup`. */
-export interface Backups {
-  start(): void;
-  afterStep(): void;
-  /** The first step of a shutdown. Never rejects. */
-  stop(mode: ShutdownMode): Promise<void>;
-  /** Undefined without the section `backup`. */
-  status(): BackupStatusJson | undefined;
-  /** How long ago this node last found new WAL in the repository; null if never. */
-  archiveGrewAgoMs(): number | null;
-  /** Rejects if the request is malformed. */
-  handle(json: string): Promise<string>;
+/** The settings of a data node. The cached version applies from the first start of PostgreSQL. */
+export interface LocalSettings {
+  /** The node's configuration under the current version. Null if there is none, and the file alone applies. */
+  readonly effective: PostgresConfig | null;
+  /** Tries the document with the local PostgreSQL, and changes nothing. Rejects if the result is inconclusive. */
+  validate(document: SettingsDocument): Promise<SettingsValidation>;
+  /**
+   * Makes a decided version effective; null returns to the file. Every start of PostgreSQL, and every opening of client
+   * access, uses it from the moment of the call. Resolves once a running server has loaded it. What the node rejects is
+   * reported as a problem, and does not fail the call. After a failure, the caller must call again.
+   */
+  apply(version: SettingsVersion | null): Promise<void>;
 }
 
 export interface LocalNode {
@@ -57,6 +58,8 @@ export interface LocalNode {
   inspectForAdoption(): Promise<void>;
   /** Called after the core's first step. */
   begin(loop: Loop): Promise<void>;
+  /** Called after every step. Has no effect until the watchdog starts, which reads the state at that time. */
+  renewFencingWatchdog(state: State): void;
   /**
    * Called before the core is notified of the shutdown. @returns whether the server may keep running without a sidecar.
    */

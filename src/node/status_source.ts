@@ -70,16 +70,8 @@ export class LoopSource implements StatusSource {
   }
 }
 
-/** The parts of the status that the core does not have. */
-export interface StatusParts {
-  readonly backups?: { status(): SnapshotOptions["backup"] };
-  readonly restoredCopy?: { status(): NonNullable<SnapshotOptions["restoredCopy"]> };
-}
-
-export function snapshotOptions(config: ClusterConfig, parts: StatusParts = {}): SnapshotOptions {
+export function snapshotOptions(config: ClusterConfig): SnapshotOptions {
   return {
-    backup: parts.backups?.status(),
-    restoredCopy: parts.restoredCopy?.status(),
     cluster: config.cluster,
     superuser: config.nodes[0]?.postgres.superuser.user ?? "postgres",
     addresses: config.nodes.map((n) => ({

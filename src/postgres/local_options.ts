@@ -1,22 +1,21 @@
 import type { LogEvent } from "../core/messages/effects.js";
-import type { PostgresAction, PostgresReport, RunningPostgres, ServerReport } from "../core/messages/postgres.js";
+import type { OpId, PostgresAction, PostgresReport, RunningPostgres, ServerReport } from "../core/messages/postgres.js";
 import type { MigrationStatus, ReportProblems, RuleDigests, StartupData } from "../core/messages/postgres_facts.js";
 import type { ProbeReport } from "../core/messages/probes.js";
+import type { KeepPrevious } from "../core/messages/restore.js";
 import type { Incarnation, NodeId } from "../core/ruleset/ruleset.js";
 import type { KeptSlot } from "../core/status/kept_slots.js";
 import type { TermEvidence } from "../core/status/term_evidence.js";
 import type { History } from "../core/wal/history.js";
-import type { Term } from "../core/wal/position.js";
-import type { RestoredCopy } from "../features/restore/service/copy/restored_copy.js";
 import type { BootstrapCredentials } from "../runtime/ports.js";
 import type { CloneLimits } from "./clone/clone_job.js";
 import type { LocalCopy } from "./clone/local_copy.js";
 import type { Passwords } from "./roles/role_manager.js";
+import type { Instance } from "./server/instance.js";
 import type { LocaleRequirements } from "./server/locale.js";
 import type { LogRotatorOptions } from "./server/log_files.js";
 import type { SafeStartOptions } from "./server/start_options.js";
 import type { TlsRequirement } from "./session/replication_tls.js";
-import type { SqlRunner } from "./session/runner.js";
 import type { ServerAddress } from "./session/server_address.js";
 import type { ServedWal } from "./wal_stream/stream.js";
 
@@ -104,11 +103,6 @@ export interface LocalPostgresOptions {
   readonly onTlsReloaded?: () => void;
   /** Undefined if the cluster has no `tls`. */
   readonly tls?: LocalTls | undefined;
-  readonly restoredCopy?: Pick<RestoredCopy, "ready" | "take" | "release"> | undefined;
-  /** Runs on the promoted directory of a restore, before it replaces the node's data. A rejection ends the restore. */
-  readonly afterPrivatePromotion?: ((session: SqlRunner, restore: PromotedRestore) => Promise<void>) | undefined;
-  /** Whether this node's data continues an established leader's history from after the last attempt to restore. */
-  readonly isRestoreSettled?: () => boolean;
   /** How this node became leader of its term, recorded for operators. */
   readonly evidence: () => TermEvidence | null;
 }
@@ -132,10 +126,21 @@ export interface StartupInspection extends StartupData {
   readonly running: RunningPostgres | null;
 }
 
-export interface PromotedRestore {
-  readonly term: Term;
-  /** All nodes are empty. */
-  readonly bootstrap: boolean;
-  /** The data is from `restore_from`. */
-  readonly isForeign: boolean;
+/** Executes the core's actions for a restore. features/restore implements it. */
+export interface Restores {
+  promote(op: OpId, action: ActionOf<"promote_copy">): void;
+  cancel(): Promise<void>;
+  swap(op: OpId, action: ActionOf<"swap_copy">): Promise<PostgresReport>;
+  close(): Promise<void>;
+  readonly sources: Required<Pick<LocalPostgresOptions, "localCopies">>;
+  /** The data that earlier restores have replaced. */
+  readonly previous: { check(): Promise<void>; stopArchiving(): Promise<void> };
+}
+
+/** What a restore needs of the adapter. */
+export interface RestoreHost {
+  readonly instance: () => Instance | null;
+  readonly closing: AbortSignal;
+  /** Stops PostgreSQL and replaces its data directory. */
+  readonly swapIn: (dir: string, keepPrevious: KeepPrevious | null) => Promise<void>;
 }

@@ -18,7 +18,7 @@ import { withTimeout } from "../platform/polling.js";
 import { SerialQueue } from "../platform/serial_queue.js";
 import type { PostgresPort } from "../runtime/ports.js";
 import { hasData, hasDataOrIsEmpty, isRewindIncomplete } from "./data_directory/data_dir.js";
-import type { LocalPostgresOptions, StartupInspection } from "./local_options.js";
+import type { LocalPostgresOptions, RestoreHost, Restores, StartupInspection } from "./local_options.js";
 import { DiskSpaceMonitor } from "./monitoring/disk_space_monitor.js";
 import { createMaintenanceTask } from "./monitoring/maintenance.js";
 import { Observer } from "./monitoring/observer.js";
@@ -64,7 +64,7 @@ export class LocalPostgres implements PostgresPort {
   readonly reconfiguration: Reconfiguration;
   readonly diskSpace: DiskSpaceMonitor;
   readonly reachability: ReachabilityMonitor;
-  readonly restores: Rejoining["restores"];
+  readonly restoreHost: RestoreHost;
   readonly times: ServerTimesReader;
   private readonly queue = new SerialQueue<() => Promise<void>>((execute) =>
     Promise.all([this.fencing, this.lifecycle.adopting]).then(execute),
@@ -85,7 +85,10 @@ export class LocalPostgres implements PostgresPort {
   /** Unblocks the operations once the core has decided on the running server. */
   private decided: () => void = noop;
 
-  constructor(options: LocalPostgresOptions) {
+  constructor(
+    options: LocalPostgresOptions,
+    private readonly restores: Restores,
+  ) {
     this.options = options;
     const { credentials, evidence, report, warn } = options;
     const lifecycle = new ServerLifecycle(options, this.serialized);
@@ -113,8 +116,8 @@ export class LocalPostgres implements PostgresPort {
     this.backlog = new ReplayBacklog(options, lifecycle, this.serialized);
     this.following = new Following(options, lifecycle, this.clientAccess, this.syncStandbyNames, sources, this.backlog);
     this.leading = new Leading(options, lifecycle, this.clientAccess, this.syncStandbyNames, this.following);
-    this.rejoining = new Rejoining(options, lifecycle, sources);
-    this.restores = this.rejoining.restores;
+    this.rejoining = new Rejoining(options, lifecycle, sources, restores);
+    this.restoreHost = this.rejoining.restoreHost;
     this.promotionPermits = new PromotionPermits(lifecycle.closing.signal);
     credentials.onChange(() => {
       report({ kind: "passwords_changed" });

@@ -1,29 +1,29 @@
 /** The sidecar's interfaces to monitoring, load balancers, systemd and Kubernetes. The core does not depend on them. */
 
 import { performance } from "node:perf_hooks";
-import { buildSnapshot } from "../api/status_snapshot.js";
+import type { Snapshot } from "../api/status_snapshot.js";
 import type { ClusterConfig, NodeConfig } from "../config/cluster_config.js";
 import { isLoopback } from "../config/hosts.js";
 import { redactSettings } from "../config/redaction.js";
-import { type LeadershipLog, leaderships } from "../core/status/leaderships.js";
+import type { State } from "../core/state/state.js";
+import { leaderships } from "../core/status/leaderships.js";
 import { mustFenceWithinMs } from "../core/term/lease_deadlines.js";
 import type { KubernetesNode } from "../features/kubernetes/service.js";
-import type { LocalSettings } from "../features/settings/local_settings.js";
 import { renderGauges } from "../http/gauges.js";
 import { passingChecks } from "../http/health.js";
 import type { HttpListener } from "../http/listener.js";
 import { memberBody } from "../http/patroni.js";
-import { type PostgresTimes, renderPatroniMetrics } from "../http/patroni_metrics.js";
+import { renderPatroniMetrics } from "../http/patroni_metrics.js";
 import { type RouteOptions, routeRequest } from "../http/routes.js";
 import { ResponseCache } from "../http/scheduling.js";
 import type { View, ViewResult } from "../http/view.js";
 import type { Callback } from "../node/callbacks/callback.js";
 import { createCallbacks } from "../node/callbacks/events.js";
-import type { Backups, LocalNode } from "../node/local_node.js";
+import type { LocalNode } from "../node/local_node.js";
 import type { OpenPorts } from "../node/privileges/privileged_ports.js";
 import type { RecentHistory } from "../node/recent_history.js";
 import { httpHost, startResponder, stopResponder } from "../node/restart_responder.js";
-import { LoopSource, snapshotOptions } from "../node/status_source.js";
+import { LoopSource } from "../node/status_source.js";
 import { withTimeout } from "../platform/polling.js";
 import { isRunning, type ProcessId } from "../platform/proc_table.js";
 import { ServiceManager, SystemdWatchdog } from "../platform/systemd/notify.js";
@@ -31,14 +31,6 @@ import type { Loop } from "../runtime/loop.js";
 import type { ClockPort, StorePort } from "../runtime/ports.js";
 import type { Logger } from "../telemetry/log.js";
 import type { EventMetrics } from "../telemetry/prometheus.js";
-
-/** Queries reject if PostgreSQL is unavailable, and block for as long as it hangs. */
-interface PostgresQueries extends Pick<LocalNode, "instance" | "onDisk"> {
-  readonly settings: Pick<LocalSettings, "effective"> | null;
-  /** Reads the leadership history stored on this node. */
-  leadershipLog(): Promise<LeadershipLog>;
-  readonly times: { fetch(): Promise<PostgresTimes>; startedUnixSeconds(): number | null };
-}
 
 export interface EndpointsOptions {
   readonly config: ClusterConfig;
@@ -49,8 +41,9 @@ export interface EndpointsOptions {
   readonly metrics: EventMetrics;
   /** When PostgreSQL last responded, according to `clock`. */
   readonly observedMs: () => number;
-  readonly postgres: PostgresQueries;
-  readonly link?: { readonly backups?: Backups };
+  /** Queries reject if PostgreSQL is unavailable, and block for as long as it hangs. */
+  readonly postgres: LocalNode;
+  readonly snapshot: (state: State) => Snapshot;
   readonly logger: Logger;
   /** Listening sockets opened as root, by port. */
   readonly openPorts: OpenPorts;
@@ -75,14 +68,10 @@ export class Endpoints {
 
   constructor(options: EndpointsOptions) {
     this.options = options;
-    const { logger, config } = options;
+    const { logger } = options;
     const warn = (text: string) => logger.warn(text);
     const { scheduler } = options.http;
-    this.source = new LoopSource({
-      ...options,
-      turns: scheduler,
-      snapshot: (state) => buildSnapshot(state, snapshotOptions(config, options.link), options.loop.replay),
-    });
+    this.source = new LoopSource({ ...options, turns: scheduler });
     this.responseCache = new ResponseCache({ scheduler, nowMs: () => options.clock.nowMs() });
     this.manager = new ServiceManager({ env: process.env, pid: process.pid, warn });
     this.watchdog = new SystemdWatchdog(this.manager, () => this.statusLine(), warn);

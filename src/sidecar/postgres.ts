@@ -11,7 +11,6 @@ import { REWIND_FROM_BYTES } from "../core/limits.js";
 import { lookUp } from "../core/lookup.js";
 import type { SettingsVersion } from "../core/messages/cluster_settings.js";
 import { hasQuorumWithoutSelf } from "../core/standby/damaged_wal.js";
-import type { Durable } from "../core/state/durable.js";
 import type { State } from "../core/state/state.js";
 import { keptSlots, relayedSlots } from "../core/status/kept_slots.js";
 import { termEvidence } from "../core/status/term_evidence.js";
@@ -20,100 +19,43 @@ import { shouldAcceptConnections } from "../core/view/client_path.js";
 import { probedAs } from "../core/view/health.js";
 import { runningMembers } from "../core/view/membership.js";
 import { leaderBehindRelay } from "../core/view/relays.js";
-import { isRestoreSettled } from "../core/view/restore.js";
-import type { KubernetesNode } from "../features/kubernetes/service.js";
-import type { LostService } from "../features/regions/service/lost/service.js";
-import type { RestoreCommitService } from "../features/restore/service/commit/requests.js";
-import type { RestoredCopy } from "../features/restore/service/copy/restored_copy.js";
-import {
-  type LocalSettings,
-  NodeSettings,
-  type NodeSettingsOptions,
-  withClusterWideHint,
-} from "../features/settings/local_settings.js";
+import { NodeSettings, type NodeSettingsOptions, withClusterWideHint } from "../features/settings/local_settings.js";
 import type { ClientRouting } from "../node/client_routing.js";
-import type { Backups } from "../node/local_node.js";
+import type { CoreAccess } from "../node/core_access.js";
+import type { LocalSettings } from "../node/local_node.js";
 import type { ReplicationTls } from "../node/replication_tls/replication_tls.js";
 import { postgresReserve } from "../node/reserves.js";
+import type { DataNodeContext, NodeContext } from "../node/service.js";
 import { buildStartOptions } from "../node/start_options.js";
 import { StartRefused } from "../node/state.js";
-import type { OsUser } from "../platform/os_user.js";
-import type { BinarySelector } from "../postgres/binaries/selection.js";
-import type { FencingWatchdog } from "../postgres/fencing_watchdog/fencing_watchdog.js";
 import type { LocalPostgresOptions } from "../postgres/local_options.js";
-import { LocalPostgres } from "../postgres/local_postgres.js";
 import { DEFAULT_LOCALE, type LocaleRequirements } from "../postgres/server/locale.js";
 import type { LogForwarder } from "../postgres/server/log_forwarder.js";
 import type { ServerAddress } from "../postgres/session/server_address.js";
 import type { ServedWal } from "../postgres/wal_stream/stream.js";
-import type { SystemClock } from "../runtime/clock.js";
-import type { Loop } from "../runtime/loop.js";
-import type { ProblemRegistry } from "../runtime/problem_registry.js";
-import type { CredentialFile } from "../store/credential_file.js";
-import type { Reserve } from "../store/reserve.js";
-import type { Log } from "../telemetry/log.js";
-import type { Transport } from "../transport/transport.js";
 import { Walsender } from "../witness/walsender.js";
 
-export interface SettingsLink {
-  afterStep(): void;
-  readonly decided: SettingsVersion | null;
-  seed(version: SettingsVersion): Promise<void>;
-}
-
-/** Late-bound references to components that the PostgreSQL adapter uses but that are created after it. */
-export interface Link {
-  loop: Loop | null;
-  transport: Transport | null;
-  fencingWatchdog: FencingWatchdog | null;
-  settings: SettingsLink | null;
-  backups?: Backups;
-  rejoin?: (json: string) => Promise<string>;
-  /** Both are undefined on a witness. */
-  restoredCopy?: RestoredCopy;
-  restoredCopyRequests?: (json: string) => Promise<string>;
+/** What the adapter for PostgreSQL or for a witness needs in addition to a service's context. */
+export interface AdapterContext extends NodeContext {
   /** Undefined if the cluster has no `tls`. */
-  tls?: ReplicationTls;
-  /** Undefined on a witness. */
-  restoreCommit?: RestoreCommitService;
-  lost?: LostService;
-  holdWal?: (state: State) => void;
-  readonly kubernetes: KubernetesNode | null;
-  readonly clock: SystemClock;
-  readonly problems: ProblemRegistry;
+  readonly tls: ReplicationTls | undefined;
   readonly clients: ClientRouting;
-  /** When PostgreSQL last responded. */
-  observedMs: number;
 }
 
-interface Wiring {
-  readonly config: ClusterConfig;
-  readonly node: NodeConfig;
-  readonly environment: {
-    readonly durable: Durable;
-    readonly programs: BinarySelector;
-    readonly user: OsUser;
-    readonly dataDir: string;
-    readonly stateDir: string;
-    readonly credentials: CredentialFile;
-    readonly reserve: Reserve;
-  };
-  readonly link: Link;
-  readonly log: Log;
+type NodeParts = AdapterContext & DataNodeContext;
+
+interface Wiring extends NodeParts {
   readonly logForwarder: LogForwarder | null;
   readonly settings: Pick<LocalSettings, "effective">;
-  readonly afterPrivatePromotion?: LocalPostgresOptions["afterPrivatePromotion"];
 }
 
-type NodeParts = Omit<Wiring, "logForwarder" | "settings">;
-
-function startOptionsOf({ node, environment, link, log }: NodeParts, effective: () => PostgresConfig | null) {
+function startOptionsOf({ node, environment, core, tls, log }: NodeParts, effective: () => PostgresConfig | null) {
   return buildStartOptions(node, {
     ...environment,
     effective,
     binaries: () => environment.programs.binaries,
-    applyDelayMs: applyDelaySource(node, link),
-    nodeCertificate: link.tls?.files,
+    applyDelayMs: applyDelaySource(node, core),
+    nodeCertificate: tls?.files,
     warn: (text) => log.logger.warn(text),
   });
 }
@@ -123,57 +65,54 @@ export function createNodeSettings(
   server: NodeSettingsOptions["server"],
   cached: SettingsVersion | null,
 ): LocalSettings {
-  const { config, node, environment, link, log } = parts;
+  const { config, node, environment, log } = parts;
   const options: NodeSettingsOptions = {
     config,
     node,
     server,
     owner: environment,
     startOptionsFor: (postgres) => startOptionsOf(parts, () => postgres),
-    reportProblems: (problems) => link.problems.report("local_settings", problems),
+    reportProblems: (problems) => parts.problems.report("local_settings", problems),
     warn: (text, err) => log.logger.warn({ err }, text),
   };
   return new NodeSettings(options, cached);
 }
 
-export function createLocalPostgres(wiring: Wiring): LocalPostgres {
-  const { config, node, environment, link, log, logForwarder, settings } = wiring;
+export function postgresOptions(wiring: Wiring): LocalPostgresOptions {
+  const { config, node, environment, core, clock, tls, clients, log, logForwarder, settings } = wiring;
   const { max_rate_kb_per_s, at_once } = node.rejoin;
-  return new LocalPostgres({
+  return {
     self: node.id,
     incarnation: environment.durable.incarnation,
     start: startOptionsOf(wiring, () => settings.effective),
     commitGuard: node.postgres.commit_guard,
     ruleDigests: () => ruleDigestsOf(settings.effective ?? node.postgres),
     walSegmentSizeMb: node.postgres.wal_segment_kb / 1024,
-    localeRequirement: () => localeRequirement(config, node, link.loop),
+    localeRequirement: () => localeRequirement(config, node, core.state),
     reserve: postgresReserve({
       ...environment,
       state: environment.reserve,
       segmentBytes: node.postgres.wal_segment_kb * 1024,
       warn: (text, cause) => log.logger.warn({ err: cause }, text),
     }),
-    report: (report) => {
-      if (report.kind === "observed") link.observedMs = link.clock.nowMs();
-      link.loop?.deliver({ kind: "postgres", report });
-    },
+    report: core.report,
     timed: (what, ms) =>
       log.logger.debug({ mark: "operation", what, ms: Math.round(ms * 10) / 10 }, `${what} took ${Math.round(ms)} ms`),
     warn: (text, cause) => log.logger.warn({ err: cause }, text),
     reportProblems: (source, problems, facts) =>
-      link.problems.report(source, settings.effective === null ? problems : problems.map(withClusterWideHint), facts),
+      wiring.problems.report(source, settings.effective === null ? problems : problems.map(withClusterWideHint), facts),
     logEvent: ({ level, mark, text, data }) => log.logger[level]({ mark, ...data }, text),
     logLine: (text) => log.logger.info({ mark: "said" }, text),
     onTlsReloaded: () =>
       log.logger.info({ mark: "postgres_tls_reloaded" }, "reloaded PostgreSQL because its TLS files have changed"),
     selectBinaries: (major) => environment.programs.select(major),
-    running: () => (link.loop === null ? [] : acceptingConnections(link.loop.state)),
+    running: () => core.read(acceptingConnections) ?? [],
     health: {
-      probedAs: () => (link.loop === null ? null : probedAs(link.loop.state)),
-      report: (report) => link.loop?.deliver({ kind: "postgres", report }),
+      probedAs: () => core.read(probedAs),
+      report: core.report,
     },
     versionOf: (id) => {
-      const version = lookUp(link.loop?.state.volatile.peers, id)?.status?.facts.postgresVersion ?? null;
+      const version = lookUp(core.state?.volatile.peers, id)?.status?.facts.postgresVersion ?? null;
       return version === null ? null : Number.parseInt(version, 10);
     },
     rewindFromBytes: rewindFromBytes(),
@@ -181,41 +120,42 @@ export function createLocalPostgres(wiring: Wiring): LocalPostgres {
     logKeepBytes: node.log.postgres_kb * 1024,
     aroundLogRotation: logForwarder?.followRotation.bind(logForwarder),
     clones: { maxRateKbPerS: max_rate_kb_per_s, atOnce: at_once },
-    isAwaited: () => (link.loop === null ? "perhaps" : isAwaited(link.loop.state)),
-    slots: () => (link.loop === null ? null : keptSlots(link.loop.state)),
-    relayedSlots: () => (link.loop === null ? [] : relayedSlots(link.loop.state)),
-    leaderBehindRelay: () => (link.loop === null ? null : leaderBehindRelay(link.loop.state)),
-    evidence: () => (link.loop === null ? null : termEvidence(link.loop.state)),
-    restoredCopy: link.restoredCopy,
-    afterPrivatePromotion: wiring.afterPrivatePromotion,
-    isRestoreSettled: () => link.loop !== null && isRestoreSettled(link.loop.state),
+    isAwaited: () => core.read(isAwaited) ?? "perhaps",
+    slots: () => core.read(keptSlots),
+    relayedSlots: () => core.read(relayedSlots) ?? [],
+    leaderBehindRelay: () => core.read(leaderBehindRelay),
+    evidence: () => core.read(termEvidence),
     credentials: environment.credentials,
     onReachable: (isReachable) => {
-      link.clients.postgresReachable = isReachable;
-      if (link.loop !== null) link.transport?.route(link.clients.route(link.loop.state));
+      clients.postgresReachable = isReachable;
+      publishRoute(wiring);
     },
     onMigration: (notes) => {
-      const { clock, loop } = link;
-      if (loop === null) return null;
-      const pauseStatus = link.clients.updateMigration(notes, loop.state, clock.nowMs());
-      link.transport?.route(link.clients.route(loop.state));
+      if (core.state === null) return null;
+      const pauseStatus = clients.updateMigration(notes, core.state, clock.nowMs());
+      publishRoute(wiring);
       return pauseStatus;
     },
-    idAt: (address) => peerAt(address, config, node, link),
-    tls: link.tls,
+    idAt: (address) => peerAt(address, config, node, core.state),
+    tls,
     serveWal: (wal) => serveWal(wiring, wal),
-    addressOf: peerAddressResolver(config, link),
-  });
+    addressOf: peerAddressResolver(wiring),
+  };
 }
 
-async function serveWal({ node, environment, link, log }: NodeParts, wal: ServedWal): Promise<Walsender> {
+/** Sends the current route to the connected poolers. */
+export function publishRoute({ core, clients }: AdapterContext, state = core.state): void {
+  if (state !== null) core.transport.route(clients.route(state));
+}
+
+async function serveWal({ node, environment, tls, log }: NodeParts, wal: ServedWal): Promise<Walsender> {
   const walsender = new Walsender({
     host: isLoopback(node.host) ? node.host : "::",
     port: node.postgres.port,
     user: node.postgres.replication.user,
     password: () => environment.credentials.current()?.replicationPassword ?? null,
     wal: () => wal,
-    tls: link.tls,
+    tls,
     warn: (text, err) => log.logger.warn({ err }, text),
   });
   await walsender.start();
@@ -229,10 +169,10 @@ function isAwaited(state: State): "yes" | "no" | "perhaps" {
   return lookUp(peers, following.leader)?.status?.established === false ? "yes" : "perhaps";
 }
 
-function applyDelaySource(node: NodeConfig, link: Link): (() => number) | undefined {
+function applyDelaySource(node: NodeConfig, core: CoreAccess): (() => number) | undefined {
   const configuredMs = applyDelayOf(node);
   if (configuredMs === 0) return undefined;
-  return () => (link.loop === null ? configuredMs : applyDelayMsOf(link.loop.state));
+  return () => core.read(applyDelayMsOf) ?? configuredMs;
 }
 
 /** Omits servers whose fault is already reported at their own node. */
@@ -244,28 +184,28 @@ function acceptingConnections(state: State): readonly string[] {
   });
 }
 
-function peerAt({ host, port }: ServerAddress, { nodes }: ClusterConfig, self: NodeConfig, { loop }: Link) {
+function peerAt({ host, port }: ServerAddress, { nodes }: ClusterConfig, self: NodeConfig, state: State | null) {
   const configured = nodes.find((n) => n.id !== self.id && n.host === host && n.postgres.port === port);
-  const peers = Object.values(loop?.state.volatile.peers ?? {});
+  const peers = Object.values(state?.volatile.peers ?? {});
   const peer =
     configured ?? peers.find(({ status }) => status?.facts.host === host && status.facts.postgresPort === port);
   return peer?.id ?? null;
 }
 
 /** Returns a function that resolves the PostgreSQL address of a peer. */
-export function peerAddressResolver(config: ClusterConfig, link: Link): (id: string) => ServerAddress | null {
+export function peerAddressResolver({ config, core, tls }: AdapterContext): (id: string) => ServerAddress | null {
   return (id) => {
     const peer = config.nodes.find((n) => n.id === id);
-    const facts = lookUp(link.loop?.state.volatile.peers, id)?.status?.facts;
+    const facts = lookUp(core.state?.volatile.peers, id)?.status?.facts;
     // A node that joined after this configuration was written, or was relocated, advertises its own address. For all
     // others, the configuration has the address that is reachable from this host.
     const at = (host: string, port: number) => ({
       host,
       port,
-      known: link.transport?.addressOf(id, host) ?? null,
-      tls: link.tls?.requirementFor(id),
+      known: core.state === null ? null : core.transport.addressOf(id, host),
+      tls: tls?.requirementFor(id),
     });
-    if (facts !== undefined && (peer === undefined || link.transport?.isUsingAlternate(id) === true))
+    if (facts !== undefined && (peer === undefined || core.transport.isUsingAlternate(id)))
       return at(facts.host, facts.postgresPort);
     return peer === undefined ? null : at(peer.host, peer.postgres.port);
   };
@@ -275,10 +215,10 @@ export function peerAddressResolver(config: ClusterConfig, link: Link): (id: str
  * A node that reports no locale (unreachable, or an older version) counts as not having it. Witnesses need no
  * collation.
  */
-function localeRequirement({ nodes }: ClusterConfig, self: NodeConfig, loop: Loop | null): LocaleRequirements {
+function localeRequirement({ nodes }: ClusterConfig, self: NodeConfig, state: State | null): LocaleRequirements {
   const configured = self.postgres.locale;
   const localeOf = (id: string) =>
-    id === self.id ? loop?.state.config.locale : lookUp(loop?.state.volatile.peers, id)?.status?.facts.locale;
+    id === self.id ? state?.config.locale : lookUp(state?.volatile.peers, id)?.status?.facts.locale;
   const dataNodes = nodes.filter(({ witness }) => !witness).map(({ id }) => id);
   const lacking = dataNodes.filter((id) => localeOf(id) !== (configured ?? DEFAULT_LOCALE));
   return { configured, lacking };

@@ -1,5 +1,5 @@
 /**
- * The composition root of a sidecar: configuration → adapters → loop. Only this file and main.ts refer to all adapters.
+ * The composition root of a sidecar: configuration → adapters → loop. services.ts lists what runs beside the loop.
  */
 
 import type { FileHandle } from "node:fs/promises";
@@ -11,28 +11,21 @@ import { initialRuleset } from "../config/initial_ruleset.js";
 import type { LogEvent } from "../core/messages/effects.js";
 import type { State } from "../core/state/state.js";
 import { initialState } from "../core/state/state.js";
-import type { LeadershipLog } from "../core/status/leaderships.js";
 import { sampleTriggerKey } from "../core/status/recent_samples.js";
-import { BackupService } from "../features/backup/service.js";
 import { type KubernetesNode, openKubernetes } from "../features/kubernetes/service.js";
-import { AutomaticMembership } from "../features/membership/service.js";
-import { RejoinService } from "../features/regions/service/rejoin/service.js";
 import { type NodeConfiguration, rereadConfiguration } from "../features/reload/read_configuration.js";
 import { type ApplyFile, type LoadStatus, type Reload, startReloadable } from "../features/reload/reloadable.js";
-import { startAutomaticReload } from "../features/reload/service.js";
-import { ReplicatedSettings } from "../features/settings/service.js";
 import { HttpListener } from "../http/listener.js";
-import { ClientRouting } from "../node/client_routing.js";
+import { CoreAccess } from "../node/core_access.js";
 import { checkDataDirLocation } from "../node/data_dir_checks.js";
 import { logStart, type NodeEnvironment, openEnvironment } from "../node/environment.js";
 import { LatencyMonitor, timedPorts } from "../node/latency_monitor.js";
-import type { LocalNode, ShutdownMode, Sidecar } from "../node/local_node.js";
+import type { ShutdownMode, Sidecar } from "../node/local_node.js";
 import { buildNodeReport } from "../node/node_report.js";
-import { watchPasswordFiles } from "../node/password_watcher.js";
 import { dropPrivileges, type PrivilegedResources, resourcesAfterReload } from "../node/privileges/drop_privileges.js";
 import type { OpenPorts } from "../node/privileges/privileged_ports.js";
 import { RecentHistory } from "../node/recent_history.js";
-import { ReplicationTls } from "../node/replication_tls/replication_tls.js";
+import { type NodeContext, startServices, stopServices } from "../node/service.js";
 import { switchOverBeforeShutdown } from "../node/shutdown.js";
 import { snapshotOptions } from "../node/status_source.js";
 import { isJournal } from "../platform/systemd/journal.js";
@@ -43,19 +36,14 @@ import { Loop } from "../runtime/loop.js";
 import type { Ports } from "../runtime/ports.js";
 import { ProblemRegistry } from "../runtime/problem_registry.js";
 import { RecordFile } from "../runtime/record_file.js";
-import { KnownPositionsFile } from "../store/known_positions_file.js";
 import { createLog, type Log } from "../telemetry/log.js";
 import { EventMetrics } from "../telemetry/prometheus.js";
 import { RecentLines } from "../telemetry/recent_lines.js";
-import type { CertificateReloader } from "../tls/certificate_reloader.js";
 import { DISK_TLS_FILES } from "../tls/files.js";
-import type { Transport } from "../transport/transport.js";
-import { startClientPathProbes } from "./client_paths.js";
-import { createDataNode, renewFencingWatchdog } from "./data_node.js";
 import { Endpoints, timedStore } from "./endpoints.js";
-import { type Link, rewindFromBytes } from "./postgres.js";
+import { rewindFromBytes } from "./postgres.js";
+import { createServices, type NodeServices } from "./services.js";
 import { createNodeTransport, openCertificates } from "./transport.js";
-import { createWitnessNode } from "./witness_node.js";
 
 const STDERR = 2;
 
@@ -110,131 +98,75 @@ async function startSidecar(
   const environment = await openEnvironment(config, node, privileged?.programs ?? null, problems.report);
   await repairStateDirMode(environment.stateDir, (text) => log.logger.warn(text));
   const clock = new SystemClock();
-  const link = createLink(clock, problems, kubernetes);
+  const core = new CoreAccess(clock);
+  const metrics = new EventMetrics({ cluster: config.cluster, node: node.id });
+  const logEvent = (event: LogEvent) => logCoreEvent(event, metrics, log);
+  const context: NodeContext = { config, node, environment, certificates, core, clock, problems, log, logEvent };
   const { failed, fail } = createFailureSignal();
-  const parts = { config, node, environment, link, log };
-  const settings = await ReplicatedSettings.open(parts, certificates);
-  const local = await createLocalNode(parts, certificates, settings, apply);
-  const positions = new KnownPositionsFile(environment, (text) => log.logger.warn(text));
-  const onDisk = { ...local.onDisk, known: await positions.read(), clusterSettings: settings.initialStatus };
-  const recentHistory = createRecentHistory(link, config, () => local.leadershipLog());
+  const services = await createServices(context, { loadStatus, apply, privileged, kubernetes, failed });
+  const { local, onDisk, membership } = services;
+  const snapshot = (state: State) => snapshotOf(context, services, state);
+  const recentHistory = createRecentHistory(context, services);
   const openPorts: OpenPorts = privileged?.openPorts ?? new Map();
-  const membership = new AutomaticMembership(parts, certificates, failed);
   const transport = createNodeTransport({
-    ...parts,
+    ...context,
+    services,
     openPorts,
-    certificates,
-    loop: () => link.loop,
-    snapshot: () => JSON.stringify(currentSnapshot(link, config) ?? {}),
-    history: async () => historyText(await local.leadershipLog(), link, config),
+    snapshot: () => JSON.stringify(core.read(snapshot) ?? {}),
+    history: async () => JSON.stringify(await historyOf(context, services)),
     report: () => buildNodeReport({ config, node, version: options.version, environment, recentHistory, lines }),
     loadStatus,
-    settings: settings.service,
-    membershipReport: () => membership.report(),
-    reload: (request) => reload(request, currentSnapshot(link, config)),
-    onPeerAddressChanged: (peer) => local.onPeerAddressChanged(peer),
-    reportProblems: problems.report,
-    beforeAdoption: () => local.inspectForAdoption(),
+    reload: (request) => reload(request, core.read(snapshot)),
   });
-  link.transport = transport;
   const recorded = (await kubernetes?.withBootstrapRecord(config, environment.durable)) ?? config;
-  const core = coreConfig(recorded, node, environment, clock, options.version);
-  const state = initialState(core, environment.durable, onDisk, clock.nowMs());
+  const configured = coreConfig(recorded, node, environment, clock, options.version);
+  const state = initialState(configured, environment.durable, onDisk, clock.nowMs());
   const record = await openRecord(options.record, privileged?.record ?? null, state, log);
-  const metrics = new EventMetrics({ cluster: config.cluster, node: node.id });
-  const adapters = { transport: membership.requests.intercept(transport), postgres: local.port, fatal: fail };
-  const loop = new Loop(state, createPorts(parts, adapters, metrics), record);
+  const ports = createPorts(context, services, metrics);
+  const loop = new Loop(state, { ...ports, transport: membership.requests.intercept(transport), fatal: fail }, record);
   logStart(node, environment, log);
   await transport.start();
-  // The core must not send or receive anything before its first step, which decides whether to take over the running
-  // server. Peers keep following an unresponsive leader, but not one that reports that it is no longer leading.
-  link.loop = loop;
-  loop.start(onDisk.running);
+  core.start(loop, transport, onDisk.running);
   // From here on, problems detected by the sidecar's components reach the core.
-  problems.connect((report) => loop.deliver({ kind: "postgres", report }));
-  await local.begin(loop);
-  settings.start(loop, local, (event) => logCoreEvent(event, metrics, log));
-  const running = { ...parts, loop, clock, kubernetes, metrics };
+  problems.connect(core.report);
+  await startServices(services.beforeReady, loop);
   const endpoints = new Endpoints({
-    ...running,
+    ...context,
+    loop,
+    kubernetes,
+    metrics,
+    snapshot,
     version: options.version,
     logger: log.logger,
-    observedMs: () => link.observedMs,
+    observedMs: () => core.observedMs,
     postgres: local,
     openPorts,
     recentHistory,
     http,
   });
   await endpoints.start();
-  membership.start(loop, transport);
-  const stopProbes = startClientPathProbes(parts, loop, local);
-  const stopPositions = positions.keepCurrent(() => [loop.state.durable, loop.state.volatile.postgres.known]);
-  const stopPasswords = watchPasswordFiles(node, environment.credentials, problems.report, privileged !== null);
-  link.backups?.start();
-  const reloader = startAutomaticReload({ ...parts, loadStatus, apply, privileged, certificates, loop, problems });
-  return {
-    failed,
-    stop: once(async (how) => {
-      await Promise.all([stopProbes(), stopPasswords()]);
-      await Promise.all([reloader?.close(how), membership.stop(how), link.backups?.stop(how), stopPositions()]);
-      await stopAll({ ...running, local, transport, certificates, endpoints, record, settings }, how);
-    }),
-  };
-}
-
-async function createLocalNode(
-  parts: NodeConfiguration & { environment: NodeEnvironment; link: Link; log: Log },
-  certificates: CertificateReloader | null,
-  settings: ReplicatedSettings,
-  apply: ApplyFile,
-): Promise<LocalNode> {
-  const { environment, link, log } = parts;
-  link.settings = settings;
-  if (certificates !== null)
-    link.tls = await ReplicationTls.open({
-      ...parts,
-      certificates,
-      report: (report) => link.loop?.deliver({ kind: "postgres", report }),
-      warn: (text, err) => log.logger.warn({ err }, text),
-    });
-  const { programs } = environment;
-  const local = await (programs === null
-    ? createWitnessNode(parts)
-    : createDataNode({ ...parts, environment: { ...environment, programs } }, settings.initial));
-  link.backups = new BackupService(parts, certificates, local);
-  link.rejoin = new RejoinService(parts, local, () => apply(parts, null)).handle;
-  link.tls?.on("offer", (peer) => local.onPeerAddressChanged(peer));
-  return local;
+  await startServices(services.afterReady, loop);
+  return { failed, stop: once((mode) => stopAll({ ...context, services, endpoints, record, kubernetes }, mode)) };
 }
 
 function createPorts(
-  { config, node, environment, link, log }: NodeConfiguration & { environment: NodeEnvironment; link: Link; log: Log },
-  adapters: Pick<Ports, "transport" | "postgres" | "fatal">,
+  { config, node, environment, clock, problems, logEvent }: NodeContext,
+  { local, all }: NodeServices,
   metrics: EventMetrics,
-): Ports {
+): Omit<Ports, "transport" | "fatal"> {
   const store = timedStore({ persist: environment.persist }, metrics);
+  const afterStep = (state: State) => {
+    // The watchdog comes first, so that no service can delay it.
+    local.renewFencingWatchdog(state);
+    for (const service of all) service.afterStep?.(state);
+  };
   return {
-    ...adapters,
-    // Has no effect until the fencing watchdog starts, which reads the state at that time.
-    fencingWatchdog: { update: (after) => afterStep(link, after) },
-    ...timedPorts(link.clock, store, createLatencyMonitor(link.problems, config)),
-    eventLog: { logEvent: (event) => logCoreEvent(event, metrics, log) },
+    postgres: local.port,
+    fencingWatchdog: { update: afterStep },
+    ...timedPorts(clock, store, createLatencyMonitor(problems, config)),
+    eventLog: { logEvent },
     // A witness does not have all passwords, so it must not overwrite those of other nodes.
     credentials: () => (node.witness ? null : environment.credentials.current()),
-  };
-}
-
-function createLink(clock: SystemClock, problems: ProblemRegistry, kubernetes: KubernetesNode | null): Link {
-  return {
-    kubernetes,
-    clock,
-    problems,
-    clients: new ClientRouting(),
-    loop: null,
-    transport: null,
-    fencingWatchdog: null,
-    settings: null,
-    observedMs: Number.NEGATIVE_INFINITY,
   };
 }
 
@@ -253,9 +185,10 @@ function openLog({ cluster }: ClusterConfig, { id: node, log: { level } }: NodeC
   return { lines, log: createLog({ level, base: { cluster, node }, prefixed, onLine: lines.add }) };
 }
 
-function currentSnapshot(link: Link, config: ClusterConfig) {
-  const { loop } = link;
-  return loop === null ? null : buildSnapshot(loop.state, snapshotOptions(config, link), loop.replay);
+function snapshotOf({ config, core }: NodeContext, { all }: NodeServices, state: State) {
+  const options = snapshotOptions(config);
+  for (const service of all) Object.assign(options, service.status?.());
+  return buildSnapshot(state, options, core.loop.replay);
 }
 
 /** Returns a promise that resolves with the first fatal error that any component reports. */
@@ -272,17 +205,6 @@ function logCoreEvent(event: LogEvent, metrics: EventMetrics, log: Log): void {
   log.logger[event.level]({ mark: event.mark, ...event.data }, event.text);
 }
 
-/** Updates the fencing watchdog, the connected poolers, Kubernetes and the cluster-wide settings after each step. */
-function afterStep(link: Link, after: State): void {
-  renewFencingWatchdog(link, after);
-  link.transport?.route(link.clients.route(after));
-  link.kubernetes?.afterStep();
-  link.settings?.afterStep();
-  link.tls?.afterStep(after);
-  link.holdWal?.(after);
-  link.backups?.afterStep();
-}
-
 function openRecord(
   path: string | null,
   file: FileHandle | null,
@@ -295,36 +217,35 @@ function openRecord(
   return RecordFile.open({ path, file: open, initial, warn: (text, err) => log.logger.warn({ err }, text) });
 }
 
-type Parts = {
-  loop: Loop;
-  local: LocalNode;
-  transport: Transport;
-  endpoints: Endpoints;
-  certificates: CertificateReloader | null;
-  clock: SystemClock;
-  environment: NodeEnvironment;
-  log: Log;
-  record: RecordFile | null;
-  kubernetes: KubernetesNode | null;
-  settings: ReplicatedSettings;
-};
+interface Running extends NodeContext {
+  readonly services: NodeServices;
+  readonly endpoints: Endpoints;
+  readonly record: RecordFile | null;
+  readonly kubernetes: KubernetesNode | null;
+}
 
-async function stopAll(parts: Parts, mode: ShutdownMode): Promise<void> {
-  const { loop, local, transport, certificates, endpoints, clock, environment, log, record, kubernetes } = parts;
+async function stopAll(running: Running, mode: ShutdownMode): Promise<void> {
+  const { certificates, endpoints, clock, environment, log, record, kubernetes } = running;
+  const { loop, transport } = running.core;
+  const { local, all } = running.services;
+  await stopServices(all, "first", mode);
+  await stopServices(all, "before_switchover", mode);
   if (mode === "hand_over") await switchOverBeforeShutdown({ loop, clock, kubernetes });
   else if (keepsPostgresRunning(mode)) endpoints.prepareRestart();
-  const cached = parts.settings.stop();
+  const stopped = stopServices(all, "after_switchover", mode);
   const how = (await local.mayKeepRunning(mode)) ? "leave" : "fence";
   // Notify the peers that this node is no longer leader, so that they hold an election while PostgreSQL is being
   // fenced.
   if (how === "fence") loop.deliver({ kind: "shutdown" });
   const notified = endpoints.stopping(how, mode === "reload");
   try {
+    const stoppedWithPostgres = stopServices(all, "with_postgres", mode);
     await local.end(how, mode === "hand_over");
+    await stoppedWithPostgres;
   } finally {
     loop.end();
     await (mode === "reload" ? record?.detach() : record?.close());
-    await Promise.all([notified, cached]);
+    await Promise.all([notified, stopped]);
     await endpoints.close();
     await transport.close();
     certificates?.close();
@@ -342,14 +263,12 @@ function createLatencyMonitor({ report }: ProblemRegistry, { timings }: ClusterC
   return new LatencyMonitor(timings.detect_ms, (detected) => report("slowness", detected));
 }
 
-function createRecentHistory(link: Link, config: ClusterConfig, log: () => Promise<LeadershipLog>): RecentHistory {
+function createRecentHistory(context: NodeContext, services: NodeServices): RecentHistory {
+  const { core } = context;
   return new RecentHistory({
-    statusKey: () => (link.loop?.settled === true ? sampleTriggerKey(link.loop.state) : null),
-    snapshot: () => currentSnapshot(link, config),
-    terms: async () => {
-      const read = await log();
-      return link.loop === null ? [] : buildHistoryJson(link.loop.state, read, config.cluster).terms;
-    },
+    statusKey: () => (core.loop.settled ? sampleTriggerKey(core.loop.state) : null),
+    snapshot: () => snapshotOf(context, services, core.loop.state),
+    terms: async () => (await historyOf(context, services)).terms,
     nowMs: () => Date.now(),
   });
 }
@@ -358,10 +277,9 @@ function keepsPostgresRunning(mode: ShutdownMode): boolean {
   return mode === "leave" || mode === "reload";
 }
 
-/** @throws if the loop does not exist yet. */
-function historyText(log: LeadershipLog, { loop }: Link, { cluster }: ClusterConfig): string {
-  if (loop === null) throw new Error("the sidecar is still starting");
-  return JSON.stringify(buildHistoryJson(loop.state, log, cluster));
+async function historyOf({ config, core }: NodeContext, { local }: NodeServices) {
+  const log = await local.leadershipLog();
+  return buildHistoryJson(core.loop.state, log, config.cluster);
 }
 
 function coreConfig(

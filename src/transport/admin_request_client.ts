@@ -1,12 +1,12 @@
 import { connectivityState } from "@grpc/grpc-js";
 import type { NodeId } from "../core/ruleset/ruleset.js";
 import type { TlsMaterial } from "../tls/material.js";
-import { ADMIN_CALLS, type Call, SIDECAR_CALLS } from "./calls.js";
+import { ADMIN_CALLS, type Call, type JsonRpc, jsonCall, SIDECAR_CALLS } from "./calls.js";
 import { authority, callUnary, type Failure, openChannel } from "./channel.js";
 import { checkCompatibility, PROTOCOL } from "./envelope.js";
 import { type SidecarLocation, trustedServerUsers } from "./listening.js";
 
-export { ADMIN_CALLS, type Call, SIDECAR_CALLS };
+export { ADMIN_CALLS, type Call, type JsonRpc, jsonCall, SIDECAR_CALLS };
 
 /** The sidecar that receives an administrative request. */
 export interface AdminRequestTarget extends SidecarLocation {

@@ -19,10 +19,7 @@ export async function servedCluster() {
   const portOf = (id: string) => ports[Number(id.slice(1)) - 1] ?? 0;
   const serve = (
     id: string,
-    handlers: Pick<
-      TestPeerOptions,
-      "snapshot" | "history" | "tls" | "reload" | "configuration" | "settings" | "backup" | "restoredCopy"
-    >,
+    handlers: Pick<TestPeerOptions, "snapshot" | "history" | "tls" | "reload" | "configuration" | "settings" | "rpcs">,
   ) => createPeer({ id, port: portOf(id), peers: [], ...handlers }).transport.start();
   return { file, portOf, serve };
 }

@@ -8,6 +8,7 @@ import { POSITION_EMPTY } from "../../src/core/wal/position.js";
 import { listByDataDir } from "../../src/platform/proc_table.js";
 import { LocalPostgres } from "../../src/postgres/local_postgres.js";
 import { fixedPasswords } from "./harness/passwords.js";
+import { NO_RESTORES } from "./no_restores.js";
 import { Cluster } from "./replication_cluster.js";
 import { until } from "./replication_node.js";
 
@@ -28,32 +29,35 @@ describe("fencing by the adapter", () => {
     const template = await cluster.node("n1");
     const nodeDir = join(cluster.dir, "fenced");
     await mkdir(nodeDir);
-    postgres = new LocalPostgres({
-      self: "n1",
-      incarnation: "0",
-      start: {
-        binaries: cluster.binaries,
-        user: cluster.user,
-        dataDir: join(nodeDir, "pgdata"),
-        stateDir: join(nodeDir, "state"),
-        port: template.port,
-        listenAddresses: ["127.0.0.1"],
-        hba: { superuser: "postgres", replicationUser: "quorate_replication" },
+    postgres = new LocalPostgres(
+      {
+        self: "n1",
+        incarnation: "0",
+        start: {
+          binaries: cluster.binaries,
+          user: cluster.user,
+          dataDir: join(nodeDir, "pgdata"),
+          stateDir: join(nodeDir, "state"),
+          port: template.port,
+          listenAddresses: ["127.0.0.1"],
+          hba: { superuser: "postgres", replicationUser: "quorate_replication" },
+        },
+        report: (report) => void reports.push(report),
+        timed: () => undefined,
+        reportProblems: () => undefined,
+        logLine: () => undefined,
+        warn: (text, cause) => {
+          throw new Error(text, { cause });
+        },
+        localeRequirement: () => ({ configured: null, lacking: [] }),
+        credentials: fixedPasswords(PASSWORDS),
+        idAt: () => null,
+        addressOf: () => null,
+        slots: () => null,
+        evidence: () => null,
       },
-      report: (report) => void reports.push(report),
-      timed: () => undefined,
-      reportProblems: () => undefined,
-      logLine: () => undefined,
-      warn: (text, cause) => {
-        throw new Error(text, { cause });
-      },
-      localeRequirement: () => ({ configured: null, lacking: [] }),
-      credentials: fixedPasswords(PASSWORDS),
-      idAt: () => null,
-      addressOf: () => null,
-      slots: () => null,
-      evidence: () => null,
-    });
+      NO_RESTORES,
+    );
     port = template.port;
     const names = 'ANY 1 ("n2@2")';
     const members = [{ id: "n1", incarnation: "n1-a", labels: {}, eligible: true }];

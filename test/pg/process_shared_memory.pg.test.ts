@@ -1,4 +1,5 @@
 /** @module-tag gate */
+
 import { spawn } from "node:child_process";
 import { existsSync } from "node:fs";
 import { mkdir, readFile } from "node:fs/promises";
@@ -14,6 +15,7 @@ import { initdb } from "../../src/postgres/server/initdb.js";
 import { NO_SYNC_STANDBY } from "../../src/postgres/server/settings.js";
 import { binaries, Instance, SUPERUSER, testUser, until } from "./harness/instance.js";
 import { fixedPasswords } from "./harness/passwords.js";
+import { NO_RESTORES } from "./no_restores.js";
 
 /** The IDs of this machine's System V shared memory segments, as listed by `ipcs -m`. */
 async function segments(): Promise<readonly number[]> {
@@ -53,22 +55,25 @@ describe("reinitializing a data directory releases its shared memory", () => {
     const reports: PostgresReport[] = [];
     const reported = (expectedKind: PostgresReport["kind"]) =>
       until(`a "${expectedKind}" report`, async () => reports.some(({ kind }) => kind === expectedKind));
-    const postgres = new LocalPostgres({
-      self: "n1",
-      incarnation: "0",
-      start: instance.startOptions(),
-      walSegmentSizeMb: 1,
-      report: (report) => void reports.push(report),
-      timed: () => undefined,
-      reportProblems: () => undefined,
-      warn: () => undefined,
-      logLine: () => undefined,
-      credentials: fixedPasswords({ superuserPassword: "s", replicationPassword: "r" }),
-      idAt: () => null,
-      addressOf: () => null,
-      slots: () => null,
-      evidence: () => null,
-    });
+    const postgres = new LocalPostgres(
+      {
+        self: "n1",
+        incarnation: "0",
+        start: instance.startOptions(),
+        walSegmentSizeMb: 1,
+        report: (report) => void reports.push(report),
+        timed: () => undefined,
+        reportProblems: () => undefined,
+        warn: () => undefined,
+        logLine: () => undefined,
+        credentials: fixedPasswords({ superuserPassword: "s", replicationPassword: "r" }),
+        idAt: () => null,
+        addressOf: () => null,
+        slots: () => null,
+        evidence: () => null,
+      },
+      NO_RESTORES,
+    );
     const bootstrap = { term: 2n, position: POSITION_EMPTY, followers: [], bootstrapping: true } as const;
     postgres.perform(1, { kind: "promote", syncStandbyNames: NO_SYNC_STANDBY, ...bootstrap });
     postgres.permitPromotion(1);

@@ -1,4 +1,5 @@
 /** @module-tag gate */
+
 import { execFile } from "node:child_process";
 import { existsSync } from "node:fs";
 import { mkdir, readdir } from "node:fs/promises";
@@ -12,6 +13,7 @@ import { listChildren, title } from "../../src/platform/proc_table.js";
 import type { CloneLimits } from "../../src/postgres/clone/clone_job.js";
 import { LocalPostgres } from "../../src/postgres/local_postgres.js";
 import { fixedPasswords } from "./harness/passwords.js";
+import { NO_RESTORES } from "./no_restores.js";
 import { Cluster } from "./replication_cluster.js";
 import { type Node, REPLICATION_PASSWORD, until } from "./replication_node.js";
 
@@ -81,31 +83,34 @@ describe("only one clone writes to a directory at a time", () => {
 
   function localPostgres(nodeDir: string, reports: PostgresReport[], clones: CloneLimits): LocalPostgres {
     const passwords = { superuserPassword: "", replicationPassword: REPLICATION_PASSWORD };
-    return new LocalPostgres({
-      self: "n2",
-      incarnation: "0",
-      start: {
-        binaries: cluster.binaries,
-        user: cluster.user,
-        dataDir: join(nodeDir, "pgdata"),
-        stateDir: join(nodeDir, "state"),
-        port: leader.port + 1,
-        listenAddresses: ["127.0.0.1"],
-        hba: { superuser: "postgres", replicationUser: "quorate_replication" },
+    return new LocalPostgres(
+      {
+        self: "n2",
+        incarnation: "0",
+        start: {
+          binaries: cluster.binaries,
+          user: cluster.user,
+          dataDir: join(nodeDir, "pgdata"),
+          stateDir: join(nodeDir, "state"),
+          port: leader.port + 1,
+          listenAddresses: ["127.0.0.1"],
+          hba: { superuser: "postgres", replicationUser: "quorate_replication" },
+        },
+        report: (report) => void reports.push(report),
+        clones,
+        timed: () => undefined,
+        reportProblems: () => undefined,
+        logLine: () => undefined,
+        warn: (text, cause) => {
+          throw new Error(text, { cause });
+        },
+        slots: () => null,
+        evidence: () => null,
+        credentials: fixedPasswords(passwords),
+        idAt: () => null,
+        addressOf: () => ({ host: "127.0.0.1", port: leader.port }),
       },
-      report: (report) => void reports.push(report),
-      clones,
-      timed: () => undefined,
-      reportProblems: () => undefined,
-      logLine: () => undefined,
-      warn: (text, cause) => {
-        throw new Error(text, { cause });
-      },
-      slots: () => null,
-      evidence: () => null,
-      credentials: fixedPasswords(passwords),
-      idAt: () => null,
-      addressOf: () => ({ host: "127.0.0.1", port: leader.port }),
-    });
+      NO_RESTORES,
+    );
   }
 });

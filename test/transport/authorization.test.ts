@@ -4,7 +4,7 @@ import type { CertificatePair } from "../../src/tls/authority.js";
 import type { Identity } from "../../src/tls/identity.js";
 import type { TlsMaterial } from "../../src/tls/material.js";
 import { fetchReport, fetchStatus } from "../../src/transport/admin_client.js";
-import { ADMIN_CALLS, SIDECAR_CALLS, sendAdminRequest } from "../../src/transport/admin_request_client.js";
+import { ADMIN_CALLS, jsonCall, SIDECAR_CALLS, sendAdminRequest } from "../../src/transport/admin_request_client.js";
 import type { Membership } from "../../src/transport/authorizer.js";
 import { RouteClient, type RouteClientOptions } from "../../src/transport/route_client.js";
 import { WIRE_LIMITS } from "../../src/transport/wire/limits.js";
@@ -51,8 +51,7 @@ async function sidecar(id: string, peers: readonly ReturnType<typeof address>[] 
     tls: source(await certificate(node(id))),
     membership: (each) => roles[each] ?? "none",
     report: async () => "{}",
-    backup: async () => "{}",
-    restoredCopy: async () => "{}",
+    rpcs: (["backup", "restoredCopy"] as const).map((method) => ({ method, handle: async () => "{}" })),
     settings: {
       read: async () => ({ versions: [] }),
       validate: async () => ({ node: id, refusals: [], needsRestart: [], overridden: [], lockedOut: [] }),
@@ -106,8 +105,8 @@ test.each([
     await sendAdminRequest(to, SIDECAR_CALLS.readSettings, { limit: 1, upTo: null }),
     await sendAdminRequest(to, SIDECAR_CALLS.validateSettings, { settings: {}, hba: null, ident: null }),
     await sendAdminRequest(to, SIDECAR_CALLS.changeSettings, { kind: "confirm", version: 1, author: "" }),
-    await sendAdminRequest(to, SIDECAR_CALLS.backup, "{}"),
-    await sendAdminRequest(to, SIDECAR_CALLS.restoredCopy, "{}"),
+    await sendAdminRequest(to, jsonCall("backup"), "{}"),
+    await sendAdminRequest(to, jsonCall("restoredCopy"), "{}"),
   ];
   expect(replies.map(({ ok }) => ok)).toEqual([reads, changes, changes, changes, changes]);
 });

@@ -21,10 +21,15 @@ export function writeByProto(name: string, message: PlainMessage): Buffer {
   return Buffer.from(type.encode(type.fromObject(message)).finish());
 }
 
-/** The gRPC paths of all methods. */
+/** The gRPC paths of all methods except those with JSON messages, which `jsonCall` covers. */
 export const declaredPaths = (): string[] =>
   ["Consensus", "Admin"].flatMap((service) =>
-    root.lookupService(service).methodsArray.map(({ name }) => `/quorate.v1.${service}/${name}`),
+    root
+      .lookupService(service)
+      .methodsArray.filter(
+        ({ requestType, responseType }) => requestType !== "JsonRequest" || responseType !== "JsonResponse",
+      )
+      .map(({ name }) => `/quorate.v1.${service}/${name}`),
   );
 
 /** All fields, such as `NodeStatus.flushLsn`. */

@@ -52,6 +52,7 @@ export type TestPeerOptions = Partial<TransportOptions> & {
 export function createPeer({ id, port, peers, deliver = () => {}, ...rest }: TestPeerOptions): TestPeer {
   const recorded: Recorded[] = [];
   const transport = createTransport({
+    rpcs: [],
     self: id,
     cluster: "shop",
     protocol: PROTOCOL,

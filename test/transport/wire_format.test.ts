@@ -6,6 +6,7 @@ import {
   ADMIN_CALLS,
   ADMIN_QUERIES,
   HELD,
+  jsonCall,
   NODE_CALLS,
   ROUTE,
   SIDECAR_CALLS,
@@ -44,18 +45,10 @@ const adopt = fc.record({
 
 /** Messages that no released version sends. */
 const UNRELEASED: Readonly<Record<string, Kind<unknown>>> = {
-  BackupRequest: kind(nodes.backupRequest, any.text(50)),
-  BackupResponse: kind(nodes.backupResponse, any.text(50)),
   CommitRestoreRequest: kind(commitRestoreRequest, any.commitRestore),
   CommitRestoreResponse: kind(commitRestoreResponse, any.restoreCommitted),
-  LostRequest: kind(nodes.lostRequest, any.text(50)),
-  LostResponse: kind(nodes.lostResponse, any.text(50)),
-  RestoredCopyRequest: kind(nodes.restoredCopyRequest, any.text(50)),
-  RestoredCopyResponse: kind(nodes.restoredCopyResponse, any.text(50)),
-  RejoinRequest: kind(nodes.rejoinRequest, any.text(50)),
-  RejoinResponse: kind(nodes.rejoinResponse, any.text(50)),
-  RestoreStateRequest: kind(nodes.restoreStateRequest, any.text(50)),
-  RestoreStateResponse: kind(nodes.restoreStateResponse, any.text(50)),
+  JsonRequest: kind(nodes.jsonRequest, any.text(50)),
+  JsonResponse: kind(nodes.jsonResponse, any.text(50)),
   ReadSettingsRequest: kind(settings.readRequest, anySettings.readRequest),
   ReadSettingsResponse: kind(settings.readResponse, anySettings.readResult),
   ValidateSettingsRequest: kind(settings.validateRequest, anySettings.document),
@@ -178,6 +171,24 @@ describe("the .proto files describe the wire format", () => {
   it("every declared method has a call", () => {
     const calls = Object.values({ ...NODE_CALLS, ...ADMIN_CALLS, ...ADMIN_QUERIES, ...SIDECAR_CALLS, ROUTE, HELD });
     expect([WATCH.path, ...calls.map(({ method }) => method.path)].sort()).toEqual(declaredPaths().sort());
+  });
+
+  it.each([
+    ["backup", "Backup"],
+    ["lost", "Lost"],
+    ["rejoin", "Rejoin"],
+    ["restoredCopy", "RestoredCopy"],
+    ["restoreState", "RestoreState"],
+  ] as const)("the JSON method %s has the path and the fields of 0.2.0", (name, path) => {
+    const { method, request, response } = jsonCall(name);
+    expect(method.path).toBe(`/quorate.v1.Admin/${path}`);
+    fc.assert(
+      fc.property(any.envelope, any.text(50), (envelope, json) => {
+        // The recorded StatusResponse has the same two fields.
+        const bytes = nodes.statusResponse.encode(envelope, json);
+        expect([request.encode(envelope, json), response.encode(envelope, json)]).toEqual([bytes, bytes]);
+      }),
+    );
   });
 
   it("every declared field occurred in these messages", () => {

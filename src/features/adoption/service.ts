@@ -1,36 +1,25 @@
-/**
- * Wires up the adapter between the core and a PostgreSQL server that predates Quorate. Part of the composition root
- * (sidecar.ts).
- */
+/** Wires up the adapter between the core and a PostgreSQL server that predates Quorate. */
 
-import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
 import { initialRuleset } from "../../config/initial_ruleset.js";
 import { buildInitialRuleset } from "../../core/proposal/decide.js";
-import type { DataNodeEnvironment } from "../../node/environment.js";
+import type { DataNodeContext } from "../../node/service.js";
 import { buildStartOptions } from "../../node/start_options.js";
 import type { StartupInspection } from "../../postgres/local_options.js";
 import type { PostgresPort } from "../../runtime/ports.js";
-import type { Link } from "../../sidecar/postgres.js";
-import type { Log } from "../../telemetry/log.js";
 import { AdoptedPostgres } from "./service/adopted_postgres.js";
 import { isUnmanagedServerRunning } from "./service/take_over.js";
 
-interface Wiring {
-  readonly config: ClusterConfig;
-  readonly node: NodeConfig;
-  readonly environment: DataNodeEnvironment;
-  readonly link: Link;
-  readonly log: Log;
+interface Wiring extends DataNodeContext {
   readonly adapter: PostgresPort;
   readonly onTakenOver: () => Promise<void>;
 }
 
 /** @param isUnknownData true if the state file has no record of the data directory. */
 export async function createAdoptedPostgres(wiring: Wiring, isUnknownData: boolean): Promise<AdoptedPostgres> {
-  const { config, node, environment, link, log, adapter, onTakenOver } = wiring;
+  const { config, node, environment, core, log, adapter, onTakenOver } = wiring;
   const start = buildStartOptions(node, { ...environment, binaries: () => environment.programs.binaries });
-  const durable = () => link.loop?.state.durable ?? environment.durable;
-  const peers = () => Object.entries(link.loop?.state.volatile.peers ?? {});
+  const durable = () => core.state?.durable ?? environment.durable;
+  const peers = () => Object.entries(core.state?.volatile.peers ?? {});
   const { superuser, replication } = node.postgres;
   // A previous sidecar may have exited between the adopt request and the shutdown of the unmanaged server.
   const untouched = isUnknownData || (environment.durable.adopting != null && (await isUnmanagedServerRunning(start)));
@@ -51,7 +40,7 @@ export async function createAdoptedPostgres(wiring: Wiring, isUnknownData: boole
           const sample = status?.unadopted?.sample ?? null;
           return sample === null ? [] : [{ node: id, sample }];
         }),
-      report: (report) => link.loop?.deliver({ kind: "postgres", report }),
+      report: core.report,
       warn: (text, err) => log.logger.warn({ err }, text),
       timed: (what, ms) => log.logger.info({ mark: "operation", what, ms }, `${what} took ${Math.round(ms)} ms`),
       isAdopting: () => durable().adopting != null,

@@ -6,8 +6,7 @@ import { sendJsonRequest } from "../../admin/sidecars/json_request.js";
 import { fetchAllStatuses, mostCurrentStatus } from "../../admin/sidecars/status_query.js";
 import type { StatusJson } from "../../api/schemas.js";
 import type { NodeConfig } from "../../config/cluster_config.js";
-import { SIDECAR_CALLS } from "../../transport/admin_request_client.js";
-import { type BackupRequest, type BackupResponse, backupResponseShape } from "./schema.js";
+import { BACKUP_RPC, type BackupRequest, type BackupResponse } from "./schema.js";
 
 /** A listing waits for the repository. */
 const DEADLINE_MS = 90_000;
@@ -46,13 +45,7 @@ export function sendBackupRequest<Kind extends "list" | "job" | "configuration" 
   request: BackupRequest,
   expected: Kind,
 ): Promise<Extract<BackupResponse, { kind: Kind }>> {
-  const service = {
-    call: SIDECAR_CALLS.backup,
-    responseShape: backupResponseShape,
-    command: "quorate backup",
-    deadlineMs: DEADLINE_MS,
-  };
-  return sendJsonRequest<BackupResponse, Kind>(cluster, node, service, request, expected);
+  return sendJsonRequest(cluster, node, BACKUP_RPC, request, { expected, deadlineMs: DEADLINE_MS });
 }
 
 /** Sends the request to each node in turn, until one accepts it. @throws CommandFailed with every node's reason. */

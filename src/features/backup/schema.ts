@@ -135,3 +135,10 @@ export type BackupConfigurationJson = z.infer<typeof backupConfigurationShape>;
 export type BackupJobJson = z.infer<typeof backupJobShape>;
 export type BackupRequest = z.infer<typeof backupRequestShape>;
 export type BackupResponse = z.infer<typeof backupResponseShape>;
+
+export const BACKUP_RPC = {
+  method: "backup",
+  request: backupRequestShape,
+  response: backupResponseShape,
+  command: "quorate backup",
+} as const;

@@ -1,24 +1,28 @@
-/** Wires up the backups of a node. Part of the composition root (sidecar.ts). */
+/** Scheduled backups, and the requests of `quorate backup`. */
 
-import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
 import { lookUp } from "../../core/lookup.js";
 import { ownRemoval } from "../../core/view/forks.js";
-import type { NodeEnvironment } from "../../node/environment.js";
-import type { Backups, LocalNode, ShutdownMode } from "../../node/local_node.js";
+import type { ShutdownMode } from "../../node/local_node.js";
 import { ledTermOf, nodeViewOf } from "../../node/node_view.js";
 import { repositoriesOf } from "../../node/repositories.js";
+import { handleRpc, type NodeContext, type Service } from "../../node/service.js";
 import { historyFileName } from "../../postgres/data_directory/history_file.js";
 import { changeStatus, filesWithStatus } from "../../postgres/server/archive_status.js";
 import type { Instance } from "../../postgres/server/instance.js";
 import { oneRow } from "../../postgres/session/runner.js";
 import { recordPresence } from "../../repository/presence.js";
-import type { Link } from "../../sidecar/postgres.js";
-import type { Log } from "../../telemetry/log.js";
-import type { CertificateReloader } from "../../tls/certificate_reloader.js";
+import type { Loop } from "../../runtime/loop.js";
 import { fetchStatus } from "../../transport/admin_client.js";
+import type { ReplicatedSettings } from "../settings/service.js";
 import { RecoveryAnnotations } from "./annotations.js";
 import { withAge } from "./decide/summary.js";
-import { type BackupResponse, type BackupStatusJson, backupRequestShape, backupStatusShape } from "./schema.js";
+import {
+  BACKUP_RPC,
+  type BackupRequest,
+  type BackupResponse,
+  type BackupStatusJson,
+  backupStatusShape,
+} from "./schema.js";
 import { reportRepositoryState } from "./service/bootstrap_hold.js";
 import type { Archiving } from "./service/leadership.js";
 import { NodeBackups, POLL_MS, RETRY_POLL_MS } from "./service/node_backups.js";
@@ -29,27 +33,20 @@ const STATUS_DEADLINE_MS = 3_000;
 /** A forced promotion waits for this, and the repository may have been lost with the removed nodes. */
 const TIMELINES_DEADLINE_MS = 5_000;
 
-interface Parts {
-  readonly config: ClusterConfig;
-  readonly node: NodeConfig;
-  readonly environment: NodeEnvironment;
-  readonly link: Link;
-  readonly log: Log;
-}
-
 /** Does nothing without the section `backup`. A witness has no tool, and repeats what the leader reports. */
-export class BackupService implements Backups {
+export class BackupService implements Service {
+  readonly rpcs = [handleRpc(BACKUP_RPC, (request) => this.execute(request))];
   private readonly backups: NodeBackups | null;
   private readonly ended = new AbortController();
   private fromLeader: BackupStatusJson | null = null;
   private timer: NodeJS.Timeout | undefined;
 
   constructor(
-    private readonly parts: Parts,
-    private readonly certificates: CertificateReloader | null,
-    local: Pick<LocalNode, "instance">,
+    private readonly context: NodeContext,
+    instance: () => Instance | null,
+    settings: Pick<ReplicatedSettings, "decided">,
   ) {
-    const { config, node, environment, link, log } = parts;
+    const { config, node, environment, core, log } = context;
     const { repository } = repositoriesOf(node, environment.user);
     const { programs } = environment;
     this.backups =
@@ -63,14 +60,14 @@ export class BackupService implements Backups {
               config,
               node,
               dataDir: environment.dataDir,
-              ruleset: () => link.loop?.state.volatile.leading?.ruleset ?? null,
-              removal: () => (link.loop === null ? null : ownRemoval(link.loop.state)),
-              settings: () => link.settings?.decided ?? null,
+              ruleset: () => core.state?.volatile.leading?.ruleset ?? null,
+              removal: () => core.read(ownRemoval),
+              settings: () => settings.decided,
             }),
-            view: () => (link.loop === null ? null : nodeViewOf(link.loop.state)),
-            ledTerm: () => (link.loop === null ? null : ledTermOf(link.loop.state)),
-            archiving: () => readArchiving(local.instance()),
-            wakeArchiver: () => this.wakeArchiver(local.instance()),
+            view: () => core.read(nodeViewOf),
+            ledTerm: () => core.read(ledTermOf),
+            archiving: () => readArchiving(instance()),
+            wakeArchiver: () => this.wakeArchiver(instance()),
             recordPresence: () => recordPresence(repository.config, environment),
             leaderStatus: () => this.leaderStatus(),
             restore: new ScratchRestore({
@@ -79,16 +76,16 @@ export class BackupService implements Backups {
               superuser: node.postgres.superuser.user,
               binaries: () => programs.binaries,
             }),
-            reportProblems: (problems) => link.problems.report("backup", problems),
+            reportProblems: (problems) => context.problems.report("backup", problems),
             logger: log.logger,
           });
   }
 
-  start(): void {
-    const { config, node, link } = this.parts;
+  start(loop: Loop): void {
+    const { config, node } = this.context;
     this.backups?.start();
     const catalog = node.restore_from === undefined ? this.backups?.catalog : null;
-    if (catalog !== undefined && link.loop !== null) void reportRepositoryState(link.loop, catalog, this.ended.signal);
+    if (catalog !== undefined) void reportRepositoryState(loop, catalog, this.ended.signal);
     if (node.witness && config.nodes.some(({ backup }) => backup !== undefined)) void this.followLeader();
   }
 
@@ -104,7 +101,12 @@ export class BackupService implements Backups {
     if (mode === "leave" || mode === "reload") await closed;
   }
 
-  status(): BackupStatusJson | undefined {
+  status() {
+    return { backup: this.backupStatus() };
+  }
+
+  /** Undefined without the section `backup`. */
+  private backupStatus(): BackupStatusJson | undefined {
     if (this.fromLeader === null) return this.backups?.status();
     const { last, last_full } = this.fromLeader;
     const aged = { last: last && withAge(last, Date.now()), last_full: last_full && withAge(last_full, Date.now()) };
@@ -118,27 +120,27 @@ export class BackupService implements Backups {
     };
   }
 
+  /** How long ago this node last found new WAL in the repository; null if never. */
   archiveGrewAgoMs(): number | null {
     const atMs = this.backups?.catalog.archiveGrewMs ?? null;
     return atMs === null ? null : performance.now() - atMs;
   }
 
-  async handle(json: string): Promise<string> {
-    const request = backupRequestShape.parse(JSON.parse(json));
+  private async execute(request: BackupRequest): Promise<BackupResponse> {
     if (request.kind === "configuration")
-      return JSON.stringify(await readStoredConfiguration(this.parts, request.label, this.ended.signal));
-    if (request.kind === "timelines") return JSON.stringify(await this.highestTimeline());
+      return readStoredConfiguration(this.context, request.label, this.ended.signal);
+    if (request.kind === "timelines") return this.highestTimeline();
     const message =
-      `backups are not configured on ${this.parts.node.id}. Hint: add the section backup to the configuration, and ` +
+      `backups are not configured on ${this.context.node.id}. Hint: add the section backup to the configuration, and ` +
       "reload it.";
     const refusal: BackupResponse = { kind: "refused", code: "backup_not_configured", message };
-    return JSON.stringify((await this.backups?.handle(request)) ?? refusal);
+    return (await this.backups?.handle(request)) ?? refusal;
   }
 
   /** A new stanza also needs the history file that went to the previous one, or no restore could find the timeline. */
   private async wakeArchiver(instance: Instance | null): Promise<void> {
-    const { link, environment } = this.parts;
-    const term = link.loop === null ? null : ledTermOf(link.loop.state);
+    const { core, environment } = this.context;
+    const term = core.read(ledTermOf);
     if (term === null) return;
     const done = (await filesWithStatus(environment.dataDir, "done")).filter((name) => name === historyFileName(term));
     await changeStatus(environment.dataDir, done, "done", "ready");
@@ -146,7 +148,7 @@ export class BackupService implements Backups {
   }
 
   private async highestTimeline(): Promise<BackupResponse> {
-    const { repository } = repositoriesOf(this.parts.node, this.parts.environment.user);
+    const { repository } = repositoriesOf(this.context.node, this.context.environment.user);
     const listed = await repository?.timelines(AbortSignal.timeout(TIMELINES_DEADLINE_MS));
     return {
       kind: "timelines",
@@ -162,10 +164,10 @@ export class BackupService implements Backups {
   }
 
   private async leaderStatus(): Promise<BackupStatusJson | null> {
-    const { config, link } = this.parts;
-    const volatile = link.loop?.state.volatile;
+    const { config, core } = this.context;
+    const volatile = core.state?.volatile;
     const leader = volatile?.following == null ? null : lookUp(volatile.peers, volatile.following.leader)?.status;
-    const address = leader == null ? null : link.transport?.reachedAt(leader.node);
+    const address = leader == null ? null : core.transport.reachedAt(leader.node);
     if (leader == null || address == null) return null;
     const reply = await fetchStatus({
       ...address,
@@ -173,7 +175,7 @@ export class BackupService implements Backups {
       dataDir: leader.facts.dataDir,
       cluster: config.cluster,
       deadlineMs: STATUS_DEADLINE_MS,
-      tls: this.certificates?.current() ?? null,
+      tls: this.context.certificates?.current() ?? null,
       signal: this.ended.signal,
     });
     return reply.ok ? backupIn(reply.json) : null;

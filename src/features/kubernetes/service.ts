@@ -1,4 +1,4 @@
-/** Wires up the Kubernetes adapter, and derives its input from the core's state. Part of the composition root. */
+/** Wires up the Kubernetes adapter, and derives its input from the core's state. */
 
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
 import { lookUp } from "../../core/lookup.js";

@@ -1,18 +1,14 @@
-/** Wires up `automatic.membership` and `automatic.zone`. Part of the composition root (sidecar.ts). */
+/** Wires up `automatic.membership` and `automatic.zone`. */
 
 import { ZONE_LABEL } from "../../config/automatic_zone.js";
-import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
 import { type DesiredRuleset, desiredRuleset, desiredRulesetText } from "../../config/desired_ruleset.js";
 import type { NodeStatus } from "../../core/messages/nodes.js";
 import type { ShutdownMode } from "../../node/local_node.js";
 import { LocalRequests } from "../../node/local_requests.js";
+import type { NodeContext, Service } from "../../node/service.js";
 import { errorMessage } from "../../platform/errors.js";
 import type { Loop } from "../../runtime/loop.js";
-import type { ProblemRegistry } from "../../runtime/problem_registry.js";
-import type { Log } from "../../telemetry/log.js";
-import type { CertificateReloader } from "../../tls/certificate_reloader.js";
 import { fetchConfiguration } from "../../transport/admin_client.js";
-import type { Transport } from "../../transport/transport.js";
 import { KubernetesApi } from "../kubernetes/api.js";
 import { readZone } from "../kubernetes/zone.js";
 import { type MembershipReport, parseReport } from "./service/observation.js";
@@ -23,15 +19,8 @@ import { isRemoved, leaveIfUnlisted } from "./service/scale_down.js";
 
 const REPORT_DEADLINE_MS = 2_000;
 
-export interface MembershipParts {
-  readonly config: ClusterConfig;
-  readonly node: NodeConfig;
-  readonly log: Log;
-  readonly link: { readonly problems: ProblemRegistry };
-}
-
 /** Does nothing without `automatic.membership`. */
-export class AutomaticMembership {
+export class AutomaticMembership implements Service {
   readonly requests = new LocalRequests();
   private readonly desired: DesiredRuleset | null;
   private readonly published: PublishedConfig | null;
@@ -44,11 +33,10 @@ export class AutomaticMembership {
 
   /** @param failed resolves if the sidecar fails. */
   constructor(
-    private readonly parts: MembershipParts,
-    private readonly certificates: CertificateReloader | null,
+    private readonly context: NodeContext,
     failed: Promise<unknown>,
   ) {
-    const { config, log } = parts;
+    const { config, log } = context;
     const name = config.kubernetes?.config_map;
     this.desired = desiredRuleset(config);
     this.published = name === undefined ? null : new PublishedConfig(() => this.openApi(), name, config);
@@ -61,10 +49,10 @@ export class AutomaticMembership {
     return this.desired === null ? undefined : this.reportOf(this.desired);
   }
 
-  start(loop: Loop, transport: Transport): void {
-    const { desired, parts } = this;
+  start(loop: Loop): void {
+    const { desired, context } = this;
     if (desired === null) return;
-    const { node, log, link } = parts;
+    const { node, log } = context;
     const { signal } = this.ended;
     const read = this.published === null ? null : async () => readZone(await this.openApi(), node.id, { signal });
     if (desired.automaticZone && !Object.hasOwn(node.labels, ZONE_LABEL))
@@ -74,9 +62,9 @@ export class AutomaticMembership {
       requests: this.requests,
       desired,
       ownReport: () => this.reportOf(desired),
-      fetchReport: (peer) => this.fetchReport(transport, peer),
+      fetchReport: (peer) => this.fetchReport(peer),
       readPublished: () => this.readPublished(),
-      reportProblems: (problems) => link.problems.report("membership", problems),
+      reportProblems: (problems) => context.problems.report("membership", problems),
       logger: log.logger,
     });
     this.running = { loop, reconciler };
@@ -87,7 +75,7 @@ export class AutomaticMembership {
   async stop(mode: ShutdownMode): Promise<void> {
     const { running, published } = this;
     if (running === null) return;
-    const { node, log, link } = this.parts;
+    const { node, log, problems } = this.context;
     this.stopping = mode !== "reload";
     if (mode === "hand_over" && published !== null)
       await leaveIfUnlisted({
@@ -95,7 +83,7 @@ export class AutomaticMembership {
         readPublished: () => published.read(),
         isRemoved: () => isRemoved(running.loop.state),
         signal: this.ended.signal,
-        reportProblems: link.problems.report,
+        reportProblems: problems.report,
         logger: log.logger,
       });
     const stopped = running.reconciler.stop();
@@ -110,17 +98,17 @@ export class AutomaticMembership {
     return { desired: desiredRulesetText(desired), members, zone: this.zone.value, stopping: this.stopping };
   }
 
-  private async fetchReport(transport: Transport, { node, facts }: NodeStatus): Promise<MembershipReport | null> {
+  private async fetchReport({ node, facts }: NodeStatus): Promise<MembershipReport | null> {
     // The node may be missing from this sidecar's file.
-    const address = transport.reachedAt(node);
+    const address = this.context.core.transport.reachedAt(node);
     if (address === null) return null;
     const reply = await fetchConfiguration({
       ...address,
       node,
       dataDir: facts.dataDir,
-      cluster: this.parts.config.cluster,
+      cluster: this.context.config.cluster,
       deadlineMs: REPORT_DEADLINE_MS,
-      tls: this.certificates?.current() ?? null,
+      tls: this.context.certificates?.current() ?? null,
       signal: this.ended.signal,
     });
     return reply.ok ? parseReport(reply.json) : null;
@@ -134,7 +122,7 @@ export class AutomaticMembership {
       return desiredRuleset(config);
     } catch (error) {
       const text = `automatic membership relies on the mounted files alone: ${errorMessage(error)}`;
-      if (text !== this.lastReadError && !this.ended.signal.aborted) this.parts.log.logger.warn(text);
+      if (text !== this.lastReadError && !this.ended.signal.aborted) this.context.log.logger.warn(text);
       this.lastReadError = text;
       return null;
     }

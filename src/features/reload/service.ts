@@ -10,13 +10,11 @@ import { step } from "../../core/step.js";
 import { pendingSettingsOf } from "../../core/view/postgres.js";
 import type { ShutdownMode } from "../../node/local_node.js";
 import type { PrivilegedResources } from "../../node/privileges/drop_privileges.js";
+import { backgroundService, type NodeContext, type Service } from "../../node/service.js";
 import { snapshotOptions } from "../../node/status_source.js";
 import { errorMessage } from "../../platform/errors.js";
 import { deadlineAfter, pollUntil } from "../../platform/polling.js";
 import type { Loop } from "../../runtime/loop.js";
-import type { ProblemRegistry } from "../../runtime/problem_registry.js";
-import type { Log } from "../../telemetry/log.js";
-import type { TlsSource } from "../../tls/certificate_reloader.js";
 import {
   type Action,
   type ClusterView,
@@ -29,7 +27,7 @@ import {
   wait,
 } from "./decide.js";
 import { postgresRestartReason } from "./dry_run.js";
-import { type NodeConfiguration, rereadConfiguration } from "./read_configuration.js";
+import { rereadConfiguration } from "./read_configuration.js";
 import type { ApplyFile, LoadStatus } from "./reloadable.js";
 import { buildClusterView, isBusy, PeerConfigurations, processesKey } from "./service/cluster_view.js";
 import { type FileState, FileWatcher } from "./service/file_watcher.js";
@@ -53,19 +51,20 @@ const SHUTDOWN_WAIT_MS = 30_000;
 const SHUTDOWN_POLL_MS = 100;
 const CAUSE = "automatic.reload";
 
-export interface AutomaticReloadOptions extends NodeConfiguration {
+export interface AutomaticReloadOptions extends NodeContext {
   readonly loadStatus: LoadStatus;
   readonly apply: ApplyFile;
   readonly privileged: PrivilegedResources | null;
-  readonly certificates: TlsSource | null;
   readonly loop: Loop;
-  readonly problems: ProblemRegistry;
-  readonly log: Log;
 }
 
 /** Returns null unless the running configuration sets `automatic.reload`. */
-export function startAutomaticReload(options: AutomaticReloadOptions): AutomaticReload | null {
-  return options.config.automatic?.reload === true ? new AutomaticReload(options) : null;
+export function automaticReloadService(options: Omit<AutomaticReloadOptions, "loop">): Service | null {
+  if (options.config.automatic?.reload !== true) return null;
+  return backgroundService("before_switchover", (loop) => {
+    const reload = new AutomaticReload({ ...options, loop });
+    return (mode) => reload.close(mode);
+  });
 }
 
 type ValidFile = Extract<FileState, { kind: "valid" }>;

@@ -1,16 +1,20 @@
-/** Wires up a node's restored copy, and executes the requests of `quorate restore` for it. */
+/** The sidecar's side of `quorate restore`, on a data node: the restored copy, its commit, and the previous data. */
 
-import type { NodeConfig } from "../../config/cluster_config.js";
-import type { DataNodeEnvironment } from "../../node/environment.js";
+import { isRestoreSettled } from "../../core/view/restore.js";
 import { ledTermOf, nodeViewOf } from "../../node/node_view.js";
 import { repositoriesOf } from "../../node/repositories.js";
+import { type DataNodeContext, handleRpc, type Service } from "../../node/service.js";
 import { CodedError, errorMessage } from "../../platform/errors.js";
+import type { LocalPostgresOptions, RestoreHost } from "../../postgres/local_options.js";
 import { readRestores } from "../../postgres/rulesets/restore_table.js";
-import type { Instance } from "../../postgres/server/instance.js";
 import { chooseSource } from "../../repository/source.js";
-import type { Link } from "../../sidecar/postgres.js";
-import type { Log } from "../../telemetry/log.js";
-import { type CopyRequest, type CopyResponse, copyRequestShape, type RestorePlan } from "./schema/shapes.js";
+import type { BackupService } from "../backup/service.js";
+import type { ReplicatedSettings } from "../settings/service.js";
+import { RESTORE_STATE_RPC } from "./schema/commit.js";
+import { type CopyRequest, type CopyResponse, RESTORED_COPY_RPC, type RestorePlan } from "./schema/shapes.js";
+import { ClusterRecovery } from "./service/commit/cluster_recovery.js";
+import { RestoreCommitter } from "./service/commit/committer.js";
+import { CommitRequests } from "./service/commit/requests.js";
 import { currentPoint, flushArchive } from "./service/copy/flush_archive.js";
 import { type PlanOptions, planRestore, type RestoreSource } from "./service/copy/plan.js";
 import { RestoredCopy } from "./service/copy/restored_copy.js";
@@ -18,15 +22,8 @@ import { RestoredCopy } from "./service/copy/restored_copy.js";
 /** Less than the command waits for a response. */
 const PLAN_DEADLINE_MS = 150_000;
 
-interface Parts {
-  readonly node: NodeConfig;
-  readonly environment: DataNodeEnvironment;
-  readonly link: Link;
-  readonly log: Log;
-}
-
 /** @param kind the section that a plan names. */
-function sourceOf({ node, environment }: Parts, kind: RestorePlan["source"]): RestoreSource {
+function sourceOf({ node, environment }: DataNodeContext, kind: RestorePlan["source"]): RestoreSource {
   const { repository: own, restoreFrom } = repositoriesOf(node, environment.user);
   const repository = kind === "backup" ? own : restoreFrom;
   if (repository !== undefined) return { kind, repository };
@@ -36,37 +33,83 @@ function sourceOf({ node, environment }: Parts, kind: RestorePlan["source"]): Re
   );
 }
 
-/** Sets `link.restoredCopy` and `link.restoredCopyRequests`. Does no I/O. */
-export function createRestoredCopy(parts: Parts, instance: () => Instance | null): RestoredCopy {
-  const { node, environment, link, log } = parts;
-  const copy = new RestoredCopy({
-    binaries: environment.programs.binaries,
-    user: environment.user,
-    stateDir: environment.stateDir,
-    dataDir: environment.dataDir,
-    superuser: node.postgres.superuser.user,
-    source: (kind) => sourceOf(parts, kind),
-    logger: log.logger,
-  });
-  const execute = async (request: CopyRequest): Promise<CopyResponse> => {
+interface Dependencies {
+  readonly postgres: LocalPostgresOptions;
+  /** Resolved on use, because the adapter is created with `committer`. */
+  readonly host: () => RestoreHost;
+  readonly backups: BackupService;
+  readonly settings: ReplicatedSettings;
+}
+
+export class RestoreService implements Service {
+  /** Fencing must not wait for the backup tool. */
+  readonly stopPhase = "with_postgres";
+  readonly rpcs = [
+    handleRpc(RESTORED_COPY_RPC, (request) => this.execute(request).catch(refusal)),
+    handleRpc(RESTORE_STATE_RPC, async ({ remove }) => {
+      for (const id of remove) await this.commits.removePrevious(id);
+      return this.commits.inspect();
+    }),
+  ];
+  readonly committer: RestoreCommitter;
+  readonly commits: CommitRequests;
+  private readonly copy: RestoredCopy;
+
+  constructor(
+    private readonly context: DataNodeContext,
+    private readonly dependencies: Dependencies,
+  ) {
+    const { node, environment, core, log } = context;
+    const { postgres, host, backups, settings } = dependencies;
+    const instance = () => host().instance();
+    this.copy = new RestoredCopy({
+      binaries: environment.programs.binaries,
+      user: environment.user,
+      stateDir: environment.stateDir,
+      dataDir: environment.dataDir,
+      superuser: node.postgres.superuser.user,
+      source: (kind) => sourceOf(context, kind),
+      logger: log.logger,
+    });
+    const recovery = new ClusterRecovery(context, instance, backups, settings);
+    const options = {
+      ...postgres,
+      restoredCopy: this.copy,
+      afterPrivatePromotion: recovery.afterPrivatePromotion,
+      isRestoreSettled: () => core.read(isRestoreSettled) === true,
+    };
+    this.committer = new RestoreCommitter(options, host);
+    this.commits = new CommitRequests(core, this.committer, instance, recovery);
+  }
+
+  start(): void {
+    this.copy.load().catch((err: unknown) => this.context.log.logger.warn({ err }, "could not load the restored copy"));
+  }
+
+  status() {
+    return { restoredCopy: this.copy.status() };
+  }
+
+  stop(): Promise<void> {
+    const { logger } = this.context.log;
+    return this.copy.close().catch((err: unknown) => logger.warn({ err }, "could not stop the restored copy"));
+  }
+
+  private async execute(request: CopyRequest): Promise<CopyResponse> {
+    const { copy, context } = this;
     if (request.kind === "open") return { kind: "socket", socket: await copy.open() };
     if (request.kind === "plan") {
       const signal = AbortSignal.timeout(PLAN_DEADLINE_MS);
-      const leader = leaderOf(link, instance(), request.dry_run, signal);
-      const { isCopy } = await chooseSource(repositoriesOf(node, environment.user), signal);
-      const source = sourceOf(parts, isCopy ? "restore_from" : "backup");
-      const plan = await planRestore({ source, request: request.request, leader, signal });
-      return { kind: "plan", plan };
+      const leader = leaderOf(context, this.dependencies, request.dry_run, signal);
+      const { isCopy } = await chooseSource(repositoriesOf(context.node, context.environment.user), signal);
+      const source = sourceOf(context, isCopy ? "restore_from" : "backup");
+      return { kind: "plan", plan: await planRestore({ source, request: request.request, leader, signal }) };
     }
     if (request.kind === "prepare") await copy.prepare(request.plan, { dryRun: request.dry_run, cause: request.cause });
     else if (request.kind === "discard") await copy.discard(request.cause);
     else await copy.load();
     return { kind: "status", ...copy.status() };
-  };
-  link.restoredCopy = copy;
-  link.restoredCopyRequests = async (json) =>
-    JSON.stringify(await execute(copyRequestShape.parse(JSON.parse(json))).catch(refusal));
-  return copy;
+  }
 }
 
 function refusal(error: unknown): CopyResponse {
@@ -79,21 +122,22 @@ function refusal(error: unknown): CopyResponse {
 }
 
 function leaderOf(
-  { loop, backups }: Link,
-  instance: Instance | null,
+  { core }: DataNodeContext,
+  { host, backups }: Dependencies,
   dryRun: boolean,
   signal: AbortSignal,
 ): PlanOptions["leader"] {
-  const view = loop === null || ledTermOf(loop.state) === null ? null : nodeViewOf(loop.state);
-  if (view === null || loop === null || instance === null) return null;
+  const instance = host().instance();
+  const view = core.read(ledTermOf) === null ? null : core.read(nodeViewOf);
+  if (view === null || instance === null) return null;
   const flush = async () => {
     const point = await instance.withSession((session) =>
       dryRun ? currentPoint(session) : flushArchive(session, signal),
     );
-    if (ledTermOf(loop.state) === view.history.timeline) return point;
+    if (core.read(ledTermOf) === view.history.timeline) return point;
     throw new CodedError("leader_changed", "the leader changed during the request. Hint: repeat the command.");
   };
-  const newest = backups?.status()?.recoverable;
+  const newest = backups.status().backup?.recoverable;
   const ranges = newest == null ? [] : [...(newest.earlier ?? []), newest];
   return {
     history: view.history,

@@ -9,27 +9,11 @@ import type {
   SettingsVersion,
 } from "../../core/messages/cluster_settings.js";
 import type { Problem } from "../../core/messages/postgres_facts.js";
+import type { LocalSettings } from "../../node/local_node.js";
 import type { Reconfiguration } from "../../postgres/operations/reconfiguration.js";
 import type { SafeStartOptions } from "../../postgres/server/start_options.js";
 import type { Refusal } from "../../postgres/validation/validate_configuration.js";
 import { findIgnoredEdits } from "./service/ignored_edits.js";
-
-/**
- * Available as `LocalNode.settings`, which is null on a witness. `createDataNode(parts, cached)` receives the cached
- * version, which applies from the first start of PostgreSQL.
- */
-export interface LocalSettings {
-  /** The node's configuration under the current version. Null if there is none, and the file alone applies. */
-  readonly effective: PostgresConfig | null;
-  /** Tries the document with the local PostgreSQL, and changes nothing. Rejects if the result is inconclusive. */
-  validate(document: SettingsDocument): Promise<SettingsValidation>;
-  /**
-   * Makes a decided version effective; null returns to the file. Every start of PostgreSQL, and every opening of client
-   * access, uses it from the moment of the call. Resolves once a running server has loaded it. What the node rejects is
-   * reported as a problem, and does not fail the call. After a failure, the caller must call again.
-   */
-  apply(version: SettingsVersion | null): Promise<void>;
-}
 
 export interface NodeSettingsOptions {
   readonly config: ClusterConfig;

@@ -1,8 +1,7 @@
-/** Wires up the store of cluster-wide settings on a data node. Part of the composition root (sidecar.ts). */
+/** Wires up the store of cluster-wide settings on a data node. */
 
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
-import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
 import { documentOf } from "../../config/cluster_settings.js";
 import { lookUp } from "../../core/lookup.js";
 import type {
@@ -11,12 +10,11 @@ import type {
   SettingsStatus,
   SettingsVersion,
 } from "../../core/messages/cluster_settings.js";
-import type { LogEvent } from "../../core/messages/effects.js";
 import type { Problem } from "../../core/messages/postgres_facts.js";
 import type { NodeId } from "../../core/ruleset/ruleset.js";
 import { stampOf } from "../../core/view/cluster_settings.js";
-import type { NodeEnvironment } from "../../node/environment.js";
 import type { LocalNode } from "../../node/local_node.js";
+import type { NodeContext, Service } from "../../node/service.js";
 import { errorMessage } from "../../platform/errors.js";
 import { withTimeout } from "../../platform/polling.js";
 import { appendSettings, readNewestSettings, readSettingsHistory } from "../../postgres/rulesets/settings_table.js";
@@ -25,9 +23,6 @@ import type { Done, SettingsPorts } from "../../runtime/cluster_settings/ports.j
 import { notLeader } from "../../runtime/cluster_settings/refusals.js";
 import { SettingsStore } from "../../runtime/cluster_settings/store.js";
 import type { Loop } from "../../runtime/loop.js";
-import type { Link } from "../../sidecar/postgres.js";
-import type { Log } from "../../telemetry/log.js";
-import type { CertificateReloader } from "../../tls/certificate_reloader.js";
 import { SIDECAR_CALLS, sendAdminRequest } from "../../transport/admin_request_client.js";
 import type { Call } from "../../transport/calls.js";
 import {
@@ -43,39 +38,34 @@ const FETCH_TIMEOUT_MS = 5_000;
 const VALIDATE_TIMEOUT_MS = 60_000;
 const HISTORY_LOCK_TIMEOUT_MS = 1_000;
 
-interface Parts {
-  readonly config: ClusterConfig;
-  readonly node: NodeConfig;
-  readonly environment: Pick<NodeEnvironment, "stateDir" | "durable" | "user">;
-  readonly link: Link;
-  readonly log: Log;
-}
-
 interface Running {
   readonly loop: Loop;
   readonly local: LocalNode;
   readonly store: SettingsStore;
 }
 
-export class ReplicatedSettings {
+export class ReplicatedSettings implements Service {
+  readonly stopPhase = "after_switchover";
   private running: Running | null = null;
   private readonly ended = new AbortController();
   private scheduled = false;
   private saving: Promise<unknown> = Promise.resolve();
 
   private constructor(
-    private readonly parts: Parts,
-    private readonly certificates: CertificateReloader | null,
+    private readonly context: NodeContext,
+    private readonly local: () => LocalNode,
     private readonly cached: CachedSettings,
   ) {}
 
-  static async open(parts: Parts, certificates: CertificateReloader | null): Promise<ReplicatedSettings> {
-    const cached = await readSettingsCache(ownerOf(parts));
+  /** @param local is resolved at the start, because it is created with `initial`. */
+  static async open(context: NodeContext, local: () => LocalNode): Promise<ReplicatedSettings> {
+    const cached = await readSettingsCache(ownerOf(context));
     if (cached.damage !== null)
-      parts.log.logger.error({ mark: "settings_cache_damaged" }, damageProblem(cached.damage).text);
+      context.log.logger.error({ mark: "settings_cache_damaged" }, damageProblem(cached.damage).text);
     // Commands that run without a sidecar do not check whose cache it is.
-    else if (cached.version === null) await rm(join(parts.environment.stateDir, SETTINGS_CACHE_NAME), { force: true });
-    return new ReplicatedSettings(parts, certificates, cached);
+    else if (cached.version === null)
+      await rm(join(context.environment.stateDir, SETTINGS_CACHE_NAME), { force: true });
+    return new ReplicatedSettings(context, local, cached);
   }
 
   /** What PostgreSQL starts with. The file's hba rules may have been revoked, so they cannot replace a damaged cache. */
@@ -92,13 +82,14 @@ export class ReplicatedSettings {
   }
 
   get initialStatus(): SettingsStatus | null {
-    return this.parts.node.witness ? null : { decided: stampOf(this.cached.version), applied: 0 };
+    return this.context.node.witness ? null : { decided: stampOf(this.cached.version), applied: 0 };
   }
 
   /** Does nothing on a witness. */
-  start(loop: Loop, local: LocalNode, logEvent: (event: LogEvent) => void): void {
+  start(loop: Loop): void {
+    const local = this.local();
     if (local.settings === null || this.ended.signal.aborted) return;
-    const store = new SettingsStore(this.ports(loop, local, logEvent), this.cached.version);
+    const store = new SettingsStore(this.ports(loop, local), this.cached.version);
     this.running = { loop, local, store };
     store.advance();
   }
@@ -107,7 +98,7 @@ export class ReplicatedSettings {
   async seed(entry: SettingsVersion): Promise<void> {
     const { local, store } = this.started();
     await this.saving;
-    const saved = writeSettingsCache(ownerOf(this.parts), this.parts.environment.user, entry);
+    const saved = writeSettingsCache(ownerOf(this.context), this.context.environment.user, entry);
     this.saving = Promise.allSettled([saved]);
     await saved;
     store.seed(entry);
@@ -150,12 +141,12 @@ export class ReplicatedSettings {
     validate: async (document) => localSettings(this.started().local).validate(document),
     change: (request) =>
       new Promise((resolve) => {
-        const { loop } = this.parts.link;
-        if (this.running === null && loop !== null) return resolve(notLeader(loop.state));
+        const { state } = this.context.core;
+        if (this.running === null && state !== null) return resolve(notLeader(state));
         const { store } = this.started();
         store.change(request, (result) => {
           if (request.kind === "confirm" && result.kind === "decided")
-            this.parts.log.logger.info(
+            this.context.log.logger.info(
               `${request.author} confirmed version ${result.version} of the cluster-wide settings`,
             );
           resolve(result);
@@ -164,22 +155,22 @@ export class ReplicatedSettings {
   };
 
   private started(): Running {
-    const { id, witness } = this.parts.node;
+    const { id, witness } = this.context.node;
     if (this.running !== null) return this.running;
     throw new Error(witness ? `${id} is a witness, which has no PostgreSQL settings` : "the sidecar is still starting");
   }
 
   /** Null lines keep each node's own. */
   private fileDocument(): SettingsDocument {
-    return { settings: documentOf(this.parts.config).document.settings, hba: null, ident: null };
+    return { settings: documentOf(this.context.config).document.settings, hba: null, ident: null };
   }
 
-  private ports(loop: Loop, local: LocalNode, logEvent: (event: LogEvent) => void): SettingsPorts {
-    const { link, node, environment } = this.parts;
+  private ports(loop: Loop, local: LocalNode): SettingsPorts {
+    const { clock, node, environment, logEvent } = this.context;
     const { damage } = this.cached;
     return {
       state: () => loop.state,
-      nowMs: () => link.clock.nowMs(),
+      nowMs: () => clock.nowMs(),
       unixMs: () => Date.now(),
       readTable: (term, done) => this.run(done, () => readNewestSettings(instanceOf(local).background, term)),
       // A separate session, or the observer's queries would run inside the transaction.
@@ -197,7 +188,7 @@ export class ReplicatedSettings {
             : this.call(id, SIDECAR_CALLS.validateSettings, document, VALIDATE_TIMEOUT_MS),
         ),
       save: (entry, done) => {
-        this.saving = this.run(done, () => writeSettingsCache(ownerOf(this.parts), environment.user, entry));
+        this.saving = this.run(done, () => writeSettingsCache(ownerOf(this.context), environment.user, entry));
       },
       apply: (entry, done) =>
         this.run(done, async () => {
@@ -207,7 +198,10 @@ export class ReplicatedSettings {
       fileDocument: () => this.fileDocument(),
       report: (status, problems) => {
         const isDamaged = damage !== null && status.decided === null;
-        link.problems.report("cluster_settings_store", isDamaged ? [damageProblem(damage), ...problems] : problems);
+        this.context.problems.report(
+          "cluster_settings_store",
+          isDamaged ? [damageProblem(damage), ...problems] : problems,
+        );
         loop.deliver({ kind: "postgres", report: { kind: "cluster_settings_observed", status } });
       },
       log: (event) => logEvent({ kind: "note", ...event }),
@@ -231,17 +225,17 @@ export class ReplicatedSettings {
     } catch (err) {
       const text =
         "could not process the cluster-wide settings. Hint: this is a bug in Quorate; please report this log line.";
-      this.parts.log.logger.error({ err }, text);
+      this.context.log.logger.error({ err }, text);
     }
   }
 
   private async call<Q, A>(id: NodeId, call: Call<Q, A>, body: Q, deadlineMs: number): Promise<A> {
-    const { link, config } = this.parts;
+    const { core, config } = this.context;
     // The node may be missing from this sidecar's file.
-    const address = link.transport?.reachedAt(id) ?? null;
-    const dataDir = lookUp(link.loop?.state.volatile.peers, id)?.status?.facts.dataDir;
+    const address = core.transport.reachedAt(id);
+    const dataDir = lookUp(core.state?.volatile.peers, id)?.status?.facts.dataDir;
     if (address === null || dataDir === undefined) throw new Error(`the address of ${id} is unknown`);
-    const tls = this.certificates?.current() ?? null;
+    const tls = this.context.certificates?.current() ?? null;
     const target = {
       ...address,
       id,
@@ -257,7 +251,7 @@ export class ReplicatedSettings {
   }
 }
 
-function ownerOf({ environment: { stateDir, durable } }: Parts): CacheOwner {
+function ownerOf({ environment: { stateDir, durable } }: NodeContext): CacheOwner {
   return { stateDir, incarnation: durable.incarnation };
 }
 

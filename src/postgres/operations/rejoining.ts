@@ -11,7 +11,6 @@ import {
   swapDirectory,
   swapMarkerPath,
 } from "../../datadir/swap.js";
-import { RestoreCommitter } from "../../features/restore/service/commit/committer.js";
 import { exists } from "../../platform/exists.js";
 import type { OsUser } from "../../platform/os_user.js";
 import { setRequestedSource } from "../../platform/requested_source.js";
@@ -23,7 +22,7 @@ import { readControlData } from "../data_directory/control_data.js";
 import { hasData } from "../data_directory/data_dir.js";
 import { clearRecoveryMarker } from "../data_directory/restored_backup.js";
 import { DamagedWal } from "../data_directory/wal_damage.js";
-import type { ActionOf, LocalPostgresOptions } from "../local_options.js";
+import type { ActionOf, LocalPostgresOptions, RestoreHost, Restores } from "../local_options.js";
 import type { Sources } from "../session/sources.js";
 import { CloneSources } from "./clone_sources.js";
 import { REVOKE_DEADLINE_MS } from "./following.js";
@@ -46,24 +45,24 @@ export class Rejoining {
   private readonly cloneSources: CloneSources;
   readonly paths: { readonly dataDir: string; readonly cloneDir: string; readonly oldDir: string };
   readonly keptData: KeptDataMonitor;
-  readonly restores: RestoreCommitter;
+  readonly restoreHost: RestoreHost;
 
   constructor(
     private readonly options: LocalPostgresOptions,
     private readonly lifecycle: ServerLifecycle,
     private readonly sources: Sources,
+    private readonly restores: Restores,
   ) {
     const { dataDir } = options.start;
     this.paths = { dataDir, cloneDir: `${dataDir}.clone`, oldDir: `${dataDir}.old` };
-    this.restores = new RestoreCommitter(options, {
+    this.restoreHost = {
       instance: () => lifecycle.instance,
       closing: lifecycle.closing.signal,
       swapIn: (cloneDir, keepPrevious) =>
         this.replaceData({ kind: "swap_copy", keepPrevious }, (paths) => swapDirectory({ ...paths, cloneDir })),
-    });
-    const { sources: local } = this.restores;
+    };
     this.cloneSources = new CloneSources(
-      { localCopies: (history) => local.localCopies(history), ...options },
+      { localCopies: (history) => restores.sources.localCopies(history), ...options },
       this.paths.cloneDir,
     );
     this.keptData = new KeptDataMonitor(options, dataDir, lifecycle.closing.signal);

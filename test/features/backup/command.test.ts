@@ -37,7 +37,10 @@ async function cluster(
       asked.push(`${id} ${request.kind}`);
       return JSON.stringify(handler?.(request, id));
     };
-    await serve(id, { snapshot: () => JSON.stringify(status), backup: handler === null ? undefined : backup });
+    await serve(id, {
+      snapshot: () => JSON.stringify(status),
+      rpcs: handler === null ? [] : [{ method: "backup", handle: backup }],
+    });
   }
   const interrupts = new EventEmitter();
   const run = (...args: string[]) => cli(["backup", ...args, "-c", file], [registerBackup], {}, { interrupts });

@@ -41,7 +41,10 @@ async function cluster(...handlers: (Handler | null)[]) {
       asked.push(`${id} ${request.kind}`);
       return JSON.stringify(handler?.(request));
     };
-    await serve(id, { snapshot: () => JSON.stringify(statusOf()), restoredCopy: handler ? restoredCopy : undefined });
+    await serve(id, {
+      snapshot: () => JSON.stringify(statusOf()),
+      rpcs: handler ? [{ method: "restoredCopy", handle: restoredCopy }] : [],
+    });
   }
   const interrupts = new EventEmitter();
   const run = (...args: string[]) => cli(["restore", ...args, "-c", file], [registerRestore], {}, { interrupts });

@@ -15,6 +15,7 @@ import { type SafeStartOptions, serverPaths } from "../../../src/postgres/server
 import { document, withBlocks } from "../../config/shared_block.js";
 import { binaries, Instance, testUser, until } from "../../pg/harness/instance.js";
 import { fixedPasswords } from "../../pg/harness/passwords.js";
+import { NO_RESTORES } from "../../pg/no_restores.js";
 
 const PASSWORDS = { superuserPassword: "super-secret", replicationPassword: "repl-secret" };
 const ADMIN = { user: "postgres", password: PASSWORDS.superuserPassword, options: "-c synchronous_commit=local" };
@@ -74,23 +75,26 @@ describe("cluster-wide settings on one node", () => {
     const server = () => postgres.reconfiguration;
     settings = new NodeSettings({ config, node, owner, server, startOptionsFor, reportProblems, warn }, null);
     start = optionsOf(() => settings.effective);
-    postgres = new LocalPostgres({
-      self: "n1",
-      incarnation: "0",
-      start,
-      walSegmentSizeMb: 1,
-      credentials: fixedPasswords(PASSWORDS),
-      warn,
-      timed: warn,
-      logLine: warn,
-      idAt: () => null,
-      addressOf: () => null,
-      slots: () => null,
-      report: (report) => void reports.push(report),
-      reportProblems: (source, all) => void problems.set(source, all),
-      localeRequirement: () => ({ configured: null, lacking: [] }),
-      evidence: () => null,
-    });
+    postgres = new LocalPostgres(
+      {
+        self: "n1",
+        incarnation: "0",
+        start,
+        walSegmentSizeMb: 1,
+        credentials: fixedPasswords(PASSWORDS),
+        warn,
+        timed: warn,
+        logLine: warn,
+        idAt: () => null,
+        addressOf: () => null,
+        slots: () => null,
+        report: (report) => void reports.push(report),
+        reportProblems: (source, all) => void problems.set(source, all),
+        localeRequirement: () => ({ configured: null, lacking: [] }),
+        evidence: () => null,
+      },
+      NO_RESTORES,
+    );
     const first = { term: 2n, bootstrapping: true };
     const syncStandbyNames = 'ANY 1 ("n2@2")';
     await perform({ kind: "promote", ...first, position: POSITION_EMPTY, syncStandbyNames, followers: [] });

@@ -141,3 +141,10 @@ export type LostRow = z.infer<typeof lostRowShape>;
 export type SavedReport = z.infer<typeof savedReportShape>;
 export type LostRequest = z.infer<typeof lostRequestShape>;
 export type LostResponse = z.infer<typeof lostResponseShape>;
+
+export const LOST_RPC = {
+  method: "lost",
+  request: lostRequestShape,
+  response: lostResponseShape,
+  command: "quorate lost",
+} as const;

@@ -71,3 +71,10 @@ export const rejoinShape = z.looseObject({
 export type RejoinRequest = z.infer<typeof rejoinRequestShape>;
 export type RejoinStateJson = z.infer<typeof rejoinStateShape>;
 export type RejoinJson = z.infer<typeof rejoinShape>;
+
+export const REJOIN_RPC = {
+  method: "rejoin",
+  request: rejoinRequestShape,
+  response: rejoinStateShape,
+  command: "quorate rejoin",
+} as const;

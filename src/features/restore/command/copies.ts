@@ -6,12 +6,11 @@ import { NO_RESPONSE, sendJsonRequest } from "../../../admin/sidecars/json_reque
 import { requestOrigin } from "../../../admin/sidecars/requests.js";
 import { abortableSleep } from "../../../admin/waiting.js";
 import type { NodeConfig } from "../../../config/cluster_config.js";
-import { SIDECAR_CALLS } from "../../../transport/admin_request_client.js";
 import {
   type CopyRequest,
   type CopyResponse,
   type CopySocket,
-  copyResponseShape,
+  RESTORED_COPY_RPC,
   type RestorePlan,
 } from "../schema/shapes.js";
 import type { NodeCopyJson, RestoreJson } from "../schema.js";
@@ -29,13 +28,10 @@ export function sendCopyRequest<Kind extends CopyResponse["kind"]>(
   request: CopyRequest,
   expected: Kind,
 ): Promise<Extract<CopyResponse, { kind: Kind }>> {
-  const service = {
-    call: SIDECAR_CALLS.restoredCopy,
-    responseShape: copyResponseShape,
-    command: "quorate restore",
+  return sendJsonRequest(cluster, node, RESTORED_COPY_RPC, request, {
+    expected,
     deadlineMs: DEADLINE_MS[request.kind],
-  };
-  return sendJsonRequest<CopyResponse, Kind>(cluster, node, service, request, expected);
+  });
 }
 
 export interface NodeCopy extends NodeCopyJson {

@@ -1,11 +1,10 @@
 /** Asks the sidecars what `quorate restore --commit` and `--undo` could use and would discard. */
 
 import type { Cluster } from "../../../admin/context.js";
-import { requestTarget } from "../../../admin/sidecars/requests.js";
-import { noSidecarAnswered, parseResponse } from "../../../admin/sidecars/status_query.js";
+import { callJsonRpc } from "../../../admin/sidecars/json_request.js";
+import { noSidecarAnswered } from "../../../admin/sidecars/status_query.js";
 import type { NodeConfig } from "../../../config/cluster_config.js";
-import { SIDECAR_CALLS, sendAdminRequest } from "../../../transport/admin_request_client.js";
-import { type RestoreStateJson, restoreStateShape } from "../schema/commit.js";
+import { RESTORE_STATE_RPC, type RestoreStateJson } from "../schema/commit.js";
 
 /** A node without data also lists the repository. */
 const INSPECT_DEADLINE_MS = 75_000;
@@ -18,18 +17,16 @@ export type StateResponse =
 
 /** @param remove the ids of previous data to remove first. */
 export async function fetchRestoreState(
-  { config, tls }: Cluster,
+  cluster: Cluster,
   node: NodeConfig,
   remove: readonly string[] = [],
 ): Promise<StateResponse> {
   const { id } = node;
   const deadlineMs = remove.length === 0 ? INSPECT_DEADLINE_MS : REMOVE_DEADLINE_MS;
-  const to = { ...requestTarget(config, node, tls), deadlineMs };
-  const reply = await sendAdminRequest(to, SIDECAR_CALLS.restoreState, JSON.stringify({ remove }));
+  const reply = await callJsonRpc(cluster, node, RESTORE_STATE_RPC, { remove: [...remove] }, deadlineMs);
   if (!reply.ok) return { id, state: null, reason: reply.reason, isOlder: reply.unimplemented === true };
-  const parsed = parseResponse(restoreStateShape, reply.result);
-  return parsed.success
-    ? { id, state: parsed.data }
+  return reply.result !== undefined
+    ? { id, state: reply.result }
     : { id, state: null, reason: "unrecognized response format", isOlder: false };
 }
 

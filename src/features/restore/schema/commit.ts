@@ -125,3 +125,10 @@ export type RestoreStateJson = z.infer<typeof restoreStateShape>;
 export type DiscardedJson = z.infer<typeof discardedShape>;
 export type RestoreCommitJson = z.infer<typeof restoreCommitShape>;
 export type RemovePreviousJson = z.infer<typeof removePreviousShape>;
+
+export const RESTORE_STATE_RPC = {
+  method: "restoreState",
+  request: restoreStateRequestShape,
+  response: restoreStateShape,
+  command: "quorate restore",
+} as const;

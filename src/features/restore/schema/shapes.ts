@@ -148,3 +148,10 @@ export const copyResponseShape = z.discriminatedUnion("kind", [
   z.object({ kind: z.literal("socket"), socket: socketShape.nullable() }),
 ]);
 export type CopyResponse = z.infer<typeof copyResponseShape>;
+
+export const RESTORED_COPY_RPC = {
+  method: "restoredCopy",
+  request: copyRequestShape,
+  response: copyResponseShape,
+  command: "quorate restore",
+} as const;

@@ -1,12 +1,12 @@
 /** Sends the requests of `quorate lost` to sidecars. */
+
 import { StringDecoder } from "node:string_decoder";
 import type * as z from "zod";
 import type { Cluster } from "../../../../admin/context.js";
 import { CommandFailed, EXIT } from "../../../../admin/errors.js";
 import { sendJsonRequest } from "../../../../admin/sidecars/json_request.js";
 import { parseResponse } from "../../../../admin/sidecars/status_query.js";
-import { SIDECAR_CALLS } from "../../../../transport/admin_request_client.js";
-import { type LostRequest, type LostResponse, lostResponseShape, type SavedReport } from "../../schema/lost.js";
+import { LOST_RPC, type LostRequest, type LostResponse, type SavedReport } from "../../schema/lost.js";
 
 const DEADLINE_MS = 30_000;
 
@@ -24,8 +24,7 @@ export async function askSidecar<Kind extends LostResponse["kind"]>(
   const node = config.nodes.find((each) => each.id === id);
   if (node === undefined)
     throw new CommandFailed(EXIT.usage, "unknown_node", `node ${id} is not listed in ${config.file}`);
-  const service = { call: SIDECAR_CALLS.lost, responseShape: lostResponseShape, command: "quorate lost", deadlineMs };
-  return sendJsonRequest<LostResponse, Kind>(cluster, node, service, request, expected);
+  return sendJsonRequest(cluster, node, LOST_RPC, request, { expected, deadlineMs });
 }
 
 function invalidResponse(id: string): CommandFailed {

@@ -7,13 +7,8 @@ import { requestTarget } from "../../../../admin/sidecars/requests.js";
 import { fetchAllStatuses, mostCurrentStatus } from "../../../../admin/sidecars/status_query.js";
 import type { NodeConfig } from "../../../../config/cluster_config.js";
 import type { ChangeResult, RulesetChangeRequest } from "../../../../core/messages/admin_requests.js";
-import {
-  ADMIN_CALLS,
-  type AdminRequestReply,
-  SIDECAR_CALLS,
-  sendAdminRequest,
-} from "../../../../transport/admin_request_client.js";
-import { type RejoinRequest, type RejoinStateJson, rejoinStateShape } from "../../schema/rejoin.js";
+import { ADMIN_CALLS, type AdminRequestReply, sendAdminRequest } from "../../../../transport/admin_request_client.js";
+import { REJOIN_RPC, type RejoinRequest, type RejoinStateJson } from "../../schema/rejoin.js";
 
 const DEADLINE_MS = 120_000;
 /** Deleting takes one system call per file. */
@@ -26,14 +21,8 @@ export type RejoinReply =
 /** Returns the error instead of throwing it, because nodes are expected to be down or restarting. */
 export async function askNode(cluster: Cluster, node: NodeConfig, body: RejoinRequest): Promise<RejoinReply> {
   const deadlineMs = body.action === "discard" ? DISCARD_DEADLINE_MS : DEADLINE_MS;
-  const service = {
-    call: SIDECAR_CALLS.rejoin,
-    responseShape: rejoinStateShape,
-    command: "quorate rejoin",
-    deadlineMs,
-  };
   try {
-    return { state: await sendJsonRequest<RejoinStateJson, "state">(cluster, node, service, body, "state") };
+    return { state: await sendJsonRequest(cluster, node, REJOIN_RPC, body, { expected: "state", deadlineMs }) };
   } catch (error) {
     if (!(error instanceof CommandFailed)) throw error;
     return { state: null, reason: error.message, isOlder: error.code === "old_sidecar" };

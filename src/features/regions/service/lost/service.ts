@@ -1,20 +1,21 @@
 /** Executes the requests of `quorate lost`, and the query of `quorate give-up` for the last surviving commit. */
+
 import { open } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { applyDelayOf } from "../../../../config/apply_delay.js";
-import type { NodeConfig } from "../../../../config/cluster_config.js";
 import { isLoopback } from "../../../../config/hosts.js";
 import type { State } from "../../../../core/state/state.js";
 import { formatLsn, type Lsn, parseLsn } from "../../../../core/wal/lsn.js";
 import { nodeViewOf } from "../../../../node/node_view.js";
+import type { NodeContext } from "../../../../node/service.js";
 import { CodedError, errorMessage } from "../../../../platform/errors.js";
 import { exists } from "../../../../platform/exists.js";
 import { formatBytes, formatMicros } from "../../../../platform/format.js";
 import { deadlineAfter } from "../../../../platform/polling.js";
 import { readRemovals } from "../../../../postgres/rulesets/force_removed_table.js";
 import type { Instance } from "../../../../postgres/server/instance.js";
-import { type LostRequest, type LostResponse, lostRequestShape, type SavedReport } from "../../schema/lost.js";
+import type { LostRequest, LostResponse, SavedReport } from "../../schema/lost.js";
 import { findRelations, type WithDatabase } from "../lost_wal/catalog.js";
 import { type LocalWal, lastTransactionTime } from "../lost_wal/local_wal.js";
 import { Job, type Progress } from "./job.js";
@@ -30,10 +31,7 @@ const REPLAY_STALL_MS = 60_000;
 /** After this many failed operations, PostgreSQL is assumed not to start. */
 const FAILURES_MAX = 3;
 
-export interface LostParts {
-  readonly node: NodeConfig;
-  /** Undefined until the loop exists. */
-  readonly state: () => State | undefined;
+export interface LostParts extends Pick<NodeContext, "node" | "core"> {
   readonly wal: () => Promise<LocalWal>;
   readonly instance: () => Instance | null;
 }
@@ -56,17 +54,13 @@ export class LostService {
     this.root = join(parts.node.data_dir, "lost");
   }
 
-  /** Rejects if the request is malformed. */
-  readonly handle = async (json: string): Promise<string> => {
-    const refusal = (error: unknown): LostResponse => {
-      return {
-        kind: "refused",
-        code: error instanceof CodedError ? error.code : "failed",
-        message: `${this.parts.node.id}: ${errorMessage(error)}`,
-      };
-    };
-    return JSON.stringify(await this.execute(lostRequestShape.parse(JSON.parse(json))).catch(refusal));
-  };
+  handle(request: LostRequest): Promise<LostResponse> {
+    return this.execute(request).catch((error: unknown) => ({
+      kind: "refused",
+      code: error instanceof CodedError ? error.code : "failed",
+      message: `${this.parts.node.id}: ${errorMessage(error)}`,
+    }));
+  }
 
   /** Null until the report and the WAL of this incarnation are durable. */
   saved(): Promise<SavedReport | null> {
@@ -78,8 +72,8 @@ export class LostService {
   }
 
   private get state(): State {
-    const state = this.parts.state();
-    if (state === undefined) throw new CodedError("not_ready", "the sidecar is still starting");
+    const { state } = this.parts.core;
+    if (state === null) throw new CodedError("not_ready", "the sidecar is still starting");
     return state;
   }
 

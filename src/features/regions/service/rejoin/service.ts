@@ -1,51 +1,42 @@
 /** The sidecar's side of `quorate rejoin`: docs/development/protocol.md#returning-nodes */
+
 import { access, constants } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import type { NodeConfig } from "../../../../config/cluster_config.js";
-import type { State } from "../../../../core/state/state.js";
 import { reasonToRenew } from "../../../../core/view/rejoin.js";
 import { deleteDirectory } from "../../../../datadir/deletion.js";
 import { forceRemovedDirOf, incarnationOfDir, listKept } from "../../../../datadir/kept_data.js";
-import type { NodeEnvironment } from "../../../../node/environment.js";
 import type { LocalNode } from "../../../../node/local_node.js";
 import { liveDirOf, requestRenewal } from "../../../../node/renewal.js";
+import type { NodeContext } from "../../../../node/service.js";
 import { describeSpaceShortage, KEEP_FREE_BYTES } from "../../../../platform/disk_space.js";
 import { isMountPoint } from "../../../../postgres/data_directory/data_dir.js";
 import { listRulesets } from "../../../../postgres/rulesets/ruleset_table.js";
 import { oneRow } from "../../../../postgres/session/runner.js";
-import type { Link } from "../../../../sidecar/postgres.js";
-import type { Log } from "../../../../telemetry/log.js";
 import { removalHistory } from "../../decide/removal_history.js";
-import { type RejoinStateJson, rejoinRequestShape } from "../../schema/rejoin.js";
+import type { RejoinRequest, RejoinStateJson } from "../../schema/rejoin.js";
 import { isLossSaved } from "../lost/saved_loss.js";
+import type { LostService } from "../lost/service.js";
 
 const CLONE_BYTES = "select (pg_tablespace_size('pg_default') + pg_tablespace_size('pg_global'))::text as bytes";
 const RESTART_DELAY_MS = 100;
-
-interface Parts {
-  readonly node: NodeConfig;
-  readonly environment: NodeEnvironment;
-  readonly link: Link;
-  readonly log: Log;
-}
 
 export class RejoinService {
   private readonly liveDir: string;
 
   /** @param restart restarts the sidecar within this process. Returns false during a reload or a shutdown. */
   constructor(
-    private readonly parts: Parts,
+    private readonly context: NodeContext,
     private readonly local: Pick<LocalNode, "instance">,
+    private readonly lost: Pick<LostService, "saved">,
     private readonly restart: () => boolean,
   ) {
-    this.liveDir = liveDirOf(parts.node, parts.environment.dataDir);
+    this.liveDir = liveDirOf(context.node, context.environment.dataDir);
   }
 
-  readonly handle = async (json: string): Promise<string> => {
-    const request = rejoinRequestShape.parse(JSON.parse(json), { jitless: true });
-    const state = this.state();
+  async handle(request: RejoinRequest): Promise<RejoinStateJson> {
+    const state = this.context.core.loop.state;
     if (request.action === "discard") await this.discard(request.unsaved_data ?? []);
-    const bytes = request.action === "inspect" && !this.parts.node.witness ? request.clone_bytes : null;
+    const bytes = request.action === "inspect" && !this.context.node.witness ? request.clone_bytes : null;
     const response: RejoinStateJson = {
       kind: "state",
       node: state.config.self,
@@ -59,19 +50,13 @@ export class RejoinService {
     };
     if (request.action === "renew" && request.incarnation === response.incarnation)
       await this.renew(request.allow_unsaved === true);
-    return JSON.stringify(response);
-  };
-
-  private state(): State {
-    const state = this.parts.link.loop?.state;
-    if (state === undefined) throw new Error("the sidecar is still starting");
-    return state;
+    return response;
   }
 
   private async inspectCluster(): Promise<RejoinStateJson["cluster"]> {
     const instance = this.local.instance();
-    if (instance === null || this.state().volatile.leading?.stage !== "established")
-      throw new Error(`${this.parts.node.id} is not the leader`);
+    if (instance === null || this.context.core.loop.state.volatile.leading?.stage !== "established")
+      throw new Error(`${this.context.node.id} is not the leader`);
     return instance.withSession(async (session) => {
       const { removed, replacedPolicy } = removalHistory(await listRulesets(session));
       const { bytes } = await oneRow<{ bytes: string }>(session, CLONE_BYTES);
@@ -82,14 +67,14 @@ export class RejoinService {
 
   /** Whatever the command has checked, this node decides whether its data may be replaced. */
   private async renew(allowsUnsaved: boolean): Promise<void> {
-    const { node, environment, link, log } = this.parts;
+    const { node, environment, log } = this.context;
     // An observer that has not been stopped has no WAL that the forced removal discarded.
-    const mayHaveLoss = this.state().durable.givenUp === true;
-    if (mayHaveLoss && !allowsUnsaved && (await link.lost?.saved()) == null)
+    const mayHaveLoss = this.context.core.loop.state.durable.givenUp === true;
+    if (mayHaveLoss && !allowsUnsaved && (await this.lost.saved()) === null)
       throw new Error(`${node.id} has not saved its lost commits`);
     if (await isMountPoint(this.liveDir)) throw new Error(`${this.liveDir} is a mount point and cannot be renamed`);
     await access(dirname(this.liveDir), constants.W_OK);
-    const state = this.state();
+    const state = this.context.core.loop.state;
     if (reasonToRenew(state) === null) throw new Error(`no reachable leader has force-removed ${node.id}`);
     const { incarnation } = state.durable;
     await requestRenewal(environment, incarnation);
@@ -118,7 +103,7 @@ export class RejoinService {
   }
 
   private isSaved(dir: string): Promise<boolean | null> {
-    const { node, log } = this.parts;
+    const { node, log } = this.context;
     return isLossSaved(join(node.data_dir, "lost", incarnationOfDir(dir)), node.witness).catch((err: unknown) => {
       log.logger.warn({ err }, `could not verify that the lost commits of ${dir} are saved`);
       return null;

@@ -3,19 +3,15 @@
  * docs/development/postgres.md#recovery-from-an-empty-cluster
  */
 
-import type { ClusterConfig, NodeConfig } from "../../../../config/cluster_config.js";
 import { documentOf } from "../../../../config/cluster_settings.js";
 import { type RecoveredSettings, type RecoveryNote, recoverSettings } from "../../../../config/recovered_settings.js";
 import { type StoredVersion, storedVersionOf } from "../../../../config/stored_configuration.js";
-import type { SettingsVersion } from "../../../../core/messages/cluster_settings.js";
 import type { Term } from "../../../../core/wal/position.js";
-import type { Backups } from "../../../../node/local_node.js";
 import { repositoriesOf } from "../../../../node/repositories.js";
+import type { NodeContext } from "../../../../node/service.js";
 import { CodedError, errorMessage } from "../../../../platform/errors.js";
 import { formatDuration } from "../../../../platform/format.js";
-import type { OsUser } from "../../../../platform/os_user.js";
 import { readControlData } from "../../../../postgres/data_directory/control_data.js";
-import type { PromotedRestore } from "../../../../postgres/local_options.js";
 import { readRestores } from "../../../../postgres/rulesets/restore_table.js";
 import { readNewestSettings } from "../../../../postgres/rulesets/settings_table.js";
 import type { Instance } from "../../../../postgres/server/instance.js";
@@ -24,8 +20,9 @@ import { readCopyId } from "../../../../repository/ownership.js";
 import type { ReadOnlyRepository } from "../../../../repository/repository.js";
 import { describeRepository } from "../../../../repository/settings.js";
 import type { Repositories } from "../../../../repository/source.js";
-import type { Logger } from "../../../../telemetry/log.js";
 import { storedConfigurationIn } from "../../../backup/annotations.js";
+import type { BackupService } from "../../../backup/service.js";
+import type { ReplicatedSettings } from "../../../settings/service.js";
 import type { ReadyCopy } from "../copy/restored_copy.js";
 
 const LIST_DEADLINE_MS = 60_000;
@@ -49,18 +46,12 @@ export interface RecoveryReview {
 
 type Copy = Pick<ReadyCopy, "dir" | "position" | "isForeign" | "lastCommit">;
 
-interface Parts {
-  readonly config: ClusterConfig;
-  readonly node: NodeConfig;
-  readonly environment: { readonly dataDir: string; readonly user: OsUser };
-  readonly link: {
-    readonly backups?: Pick<Backups, "archiveGrewAgoMs">;
-    readonly settings: {
-      readonly decided: SettingsVersion | null;
-      seed(version: SettingsVersion): Promise<void>;
-    } | null;
-  };
-  readonly log: { readonly logger: Pick<Logger, "info"> };
+interface PromotedRestore {
+  readonly term: Term;
+  /** All nodes are empty. */
+  readonly bootstrap: boolean;
+  /** The data is from `restore_from`. */
+  readonly isForeign: boolean;
 }
 
 /** Without a slot name, DROP SUBSCRIPTION leaves the publisher's slot alone, and ENABLE fails. */
@@ -70,10 +61,12 @@ export class ClusterRecovery {
   private readonly repositories: Repositories;
 
   constructor(
-    private readonly parts: Parts,
+    private readonly context: NodeContext,
     private readonly instance: () => Instance | null,
+    private readonly backups: Pick<BackupService, "archiveGrewAgoMs">,
+    private readonly settings: Pick<ReplicatedSettings, "decided" | "seed">,
   ) {
-    this.repositories = repositoriesOf(parts.node, parts.environment.user);
+    this.repositories = repositoriesOf(context.node, context.environment.user);
   }
 
   /** What the operator must know before the copy is committed, or why it must not be. Never rejects. */
@@ -105,20 +98,16 @@ export class ClusterRecovery {
 
   /** Runs on the privately promoted copy, before it replaces the node's data. */
   readonly afterPrivatePromotion = async (session: SqlRunner, restore: PromotedRestore): Promise<void> => {
-    const {
-      config,
-      link: { settings },
-      log: { logger },
-    } = this.parts;
+    const { settings } = this;
+    const { config, log } = this.context;
     if (restore.isForeign) await session.query(DETACH_SUBSCRIPTIONS);
     if (!restore.bootstrap) return;
-    if (settings === null) throw new Error("the sidecar is still starting");
     const term = Number(restore.term);
     const { newest } = await readNewestSettings(session, term);
     const signal = AbortSignal.timeout(LIST_DEADLINE_MS);
     const { recovered, version } = await this.recover(restore.isForeign, newest && storedVersionOf(newest), signal);
     if (recovered.kind === "refused") throw new Error(`${recovered.reason}. Hint: ${recovered.nextStep}`);
-    for (const { code, text } of recovered.notes) logger.info({ mark: "restore_note", code }, text);
+    for (const { code, text } of recovered.notes) log.logger.info({ mark: "restore_note", code }, text);
     // The settings of an earlier, abandoned attempt must be superseded.
     const fromFile = settings.decided && { ...documentOf(config).document, hba: null, ident: null };
     const document = recovered.document ?? fromFile;
@@ -153,7 +142,7 @@ export class ClusterRecovery {
     const contents = await this.sourceOf(isForeign).list(signal);
     const stored = storedConfigurationIn(contents?.backups ?? [])?.configuration ?? null;
     return {
-      recovered: recoverSettings(this.parts.config, stored, inTable),
+      recovered: recoverSettings(this.context.config, stored, inTable),
       version: Math.max(stored?.cluster_wide?.version ?? 0, inTable?.version ?? 0),
     };
   }
@@ -163,7 +152,7 @@ export class ClusterRecovery {
     if (obstacle !== null) return { notes: [], refusal: obstacle };
     const { recovered } = await this.recover(copy.isForeign, null, signal);
     if (recovered.kind === "refused") return { notes: [], refusal: recovered };
-    const { user, password } = this.parts.node.postgres.superuser;
+    const { user, password } = this.context.node.postgres.superuser;
     const notes = [
       ...(copy.isForeign ? this.copyNotes() : await this.recentWalNotes(copy, signal)),
       ...recovered.notes,
@@ -183,7 +172,7 @@ export class ClusterRecovery {
   }
 
   private checkOriginalHasStopped(): RecoveryRefusal | null {
-    const agoMs = this.parts.link.backups?.archiveGrewAgoMs() ?? null;
+    const agoMs = this.backups.archiveGrewAgoMs();
     if (agoMs === null || agoMs >= ARCHIVE_INTERVAL_MS) return null;
     return {
       code: "original_running",
@@ -216,7 +205,7 @@ export class ClusterRecovery {
   }
 
   private async checkRefresh({ dir, position }: Copy): Promise<RecoveryRefusal | null> {
-    const { dataDir } = this.parts.environment;
+    const { dataDir } = this.context.environment;
     const refuse = (why: string) => ({
       code: "refresh_not_possible",
       reason: `cannot replace this cluster's data from restore_from: ${why}`,
@@ -227,7 +216,7 @@ export class ClusterRecovery {
       return refuse("it is not a copy of that cluster");
     if (this.repositories.repository !== undefined) return refuse("its own archive would hold two different histories");
     const [first] = (await this.instance()?.withSession(readRestores)) ?? [];
-    if (first === undefined) return refuse(`could not read its restore history on ${this.parts.node.id}`);
+    if (first === undefined) return refuse(`could not read its restore history on ${this.context.node.id}`);
     return position.timeline < first.term
       ? null
       : refuse(`the original has reached this copy's timeline ${first.term}`);

@@ -2,8 +2,9 @@
  * Executes the core's actions for `quorate restore --commit` and `--undo`, and offers the same directories to the
  * clones of the other nodes: docs/development/postgres.md#committing-a-restore
  */
+
 import type { OpId, PostgresReport } from "../../../../core/messages/postgres.js";
-import type { KeepPrevious, PromoteCopy, RestoreSource, SwapCopy } from "../../../../core/messages/restore.js";
+import type { PromoteCopy, RestoreSource, SwapCopy } from "../../../../core/messages/restore.js";
 import { contains, type History } from "../../../../core/wal/history.js";
 import type { Position, Term } from "../../../../core/wal/position.js";
 import { swapMarkerPath } from "../../../../datadir/swap.js";
@@ -11,19 +12,20 @@ import { errorMessage } from "../../../../platform/errors.js";
 import { exists } from "../../../../platform/exists.js";
 import { readDataMajorVersion } from "../../../../postgres/binaries/selection.js";
 import { readHistory } from "../../../../postgres/data_directory/history_file.js";
-import type { LocalPostgresOptions } from "../../../../postgres/local_options.js";
-import type { Instance } from "../../../../postgres/server/instance.js";
+import type { LocalPostgresOptions, RestoreHost, Restores } from "../../../../postgres/local_options.js";
 import type { Session } from "../../../../postgres/session/session.js";
+import type { ClusterRecovery } from "./cluster_recovery.js";
 import { PreviousDataManager } from "./previous_data_manager.js";
 import { type PromotedDirectory, promoteDirectory } from "./promote_directory.js";
 import { type ClusterRows, NO_CLUSTER_ROWS, readClusterRows, rewriteState } from "./rewrite_state.js";
 import { RestoreSources, type TakenSource } from "./sources.js";
 
-export interface CommitterPorts {
-  readonly instance: () => Instance | null;
-  readonly closing: AbortSignal;
-  /** Stops PostgreSQL and replaces its data directory. */
-  readonly swapIn: (dir: string, keepPrevious: KeepPrevious | null) => Promise<void>;
+export interface CommitterOptions extends LocalPostgresOptions {
+  readonly restoredCopy: RestoreSources["copies"];
+  /** Runs on the promoted directory of a restore, before it replaces the node's data. A rejection ends the restore. */
+  readonly afterPrivatePromotion: ClusterRecovery["afterPrivatePromotion"];
+  /** Whether this node's data continues an established leader's history from after the last attempt to restore. */
+  readonly isRestoreSettled: () => boolean;
 }
 
 interface Job {
@@ -33,7 +35,7 @@ interface Job {
   readonly promoted: Promise<TakenSource | null>;
 }
 
-export class RestoreCommitter {
+export class RestoreCommitter implements Restores {
   readonly previous: PreviousDataManager;
   readonly sources: RestoreSources;
   private job: Job | null = null;
@@ -41,18 +43,18 @@ export class RestoreCommitter {
   private cleanup: Promise<void> = Promise.resolve();
 
   constructor(
-    readonly options: LocalPostgresOptions,
-    private readonly ports: CommitterPorts,
+    readonly options: CommitterOptions,
+    private readonly host: () => RestoreHost,
   ) {
-    this.previous = new PreviousDataManager(options, ports.instance, ports.closing);
-    this.sources = new RestoreSources(options.start, options.restoredCopy, this.previous, ports.instance);
+    this.previous = new PreviousDataManager(options, host);
+    this.sources = new RestoreSources(options.start, options.restoredCopy, this.previous, () => host().instance());
   }
 
   /** Runs in the background, and reports the outcome to the core. */
   promote(op: OpId, action: PromoteCopy): void {
     void this.cancel();
     const abort = new AbortController();
-    const signal = AbortSignal.any([abort.signal, this.ports.closing]);
+    const signal = AbortSignal.any([abort.signal, this.host().closing]);
     this.job = { term: action.term, abort, promoted: this.cleanup.then(() => this.run(op, action, signal)) };
   }
 
@@ -72,7 +74,7 @@ export class RestoreCommitter {
     const source = (await job?.promoted) ?? null;
     if (source === null || job?.term !== term) throw new Error(`no directory has been promoted to timeline ${term}`);
     try {
-      await this.ports.swapIn(source.dir, keepPrevious);
+      await this.host().swapIn(source.dir, keepPrevious);
     } catch (error) {
       // A swap that has begun is completed before the next start, so nothing else may use the directory.
       if (!(await exists(swapMarkerPath(this.options.start.dataDir)))) await this.release(source);
@@ -142,7 +144,7 @@ export class RestoreCommitter {
         abandoned: timelines.filter((timeline) => !contains(history, { timeline, lsn: 0n })),
       };
       await rewriteState(session, { records, rows, restore, roles: start.hba, credentials: passwords });
-      await this.options.afterPrivatePromotion?.(session, { term, bootstrap, isForeign: source.isForeign === true });
+      await this.options.afterPrivatePromotion(session, { term, bootstrap, isForeign: source.isForeign === true });
     };
     const beforePromotion = () => source.markPromoting(term);
     return promoteDirectory({ ...source, start, term, signal, onProgress, beforePromotion, write });
@@ -151,7 +153,7 @@ export class RestoreCommitter {
   /** The rows are informational, or are written again by the leader, so their loss must not prevent a restore. */
   private async readClusterRows(): Promise<ClusterRows> {
     try {
-      const instance = this.ports.instance();
+      const instance = this.host().instance();
       if (instance === null) throw new Error("PostgreSQL is not running");
       return await instance.withSession(readClusterRows);
     } catch (error) {

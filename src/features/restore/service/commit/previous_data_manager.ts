@@ -1,4 +1,5 @@
 /** Reports this node's previous data in `quorate status`, archives its last WAL, and removes it on request. */
+
 import type { Problem } from "../../../../core/messages/postgres_facts.js";
 import type { PreviousDataDeletion } from "../../../../core/retention/facts.js";
 import { whyKeep } from "../../../../core/retention/rule.js";
@@ -15,7 +16,7 @@ import { formatBytes } from "../../../../platform/format.js";
 import { deadlineAfter, pollUntil } from "../../../../platform/polling.js";
 import { directorySize } from "../../../../postgres/clone/rejoin_check.js";
 import { listExternalDirs } from "../../../../postgres/data_directory/external_dirs.js";
-import type { LocalPostgresOptions } from "../../../../postgres/local_options.js";
+import type { LocalPostgresOptions, RestoreHost } from "../../../../postgres/local_options.js";
 import { killPrivateServer } from "../../../../postgres/private_server/launch.js";
 import { readRestores } from "../../../../postgres/rulesets/restore_table.js";
 import type { Instance } from "../../../../postgres/server/instance.js";
@@ -29,7 +30,9 @@ const ARCHIVE_DEADLINE_MS = 3_600_000;
 const SETTLE_DEADLINE_MS = 15_000;
 const SETTLE_POLL_MS = 100;
 
-type Options = Pick<LocalPostgresOptions, "self" | "start" | "reportProblems" | "warn" | "isRestoreSettled">;
+type Options = Pick<LocalPostgresOptions, "self" | "start" | "reportProblems" | "warn"> & {
+  readonly isRestoreSettled: () => boolean;
+};
 
 export class PreviousDataManager {
   /** The ids of the directories that an undo, a clone or a removal is using. */
@@ -42,8 +45,7 @@ export class PreviousDataManager {
 
   constructor(
     private readonly options: Options,
-    private readonly instance: () => Instance | null,
-    private readonly closing: AbortSignal,
+    private readonly host: () => RestoreHost,
   ) {}
 
   list(): Promise<PreviousData[]> {
@@ -80,7 +82,7 @@ export class PreviousDataManager {
 
   /** @param facts is called again after the archiving, which may take long. */
   async remove(id: string, facts: () => PreviousDataDeletion): Promise<void> {
-    const isDecided = () => facts().isRestoring === true || whyKeep(facts()) === null || this.closing.aborted;
+    const isDecided = () => facts().isRestoring === true || whyKeep(facts()) === null || this.host().closing.aborted;
     await pollUntil(deadlineAfter(SETTLE_DEADLINE_MS), SETTLE_POLL_MS, isDecided);
     requireDeletable(facts());
     const previous = await this.take(id);
@@ -94,10 +96,14 @@ export class PreviousDataManager {
   }
 
   private async archiveBeforeRemoval({ id, dir }: PreviousData): Promise<void> {
-    const instance = this.instance();
+    const instance = this.host().instance();
     try {
       if (instance === null) throw new Error("PostgreSQL is not running");
-      await this.archive(id, instance, AbortSignal.any([this.closing, AbortSignal.timeout(ARCHIVE_DEADLINE_MS)]));
+      await this.archive(
+        id,
+        instance,
+        AbortSignal.any([this.host().closing, AbortSignal.timeout(ARCHIVE_DEADLINE_MS)]),
+      );
     } catch (cause) {
       throw new CodedError(
         "previous_wal_not_archived",
@@ -112,7 +118,7 @@ export class PreviousDataManager {
   check(): Promise<void> {
     this.checking = this.checking.then(async () => {
       clearTimeout(this.timer);
-      if (this.closing.aborted) return;
+      if (this.host().closing.aborted) return;
       const isKept = await this.checkOnce().catch((error: unknown) => {
         this.options.warn("could not inspect the previous data that quorate restore has kept", error);
         return null;
@@ -159,16 +165,16 @@ export class PreviousDataManager {
   }
 
   private startArchiving(previous: PreviousData): void {
-    const instance = this.instance();
+    const instance = this.host().instance();
     const isPaused = this.archiveFailure !== null && performance.now() - this.archiveFailure.atMs < ARCHIVE_PAUSE_MS;
     if (this.archiving !== null || this.held.size > 0 || isPaused) return;
-    if (instance === null || this.options.isRestoreSettled?.() !== true) return;
+    if (instance === null || !this.options.isRestoreSettled()) return;
     const abort = new AbortController();
-    const signal = AbortSignal.any([abort.signal, this.closing, AbortSignal.timeout(ARCHIVE_DEADLINE_MS)]);
+    const signal = AbortSignal.any([abort.signal, this.host().closing, AbortSignal.timeout(ARCHIVE_DEADLINE_MS)]);
     const done = this.archive(previous.id, instance, signal).then(
       () => null,
       (error: unknown) =>
-        abort.signal.aborted || this.instance() !== instance
+        abort.signal.aborted || this.host().instance() !== instance
           ? null
           : { text: errorMessage(error), atMs: performance.now() },
     );

@@ -9,13 +9,15 @@ import { interlocksOf } from "../../../../core/view/interlocks.js";
 import { isFresh } from "../../../../core/view/peers.js";
 import { formatLsn } from "../../../../core/wal/lsn.js";
 import type { Term } from "../../../../core/wal/position.js";
+import type { CoreAccess } from "../../../../node/core_access.js";
 import { errorMessage } from "../../../../platform/errors.js";
 import { deadlineAfter, pollUntil } from "../../../../platform/polling.js";
-import type { LocalPostgres } from "../../../../postgres/local_postgres.js";
 import { checkpoint } from "../../../../postgres/replication/promote.js";
+import type { Instance } from "../../../../postgres/server/instance.js";
 import { positionJson, restoreJson } from "../../../../runtime/history_json.js";
-import { type RestoreStateJson, restoreStateRequestShape } from "../../schema/commit.js";
+import type { RestoreStateJson } from "../../schema/commit.js";
 import type { ClusterRecovery, RecoveryRefusal } from "./cluster_recovery.js";
+import type { RestoreCommitter } from "./committer.js";
 import { inspectDatabase, sharedEnd } from "./inspection.js";
 import { undoes } from "./sources.js";
 
@@ -26,11 +28,11 @@ const POLL_INTERVAL_MS = 100;
 
 export type CheckedRestore = { readonly request: CommitRestoreRequest } | { readonly refusal: AdminRefusal };
 
-export class RestoreCommitService {
-  /** @param state undefined until the loop exists. */
+export class CommitRequests {
   constructor(
-    private readonly postgres: Pick<LocalPostgres, "restores" | "instance">,
-    private readonly state: () => State | undefined,
+    private readonly core: CoreAccess,
+    private readonly committer: RestoreCommitter,
+    private readonly instance: () => Instance | null,
     private readonly recovery: Pick<ClusterRecovery, "review" | "minTerm">,
   ) {}
 
@@ -48,9 +50,9 @@ export class RestoreCommitService {
       );
     if (isMigrating)
       return refuse("migration_under_way", "an online migration is in progress", "end it with quorate move end");
-    const fault = await this.postgres.restores.check(request.source);
+    const fault = await this.committer.check(request.source);
     if (fault !== null) return refuse("source_not_ready", fault, "check quorate restore --status");
-    const copy = request.source.kind === "restored" ? this.postgres.restores.sources.copies?.ready() : null;
+    const copy = request.source.kind === "restored" ? this.committer.sources.copies.ready() : null;
     const obstacle = copy && (await this.recovery.review(copy, request.bootstrap)).refusal;
     if (obstacle) return refuse("not_possible", obstacle.reason, obstacle.nextStep);
     if (!request.dryRun) await this.checkpointLeader();
@@ -68,51 +70,44 @@ export class RestoreCommitService {
 
   /** Null if unknown. Empty nodes take part in no migration. */
   private async isMigrating({ bootstrap, assumeNoMigration }: CommitRestoreRequest): Promise<boolean | null> {
-    if (bootstrap || assumeNoMigration === true) return reportsMigration(this.state()) === true;
-    await pollUntil(deadlineAfter(MIGRATION_CHECK_MS), POLL_INTERVAL_MS, () => reportsMigration(this.state()) !== null);
-    return reportsMigration(this.state());
+    if (bootstrap || assumeNoMigration === true) return reportsMigration(this.core.state) === true;
+    await pollUntil(
+      deadlineAfter(MIGRATION_CHECK_MS),
+      POLL_INTERVAL_MS,
+      () => reportsMigration(this.core.state) !== null,
+    );
+    return reportsMigration(this.core.state);
   }
 
   /** The restore fences the leader, and then waits for its crash recovery. */
   private async checkpointLeader(): Promise<void> {
-    if (this.state()?.volatile.leading?.stage !== "established") return;
-    await this.postgres.instance
+    if (this.core.state?.volatile.leading?.stage !== "established") return;
+    await this.instance()
       ?.withSession(checkpoint)
-      .catch((error: unknown) => this.postgres.restores.options.warn("could not checkpoint before the restore", error));
+      .catch((error: unknown) => this.committer.options.warn("could not checkpoint before the restore", error));
   }
 
   private async highestArchivedTimeline(): Promise<Term> {
-    const listed = await this.postgres.restores.options.start.repository?.timelines(
-      AbortSignal.timeout(LIST_DEADLINE_MS),
-    );
+    const listed = await this.committer.options.start.repository?.timelines(AbortSignal.timeout(LIST_DEADLINE_MS));
     const [history = 0n, wal = 0n] = [listed?.withHistory.at(-1), listed?.withWal.at(-1)];
     return history > wal ? history : wal;
   }
 
-  /** Handles the call RestoreState. */
-  readonly handle = async (json: string): Promise<string> => {
-    for (const id of restoreStateRequestShape.parse(JSON.parse(json), { jitless: true }).remove)
-      await this.postgres.restores.previous.remove(id, () => previousDataDeletionOf(this.state() ?? null));
-    return JSON.stringify(await this.inspect());
-  };
-
-  private requireState(): State {
-    const state = this.state();
-    if (state === undefined) throw new Error("the sidecar is still starting");
-    return state;
+  async removePrevious(id: string): Promise<void> {
+    await this.committer.previous.remove(id, () => previousDataDeletionOf(this.core.state));
   }
 
-  private async inspect(): Promise<RestoreStateJson> {
-    const committer = this.postgres.restores;
+  async inspect(): Promise<RestoreStateJson> {
+    const { committer } = this;
     const { start } = committer.options;
     // Read before the database, so that a restore in between makes the command's request outdated.
-    const { config, durable, volatile } = this.requireState();
-    const database = await inspectDatabase(this.postgres.instance);
+    const { config, durable, volatile } = this.core.loop.state;
+    const database = await inspectDatabase(this.instance());
     const { leading, following, postgres } = volatile;
     const timeline = (leading?.history ?? following?.ready?.history ?? postgres.position).timeline;
-    const isStillLeading = leading?.stage === "established" && this.requireState().volatile.leading?.term === timeline;
+    const isStillLeading = leading?.stage === "established" && this.core.loop.state.volatile.leading?.term === timeline;
     const record = database?.lastRestore ?? null;
-    const copy = committer.sources.copies?.ready() ?? null;
+    const copy = committer.sources.copies.ready();
     const shared = copy === null ? null : await sharedEnd(copy, start.dataDir, timeline);
     const review = copy === null ? null : await this.recovery.review(copy, postgres.data === "absent");
     const previous = [];
@@ -151,8 +146,8 @@ function refusalOf({ code, reason, nextStep }: RecoveryRefusal) {
 }
 
 /** Null while a reachable, established leader has not checked. A restore may be the only way to regain a leader. */
-function reportsMigration(state: State | undefined): boolean | null {
-  if (state === undefined) return null;
+function reportsMigration(state: State | null): boolean | null {
+  if (state === null) return null;
   const peers = Object.values(state.volatile.peers);
   const all = [statusOf(state), ...peers.flatMap(({ status }) => status ?? [])];
   if (all.some((status) => interlocksOf(status).isMigrating === true)) return true;

@@ -1,4 +1,5 @@
 /** Decides which of this node's directories may become its data: the restored copy, or previous data. */
+
 import type { RestoreSource } from "../../../../core/messages/restore.js";
 import type { RestoreRecord } from "../../../../core/status/leaderships.js";
 import { contains, type History } from "../../../../core/wal/history.js";
@@ -7,10 +8,10 @@ import { type PreviousData, writePreviousMarker } from "../../../../datadir/prev
 import { CodedError } from "../../../../platform/errors.js";
 import type { LocalCopy } from "../../../../postgres/clone/local_copy.js";
 import { readHistory } from "../../../../postgres/data_directory/history_file.js";
-import type { LocalPostgresOptions } from "../../../../postgres/local_options.js";
 import { readRestores } from "../../../../postgres/rulesets/restore_table.js";
 import type { Instance } from "../../../../postgres/server/instance.js";
 import type { SafeStartOptions } from "../../../../postgres/server/start_options.js";
+import type { RestoredCopy } from "../copy/restored_copy.js";
 import type { PreviousDataManager } from "./previous_data_manager.js";
 import { removeSlots } from "./promote_directory.js";
 
@@ -36,7 +37,7 @@ export interface TakenSource extends FoundSource {
 export class RestoreSources {
   constructor(
     private readonly start: SafeStartOptions,
-    readonly copies: LocalPostgresOptions["restoredCopy"],
+    readonly copies: Pick<RestoredCopy, "ready" | "take" | "release">,
     private readonly previous: PreviousDataManager,
     private readonly instance: () => Instance | null,
   ) {}
@@ -44,7 +45,7 @@ export class RestoreSources {
   /** @throws with the reason if this node has no such directory. */
   async find(source: RestoreSource): Promise<FoundSource> {
     if (source.kind === "restored") {
-      const copy = this.copies?.ready();
+      const copy = this.copies.ready();
       if (copy?.id === source.id) return { ...copy, isExact: true };
       throw new CodedError("source_not_ready", `the restored copy ${source.id} is not ready`);
     }
@@ -63,9 +64,9 @@ export class RestoreSources {
     const found = await this.find(source);
     const { id } = found;
     if (source.kind === "restored") {
-      await this.copies?.take(id);
+      await this.copies.take(id);
       // The copy's own checks detect a promotion.
-      return { ...found, markPromoting: async () => undefined, release: async () => this.copies?.release() };
+      return { ...found, markPromoting: async () => undefined, release: async () => this.copies.release() };
     }
     const previous = await this.previous.take(id);
     const replacedAt = previous.replacedAt ?? found.position;
@@ -82,15 +83,15 @@ export class RestoreSources {
    */
   async localCopies(history: History): Promise<readonly LocalCopy[]> {
     const offers: LocalCopy[] = [];
-    const copy = this.copies?.ready() ?? null;
+    const copy = this.copies.ready();
     const forks = history.ancestors.map(({ timeline, end }) => ({ timeline, lsn: end }));
     if (copy !== null && forks.some((fork) => comparePositions(fork, copy.position) === 0))
       offers.push({
         name: "the restored copy",
         dir: copy.dir,
         endsAt: copy.position,
-        take: async () => void (await this.copies?.take(copy.id)),
-        release: async () => this.copies?.release(),
+        take: async () => void (await this.copies.take(copy.id)),
+        release: async () => this.copies.release(),
       });
     for (const { id, dir, term, position } of await this.previous.list()) {
       if (position === null || !contains(history, position) || contains(history, { timeline: term, lsn: 0n })) continue;

@@ -63,52 +63,12 @@ export interface HeldResponse {
   envelope: Envelope | undefined;
 }
 
-export interface BackupRequest {
+export interface JsonRequest {
   envelope: Envelope | undefined;
   json: string;
 }
 
-export interface BackupResponse {
-  envelope: Envelope | undefined;
-  json: string;
-}
-
-export interface RestoredCopyRequest {
-  envelope: Envelope | undefined;
-  json: string;
-}
-
-export interface RestoredCopyResponse {
-  envelope: Envelope | undefined;
-  json: string;
-}
-
-export interface RejoinRequest {
-  envelope: Envelope | undefined;
-  json: string;
-}
-
-export interface RejoinResponse {
-  envelope: Envelope | undefined;
-  json: string;
-}
-
-export interface LostRequest {
-  envelope: Envelope | undefined;
-  json: string;
-}
-
-export interface LostResponse {
-  envelope: Envelope | undefined;
-  json: string;
-}
-
-export interface RestoreStateRequest {
-  envelope: Envelope | undefined;
-  json: string;
-}
-
-export interface RestoreStateResponse {
+export interface JsonResponse {
   envelope: Envelope | undefined;
   json: string;
 }
@@ -992,12 +952,12 @@ export const HeldResponse: MessageFns<HeldResponse> = {
   },
 };
 
-function createBaseBackupRequest(): BackupRequest {
+function createBaseJsonRequest(): JsonRequest {
   return { envelope: undefined, json: "" };
 }
 
-export const BackupRequest: MessageFns<BackupRequest> = {
-  encode(message: BackupRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+export const JsonRequest: MessageFns<JsonRequest> = {
+  encode(message: JsonRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     if (message.envelope !== undefined) {
       Envelope.encode(message.envelope, writer.uint32(10).fork()).join();
     }
@@ -1007,7 +967,7 @@ export const BackupRequest: MessageFns<BackupRequest> = {
     return writer;
   },
 
-  decode(input: BinaryReader | Uint8Array, length?: number): BackupRequest {
+  decode(input: BinaryReader | Uint8Array, length?: number): JsonRequest {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 100) {
@@ -1016,7 +976,7 @@ export const BackupRequest: MessageFns<BackupRequest> = {
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
       const end = length === undefined ? reader.len : reader.pos + length;
-      const message = createBaseBackupRequest();
+      const message = createBaseJsonRequest();
       while (reader.pos < end) {
         const tag = reader.uint32();
         switch (tag >>> 3) {
@@ -1049,12 +1009,12 @@ export const BackupRequest: MessageFns<BackupRequest> = {
   },
 };
 
-function createBaseBackupResponse(): BackupResponse {
+function createBaseJsonResponse(): JsonResponse {
   return { envelope: undefined, json: "" };
 }
 
-export const BackupResponse: MessageFns<BackupResponse> = {
-  encode(message: BackupResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+export const JsonResponse: MessageFns<JsonResponse> = {
+  encode(message: JsonResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     if (message.envelope !== undefined) {
       Envelope.encode(message.envelope, writer.uint32(10).fork()).join();
     }
@@ -1064,7 +1024,7 @@ export const BackupResponse: MessageFns<BackupResponse> = {
     return writer;
   },
 
-  decode(input: BinaryReader | Uint8Array, length?: number): BackupResponse {
+  decode(input: BinaryReader | Uint8Array, length?: number): JsonResponse {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 100) {
@@ -1073,463 +1033,7 @@ export const BackupResponse: MessageFns<BackupResponse> = {
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
       const end = length === undefined ? reader.len : reader.pos + length;
-      const message = createBaseBackupResponse();
-      while (reader.pos < end) {
-        const tag = reader.uint32();
-        switch (tag >>> 3) {
-          case 1: {
-            if (tag !== 10) {
-              break;
-            }
-
-            message.envelope = Envelope.decode(reader, reader.uint32());
-            continue;
-          }
-          case 2: {
-            if (tag !== 18) {
-              break;
-            }
-
-            message.json = reader.string();
-            continue;
-          }
-        }
-        if ((tag & 7) === 4 || tag === 0) {
-          break;
-        }
-        reader.skip(tag & 7);
-      }
-      return message;
-    } finally {
-      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
-    }
-  },
-};
-
-function createBaseRestoredCopyRequest(): RestoredCopyRequest {
-  return { envelope: undefined, json: "" };
-}
-
-export const RestoredCopyRequest: MessageFns<RestoredCopyRequest> = {
-  encode(message: RestoredCopyRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
-    if (message.envelope !== undefined) {
-      Envelope.encode(message.envelope, writer.uint32(10).fork()).join();
-    }
-    if (message.json !== "") {
-      writer.uint32(18).string(message.json);
-    }
-    return writer;
-  },
-
-  decode(input: BinaryReader | Uint8Array, length?: number): RestoredCopyRequest {
-    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
-    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
-    if (previousRecursionDepth >= 100) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
-    }
-    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
-    try {
-      const end = length === undefined ? reader.len : reader.pos + length;
-      const message = createBaseRestoredCopyRequest();
-      while (reader.pos < end) {
-        const tag = reader.uint32();
-        switch (tag >>> 3) {
-          case 1: {
-            if (tag !== 10) {
-              break;
-            }
-
-            message.envelope = Envelope.decode(reader, reader.uint32());
-            continue;
-          }
-          case 2: {
-            if (tag !== 18) {
-              break;
-            }
-
-            message.json = reader.string();
-            continue;
-          }
-        }
-        if ((tag & 7) === 4 || tag === 0) {
-          break;
-        }
-        reader.skip(tag & 7);
-      }
-      return message;
-    } finally {
-      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
-    }
-  },
-};
-
-function createBaseRestoredCopyResponse(): RestoredCopyResponse {
-  return { envelope: undefined, json: "" };
-}
-
-export const RestoredCopyResponse: MessageFns<RestoredCopyResponse> = {
-  encode(message: RestoredCopyResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
-    if (message.envelope !== undefined) {
-      Envelope.encode(message.envelope, writer.uint32(10).fork()).join();
-    }
-    if (message.json !== "") {
-      writer.uint32(18).string(message.json);
-    }
-    return writer;
-  },
-
-  decode(input: BinaryReader | Uint8Array, length?: number): RestoredCopyResponse {
-    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
-    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
-    if (previousRecursionDepth >= 100) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
-    }
-    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
-    try {
-      const end = length === undefined ? reader.len : reader.pos + length;
-      const message = createBaseRestoredCopyResponse();
-      while (reader.pos < end) {
-        const tag = reader.uint32();
-        switch (tag >>> 3) {
-          case 1: {
-            if (tag !== 10) {
-              break;
-            }
-
-            message.envelope = Envelope.decode(reader, reader.uint32());
-            continue;
-          }
-          case 2: {
-            if (tag !== 18) {
-              break;
-            }
-
-            message.json = reader.string();
-            continue;
-          }
-        }
-        if ((tag & 7) === 4 || tag === 0) {
-          break;
-        }
-        reader.skip(tag & 7);
-      }
-      return message;
-    } finally {
-      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
-    }
-  },
-};
-
-function createBaseRejoinRequest(): RejoinRequest {
-  return { envelope: undefined, json: "" };
-}
-
-export const RejoinRequest: MessageFns<RejoinRequest> = {
-  encode(message: RejoinRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
-    if (message.envelope !== undefined) {
-      Envelope.encode(message.envelope, writer.uint32(10).fork()).join();
-    }
-    if (message.json !== "") {
-      writer.uint32(18).string(message.json);
-    }
-    return writer;
-  },
-
-  decode(input: BinaryReader | Uint8Array, length?: number): RejoinRequest {
-    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
-    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
-    if (previousRecursionDepth >= 100) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
-    }
-    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
-    try {
-      const end = length === undefined ? reader.len : reader.pos + length;
-      const message = createBaseRejoinRequest();
-      while (reader.pos < end) {
-        const tag = reader.uint32();
-        switch (tag >>> 3) {
-          case 1: {
-            if (tag !== 10) {
-              break;
-            }
-
-            message.envelope = Envelope.decode(reader, reader.uint32());
-            continue;
-          }
-          case 2: {
-            if (tag !== 18) {
-              break;
-            }
-
-            message.json = reader.string();
-            continue;
-          }
-        }
-        if ((tag & 7) === 4 || tag === 0) {
-          break;
-        }
-        reader.skip(tag & 7);
-      }
-      return message;
-    } finally {
-      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
-    }
-  },
-};
-
-function createBaseRejoinResponse(): RejoinResponse {
-  return { envelope: undefined, json: "" };
-}
-
-export const RejoinResponse: MessageFns<RejoinResponse> = {
-  encode(message: RejoinResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
-    if (message.envelope !== undefined) {
-      Envelope.encode(message.envelope, writer.uint32(10).fork()).join();
-    }
-    if (message.json !== "") {
-      writer.uint32(18).string(message.json);
-    }
-    return writer;
-  },
-
-  decode(input: BinaryReader | Uint8Array, length?: number): RejoinResponse {
-    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
-    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
-    if (previousRecursionDepth >= 100) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
-    }
-    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
-    try {
-      const end = length === undefined ? reader.len : reader.pos + length;
-      const message = createBaseRejoinResponse();
-      while (reader.pos < end) {
-        const tag = reader.uint32();
-        switch (tag >>> 3) {
-          case 1: {
-            if (tag !== 10) {
-              break;
-            }
-
-            message.envelope = Envelope.decode(reader, reader.uint32());
-            continue;
-          }
-          case 2: {
-            if (tag !== 18) {
-              break;
-            }
-
-            message.json = reader.string();
-            continue;
-          }
-        }
-        if ((tag & 7) === 4 || tag === 0) {
-          break;
-        }
-        reader.skip(tag & 7);
-      }
-      return message;
-    } finally {
-      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
-    }
-  },
-};
-
-function createBaseLostRequest(): LostRequest {
-  return { envelope: undefined, json: "" };
-}
-
-export const LostRequest: MessageFns<LostRequest> = {
-  encode(message: LostRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
-    if (message.envelope !== undefined) {
-      Envelope.encode(message.envelope, writer.uint32(10).fork()).join();
-    }
-    if (message.json !== "") {
-      writer.uint32(18).string(message.json);
-    }
-    return writer;
-  },
-
-  decode(input: BinaryReader | Uint8Array, length?: number): LostRequest {
-    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
-    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
-    if (previousRecursionDepth >= 100) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
-    }
-    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
-    try {
-      const end = length === undefined ? reader.len : reader.pos + length;
-      const message = createBaseLostRequest();
-      while (reader.pos < end) {
-        const tag = reader.uint32();
-        switch (tag >>> 3) {
-          case 1: {
-            if (tag !== 10) {
-              break;
-            }
-
-            message.envelope = Envelope.decode(reader, reader.uint32());
-            continue;
-          }
-          case 2: {
-            if (tag !== 18) {
-              break;
-            }
-
-            message.json = reader.string();
-            continue;
-          }
-        }
-        if ((tag & 7) === 4 || tag === 0) {
-          break;
-        }
-        reader.skip(tag & 7);
-      }
-      return message;
-    } finally {
-      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
-    }
-  },
-};
-
-function createBaseLostResponse(): LostResponse {
-  return { envelope: undefined, json: "" };
-}
-
-export const LostResponse: MessageFns<LostResponse> = {
-  encode(message: LostResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
-    if (message.envelope !== undefined) {
-      Envelope.encode(message.envelope, writer.uint32(10).fork()).join();
-    }
-    if (message.json !== "") {
-      writer.uint32(18).string(message.json);
-    }
-    return writer;
-  },
-
-  decode(input: BinaryReader | Uint8Array, length?: number): LostResponse {
-    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
-    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
-    if (previousRecursionDepth >= 100) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
-    }
-    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
-    try {
-      const end = length === undefined ? reader.len : reader.pos + length;
-      const message = createBaseLostResponse();
-      while (reader.pos < end) {
-        const tag = reader.uint32();
-        switch (tag >>> 3) {
-          case 1: {
-            if (tag !== 10) {
-              break;
-            }
-
-            message.envelope = Envelope.decode(reader, reader.uint32());
-            continue;
-          }
-          case 2: {
-            if (tag !== 18) {
-              break;
-            }
-
-            message.json = reader.string();
-            continue;
-          }
-        }
-        if ((tag & 7) === 4 || tag === 0) {
-          break;
-        }
-        reader.skip(tag & 7);
-      }
-      return message;
-    } finally {
-      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
-    }
-  },
-};
-
-function createBaseRestoreStateRequest(): RestoreStateRequest {
-  return { envelope: undefined, json: "" };
-}
-
-export const RestoreStateRequest: MessageFns<RestoreStateRequest> = {
-  encode(message: RestoreStateRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
-    if (message.envelope !== undefined) {
-      Envelope.encode(message.envelope, writer.uint32(10).fork()).join();
-    }
-    if (message.json !== "") {
-      writer.uint32(18).string(message.json);
-    }
-    return writer;
-  },
-
-  decode(input: BinaryReader | Uint8Array, length?: number): RestoreStateRequest {
-    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
-    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
-    if (previousRecursionDepth >= 100) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
-    }
-    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
-    try {
-      const end = length === undefined ? reader.len : reader.pos + length;
-      const message = createBaseRestoreStateRequest();
-      while (reader.pos < end) {
-        const tag = reader.uint32();
-        switch (tag >>> 3) {
-          case 1: {
-            if (tag !== 10) {
-              break;
-            }
-
-            message.envelope = Envelope.decode(reader, reader.uint32());
-            continue;
-          }
-          case 2: {
-            if (tag !== 18) {
-              break;
-            }
-
-            message.json = reader.string();
-            continue;
-          }
-        }
-        if ((tag & 7) === 4 || tag === 0) {
-          break;
-        }
-        reader.skip(tag & 7);
-      }
-      return message;
-    } finally {
-      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
-    }
-  },
-};
-
-function createBaseRestoreStateResponse(): RestoreStateResponse {
-  return { envelope: undefined, json: "" };
-}
-
-export const RestoreStateResponse: MessageFns<RestoreStateResponse> = {
-  encode(message: RestoreStateResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
-    if (message.envelope !== undefined) {
-      Envelope.encode(message.envelope, writer.uint32(10).fork()).join();
-    }
-    if (message.json !== "") {
-      writer.uint32(18).string(message.json);
-    }
-    return writer;
-  },
-
-  decode(input: BinaryReader | Uint8Array, length?: number): RestoreStateResponse {
-    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
-    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
-    if (previousRecursionDepth >= 100) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
-    }
-    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
-    try {
-      const end = length === undefined ? reader.len : reader.pos + length;
-      const message = createBaseRestoreStateResponse();
+      const message = createBaseJsonResponse();
       while (reader.pos < end) {
         const tag = reader.uint32();
         switch (tag >>> 3) {
@@ -6315,48 +5819,46 @@ export const AdminService = {
     path: "/quorate.v1.Admin/Backup" as const,
     requestStream: false as const,
     responseStream: false as const,
-    requestSerialize: (value: BackupRequest): Buffer => Buffer.from(BackupRequest.encode(value).finish()),
-    requestDeserialize: (value: Buffer): BackupRequest => BackupRequest.decode(value),
-    responseSerialize: (value: BackupResponse): Buffer => Buffer.from(BackupResponse.encode(value).finish()),
-    responseDeserialize: (value: Buffer): BackupResponse => BackupResponse.decode(value),
+    requestSerialize: (value: JsonRequest): Buffer => Buffer.from(JsonRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): JsonRequest => JsonRequest.decode(value),
+    responseSerialize: (value: JsonResponse): Buffer => Buffer.from(JsonResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): JsonResponse => JsonResponse.decode(value),
   },
   restoreState: {
     path: "/quorate.v1.Admin/RestoreState" as const,
     requestStream: false as const,
     responseStream: false as const,
-    requestSerialize: (value: RestoreStateRequest): Buffer => Buffer.from(RestoreStateRequest.encode(value).finish()),
-    requestDeserialize: (value: Buffer): RestoreStateRequest => RestoreStateRequest.decode(value),
-    responseSerialize: (value: RestoreStateResponse): Buffer =>
-      Buffer.from(RestoreStateResponse.encode(value).finish()),
-    responseDeserialize: (value: Buffer): RestoreStateResponse => RestoreStateResponse.decode(value),
+    requestSerialize: (value: JsonRequest): Buffer => Buffer.from(JsonRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): JsonRequest => JsonRequest.decode(value),
+    responseSerialize: (value: JsonResponse): Buffer => Buffer.from(JsonResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): JsonResponse => JsonResponse.decode(value),
   },
   rejoin: {
     path: "/quorate.v1.Admin/Rejoin" as const,
     requestStream: false as const,
     responseStream: false as const,
-    requestSerialize: (value: RejoinRequest): Buffer => Buffer.from(RejoinRequest.encode(value).finish()),
-    requestDeserialize: (value: Buffer): RejoinRequest => RejoinRequest.decode(value),
-    responseSerialize: (value: RejoinResponse): Buffer => Buffer.from(RejoinResponse.encode(value).finish()),
-    responseDeserialize: (value: Buffer): RejoinResponse => RejoinResponse.decode(value),
+    requestSerialize: (value: JsonRequest): Buffer => Buffer.from(JsonRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): JsonRequest => JsonRequest.decode(value),
+    responseSerialize: (value: JsonResponse): Buffer => Buffer.from(JsonResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): JsonResponse => JsonResponse.decode(value),
   },
   lost: {
     path: "/quorate.v1.Admin/Lost" as const,
     requestStream: false as const,
     responseStream: false as const,
-    requestSerialize: (value: LostRequest): Buffer => Buffer.from(LostRequest.encode(value).finish()),
-    requestDeserialize: (value: Buffer): LostRequest => LostRequest.decode(value),
-    responseSerialize: (value: LostResponse): Buffer => Buffer.from(LostResponse.encode(value).finish()),
-    responseDeserialize: (value: Buffer): LostResponse => LostResponse.decode(value),
+    requestSerialize: (value: JsonRequest): Buffer => Buffer.from(JsonRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): JsonRequest => JsonRequest.decode(value),
+    responseSerialize: (value: JsonResponse): Buffer => Buffer.from(JsonResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): JsonResponse => JsonResponse.decode(value),
   },
   restoredCopy: {
     path: "/quorate.v1.Admin/RestoredCopy" as const,
     requestStream: false as const,
     responseStream: false as const,
-    requestSerialize: (value: RestoredCopyRequest): Buffer => Buffer.from(RestoredCopyRequest.encode(value).finish()),
-    requestDeserialize: (value: Buffer): RestoredCopyRequest => RestoredCopyRequest.decode(value),
-    responseSerialize: (value: RestoredCopyResponse): Buffer =>
-      Buffer.from(RestoredCopyResponse.encode(value).finish()),
-    responseDeserialize: (value: Buffer): RestoredCopyResponse => RestoredCopyResponse.decode(value),
+    requestSerialize: (value: JsonRequest): Buffer => Buffer.from(JsonRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): JsonRequest => JsonRequest.decode(value),
+    responseSerialize: (value: JsonResponse): Buffer => Buffer.from(JsonResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): JsonResponse => JsonResponse.decode(value),
   },
   switchover: {
     path: "/quorate.v1.Admin/Switchover" as const,
@@ -6517,11 +6019,11 @@ export interface AdminServer extends UntypedServiceImplementation {
   history: handleUnaryCall<HistoryRequest, HistoryResponse>;
   configuration: handleUnaryCall<ConfigurationRequest, ConfigurationResponse>;
   report: handleUnaryCall<ReportRequest, ReportResponse>;
-  backup: handleUnaryCall<BackupRequest, BackupResponse>;
-  restoreState: handleUnaryCall<RestoreStateRequest, RestoreStateResponse>;
-  rejoin: handleUnaryCall<RejoinRequest, RejoinResponse>;
-  lost: handleUnaryCall<LostRequest, LostResponse>;
-  restoredCopy: handleUnaryCall<RestoredCopyRequest, RestoredCopyResponse>;
+  backup: handleUnaryCall<JsonRequest, JsonResponse>;
+  restoreState: handleUnaryCall<JsonRequest, JsonResponse>;
+  rejoin: handleUnaryCall<JsonRequest, JsonResponse>;
+  lost: handleUnaryCall<JsonRequest, JsonResponse>;
+  restoredCopy: handleUnaryCall<JsonRequest, JsonResponse>;
   switchover: handleUnaryCall<HandoverRequest, HandoverResponse>;
   failover: handleUnaryCall<HandoverRequest, HandoverResponse>;
   giveUp: handleUnaryCall<GiveUpRequest, HandoverResponse>;

@@ -44,15 +44,15 @@ test.each<[string, boolean, { report?: object; rows?: object }]>([
   for (const dir of [oldDir, lost]) await mkdir(dir, { recursive: true });
   for (const file of ["report", "rows"] as const)
     if (files[file] !== undefined) await writeFile(join(lost, FILES[file]), JSON.stringify(files[file]));
-  const link = { loop: { state: { config: {}, durable: {} } } };
+  const core = { loop: { state: { config: {}, durable: {} } } };
   const parts = {
     node: { data_dir, witness: false },
     environment: { dataDir },
-    link,
+    core,
     log: { logger: { warn: vi.fn() } },
   };
-  const service = new RejoinService(parts as never, { instance: () => null }, () => false);
-  const ask = (request: RejoinRequest) => service.handle(JSON.stringify(request)).then(JSON.parse);
+  const service = new RejoinService(parts as never, { instance: () => null }, { saved: async () => null }, () => false);
+  const ask = (request: RejoinRequest) => service.handle(request);
 
   const { unsaved_data } = await ask({ action: "inspect", clone_bytes: 0, discards: true });
   expect(unsaved_data).toEqual(isSaved ? [] : [oldDir]);

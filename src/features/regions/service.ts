@@ -1,0 +1,43 @@
+/** The sidecar's side of `quorate lost` and `quorate rejoin`, on data nodes and witnesses. */
+
+import type { DataNodeEnvironment } from "../../node/environment.js";
+import type { LocalNode } from "../../node/local_node.js";
+import { handleRpc, type NodeContext, type Service } from "../../node/service.js";
+import { CodedError } from "../../platform/errors.js";
+import { historyAt } from "../../postgres/data_directory/history_file.js";
+import type { Witness } from "../../witness/witness.js";
+import { LOST_RPC } from "./schema/lost.js";
+import { REJOIN_RPC } from "./schema/rejoin.js";
+import { LostService } from "./service/lost/service.js";
+import { dataNodeWal, type LocalWal } from "./service/lost_wal/local_wal.js";
+import { RejoinService } from "./service/rejoin/service.js";
+
+/** @param restart restarts the sidecar within this process. Returns false during a reload or a shutdown. */
+export function regionsService(
+  context: NodeContext,
+  local: Pick<LocalNode, "instance">,
+  wal: () => Promise<LocalWal>,
+  restart: () => boolean,
+): Service {
+  const lost = new LostService({ ...context, wal, instance: () => local.instance() });
+  const rejoin = new RejoinService(context, local, lost, restart);
+  return {
+    rpcs: [
+      handleRpc(LOST_RPC, (request) => lost.handle(request)),
+      handleRpc(REJOIN_RPC, (request) => rejoin.handle(request)),
+    ],
+    stopPhase: "with_postgres",
+    stop: () => lost.close(),
+  };
+}
+
+export function walOfDataNode({ dataDir, programs }: DataNodeEnvironment): Promise<LocalWal> {
+  return dataNodeWal(dataDir, programs.binaries.major);
+}
+
+export async function walOfWitness(witness: Witness): Promise<LocalWal> {
+  const { dir, history, segmentBytes, serverVersion, position: end } = witness.requireWal();
+  if (end === null) throw new CodedError("wal_unreadable", "the witness has no complete WAL record");
+  const major = Number.parseInt(serverVersion, 10);
+  return { directories: [dir], history: historyAt(history, end.lsn - 1n), segmentBytes, major, end };
+}

@@ -1,0 +1,79 @@
+/** Creates the services of a node, and lists them in the order of their start and of their `afterStep`. */
+
+import { BackupService } from "../features/backup/service.js";
+import type { KubernetesNode } from "../features/kubernetes/service.js";
+import { AutomaticMembership } from "../features/membership/service.js";
+import { regionsService } from "../features/regions/service.js";
+import { type AutomaticReloadOptions, automaticReloadService } from "../features/reload/service.js";
+import { ReplicatedSettings } from "../features/settings/service.js";
+import { ClientRouting } from "../node/client_routing.js";
+import type { LocalNode } from "../node/local_node.js";
+import { watchPasswordFiles } from "../node/password_watcher.js";
+import { ReplicationTls } from "../node/replication_tls/replication_tls.js";
+import { backgroundService, type NodeContext, type Service } from "../node/service.js";
+import { KnownPositionsFile } from "../store/known_positions_file.js";
+import { startClientPathProbes } from "./client_paths.js";
+import { createDataNode } from "./data_node.js";
+import { publishRoute } from "./postgres.js";
+import { createWitnessNode } from "./witness_node.js";
+
+interface Options extends Pick<AutomaticReloadOptions, "loadStatus" | "apply" | "privileged"> {
+  readonly kubernetes: KubernetesNode | null;
+  /** Resolves if the sidecar fails. */
+  readonly failed: Promise<unknown>;
+}
+
+export type NodeServices = Awaited<ReturnType<typeof createServices>>;
+
+export async function createServices(context: NodeContext, options: Options) {
+  const { node, environment, certificates, core, problems, log } = context;
+  const { kubernetes, privileged } = options;
+  const warn = (text: string, err?: unknown) => log.logger.warn({ err }, text);
+  const settings = await ReplicatedSettings.open(context, () => local);
+  const backups = new BackupService(context, () => local.instance(), settings);
+  const tls = certificates && (await ReplicationTls.open({ ...context, certificates, report: core.report, warn }));
+  const adapterContext = { ...context, tls: tls ?? undefined, clients: new ClientRouting() };
+  const { programs } = environment;
+  const adapter = await (programs === null
+    ? createWitnessNode(adapterContext)
+    : createDataNode({ ...adapterContext, environment: { ...environment, programs } }, settings, backups));
+  const local: LocalNode = adapter.local;
+  const { restore, walHold, wal } = adapter;
+  tls?.on("offer", (peer) => local.onPeerAddressChanged(peer));
+  const positions = new KnownPositionsFile(environment, warn);
+  const onDisk = { ...local.onDisk, known: await positions.read(), clusterSettings: settings.initialStatus };
+  const membership = new AutomaticMembership(context, options.failed);
+
+  // These start before the sidecar answers health checks and reports that it is ready.
+  const beforeReady = withoutNull([
+    restore,
+    { start: (loop) => local.begin(loop) },
+    { afterStep: (state) => publishRoute(adapterContext, state) },
+    // It publishes the result of the health checks, so the endpoints start and stop it.
+    kubernetes && { afterStep: () => kubernetes.afterStep() },
+    settings,
+    tls,
+    walHold,
+  ]);
+  // The service of a new feature belongs at the end of this list.
+  const afterReady = withoutNull([
+    membership,
+    backgroundService("first", (loop) => startClientPathProbes(adapterContext, loop, local)),
+    backgroundService("before_switchover", (loop) =>
+      positions.keepCurrent(() => [loop.state.durable, loop.state.volatile.postgres.known]),
+    ),
+    backgroundService("first", () =>
+      watchPasswordFiles(node, environment.credentials, problems.report, privileged !== null),
+    ),
+    backups,
+    automaticReloadService({ ...context, ...options }),
+    regionsService(context, local, wal, () => options.apply(context, null)),
+  ]);
+  const all = [...beforeReady, ...afterReady];
+  return { beforeReady, afterReady, all, local, onDisk, settings, membership, restore };
+}
+
+/** Null stands for a service that this node's role or configuration excludes. */
+function withoutNull(services: readonly (Service | null)[]): readonly Service[] {
+  return services.filter((service) => service !== null);
+}
