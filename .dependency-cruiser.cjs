@@ -220,7 +220,11 @@ const STANDALONE = {
 
 const part = (names) => target(`features/[^/]+/(${names})`);
 /** Modules outside the core that perform no I/O. */
-const PURE_HELPERS = ["config/(automatic_zone|cron|desired_ruleset)", "repository/choose_backup"];
+const PURE_HELPERS = [
+  "admin/(refusal|analysis/(pending_settings|what_if))",
+  "config/(automatic_zone|cron|desired_ruleset)",
+  "repository/choose_backup",
+];
 const FEATURE_INTERNALS = "^src/features/[^/]+/[^/]+/";
 
 /** The files directly in a feature's directory are its entry points. Its subdirectories are private. */

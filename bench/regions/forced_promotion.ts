@@ -1,5 +1,5 @@
-import { forceRemovalShape } from "../../src/api/operation_schemas.js";
 import { lostShape } from "../../src/features/regions/schema/lost.js";
+import { forceRemovalShape } from "../../src/features/regions/schema.js";
 import { isHealthy } from "../../src/local_cluster/cluster_status.js";
 import type { WriteLoad } from "../rto/clients.js";
 import { ensure } from "../rto/faults.js";

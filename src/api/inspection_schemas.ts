@@ -1,7 +1,8 @@
 import * as z from "zod";
-import { restoreRecordShape } from "../features/restore/schema/commit.js";
+import { restoreRecordShape } from "../features/restore/schema.js";
 import { settingsDocumentShape } from "../features/settings/schema.js";
-import { parts, statusShape } from "./schemas.js";
+import { parts } from "./parts.js";
+import { statusShape } from "./schemas.js";
 
 /** The JSON output of `watch`, `history`, `explain` and `uri`. The compatibility rules in schemas.ts apply. */
 

@@ -1,11 +1,10 @@
 import * as z from "zod";
-import { isNodeName } from "../core/ruleset/node_names.js";
-import { parts, pendingSetting, policy } from "./schemas.js";
+import { parts } from "./parts.js";
+import { pendingSetting } from "./schemas.js";
 
 /** The JSON output of commands that change the cluster. The compatibility rules in schemas.ts apply. */
 
-const id = z.string().refine(isNodeName);
-const count = z.number().int().nonnegative();
+const { id, count } = parts;
 
 export const refusal = z.looseObject({
   code: z.string(),
@@ -37,81 +36,6 @@ export const handoverShape = z.looseObject({
   home: z.string().nullable().optional(),
   /** If true, nothing was changed, and `ok` indicates whether the switch could start now. */
   dry_run: z.boolean().optional(),
-});
-
-const position = { timeline: count.nullable(), flush_lsn: parts.lsn.nullable() };
-
-/** Every commit that was acknowledged before `time`, by the old primary's clock, is in the WAL of `node`. */
-const missingAfter = z.looseObject({ time: z.iso.datetime(), node: id }).nullable().optional();
-
-/** `quorate give-up -o json`: exit code 0 if `ok`, 4 with a refusal, else 1. */
-export const forceRemovalShape = z.looseObject({
-  schema: z.literal("quorate.give_up/1"),
-  ok: z.boolean(),
-  dry_run: z.boolean(),
-  /** The nodes as specified on the command line. */
-  nodes: z.array(id),
-  /** The node that received the request, or null if none was sent. */
-  asked: id.nullable(),
-  leader: id.nullable(),
-  term: count.nullable(),
-  took_ms: z.number().nonnegative(),
-  refusal: refusal.nullable(),
-  reason: z.string().nullable(),
-  plan: z
-    .looseObject({
-      remaining: z.array(id),
-      policy,
-      /** Sets of removed nodes, each sufficient to acknowledge a commit. If empty, no data can be lost. */
-      lost_with: z.array(z.array(id)),
-      /** The remaining witnesses whose newer WAL is left out, because no data node can fetch it. Absent if none. */
-      stranded: z.array(id).optional(),
-      /** The remaining nodes are known to lack committed WAL. */
-      commits_missing: z.boolean().optional(),
-      /** Null if unknown, or if `lost_with` is empty. */
-      missing_after: missingAfter,
-      /** The most recent WAL on a remaining node. */
-      newest: z.looseObject({ node: id, ...position }),
-      /** The last known WAL position of each removed node, and how far it is ahead of `newest`. */
-      last_heard: z.array(
-        z.looseObject({
-          node: id,
-          ...position,
-          seen_age_ms: z.number().nullable(),
-          ahead_bytes: z.number().nullable(),
-        }),
-      ),
-    })
-    .nullable(),
-  /** After a forced removal: like that of the plan, but includes WAL that the leader fetched from an observer. */
-  missing_after: missingAfter,
-  next_step: z.string().nullable().optional(),
-});
-
-/** `quorate adopt -o json`: exit code 0 if `ok`, 4 with a refusal, else 1. */
-export const adoptShape = z.looseObject({
-  schema: z.literal("quorate.adopt/1"),
-  ok: z.boolean(),
-  dry_run: z.boolean(),
-  leader: id.nullable(),
-  term: count.nullable(),
-  took_ms: z.number().nonnegative(),
-  refusal: refusal.nullable(),
-  reason: z.string().nullable(),
-  /**
-   * The role of each node, or null if unknown. For a refused request, the plan applies once everything in `to_do` is
-   * done.
-   */
-  plan: z
-    .looseObject({
-      leader: id,
-      system_identifier: z.string(),
-      term: count,
-      nodes: z.array(z.looseObject({ id, does: z.enum(["leads", "follows", "clones"]) })),
-      /** What the operator must do first. Absent in older versions. */
-      to_do: z.array(z.looseObject({ reason: z.string(), next_step: z.string() })).optional(),
-    })
-    .nullable(),
 });
 
 /** `quorate pause|resume -o json` */
@@ -190,26 +114,6 @@ export const reinitShape = z.looseObject({
   next_step: z.string().nullable(),
 });
 
-/** `quorate leave -o json`: exit code 0 if `ok`, 4 with a refusal, else 1. */
-export const leaveShape = z.looseObject({
-  schema: z.literal("quorate.leave/1"),
-  ok: z.boolean(),
-  node: id,
-  /** The role of the standalone server. */
-  as: z.enum(["primary", "standby"]),
-  dry_run: z.boolean(),
-  /** For a dry run, the steps that would be performed, in order. */
-  plan: z.array(z.string()).nullable(),
-  timeline: count.nullable(),
-  /** Backup copies of the modified files. */
-  kept: z.array(z.string()),
-  /** What the operator should do next, in order. */
-  next_steps: z.array(z.string()),
-  took_ms: z.number().nonnegative(),
-  /** Set if the request was refused, in which case the node is unchanged. */
-  refusal: refusal.nullable(),
-});
-
 /** `quorate reload -o json`: exit code 0 if `ok`, 4 with a refusal, else 1. */
 export const reloadShape = z.looseObject({
   schema: z.literal("quorate.reload/1"),
@@ -257,11 +161,8 @@ export type ReloadAllJson = z.infer<typeof reloadAllShape>;
 export type ReloadJson = z.infer<typeof reloadShape>;
 export type Refusal = z.infer<typeof refusal>;
 export type ReinitJson = z.infer<typeof reinitShape>;
-export type LeaveJson = z.infer<typeof leaveShape>;
-export type AdoptJson = z.infer<typeof adoptShape>;
 export type CancelJson = z.infer<typeof cancelShape>;
 export type RestartJson = z.infer<typeof restartShape>;
 export type RestartAllJson = z.infer<typeof restartAllShape>;
-export type ForceRemovalJson = z.infer<typeof forceRemovalShape>;
 export type HandoverJson = z.infer<typeof handoverShape>;
 export type PauseJson = z.infer<typeof pauseShape>;

@@ -1,23 +1,17 @@
 import * as z from "zod";
-import { isNodeName } from "../core/ruleset/node_names.js";
 import { backupStatusShape } from "../features/backup/schema.js";
 import { restoredCopyShape } from "../features/restore/schema.js";
 import { regionsShape } from "./home_json.js";
+import { parts } from "./parts.js";
 
 /**
  * The JSON output that scripts and dashboards can rely on. Fields may be added, but are never renamed or removed. Null
  * means unknown or not yet available. Optional fields are absent in responses from older sidecars.
  */
 
-const id = z.string().refine(isNodeName);
-const lsn = z.string().regex(/^[0-9A-F]{1,8}\/[0-9A-F]{1,8}$/);
-const count = z.number().int().nonnegative();
-const ms = z.number().nonnegative();
+const { id, lsn, count, ms } = parts;
 const port = z.number().int().min(1).max(65535);
 const pid = z.number().int().positive();
-
-/** Building blocks for the schemas in other files. */
-export const parts = { id, lsn, count, ms };
 
 export const pendingSetting = z.looseObject({ name: z.string(), from: z.string(), to: z.string() });
 

@@ -2,7 +2,7 @@
  * The JSON output of `quorate report`, and each sidecar's contribution. The compatibility rules in schemas.ts apply.
  */
 import * as z from "zod";
-import { parts } from "./schemas.js";
+import { parts } from "./parts.js";
 
 const { id, count, ms } = parts;
 const text = z.string().nullable();

@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { parse } from "yaml";
-import { adoptShape } from "../../src/api/operation_schemas.js";
+import { adoptShape } from "../../src/features/adoption/schema.js";
 import type { Writer } from "../../src/local_cluster/writer.js";
 import { clusterBinaries } from "../pg/cluster/binaries.js";
 import { quorate } from "../pg/cluster/command.js";

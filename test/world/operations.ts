@@ -1,6 +1,6 @@
 import { exec } from "node:child_process";
 import { promisify } from "node:util";
-import { leaveShape } from "../../src/api/operation_schemas.js";
+import { leaveShape } from "../../src/features/adoption/schema.js";
 import type { Writer } from "../../src/local_cluster/writer.js";
 import { spawnIdentity } from "../../src/platform/os_user.js";
 import { testUser } from "../pg/harness/instance.js";

@@ -3,7 +3,7 @@
 import { describeSets } from "../../admin/analysis/what_if.js";
 import type { ExplainJson, HistoryJson } from "../../api/inspection_schemas.js";
 import { operatorReason } from "../../core/messages/admin_requests.js";
-import type { RestoreRecordJson } from "../../features/restore/schema/commit.js";
+import type { RestoreRecordJson } from "../../features/restore/schema.js";
 import { renderFields, renderTable } from "./render.js";
 import type { Paint } from "./terminal.js";
 

@@ -1,16 +1,25 @@
 import type { Command } from "commander";
+import { CONFIG_OPTION_HELP, requireNode } from "../../admin/configuration/lookup.js";
 import { CommandFailed, EXIT, errorCodeOf } from "../../admin/errors.js";
 import { DEFAULT_REASON } from "../../admin/sidecars/requests.js";
 import { PASSFILE_LINE, restoreClientSettings, warnAboutPassword } from "../../cli/arguments/client_login.js";
-import { addCommonOptions, type CommonOptions } from "../../cli/arguments/options.js";
+import {
+  addCommonOptions,
+  addOutputOption,
+  type CommonOptions,
+  nodeArgument,
+  requireConfig,
+} from "../../cli/arguments/options.js";
 import { requireDuration } from "../../cli/arguments/values.js";
 import type { CliContext } from "../../cli/context.js";
-import { runOperation } from "../../cli/operation.js";
+import { reportOutcome, runOperation } from "../../cli/operation.js";
 import { printResult } from "../../cli/output/render.js";
 import { adopt } from "./command/adopt.js";
-import { formatAdoption } from "./text.js";
+import { type LeaveCluster, leaveNode } from "./command/leave/leave_node.js";
+import type { LeaveSettings } from "./decide.js";
+import { formatAdoption, formatLeave } from "./text.js";
 
-const EXAMPLES = `
+const ADOPT_EXAMPLES = `
 Examples:
   sudo -u postgres quorate adopt --plan /var/lib/postgresql/15/main > quorate.yaml
                                             generate a configuration from the server's settings, ports and pg_hba.conf
@@ -62,7 +71,7 @@ export function registerAdopt(program: Command, context: CliContext): void {
     .option("--wait-for-clones", "allow writes to block until empty nodes are cloned; required without standbys")
     .option("--deadline <duration>", "time to wait for the leader; the adoption continues after the timeout", "5m")
     .option("--reason <text>", "reason to record in the logs and the history", DEFAULT_REASON)
-    .addHelpText("after", EXAMPLES);
+    .addHelpText("after", ADOPT_EXAMPLES);
   addCommonOptions(command, "node whose certificate to use; the request goes to the primary's node").action(
     async (options: AdoptOptions) => {
       if (options.patroni !== undefined && options.plan === undefined)
@@ -90,4 +99,64 @@ async function run(context: CliContext, options: AdoptOptions): Promise<void> {
     execute: (cluster) => adopt(context, cluster, { ...options, deadlineMs }),
     render: (json) => formatAdoption(json, options.output !== "json"),
   });
+}
+
+const LEAVE_EXAMPLES = `
+Examples:
+  sudo quorate leave --dry-run                show the plan and any blockers, without converting the node
+  quorate pause                               run this first, so that no other node becomes the leader
+  sudo quorate leave                          on the leader's host, with its sidecar stopped: convert to a plain primary
+  sudo quorate leave --standby 'host=10.0.0.1 user=standby passfile=/var/lib/postgresql/standby.pgpass'
+                                              on every other host: convert to a plain standby. The password file must
+                                              belong to the PostgreSQL user, have mode 600 and contain a line
+                                              ${PASSFILE_LINE}
+
+The data is converted in place. The effective parameters and client authentication entries are written to the
+PostgreSQL configuration files, with a backup of each modified file. Quorate's database objects are dropped.
+
+The primary must have every acknowledged commit. To verify this, enough of the other sidecars must still be running.
+
+With --dry-run, a stopped primary is briefly started, rejecting client connections, to determine the end of its WAL.
+
+Exit codes: 0 success, 1 failure (see the message), 4 refused with no changes.`;
+
+const STANDBY_PASSFILE_HINT = `use passfile=FILE, where FILE is owned by the PostgreSQL user, has mode 600 and contains ${PASSFILE_LINE}`;
+
+type LeaveOptions = CommonOptions & LeaveSettings;
+
+const leaveCluster: LeaveCluster = async (request) =>
+  (await import("./command/leave/leave_cluster.js")).leaveCluster(request);
+
+export function registerLeave(leave = leaveCluster) {
+  return (program: Command, context: CliContext): void => {
+    const command = program
+      .command("leave")
+      .argument("[node]", "node name (default: the local node)")
+      .description("convert the local node to plain PostgreSQL, to uninstall Quorate")
+      .option("--standby [conninfo]", "configure a standby, using this connection string as primary_conninfo")
+      .option("--dry-run", "show the plan without converting the node")
+      .option("-y, --yes", "skip the confirmation prompt; required without a terminal")
+      .option("-c, --config <file>", CONFIG_OPTION_HELP)
+      .option("--node <id>", "same as the argument")
+      .addHelpText("after", LEAVE_EXAMPLES);
+    addOutputOption(command).action(async (nodeName: string | undefined, options: LeaveOptions) => {
+      requireConninfo(options);
+      if (typeof options.standby === "string")
+        warnAboutPassword(context, "--standby", options.standby, STANDBY_PASSFILE_HINT);
+      const config = await requireConfig(context, { config: options.config, secrets: "skip" });
+      const node = requireNode(context, config, nodeArgument(nodeName, options.node));
+      reportOutcome(context, options, await leaveNode({ context, config, node, options, leave }), formatLeave);
+    });
+  };
+}
+
+/** Rejects `--standby n2`, where the node name would be parsed as the connection string. */
+function requireConninfo({ standby }: LeaveOptions): void {
+  if (standby === undefined || standby === true || /^\s*(\w+\s*=|postgres(ql)?:\/\/)/.test(standby)) return;
+  throw new CommandFailed(
+    EXIT.usage,
+    "invalid_argument",
+    `invalid --standby ${standby}: expected a connection string such as 'host=10.0.0.1 user=standby'. Hint: put ` +
+      "a node name before --standby.",
+  );
 }

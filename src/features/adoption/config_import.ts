@@ -8,7 +8,7 @@ import type { CliContext } from "../../cli/context.js";
 import { renderFields, writeJson } from "../../cli/output/render.js";
 import { loadConfig } from "../../config/load.js";
 import { CodedError, hasCode } from "../../platform/errors.js";
-import type { ConfigImportJson } from "../installation/schema.js";
+import type { ConfigImportJson } from "./schema.js";
 
 const EXAMPLES = `
 Examples:

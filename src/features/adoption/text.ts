@@ -1,9 +1,9 @@
-/** The output of `quorate adopt`, `leave` and `config import`. */
+/** The output of `quorate adopt` and `quorate leave`. */
 
 import { formatRefusal } from "../../admin/refusal.js";
-import type { AdoptJson } from "../../api/operation_schemas.js";
 import type { AdoptionPlan } from "../../core/messages/admin_requests.js";
 import { inKubernetes } from "../../platform/deployment.js";
+import type { AdoptJson, LeaveJson } from "./schema.js";
 
 const NODE_ACTION_TEXT = {
   leads: "primary, becomes the leader and keeps its data",
@@ -46,3 +46,18 @@ function formatNextSteps(leader: string | null): string {
 const IDLE_SLOTS =
   "select format('select pg_drop_replication_slot(%L);', slot_name) from pg_replication_slots " +
   "where slot_type = 'physical' and not active and not starts_with(slot_name, 'quorate_')";
+
+export function formatLeave({ node, as, timeline, kept, next_steps, refusal, plan }: LeaveJson): string {
+  if (refusal !== null) return `refused, ${node} is unchanged: ${refusal.reason}. Hint: ${refusal.next_step}`;
+  if (plan !== null) {
+    const heading = `${node} can be converted to a plain ${as}. quorate leave would:`;
+    return [heading, ...numbered(plan), "dry run: nothing was changed"].join("\n");
+  }
+  const lines = [`${node} is now a plain ${as} on timeline ${timeline}`];
+  if (kept.length > 0) lines.push("backups of the modified files:", ...kept.map((path) => `  ${path}`));
+  return [...lines, "next:", ...numbered(next_steps)].join("\n");
+}
+
+function numbered(steps: readonly string[]): readonly string[] {
+  return steps.map((step, i) => `  ${i + 1}. ${step}`);
+}

@@ -1,16 +1,17 @@
-import { join, relative } from "node:path";
-import type { Command } from "commander";
+import { resolve } from "node:path";
+import { type Command, Option } from "commander";
 import { addOutputOption, type OutputFormat } from "../../cli/arguments/options.js";
-import { collect } from "../../cli/arguments/values.js";
-import type { CliContext } from "../../cli/context.js";
-import { printResult, renderTable } from "../../cli/output/render.js";
+import { collect, parseDurationOption } from "../../cli/arguments/values.js";
+import type { CliContext, RegisterCommand } from "../../cli/context.js";
+import { printResult } from "../../cli/output/render.js";
 import { formatProblem } from "../../config/problems.js";
-import { shellQuote } from "../../platform/shell_quote.js";
+import { systemdHost } from "./command/host.js";
 import { bundleDir, type InitResult, initWorkingDirectory } from "./command/init.js";
-import { TLS_DIR } from "./layout.js";
+import { setUpHost } from "./command/setup.js";
 import type { InitJson } from "./schema.js";
+import { formatInit, formatSetup, nextSteps } from "./text.js";
 
-const EXAMPLES = `
+const INIT_EXAMPLES = `
 Examples:
   quorate init --cluster shop 10.0.0.1 10.0.0.2 10.0.0.3
   quorate init --cluster shop --zones a,b,c db1=db1.example.com db2=db2.example.com --witness w=10.0.0.3
@@ -42,7 +43,7 @@ export function registerInit(program: Command, context: CliContext): void {
     .option("--data-dir <dir>", "store each node's data in DIR/NODE (default: /var/lib/quorate/CLUSTER)")
     .option("--dir <dir>", "write the files to this directory", ".");
   addOutputOption(command)
-    .addHelpText("after", EXAMPLES)
+    .addHelpText("after", INIT_EXAMPLES)
     .action(async (hosts: readonly string[], options: InitOptions) => {
       const result = await initWorkingDirectory(context, {
         hosts,
@@ -53,13 +54,8 @@ export function registerInit(program: Command, context: CliContext): void {
         dir: options.dir,
       });
       const json = resultJson(result);
-      printResult(context, options, json, render);
+      printResult(context, options, json, formatInit);
     });
-}
-
-function shown(path: string): string {
-  const short = relative(process.cwd(), path);
-  return shellQuote(short.startsWith("..") || short.startsWith("-") ? path : short);
 }
 
 function resultJson({ dir, config, warnings, created }: InitResult): InitJson {
@@ -83,50 +79,47 @@ function resultJson({ dir, config, warnings, created }: InitResult): InitJson {
   };
 }
 
-function nextSteps(file: string, nodes: InitJson["nodes"]): InitJson["next_steps"] {
-  const option = shown(file) === "quorate.yaml" ? "" : ` -c ${shown(file)}`;
-  const destination = (host: string) => (host.includes(":") ? `'root@[${host}]:'` : `root@${host}:`);
-  return [
-    {
-      text: `Review ${shown(file)}. Then copy the package and a bundle to each host:`,
-      commands: nodes.map(({ host, bundle }) => `scp -r quorate_*.deb ${shown(bundle)} ${destination(host)}`),
-    },
-    {
-      text:
-        "On all hosts at the same time, as root, with the node's name as NODE (for an .rpm, use dnf install).\n" +
-        "quorate setup waits for the other hosts, then sets `founded: true`, which prevents a second bootstrap:",
-      commands: ["apt install ./quorate_*.deb", "quorate setup NODE --disable-postgresql --wait 30m"],
-    },
-    {
-      text: "On this machine, check that the cluster is healthy:",
-      commands: [`quorate status${option}`],
-    },
-    {
-      text: `Set \`founded: true\` in ${shown(file)} too. Then apply the hosts' files:`,
-      commands: [`quorate reload --all${option}`],
-    },
-  ];
+const SETUP_EXAMPLES = `
+Examples:
+  quorate setup n1 --disable-postgresql --wait 30m    set up a host of a new cluster from the bundle in ./n1
+  quorate setup n4                                    set up a host without waiting for the others
+
+Run it as root. It checks the bundle, the host's address, the PostgreSQL binaries and the ports. It then installs the
+files in /etc/quorate, sets QUORATE_NODE in /etc/default/quorate, and enables and starts quorate.service. Once the
+cluster is bootstrapped, it sets \`founded: true\` in the installed file. It replaces no other configuration,
+certificate or key, and can be repeated.
+
+Debian's package starts an empty PostgreSQL cluster on port 5432. --disable-postgresql stops and masks such a service
+and keeps its files. It refuses a server that has databases, tables, roles or clients.
+
+Exit codes: 0 success, 1 failure (see the message), 4 refused with no changes, 78 invalid bundle or configuration.`;
+
+interface SetupOptions {
+  readonly disablePostgresql?: true;
+  readonly start: boolean;
+  readonly wait?: number;
+  readonly output: OutputFormat;
 }
 
-function render({ cluster, dir, config, nodes, created, warnings, next_steps }: InitJson): string {
-  const state = (path: string) => (created.includes(path) ? "written" : "kept");
-  const rows = nodes.map(({ id, host, witness, bundle }) => [
-    id,
-    host,
-    witness ? "witness" : "PostgreSQL",
-    `${shown(bundle)} (${state(bundle)})`,
-  ]);
-  return [
-    `configuration of cluster ${cluster}: ${shown(config)} (${state(config)})`,
-    "",
-    renderTable(["node", "host", "runs", "bundle"], rows),
-    ...warnings.flatMap((warning) => ["", `warning: ${warning}`]),
-    ...next_steps.flatMap(({ text, commands }, i) => [
-      "",
-      `${i + 1}. ${text.replaceAll("\n", "\n   ")}`,
-      ...commands.map((line) => `     ${line}`),
-    ]),
-    "",
-    `Do not store ${shown(join(dir, TLS_DIR, "ca.key"))} on a node: anyone with this key can impersonate any node.`,
-  ].join("\n");
+export function registerSetup(host = systemdHost()): RegisterCommand {
+  return (program: Command, context: CliContext): void => {
+    const command = program
+      .command("setup")
+      .description("install a bundle from quorate init on this host, and start the service")
+      .argument("<bundle>", "directory with this host's copy of bundles/NODE")
+      .option("--disable-postgresql", "stop and mask an empty PostgreSQL service that occupies the port")
+      .option("--wait <duration>", "wait this long for the bootstrap, to set `founded: true`", parseDurationOption)
+      .addOption(new Option("--no-start", "do not enable or start the service").conflicts("wait"));
+    addOutputOption(command)
+      .addHelpText("after", SETUP_EXAMPLES)
+      .action(async (bundle: string, options: SetupOptions) => {
+        const result = await setUpHost(context, host, {
+          bundle,
+          disablePostgres: options.disablePostgresql === true,
+          start: options.start,
+          waitMs: options.wait ?? null,
+        });
+        printResult(context, options, result, () => formatSetup(result, resolve(bundle)));
+      });
+  };
 }

@@ -1,5 +1,5 @@
 import * as z from "zod";
-import { parts } from "../../api/schemas.js";
+import { parts } from "../../api/parts.js";
 
 const { id } = parts;
 
@@ -39,52 +39,6 @@ export const setupShape = z.looseObject({
 });
 
 export type SetupJson = z.infer<typeof setupShape>;
-
-/** `quorate kubernetes secrets -o json` */
-export const secretsShape = z.looseObject({
-  schema: z.literal("quorate.secrets/1"),
-  cluster: z.string(),
-  namespace: z.string(),
-  /** The Secrets that are now as requested. `until` is the date on which a certificate expires. */
-  secrets: z.array(
-    z.looseObject({ name: z.string(), action: z.enum(["created", "updated", "kept"]), until: z.string().nullable() }),
-  ),
-  errors: z.array(z.looseObject({ code: z.string(), message: z.string() })),
-});
-
-export type SecretsJson = z.infer<typeof secretsShape>;
-
-/** `quorate config import -o json` */
-export const configImportShape = z.looseObject({
-  schema: z.literal("quorate.config_import/1"),
-  /** The text of quorate.yaml. */
-  config: z.string(),
-  /** False if the file lists too few nodes. It is otherwise valid. */
-  complete: z.boolean(),
-  /** The file that `--write` created. */
-  written: z.string().nullable(),
-  dynamic: z.looseObject({
-    source: z.enum(["file", "data_directory", "bootstrap", "none"]),
-    file: z.string().nullable(),
-  }),
-  /** The Patroni keys or files that `postgres.hba` comes from. */
-  hba_sources: z.array(z.string()),
-  keys: z.array(
-    z.looseObject({
-      /** A key of the dynamic configuration has no prefix `bootstrap.dcs`. */
-      key: z.string(),
-      source: z.enum(["local", "dynamic", "default"]),
-      status: z.enum(["carried_over", "not_needed", "unsupported", "unknown"]),
-      /** The key in quorate.yaml. */
-      to: z.string().nullable(),
-      reason: z.string().nullable(),
-      nodes: z.array(id),
-    }),
-  ),
-  warnings: z.array(z.looseObject({ code: z.string(), text: z.string() })),
-});
-
-export type ConfigImportJson = z.infer<typeof configImportShape>;
 
 /** `quorate commit-guard install` and `test` with `-o json` */
 export const commitGuardShape = z.looseObject({

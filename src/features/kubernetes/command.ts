@@ -4,10 +4,9 @@ import { CommandFailed, EXIT, errorCodeOf } from "../../admin/errors.js";
 import { addOutputOption, type OutputFormat } from "../../cli/arguments/options.js";
 import { parseCertificateDays, parseDurationOption } from "../../cli/arguments/values.js";
 import type { CliContext } from "../../cli/context.js";
-import { printResult, renderTable } from "../../cli/output/render.js";
+import { printResult } from "../../cli/output/render.js";
 import { errorMessage } from "../../platform/errors.js";
 import { CERTIFICATE_DAYS } from "../installation/layout.js";
-import type { SecretsJson } from "../installation/schema.js";
 import { KubernetesApi } from "./api.js";
 import type { CertificateSecret } from "./command/certificates.js";
 import type { ConnectionSecret, PasswordSecret } from "./command/passwords.js";
@@ -18,6 +17,8 @@ import {
   parsePasswordSecret,
   parseSecretName,
 } from "./command/secret_options.js";
+import type { SecretsJson } from "./schema.js";
+import { formatSecrets } from "./text.js";
 
 const TIMEOUT_MS = 120_000;
 
@@ -120,9 +121,4 @@ function selectSecrets(options: SecretsOptions) {
   if (duplicate !== undefined)
     throw new CommandFailed(EXIT.usage, "duplicate_secret", `Secret "${duplicate}" is specified more than once`);
   return { ca, certificates, passwords, connections };
-}
-
-function formatSecrets({ secrets }: SecretsJson): string {
-  const rows = secrets.map(({ name, action, until }) => [name, action, until ?? ""]);
-  return rows.length === 0 ? "" : renderTable(["secret", "action", "valid until"], rows);
 }

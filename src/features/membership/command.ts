@@ -1,6 +1,6 @@
 import type { Command } from "commander";
 import { EXIT } from "../../admin/errors.js";
-import { describeChangeFailure, exitCodeOf } from "../../admin/refusal.js";
+import { exitCodeOf } from "../../admin/refusal.js";
 import { DEFAULT_REASON, requestCause } from "../../admin/sidecars/requests.js";
 import {
   addCommonOptions,
@@ -13,7 +13,9 @@ import { requireDuration, requireNodeName } from "../../cli/arguments/values.js"
 import type { CliContext } from "../../cli/context.js";
 import { runOperation } from "../../cli/operation.js";
 import { changeMembership, type MembershipAction } from "./command/membership.js";
+import { changePolicy, type PolicyOptions, readPolicyArgument } from "./command/policy.js";
 import type { MembershipJson } from "./schema.js";
+import { formatMembershipChange } from "./text/changes.js";
 
 const JOIN = {
   description: "add a node (replica) to the cluster as a voting member",
@@ -90,8 +92,65 @@ function register(program: Command, context: CliContext, verb: MembershipAction,
   });
 }
 
-function formatMembershipChange(verb: "join" | "remove", json: MembershipJson): string {
-  const { ok, node, took_ms, next_step, refusal, reason } = json;
-  if (!ok) return describeChangeFailure({ refusal, reason });
-  return `${node} is ${verb === "join" ? "now" : "no longer"} a member (took ${took_ms} ms)\nnext: ${next_step}`;
+const SET = `
+Examples:
+  quorate policy set zones:2 -c quorate.yaml            require each commit to be flushed in two zones
+  quorate policy set '{ at_least: 2 }' --dry-run        show the change, and whether it can start now
+  quorate policy set quorate.yaml                       apply the policy in this file, and the labels, \`lead\` and
+                                                        \`priority\` of its members
+  quorate policy set at_least:3 --join n4 --remove n2   replace a node in the same step
+
+A policy is majority, at_least:2, zones:2, other_zone, semi_sync, all, or a custom policy (docs/concepts/durability.md).
+Writes continue during the change, and each commit satisfies both the old and the new policy. Ctrl-C or quorate cancel
+rolls the change back until it is decided.${EXIT_CODES_HELP}`;
+
+const CHECK = `
+Examples:
+  quorate policy check zones:2 -c quorate.yaml    show whether the policy can be applied, and the failures it tolerates
+  quorate policy check quorate.yaml               the same for the policy and member settings in this file
+
+Makes no changes. Same as quorate policy set --dry-run.
+
+Exit codes: 0 the change can start now, 3 no sidecar responded, 4 the change cannot start (see the message).`;
+
+export function registerPolicy(program: Command, context: CliContext): void {
+  const policy = program
+    .command("policy")
+    .description("change the durability policy (synchronous replication quorum) online");
+  const set = policy
+    .command("set")
+    .description("apply a durability policy, or the policy and member settings of a configuration file")
+    .option("--dry-run", "show the change and whether it can start now, without applying it")
+    .option("--wait <duration>", "time to wait for the nodes that the change requires", "10s")
+    .option("--reason <text>", "reason to record in the history", DEFAULT_REASON)
+    .addHelpText("after", SET);
+  const check = policy
+    .command("check")
+    .description("show whether a policy can be applied now, and which failures it tolerates")
+    .addHelpText("after", CHECK);
+  for (const command of [set, check]) {
+    command
+      .argument("<policy|file>", "durability policy or configuration file")
+      .option("--join <id>", "add this node as a member in the same step; repeatable", collectNodeName)
+      .option("--remove <id>", "remove this member in the same step; repeatable", collectNodeName);
+    addCommonOptions(command, "node whose certificate to use; the request goes to the leader").action(
+      async (argument: string, _: unknown, self: Command) => {
+        const options = self.opts<PolicyOptions>();
+        const given = readPolicyArgument(argument);
+        // Without --config, the file to apply also provides the node addresses.
+        const useFileAsConfig = given.kind === "file" && self.getOptionValueSource("config") !== "cli";
+        const effectiveOptions = useFileAsConfig ? { ...options, config: given.file } : options;
+        await changePolicy(context, {
+          given,
+          argument,
+          options: effectiveOptions,
+          dryRun: command === check || options.dryRun === true,
+        });
+      },
+    );
+  }
+}
+
+function collectNodeName(id: string, before: readonly string[] = []): readonly string[] {
+  return [...before, requireNodeName(id)];
 }

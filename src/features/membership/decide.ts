@@ -3,12 +3,16 @@
  * docs/development/automatic-membership.md
  */
 
+import { CommandFailed, EXIT } from "../../admin/errors.js";
+import type { StatusJson } from "../../api/schemas.js";
 import { dependsOnZones, ZONE_LABEL } from "../../config/automatic_zone.js";
+import type { ClusterConfig } from "../../config/cluster_config.js";
 import { type DesiredRuleset, desiredRulesetText } from "../../config/desired_ruleset.js";
 import { sufficesForAny } from "../../core/quorum/sufficiency.js";
 import { allowsLeader } from "../../core/ruleset/policy.js";
 import { memberOf, type NodeId, type Ruleset, sameRuleset } from "../../core/ruleset/ruleset.js";
 import { type Blocker, findHazard, isRunning, listNodes, nodeOf, type Step, targetOf } from "./decide/step.js";
+import type { MembershipJson } from "./schema.js";
 import type { Observation, ObservedNode } from "./service/observation.js";
 
 export type Action =
@@ -176,4 +180,45 @@ function findUnknownZones(seen: Observation, desired: DesiredRuleset): Decision 
     "logs show why the zone could not be read";
   const reason = `the policy depends on zones, but these nodes report none: ${listNodes(unknown)}`;
   return postpone("zone_unknown", unknown, reason, next);
+}
+
+/**
+ * Refuses a name that is neither configured nor known to any node. It is probably a typo, and waiting for it would
+ * block other requests.
+ */
+export function refuseUnknownNode(config: ClusterConfig, status: StatusJson, id: string): MembershipJson["refusal"] {
+  const known = [...new Set([...status.nodes, ...config.nodes].map((node) => node.id))].sort();
+  if (known.includes(id)) return null;
+  return {
+    code: "member_unknown",
+    reason:
+      `unknown node ${id}: not listed in ${config.file} and not known to any sidecar; the known nodes are ` +
+      `${known.join(", ")}`,
+    missing: [id],
+    next_step:
+      "check the name. For a new node, start its sidecar first with a configuration file that lists it, or add " +
+      `${id} to ${config.file}`,
+  };
+}
+
+/** @throws with exit code 64 for the first name that is neither configured nor known to any node. */
+export function requireKnownNodes(
+  config: ClusterConfig,
+  statuses: readonly StatusJson[],
+  ids: readonly string[],
+): void {
+  const nodes = [...config.nodes, ...statuses.flatMap((status) => status.nodes)];
+  const known = [...new Set(nodes.map(({ id }) => id))].sort();
+  const unknown = ids.find((id) => !known.includes(id));
+  if (unknown === undefined) return;
+  throw new CommandFailed(
+    EXIT.usage,
+    "unknown_node",
+    `unknown node ${unknown}: not listed in ${config.file} and not known to any sidecar; nothing was changed. ` +
+      `Hint: use one of ${known.join(", ")}.`,
+  );
+}
+
+export function isMember({ ruleset }: StatusJson, id: string): boolean {
+  return ruleset?.cohort.includes(id) ?? false;
 }

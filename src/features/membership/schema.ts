@@ -1,6 +1,7 @@
 import * as z from "zod";
 import { regionsShape } from "../../api/home_json.js";
-import { member, parts, policy } from "../../api/schemas.js";
+import { parts } from "../../api/parts.js";
+import { member, policy } from "../../api/schemas.js";
 
 const { id, count, ms } = parts;
 

@@ -2,16 +2,21 @@
 
 import { renderTable } from "../../cli/output/render.js";
 import { formatBytes, formatDuration } from "../../platform/format.js";
-import type {
-  CheckResult,
-  CutoverResult,
-  CutoverVerification,
-  DatabaseProgress,
-  FinishResult,
-  Progress,
-  StartResult,
+import {
+  type CheckResult,
+  type CutoverResult,
+  type CutoverVerification,
+  type DatabaseProgress,
+  type FinishResult,
+  failureText,
+  type KeyRange,
+  type PossibleLoss,
+  type Progress,
+  type StartResult,
+  type TableDifference,
+  type VerifyProgress,
+  type VerifyResult,
 } from "./schema.js";
-import { failureText } from "./schema.js";
 
 const BAR_WIDTH = 20;
 const DAY_S = 86_400;
@@ -233,4 +238,72 @@ export function formatFinishResult(what: "end" | "cancel", { databases, left }: 
       : [];
   const rest = left === null ? [] : [`could not remove the migration objects from the other cluster, because ${left}`];
   return [summary, ...postgresDatabaseHint, ...rest].join("\n");
+}
+
+function possibleLossLines(loss: PossibleLoss): readonly string[] {
+  const { last_applied_lsn: lsn, last_applied_at: at, untraceable_sequences: sequences } = loss;
+  const last = `LSN ${lsn} of the source, committed at ${at ?? "an unknown time"}`;
+  return [
+    lsn === null ? "all changes after the initial copy" : `all changes after ${last}`,
+    ...loss.incomplete.map((problem) => `rows: ${problem}`),
+    ...(sequences.length === 0
+      ? []
+      : [`the values of sequences that no integer column uses; set them with setval: ${sequences.join(", ")}`]),
+    `changes of large objects since the last quorate move start or cutover (the target has ${loss.large_objects})`,
+    ...loss.unrefreshed_views.map((view) => `the current rows of materialized view ${view}`),
+  ];
+}
+
+export function possibleLossText(losses: readonly PossibleLoss[]): string {
+  return [
+    "the target cluster may be missing:",
+    ...losses.flatMap((loss) => possibleLossLines(loss).map((line) => `  ${loss.database}: ${line}`)),
+    "  databases, tables (with their rows), other schema changes, roles and passwords since the last quorate move start",
+    "the source cluster is not fenced and would accept writes if it started again. Keep it stopped",
+  ].join("\n");
+}
+
+export function progressLine({ table, bytes, total }: VerifyProgress, read: number, elapsedMs: number): string {
+  const left = read === 0 || elapsedMs < 2_000 ? "" : `, ${formatDuration(((total - bytes) / read) * elapsedMs)} left`;
+  return `${progressBar(total === 0 ? 1 : bytes / total)}, ${formatBytes(bytes)} of ${formatBytes(total)}${left}, ${table}`;
+}
+
+const counts = ({ source_rows, target_rows }: KeyRange | TableDifference) =>
+  `rows: ${source_rows} on the source, ${target_rows} on the target`;
+
+function rangeLine(key: readonly string[], range: KeyRange): string {
+  const [columns, first, last] = [key, range.first, range.last].map((values) => `(${values.join(", ")})`);
+  const keys = first === last ? `${columns} = ${first}` : `${columns} from ${first} to ${last}`;
+  return `  ${keys}: ${range.source_rows === range.target_rows ? "different values" : counts(range)}`;
+}
+
+function differenceLines(difference: TableDifference): readonly string[] {
+  const { database, table, key, ranges, more_ranges: more } = difference;
+  return [
+    `differs: ${table} in database ${database} (${counts(difference)})`,
+    ...(key.length === 0 ? ["  no key ranges: the table has no primary key"] : []),
+    ...ranges.map((range) => rangeLine(key, range)),
+    ...(more === 0 ? [] : [`  and ${more} more ranges`]),
+  ];
+}
+
+export function verifiedText({ outcome, publisher, tables, rows, bytes, differences, skipped }: VerifyResult): string {
+  const compared = `${tables} compared tables (${rows} rows, ${formatBytes(bytes)})`;
+  const repair =
+    publisher === "source"
+      ? "quorate move start --resync copies everything again"
+      : "correct these rows on the source before quorate move back";
+  const summaries = {
+    equal: `verification passed: no difference in ${compared}`,
+    incomplete: `verification incomplete: no difference in ${compared}, but others were not compared`,
+    different: `verification failed: differences in ${differences.length} of ${compared}. Hint: ${repair}`,
+  };
+  return [
+    ...differences.flatMap(differenceLines),
+    ...skipped.map(
+      ({ database, table, reason }) =>
+        `not compared: ${table === null ? "" : `${table} in `}database ${database}: ${reason}`,
+    ),
+    summaries[outcome],
+  ].join("\n");
 }

@@ -12,9 +12,10 @@ import type { ClusterConfig } from "../../config/cluster_config.js";
 import { PGBOUNCER_LINES } from "../../config/pgbouncer_settings.js";
 import { inKubernetes } from "../../platform/deployment.js";
 import { PoolerCluster } from "./command/config.js";
-import { checkPgBouncer, type PgBouncerCheckResult } from "./service/check.js";
+import { checkPgBouncer } from "./service/check.js";
 import { drainPgBouncer } from "./service/drain.js";
 import { startAgent } from "./service.js";
+import { formatCheck } from "./text.js";
 
 const EXAMPLES = `
 Examples:
@@ -234,16 +235,4 @@ function consoleErrorHandler({ console: { directory, port } }: PoolerSettings) {
             `as PgBouncer's user, for example: ${inKubernetes() ? "kubectl exec POD -c agent" : "runuser -u postgres"} -- quorate pooler --check`,
     );
   };
-}
-
-function formatCheck({ ok, version, findings, fixed }: PgBouncerCheckResult & { readonly ok: boolean }): string {
-  const lines = findings.map(
-    ({ kind, what, next }) => `${kind === "wrong" ? "error" : "recommendation"}: ${what}\n  next: ${next}`,
-  );
-  const names = fixed.map(({ name, host, port }) => `${name} (${host}:${port})`);
-  const others = names.length === 0 ? [] : [`databases with a fixed address: ${names.join(", ")}`];
-  const summary = ok
-    ? `PgBouncer ${version} is configured to pause clients during a leader change`
-    : `PgBouncer ${version} is not configured correctly: clients will receive errors during a leader change`;
-  return [summary, ...lines, ...others].join("\n");
 }

@@ -1,17 +1,20 @@
-import type { Command } from "commander";
+import { type Command, Option } from "commander";
+import { CONFIG_OPTION_HELP } from "../../admin/configuration/lookup.js";
 import { CommandFailed, EXIT } from "../../admin/errors.js";
-import { formatRefusal } from "../../admin/refusal.js";
-import { DEFAULT_REASON } from "../../admin/sidecars/requests.js";
-import type { ForceRemovalJson } from "../../api/operation_schemas.js";
-import { addCommonOptions, type CommonOptions } from "../../cli/arguments/options.js";
-import { requireDuration, requireNodeName } from "../../cli/arguments/values.js";
+import { requireClientTlsForNode } from "../../admin/sidecars/certificates.js";
+import { DEFAULT_REASON, requestCause } from "../../admin/sidecars/requests.js";
+import { addCommonOptions, addOutputOption, type CommonOptions, requireConfig } from "../../cli/arguments/options.js";
+import { parseDurationOption, requireDuration, requireNodeName } from "../../cli/arguments/values.js";
 import type { CliContext } from "../../cli/context.js";
-import { runOperation } from "../../cli/operation.js";
+import { reportOutcome, runOperation } from "../../cli/operation.js";
 import { readPolicy } from "../../core/ruleset/read_policy.js";
+import { requireKnownNodes } from "../membership/decide.js";
 import { forceRemove } from "./command/force_removal.js";
-import { formatMissingAfter } from "./command/lost/missing_after.js";
+import { type LostOptions, runLost } from "./command/lost.js";
+import { rejoin } from "./command/rejoin/rejoin.js";
+import { formatForceRemoval, formatRejoin } from "./text.js";
 
-const EXAMPLES = `
+const GIVE_UP_EXAMPLES = `
 Examples:
   quorate give-up n1 n2 --dry-run -c quorate.yaml   show the possible data loss, without making changes
   quorate give-up n1 n2 -c quorate.yaml             prompt for the node names, then elect n3
@@ -46,13 +49,17 @@ export function registerForceRemove(program: Command, context: CliContext): void
     .option("-y, --yes", "skip the confirmation prompt; required without a terminal")
     .option("--deadline <duration>", "time to wait for the remaining members", "10s")
     .option("--reason <text>", "reason to record in the logs and the history", DEFAULT_REASON)
-    .addHelpText("after", EXAMPLES);
+    .addHelpText("after", GIVE_UP_EXAMPLES);
   addCommonOptions(command, "node to send the request to (default: the one with the most recent WAL)").action(
-    (nodes: readonly string[], options: ForceRemoveOptions) => run(context, nodes, options),
+    (nodes: readonly string[], options: ForceRemoveOptions) => runForceRemove(context, nodes, options),
   );
 }
 
-async function run(context: CliContext, nodes: readonly string[], options: ForceRemoveOptions): Promise<void> {
+async function runForceRemove(
+  context: CliContext,
+  nodes: readonly string[],
+  options: ForceRemoveOptions,
+): Promise<void> {
   const deadlineMs = requireDuration("--deadline", options.deadline, "5s, 1500ms or 1m");
   for (const id of nodes) requireNodeName(id);
   const policy = options.policy === undefined ? null : parsePolicyOption(options.policy);
@@ -68,14 +75,89 @@ function parsePolicyOption(text: string) {
   throw new CommandFailed(EXIT.usage, "invalid_policy", `invalid --policy ${text}: ${read.message}`);
 }
 
-function formatForceRemoval(json: ForceRemovalJson): string {
-  const { ok, leader, term, refusal, reason, took_ms, dry_run, plan, missing_after, next_step } = json;
-  const leaderText = leader === null ? "no leader is known" : `${leader} is the leader in term ${term}`;
-  if (!ok) return refusal !== null ? formatRefusal(refusal) : `${leaderText}: ${reason}`;
-  if (dry_run) return "dry run: nothing was changed";
-  const loss =
-    plan?.lost_with.length === 0
-      ? "no acknowledged commit is missing"
-      : `${formatMissingAfter(missing_after)}\nif the removed nodes return, quorate lost lists the missing commits`;
-  return `${leaderText} (took ${took_ms} ms)\n${loss}\nnext: ${next_step}`;
+const LOST_EXAMPLES = `
+Examples:
+  quorate lost -c quorate.yaml                  summarize and list the discarded transactions
+  quorate lost --rows -o json -c quorate.yaml   also print the rows that they inserted or updated
+
+Run this after quorate give-up, once the force-removed nodes are running and connected again. Each of them copies its
+WAL from the branch point, with the report, to the directory lost in its data_dir. Nothing removes that directory, so
+the command also works after quorate rejoin. Deleted rows are counted, but not printed.
+
+Exit codes: 0 the list is complete, 1 it may be incomplete (see the output), 3 no leader responded.`;
+
+export function registerLost(program: Command, context: CliContext): void {
+  const command = program
+    .command("lost")
+    .description("list the commits that a forced removal discarded, and save their WAL")
+    .option("--rows", "print the last version of each row that the transactions inserted or updated")
+    .option("--term <number>", "select the forced removal of this term (default: the latest)")
+    .addHelpText("after", LOST_EXAMPLES);
+  addCommonOptions(command, "node whose certificate to use").action((options: LostOptions) =>
+    runLost(context, options),
+  );
+}
+
+const WAIT_DEFAULT_MS = 24 * 3_600_000;
+
+const REJOIN_EXAMPLES = `
+Examples:
+  quorate rejoin --dry-run                  show the plan, without making changes
+  quorate rejoin                            add all reachable force-removed nodes again
+  quorate rejoin a1 --discard-old-data      delete the old data of a1, during or after its return
+
+Run this on any host after quorate give-up, once the removed nodes are running and can reach the leader. Each node saves
+its lost commits, keeps its old data directory, and is cloned. The nodes then become members, and the policy that the
+forced removal replaced is restored. The leader does not change. If the command is interrupted, run it again.
+
+A fork also stops a node that was joining the removed nodes. Name that node, and run the command on its host, whose
+configuration file lists it.
+
+Exit codes: 0 success, 1 incomplete (see the message), 3 no sidecar responded, 4 refused with no changes.`;
+
+interface RejoinFlags extends CommonOptions {
+  readonly dryRun?: boolean;
+  readonly yes?: boolean;
+  readonly discardOldData?: boolean;
+  readonly allowUnsaved?: boolean;
+  readonly wait?: number;
+  readonly reason: string;
+}
+
+export function registerRejoin(program: Command, context: CliContext): void {
+  const command = program
+    .command("rejoin")
+    .argument("[id...]", "nodes to add again (default: all reachable force-removed nodes and their observers)")
+    .description("add force-removed nodes again, keeping their old data")
+    .option("--dry-run", "show the plan without making changes")
+    .option("-y, --yes", "skip the confirmation prompt; required without a terminal")
+    .option("--discard-old-data", "delete the old data directories; the saved report and WAL are kept")
+    .addOption(
+      new Option(
+        "--allow-unsaved",
+        "continue if a named node cannot save its lost commits, and keep its old data",
+      ).conflicts("discardOldData"),
+    )
+    .option("--wait <duration>", "time to wait for the clones (default: 24 hours)", parseDurationOption)
+    .option("--reason <text>", "reason to record in the logs and the history", DEFAULT_REASON)
+    .option("-c, --config <file>", CONFIG_OPTION_HELP)
+    .option("--node <id>", "node whose certificate to use")
+    .addHelpText("after", REJOIN_EXAMPLES);
+  addOutputOption(command).action(async (nodes: readonly string[], options: RejoinFlags) => {
+    if (options.allowUnsaved === true && nodes.length === 0)
+      throw new CommandFailed(
+        EXIT.usage,
+        "missing_argument",
+        "--allow-unsaved requires the names of the nodes that cannot save their lost commits",
+      );
+    const config = await requireConfig(context, { config: options.config, secrets: "skip" });
+    requireKnownNodes(config, [], nodes);
+    const tls = await requireClientTlsForNode(context, config, options.node);
+    const cause = `rejoin: ${requestCause(context, options.reason)}`;
+    const request = { ...options, nodes, cause, waitMs: options.wait ?? WAIT_DEFAULT_MS };
+    const startedMs = performance.now();
+    const outcome = await rejoin(context, { config, tls }, request);
+    const json = { ...outcome, took_ms: Math.round(performance.now() - startedMs) };
+    reportOutcome(context, options, json, formatRejoin);
+  });
 }

@@ -3,25 +3,24 @@ import { requireNodeByName } from "../../admin/configuration/lookup.js";
 import { requireTerminal } from "../../admin/confirmation.js";
 import { type Cluster, writeLines } from "../../admin/context.js";
 import { CommandFailed, EXIT } from "../../admin/errors.js";
+import { DEFAULT_REASON } from "../../admin/sidecars/requests.js";
 import { withInterrupt } from "../../admin/waiting.js";
 import { addCommonOptions, type CommonOptions } from "../../cli/arguments/options.js";
+import { requireDuration } from "../../cli/arguments/values.js";
 import type { CliContext } from "../../cli/context.js";
+import { reportOutcome } from "../../cli/operation.js";
 import { printResult } from "../../cli/output/render.js";
 import { openCluster } from "../../cli/query.js";
 import type { NodeConfig } from "../../config/cluster_config.js";
 import { TERM_MAX } from "../../core/wal/position.js";
-import {
-  addCommitOptions,
-  type CommitFlags,
-  commitOptionsOf,
-  runCommit,
-  runRemovePrevious,
-} from "./command/commit_actions.js";
+import { type CommitOptions, commitRestore } from "./command/commit.js";
 import { copyStatus, dataNodes, discardCopies } from "./command/copies.js";
 import { prepareCopies } from "./command/prepare.js";
+import { removePrevious } from "./command/remove_previous.js";
 import { parseTarget, type TargetFlags } from "./decide/prepare_target.js";
 import type { RecoveryTarget } from "./schema/shapes.js";
 import type { RestoreJson } from "./schema.js";
+import { describeOutcome, formatRemovedData } from "./text/commit.js";
 import { NEXT_STEP, renderRestore } from "./text.js";
 
 const HELP = `
@@ -144,4 +143,52 @@ function print(context: CliContext, { output }: Pick<CommonOptions, "output">, j
   const isUnreachable = json.action !== "prepare" && json.nodes.every(({ error }) => error?.code === "no_response");
   const exitCode = isUnreachable ? EXIT.unreachable : json.dry_run ? EXIT.refused : EXIT.failed;
   throw new CommandFailed(exitCode, json.error.code, json.error.message);
+}
+
+export interface CommitFlags extends CommonOptions {
+  readonly commit?: boolean;
+  readonly undo?: boolean;
+  readonly removePrevious?: boolean;
+  readonly dryRun?: boolean;
+  readonly yes?: boolean;
+  readonly assumeNoMigration?: boolean;
+  readonly deadline: string;
+  readonly reason: string;
+}
+
+export function addCommitOptions(command: Command): void {
+  command
+    .option("--commit", "replace the cluster's data with the restored copy; with a target, prepare the copy first")
+    .option("--undo", "return to the data that the last --commit or --undo replaced")
+    .option("--remove-previous", "delete the replaced data that is kept for --undo, on all nodes or those in --on")
+    .option("--assume-no-migration", "proceed if the leader cannot report whether an online migration is in progress")
+    .option("-y, --yes", "skip the confirmation prompt; required without a terminal")
+    .option("--deadline <duration>", "time that a step of --commit or --undo may take without progress", "2m")
+    .option("--reason <text>", "reason to record in the logs and the history", DEFAULT_REASON);
+}
+
+/** @throws if an option is invalid. */
+export function commitOptionsOf(flags: CommitFlags): CommitOptions {
+  const deadlineMs = requireDuration("--deadline", flags.deadline, "30s or 5m", 1);
+  return {
+    action: flags.undo === true ? "undo" : "commit",
+    deadlineMs,
+    reason: flags.reason,
+    dryRun: flags.dryRun === true,
+    assumeNoMigration: flags.assumeNoMigration,
+    yes: flags.yes === true,
+    output: flags.output,
+  };
+}
+
+export async function runCommit(context: CliContext, cluster: Cluster, options: CommitOptions): Promise<void> {
+  reportOutcome(context, options, await commitRestore(context, cluster, options), describeOutcome);
+}
+
+export async function runRemovePrevious(context: CliContext, cluster: Cluster, options: CommitOptions): Promise<void> {
+  const json = await removePrevious(context, cluster, options);
+  context.exitWith(json.ok ? EXIT.done : EXIT.failed);
+  for (const { node, reason } of json.failed)
+    writeLines(context.stderr, `could not remove the previous data of ${node}: ${reason}`);
+  printResult(context, options, json, formatRemovedData);
 }

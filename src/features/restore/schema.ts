@@ -1,6 +1,9 @@
-/** The JSON of `quorate restore` with a target, `--status` or `--discard`, and of restored copies in the status. */
+/** The JSON of `quorate restore` with a target, `--status` or `--discard`, and of restored copies and records. */
 import * as z from "zod";
+import { parts } from "../../api/parts.js";
 import { copyStatusShape, targetShape } from "./schema/shapes.js";
+
+const { id, lsn, count } = parts;
 
 export const restoredCopyShape = z.looseObject({ node: z.string(), ...copyStatusShape.shape });
 export type RestoredCopyJson = z.infer<typeof restoredCopyShape>;
@@ -33,3 +36,23 @@ export const restoreShape = z.looseObject({
   error: problem.nullable(),
 });
 export type RestoreJson = z.infer<typeof restoreShape>;
+
+export const position = z.looseObject({ timeline: count, lsn });
+/** A committed restore or undo, in `quorate history`. */
+export const restoreRecordShape = z.looseObject({
+  /** The timeline that the data was promoted to. No leader has this term. */
+  term: count,
+  kind: z.enum(["restore", "undo"]),
+  node: id,
+  at: z.iso.datetime(),
+  cause: z.string(),
+  target: z.string(),
+  /** Where the new timeline forks. */
+  position,
+  /** The end of the replaced state. Null if all nodes were empty. */
+  previous: position.nullable(),
+  abandoned_timelines: z.array(count),
+  disabled_subscriptions: z.array(z.string()),
+});
+
+export type RestoreRecordJson = z.infer<typeof restoreRecordShape>;

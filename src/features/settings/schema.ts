@@ -2,7 +2,7 @@
 
 import * as z from "zod";
 import { restartAllShape } from "../../api/operation_schemas.js";
-import { parts } from "../../api/schemas.js";
+import { parts } from "../../api/parts.js";
 
 const { id, count } = parts;
 

@@ -2,9 +2,9 @@
 
 import { formatRefusal } from "../../admin/refusal.js";
 import type { Base } from "./command/change.js";
-import { formatDocument, formatValue } from "./command/document_text.js";
 import { diffLines, LINE_KEYS } from "./decide.js";
 import type { SettingsChangeJson, SettingsChangesJson, SettingsHistoryJson, SettingsShowJson } from "./schema.js";
+import { formatDocument, formatValue } from "./text/document.js";
 
 type Validation = SettingsChangeJson["validations"][number];
 

@@ -1,6 +1,5 @@
 import { expect, test, vi } from "vitest";
-import { registerLeave } from "../../../src/features/adoption/command/leave.js";
-import { registerAdopt } from "../../../src/features/adoption/command.js";
+import { registerAdopt, registerLeave } from "../../../src/features/adoption/command.js";
 import { cli, errorCode } from "../cli_run.js";
 
 const leave = registerLeave(() => Promise.reject(new Error("not reached")));

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { adoptShape } from "../../../src/api/operation_schemas.js";
+import { adoptShape } from "../../../src/features/adoption/schema.js";
 import { clusterBinaries } from "../../pg/cluster/binaries.js";
 import { HEAL_MS, TestCluster } from "../../pg/cluster/cluster.js";
 import { quorate } from "../../pg/cluster/command.js";

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { expect, onTestFinished, type TestContext, test, vi } from "vitest";
 import { parse } from "yaml";
-import { leaveShape } from "../../../src/api/operation_schemas.js";
+import { leaveShape } from "../../../src/features/adoption/schema.js";
 import { NOT_RUNNING_NOTE } from "../../../src/features/adoption/service/plan_stopped.js";
 import { HOST } from "../../../src/local_cluster/plan.js";
 import { quorateCommand } from "../../../src/local_cluster/sidecars.js";

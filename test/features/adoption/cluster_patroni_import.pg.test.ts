@@ -6,7 +6,7 @@ import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { expect, onTestFinished, type TestContext, test, vi } from "vitest";
 import { parseDocument } from "yaml";
-import { configImportShape } from "../../../src/features/installation/schema.js";
+import { configImportShape } from "../../../src/features/adoption/schema.js";
 import { HOST, type NodePlan } from "../../../src/local_cluster/plan.js";
 import { chownToUser, spawnIdentity } from "../../../src/platform/os_user.js";
 import { clusterBinaries } from "../../pg/cluster/binaries.js";

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
-import { adoptShape } from "../../../src/api/operation_schemas.js";
 import type { RegisterCommand } from "../../../src/cli/context.js";
 import type { AdoptRequest, AdoptResult } from "../../../src/core/messages/admin_requests.js";
 import { registerAdopt } from "../../../src/features/adoption/command.js";
+import { adoptShape } from "../../../src/features/adoption/schema.js";
 import { answering, cli, errorCode } from "../../cli/cli_run.js";
 import { servedCluster } from "../../cli/served_cluster.js";
 import { statusOf } from "../../cli/statuses.js";

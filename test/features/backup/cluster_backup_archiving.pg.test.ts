@@ -3,7 +3,7 @@ import { chmod } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { describe, expect, test } from "vitest";
-import { leaveShape } from "../../../src/api/operation_schemas.js";
+import { leaveShape } from "../../../src/features/adoption/schema.js";
 import { chooseOsUser, spawnIdentity } from "../../../src/platform/os_user.js";
 import { parseSegmentName } from "../../../src/postgres/data_directory/segment_name.js";
 import { HEAL_MS, TestCluster } from "../../pg/cluster/cluster.js";

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { loadConfig } from "../../../src/config/load.js";
 import type { SetupHost } from "../../../src/features/installation/command/host.js";
-import { registerSetup } from "../../../src/features/installation/command/setup_command.js";
+import { registerSetup } from "../../../src/features/installation/command.js";
 import { setupShape } from "../../../src/features/installation/schema.js";
 import { destroyLocalCluster } from "../../../src/local_cluster/cleanup.js";
 import { type ClusterPaths, createClusterDir } from "../../../src/local_cluster/cluster_dir.js";

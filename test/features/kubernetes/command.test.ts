@@ -1,7 +1,7 @@
 import { X509Certificate } from "node:crypto";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
-import { secretsShape } from "../../../src/features/installation/schema.js";
 import type { StringMap } from "../../../src/features/kubernetes/api.js";
+import { secretsShape } from "../../../src/features/kubernetes/schema.js";
 import { newAuthority } from "../../../src/tls/authority.js";
 import { readMaterial } from "../../../src/tls/material.js";
 import { cli, errorCode } from "../../cli/cli_run.js";

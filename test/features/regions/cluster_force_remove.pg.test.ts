@@ -1,8 +1,8 @@
 /** @module-tag gate */
 import { rename } from "node:fs/promises";
 import { expect, test } from "vitest";
-import { forceRemovalShape } from "../../../src/api/operation_schemas.js";
 import { FORCE_REMOVED_HINT } from "../../../src/core/view/membership.js";
+import { forceRemovalShape } from "../../../src/features/regions/schema.js";
 import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../../../src/local_cluster/client.js";
 import { HOST } from "../../../src/local_cluster/plan.js";
 import { errorCode } from "../../cli/cli_run.js";

@@ -1,10 +1,11 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, describe, expect, test } from "vitest";
-import { forceRemovalShape } from "../../../src/api/operation_schemas.js";
 import type { HandoverRequest, HandoverResult } from "../../../src/core/messages/admin_requests.js";
 import { registerForceRemove } from "../../../src/features/regions/command.js";
-import { formatForceRemovalPlan, planForceRemoval } from "../../../src/features/regions/decide/force_removal.js";
+import { planForceRemoval } from "../../../src/features/regions/decide/force_removal.js";
+import { forceRemovalShape } from "../../../src/features/regions/schema.js";
+import { formatForceRemovalPlan } from "../../../src/features/regions/text.js";
 import { freePorts } from "../../../src/local_cluster/free_ports.js";
 import { answering, cli, errorCode } from "../../cli/cli_run.js";
 import { answersOf, type NodeJson, statusOf } from "../../cli/statuses.js";

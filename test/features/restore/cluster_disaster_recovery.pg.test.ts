@@ -1,7 +1,7 @@
 import { mkdir, readdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { adoptShape } from "../../../src/api/operation_schemas.js";
+import { adoptShape } from "../../../src/features/adoption/schema.js";
 import { HOST } from "../../../src/local_cluster/plan.js";
 import { chooseOsUser, chownToUser } from "../../../src/platform/os_user.js";
 import { readAutoConf } from "../../../src/postgres/data_directory/auto_conf.js";

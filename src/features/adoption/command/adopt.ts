@@ -5,13 +5,13 @@ import { handoverOutcome, outcomeFromStatus } from "../../../admin/leadership/ha
 import { sendInterruptibly } from "../../../admin/sidecars/cancellation.js";
 import { requestCause, requestTarget } from "../../../admin/sidecars/requests.js";
 import { fetchAllStatuses, noSidecarAnswered } from "../../../admin/sidecars/status_query.js";
-import type { AdoptJson } from "../../../api/operation_schemas.js";
 import type { CliContext } from "../../../cli/context.js";
 import { type ApprovalOptions, approvePlan, printText } from "../../../cli/operation.js";
 import type { ClusterConfig, NodeConfig } from "../../../config/cluster_config.js";
 import type { AdoptionPlan, AdoptRequest, AdoptResult } from "../../../core/messages/admin_requests.js";
 import type { TlsMaterial } from "../../../tls/material.js";
 import { ADMIN_CALLS, type AdminRequestReply, sendAdminRequest } from "../../../transport/admin_request_client.js";
+import type { AdoptJson } from "../schema.js";
 import { formatPlan } from "../text.js";
 
 /** Exceeds the time that the sidecar may still wait after its deadline for a leader to be established. */

@@ -3,7 +3,6 @@
 import { bootstrappedHint } from "../../../admin/analysis/warnings.js";
 import { requireConfirmation } from "../../../admin/confirmation.js";
 import type { AdminContext, Cluster } from "../../../admin/context.js";
-import { CommandFailed, EXIT } from "../../../admin/errors.js";
 import {
   EMPTY_CHANGE_OUTCOME,
   findLeader,
@@ -11,73 +10,12 @@ import {
   requestRulesetChange,
 } from "../../../admin/leadership/ruleset_change.js";
 import { fetchAllStatuses, mostCurrentStatus } from "../../../admin/sidecars/status_query.js";
-import type { StatusJson } from "../../../api/schemas.js";
-import type { ClusterConfig } from "../../../config/cluster_config.js";
-import { validateRuleset } from "../../../core/quorum/validate_ruleset.js";
 import { hasPostgres } from "../../../core/status/cluster_state.js";
-import { describeFaultTolerance, rulesetFromStatus } from "../../../core/status/fault_tolerance_summary.js";
 import { ADMIN_CALLS, sendAdminRequest } from "../../../transport/admin_request_client.js";
+import { isMember, refuseUnknownNode } from "../decide.js";
 import type { MembershipJson } from "../schema.js";
+import { consequencesOfRemoval } from "../text/changes.js";
 import { checkAutomaticMembership } from "./automatic_guard.js";
-
-/**
- * Refuses a name that is neither configured nor known to any node. It is probably a typo, and waiting for it would
- * block other requests.
- */
-function refuseUnknownNode(config: ClusterConfig, status: StatusJson, id: string): MembershipJson["refusal"] {
-  const known = [...new Set([...status.nodes, ...config.nodes].map((node) => node.id))].sort();
-  if (known.includes(id)) return null;
-  return {
-    code: "member_unknown",
-    reason:
-      `unknown node ${id}: not listed in ${config.file} and not known to any sidecar; the known nodes are ` +
-      `${known.join(", ")}`,
-    missing: [id],
-    next_step:
-      "check the name. For a new node, start its sidecar first with a configuration file that lists it, or add " +
-      `${id} to ${config.file}`,
-  };
-}
-
-/** @throws with exit code 64 for the first name that is neither configured nor known to any node. */
-export function requireKnownNodes(
-  config: ClusterConfig,
-  statuses: readonly StatusJson[],
-  ids: readonly string[],
-): void {
-  const nodes = [...config.nodes, ...statuses.flatMap((status) => status.nodes)];
-  const known = [...new Set(nodes.map(({ id }) => id))].sort();
-  const unknown = ids.find((id) => !known.includes(id));
-  if (unknown === undefined) return;
-  throw new CommandFailed(
-    EXIT.usage,
-    "unknown_node",
-    `unknown node ${unknown}: not listed in ${config.file} and not known to any sidecar; nothing was changed. ` +
-      `Hint: use one of ${known.join(", ")}.`,
-  );
-}
-
-/** The consequences to show before the confirmation prompt. Empty if the node is not a member. */
-function consequencesOfRemoval(status: StatusJson, id: string): string[] {
-  const { ruleset, leader } = status;
-  if (ruleset === null || !ruleset.cohort.includes(id)) return [];
-  const remaining = ruleset.cohort.filter((member) => member !== id);
-  const resultingRuleset = rulesetFromStatus(status, id);
-  const forecast =
-    resultingRuleset === null
-      ? null
-      : (validateRuleset(resultingRuleset)?.reason ?? describeFaultTolerance(resultingRuleset));
-  const leaderWarning =
-    id === leader ? [`${id} is the leader: its clients will be disconnected and another member will be elected`] : [];
-  return [
-    ...leaderWarning,
-    `${remaining.join(" and ")} ${remaining.length === 1 ? "remains" : "remain"}${forecast === null ? "" : `: ${forecast}`}`,
-  ];
-}
-
-export function isMember({ ruleset }: StatusJson, id: string): boolean {
-  return ruleset?.cohort.includes(id) ?? false;
-}
 
 export type MembershipAction = "join" | "remove";
 

@@ -12,9 +12,8 @@ import { requestCause } from "../../../admin/sidecars/requests.js";
 import { type ClusterConfig, membersOf } from "../../../config/cluster_config.js";
 import type { RulesetChangePlan, RulesetChangeRequest } from "../../../core/messages/admin_requests.js";
 import { ADMIN_CALLS, sendAdminRequest } from "../../../transport/admin_request_client.js";
+import { requireKnownNodes } from "../decide.js";
 import { checkAutomaticMembership } from "./automatic_guard.js";
-import { rulesetChangeFromFile } from "./file_settings.js";
-import { requireKnownNodes } from "./membership.js";
 
 interface PolicyChange extends Pick<RulesetChangeRequest, "policy" | "join" | "remove" | "waitMs" | "dryRun"> {
   /** The configuration file that supplies the member settings. */
@@ -89,4 +88,19 @@ function membershipWarnings({ file, nodes }: ClusterConfig, memberIds: readonly 
       (id) => `${file} does not list ${id}, which will remain a member. Hint: use --remove ${id} to remove it.`,
     ),
   ];
+}
+
+/**
+ * The leader derives the desired ruleset from these fields and the current ruleset (`withDesiredHome`). It keeps the
+ * current home region, and makes the members outside it ineligible if failover is manual.
+ * @param memberIds the members after the change.
+ */
+export function rulesetChangeFromFile(
+  { policy, regions, nodes }: ClusterConfig,
+  memberIds: readonly string[],
+): Pick<RulesetChangeRequest, "policy" | "regions" | "members"> {
+  const members = membersOf(nodes)
+    .filter(({ id }) => memberIds.includes(id))
+    .map(({ id, labels, lead, priority }) => ({ id, labels, eligible: lead, priority }));
+  return { policy, regions: regions ?? null, members };
 }

@@ -12,7 +12,7 @@ import type { ClusterConfig } from "../../../config/cluster_config.js";
 import { parseDuration } from "../../../config/units.js";
 import { hasPostgres } from "../../../core/status/cluster_state.js";
 import { errorMessage } from "../../../platform/errors.js";
-import type { CheckRequest, CutoverVerification, Endpoint, FinishResult, PossibleLoss, Progress } from "../schema.js";
+import type { CheckRequest, CutoverVerification, Endpoint, FinishResult, Progress } from "../schema.js";
 import { MigrationRefused } from "../service/error.js";
 import { migration } from "../service.js";
 import {
@@ -21,6 +21,7 @@ import {
   formatFinishResult,
   formatStartResult,
   hasLowLag,
+  possibleLossText,
   progressText,
   stalledDatabases,
   waitLine,
@@ -276,26 +277,3 @@ export const runFinish =
     const json = { schema: "quorate.move_end/1", ok: true, ...finished };
     printResult(context, options, json, () => formatFinishResult(what, finished));
   };
-
-function possibleLossLines(loss: PossibleLoss): readonly string[] {
-  const { last_applied_lsn: lsn, last_applied_at: at, untraceable_sequences: sequences } = loss;
-  const last = `LSN ${lsn} of the source, committed at ${at ?? "an unknown time"}`;
-  return [
-    lsn === null ? "all changes after the initial copy" : `all changes after ${last}`,
-    ...loss.incomplete.map((problem) => `rows: ${problem}`),
-    ...(sequences.length === 0
-      ? []
-      : [`the values of sequences that no integer column uses; set them with setval: ${sequences.join(", ")}`]),
-    `changes of large objects since the last quorate move start or cutover (the target has ${loss.large_objects})`,
-    ...loss.unrefreshed_views.map((view) => `the current rows of materialized view ${view}`),
-  ];
-}
-
-export function possibleLossText(losses: readonly PossibleLoss[]): string {
-  return [
-    "the target cluster may be missing:",
-    ...losses.flatMap((loss) => possibleLossLines(loss).map((line) => `  ${loss.database}: ${line}`)),
-    "  databases, tables (with their rows), other schema changes, roles and passwords since the last quorate move start",
-    "the source cluster is not fenced and would accept writes if it started again. Keep it stopped",
-  ].join("\n");
-}

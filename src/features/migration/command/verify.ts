@@ -3,10 +3,9 @@
 import { EXIT } from "../../../admin/errors.js";
 import { printResult } from "../../../cli/output/render.js";
 import { printable } from "../../../cli/output/terminal.js";
-import { formatBytes, formatDuration } from "../../../platform/format.js";
-import type { KeyRange, TableDifference, VerifyOptions, VerifyProgress, VerifyResult } from "../schema.js";
+import type { VerifyOptions, VerifyProgress } from "../schema.js";
 import { migration } from "../service.js";
-import { progressBar } from "../text.js";
+import { progressLine, verifiedText } from "../text.js";
 import { type Action, endpointsOf, type RawStderr } from "./invocation.js";
 
 const REDRAW_MS = 100;
@@ -47,49 +46,4 @@ export async function withProgress<T>(
   } finally {
     if (redraws) stderr.write(clear);
   }
-}
-
-function progressLine({ table, bytes, total }: VerifyProgress, read: number, elapsedMs: number): string {
-  const left = read === 0 || elapsedMs < 2_000 ? "" : `, ${formatDuration(((total - bytes) / read) * elapsedMs)} left`;
-  return `${progressBar(total === 0 ? 1 : bytes / total)}, ${formatBytes(bytes)} of ${formatBytes(total)}${left}, ${table}`;
-}
-
-const counts = ({ source_rows, target_rows }: KeyRange | TableDifference) =>
-  `rows: ${source_rows} on the source, ${target_rows} on the target`;
-
-function rangeLine(key: readonly string[], range: KeyRange): string {
-  const [columns, first, last] = [key, range.first, range.last].map((values) => `(${values.join(", ")})`);
-  const keys = first === last ? `${columns} = ${first}` : `${columns} from ${first} to ${last}`;
-  return `  ${keys}: ${range.source_rows === range.target_rows ? "different values" : counts(range)}`;
-}
-
-function differenceLines(difference: TableDifference): readonly string[] {
-  const { database, table, key, ranges, more_ranges: more } = difference;
-  return [
-    `differs: ${table} in database ${database} (${counts(difference)})`,
-    ...(key.length === 0 ? ["  no key ranges: the table has no primary key"] : []),
-    ...ranges.map((range) => rangeLine(key, range)),
-    ...(more === 0 ? [] : [`  and ${more} more ranges`]),
-  ];
-}
-
-export function verifiedText({ outcome, publisher, tables, rows, bytes, differences, skipped }: VerifyResult): string {
-  const compared = `${tables} compared tables (${rows} rows, ${formatBytes(bytes)})`;
-  const repair =
-    publisher === "source"
-      ? "quorate move start --resync copies everything again"
-      : "correct these rows on the source before quorate move back";
-  const summaries = {
-    equal: `verification passed: no difference in ${compared}`,
-    incomplete: `verification incomplete: no difference in ${compared}, but others were not compared`,
-    different: `verification failed: differences in ${differences.length} of ${compared}. Hint: ${repair}`,
-  };
-  return [
-    ...differences.flatMap(differenceLines),
-    ...skipped.map(
-      ({ database, table, reason }) =>
-        `not compared: ${table === null ? "" : `${table} in `}database ${database}: ${reason}`,
-    ),
-    summaries[outcome],
-  ].join("\n");
 }

@@ -1,23 +1,25 @@
 /** Force-removes lost members, so that the remaining ones can elect a leader. */
 
 import type { Confirmation } from "../../../admin/confirmation.js";
-import type { Cluster } from "../../../admin/context.js";
+import type { AdminContext, Cluster } from "../../../admin/context.js";
 import { CommandFailed, EXIT } from "../../../admin/errors.js";
 import { handoverOutcome, outcomeFromStatus } from "../../../admin/leadership/handover.js";
 import { sendInterruptibly } from "../../../admin/sidecars/cancellation.js";
 import { requestCause, requestTarget } from "../../../admin/sidecars/requests.js";
-import { fetchAllStatuses } from "../../../admin/sidecars/status_query.js";
-import type { ForceRemovalJson } from "../../../api/operation_schemas.js";
+import { fetchAllStatuses, type StatusResponse } from "../../../admin/sidecars/status_query.js";
 import type { CliContext } from "../../../cli/context.js";
 import { type ApprovalOptions, approvePlan } from "../../../cli/operation.js";
 import { applyDelayOf } from "../../../config/apply_delay.js";
 import { type ClusterConfig, membersOf } from "../../../config/cluster_config.js";
 import type { Policy } from "../../../core/ruleset/policy.js";
+import type { Term } from "../../../core/wal/position.js";
 import { inKubernetes } from "../../../platform/deployment.js";
 import { ADMIN_CALLS, sendAdminRequest } from "../../../transport/admin_request_client.js";
-import { requireKnownNodes } from "../../membership/command/membership.js";
-import { type ForceRemovalPlan, formatForceRemovalPlan, planForceRemoval } from "../decide/force_removal.js";
-import { highestArchivedTimeline } from "./archived_timelines.js";
+import { sendBackupRequest } from "../../backup/client.js";
+import { requireKnownNodes } from "../../membership/decide.js";
+import { type ForceRemovalPlan, planForceRemoval } from "../decide/force_removal.js";
+import type { ForceRemovalJson } from "../schema.js";
+import { formatForceRemovalPlan } from "../text.js";
 import { findMissingAfter, later } from "./lost/missing_after.js";
 
 /** Exceeds the time that the sidecar may still wait after its deadline for a leader to be established. */
@@ -148,4 +150,23 @@ function recoveryHint({ gone, json }: ForceRemovalPlan): string {
     `${copies}start new nodes and add them with quorate join. If ${names} can be repaired, start them only where ` +
     "they can reach the leader, then run quorate rejoin; otherwise remove them from all configuration files"
   );
+}
+
+/** Undefined without the section `backup`, or if the repository is unreadable: it may have been lost with the nodes. */
+export async function highestArchivedTimeline(
+  context: AdminContext,
+  cluster: Cluster,
+  responses: readonly StatusResponse[],
+  removed: readonly string[],
+): Promise<Term | undefined> {
+  const remaining = responses.filter(({ id, status }) => status !== null && !removed.includes(id)).map(({ id }) => id);
+  const node = cluster.config.nodes.find(({ id, witness, backup }) => remaining.includes(id) && !witness && backup);
+  if (node === undefined) return undefined;
+  try {
+    return BigInt((await sendBackupRequest(cluster, node, { kind: "timelines" }, "timelines")).highest);
+  } catch (error) {
+    if (!(error instanceof CommandFailed)) throw error;
+    context.stderr.write(`warning: could not list the archived timelines, continuing without them: ${error.message}\n`);
+    return undefined;
+  }
 }

@@ -1,7 +1,6 @@
-import type { Command } from "commander";
 import { type Output, stderrLines, writeLines } from "../../../admin/context.js";
 import { EXIT } from "../../../admin/errors.js";
-import { addCommonOptions, type CommonOptions } from "../../../cli/arguments/options.js";
+import type { CommonOptions } from "../../../cli/arguments/options.js";
 import { invalidOption } from "../../../cli/arguments/values.js";
 import type { CliContext } from "../../../cli/context.js";
 import { withBackpressure } from "../../../cli/output/stream_output.js";
@@ -9,33 +8,12 @@ import { openCluster } from "../../../cli/query.js";
 import { formatLostRow, formatLostSummary, formatLostTransaction, TRANSACTIONS_HEAD } from "../text.js";
 import { findLost, type Lost } from "./lost/lost.js";
 
-const EXAMPLES = `
-Examples:
-  quorate lost -c quorate.yaml                  summarize and list the discarded transactions
-  quorate lost --rows -o json -c quorate.yaml   also print the rows that they inserted or updated
-
-Run this after quorate give-up, once the force-removed nodes are running and connected again. Each of them copies its
-WAL from the branch point, with the report, to the directory lost in its data_dir. Nothing removes that directory, so
-the command also works after quorate rejoin. Deleted rows are counted, but not printed.
-
-Exit codes: 0 the list is complete, 1 it may be incomplete (see the output), 3 no leader responded.`;
-
-interface LostOptions extends CommonOptions {
+export interface LostOptions extends CommonOptions {
   readonly rows?: boolean;
   readonly term?: string;
 }
 
-export function registerLost(program: Command, context: CliContext): void {
-  const command = program
-    .command("lost")
-    .description("list the commits that a forced removal discarded, and save their WAL")
-    .option("--rows", "print the last version of each row that the transactions inserted or updated")
-    .option("--term <number>", "select the forced removal of this term (default: the latest)")
-    .addHelpText("after", EXAMPLES);
-  addCommonOptions(command, "node whose certificate to use").action((options: LostOptions) => run(context, options));
-}
-
-async function run(context: CliContext, options: LostOptions): Promise<void> {
+export async function runLost(context: CliContext, options: LostOptions): Promise<void> {
   if (options.term !== undefined && !/^\d{1,10}$/.test(options.term))
     throw invalidOption("--term", options.term, "a number");
   const { config, tls } = await openCluster(context, options);

@@ -1,21 +1,19 @@
 /** Checks the preconditions of a force-removal and determines which commits may be lost. Performs no I/O. */
 
-import { describeSets, rulesetsFromStatus } from "../../../admin/analysis/what_if.js";
+import { rulesetsFromStatus } from "../../../admin/analysis/what_if.js";
 import { newRefusal } from "../../../admin/refusal.js";
 import type { StatusResponse } from "../../../admin/sidecars/status_query.js";
-import type { ForceRemovalJson, Refusal } from "../../../api/operation_schemas.js";
+import type { Refusal } from "../../../api/operation_schemas.js";
 import type { StatusJson } from "../../../api/schemas.js";
 import { buildRemainingRuleset } from "../../../core/proposal/force_remove.js";
 import { equivalenceClasses, findExtremalSets } from "../../../core/quorum/equivalence_classes.js";
 import { satisfied } from "../../../core/quorum/policy.js";
 import type { Policy } from "../../../core/ruleset/policy.js";
 import type { NodeId, Ruleset } from "../../../core/ruleset/ruleset.js";
-import { formatPolicyYaml } from "../../../core/status/config_drift.js";
-import { describeFaultTolerance } from "../../../core/status/fault_tolerance_summary.js";
 import { parseLsn } from "../../../core/wal/lsn.js";
-import { formatMissingAfter } from "../command/lost/missing_after.js";
+import type { ForceRemovalJson } from "../schema.js";
 
-type PlanJson = NonNullable<ForceRemovalJson["plan"]>;
+export type PlanJson = NonNullable<ForceRemovalJson["plan"]>;
 type NodeJson = StatusJson["nodes"][number];
 
 export interface ForceRemovalPlan {
@@ -199,50 +197,6 @@ function lastKnownPosition(
   };
 }
 
-export function formatForceRemovalPlan({ gone, ruleset, json }: ForceRemovalPlan): string {
-  const { remaining, newest, last_heard, stranded = [] } = json;
-  const left = remaining.length === 1 ? `${remaining[0]} continues alone` : `${joinNames(remaining)} continue`;
-  return [
-    `${joinNames(gone)} will be removed permanently, and ${left} with the policy ${formatPolicyYaml(ruleset.policy)}: ` +
-      `${describeFaultTolerance(ruleset)}`,
-    formatLoss(json),
-    ...stranded.map(
-      (id) =>
-        `witness ${id} has newer WAL that no data node can fetch. Its commits will be missing from the database; ${id} ` +
-        "keeps the files in data_dir/wal.discarded.TERM",
-    ),
-    `most recent ${stranded.length === 0 ? "remaining" : "usable"} WAL: ${newest.node}, timeline ${newest.timeline ?? "?"}, up to ` +
-      `${newest.flush_lsn ?? "?"}${remaining.includes(newest.node) ? "" : " (an observer: the next leader fetches the WAL from it)"}`,
-    ...last_heard.map(formatLastKnownPosition),
-  ].join("\n");
-}
-
-function formatLoss({ lost_with, commits_missing, missing_after }: PlanJson): string {
-  if (lost_with.length === 0) return "no data loss: every acknowledged commit is on a remaining node";
-  const loss =
-    commits_missing === true
-      ? "data loss: the remaining nodes lack WAL that a quorum had acknowledged"
-      : "possible data loss: acknowledged commits that the new leader cannot fetch will be lost. A commit could be " +
-        `acknowledged by ${describeSets(lost_with)} alone`;
-  return `${loss}\n${formatMissingAfter(missing_after)}`;
-}
-
-function formatLastKnownPosition({
-  node,
-  timeline,
-  flush_lsn,
-  seen_age_ms,
-  ahead_bytes,
-}: PlanJson["last_heard"][number]): string {
-  if (flush_lsn === null) return `${node}: last WAL position is unknown to all responding nodes`;
-  const age = seen_age_ms === null ? "some time" : `${Math.round(seen_age_ms / 1000)} s`;
-  // The position may be older than the remaining WAL, and is never an upper bound.
-  if (ahead_bytes === 0) return `${node}: last contact ${age} ago; the end of its WAL is unknown`;
-  const comparison =
-    ahead_bytes === null ? `on timeline ${timeline}` : `${ahead_bytes} bytes ahead of the remaining WAL`;
-  return `${node}: last contact ${age} ago, at ${flush_lsn}, ${comparison}; its WAL may extend further`;
-}
-
-function joinNames(ids: readonly NodeId[]): string {
+export function joinNames(ids: readonly NodeId[]): string {
   return [...new Set(ids)].join(" and ");
 }

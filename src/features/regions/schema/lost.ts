@@ -1,6 +1,6 @@
 /** `quorate lost`, the files that it saves on a node, and what it asks each sidecar. */
 import * as z from "zod";
-import { parts } from "../../../api/schemas.js";
+import { parts } from "../../../api/parts.js";
 
 const { id, lsn, count } = parts;
 const time = z.iso.datetime();

@@ -1,7 +1,8 @@
 /** `quorate rejoin`, and what the command asks each sidecar. The compatibility rules in schemas.ts apply. */
 import * as z from "zod";
 import { refusal } from "../../../api/operation_schemas.js";
-import { parts, policy } from "../../../api/schemas.js";
+import { parts } from "../../../api/parts.js";
+import { policy } from "../../../api/schemas.js";
 
 const { id, count, ms } = parts;
 

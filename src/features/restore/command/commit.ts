@@ -12,9 +12,19 @@ import { type ApprovalOptions, approvePlan } from "../../../cli/operation.js";
 import type { CommitRestoreRequest, CommitRestoreResult } from "../../../core/messages/restore.js";
 import { deadlineAfter } from "../../../platform/polling.js";
 import { ADMIN_CALLS, type AdminRequestReply, sendAdminRequest } from "../../../transport/admin_request_client.js";
-import { type CommitAction, type CommitPlan, formatCommitPlan, planCommit } from "../decide/commit_plan.js";
+import {
+  type CommitAction,
+  type CommitPlan,
+  type Outcome,
+  outcomeOf,
+  planCommit,
+  type Sent,
+  statesOf,
+  UNCHANGED,
+} from "../decide.js";
 import type { RestoreCommitJson, RestoreStateJson } from "../schema/commit.js";
-import { fetchRestoreStates, leaderOf, requireAnyResponse, statesOf } from "./restore_states.js";
+import { formatCommitPlan } from "../text/commit.js";
+import { fetchRestoreStates, requireAnyResponse } from "./restore_states.js";
 
 /** The sidecar limits each stage, and replay takes as long as it advances. A dead sidecar ends the call earlier. */
 const CALL_DEADLINE_MS = 24 * 3_600_000;
@@ -33,18 +43,6 @@ export interface CommitOptions extends ApprovalOptions {
   readonly dryRun: boolean;
   readonly assumeNoMigration?: boolean | undefined;
 }
-
-type Outcome = Pick<RestoreCommitJson, "ok" | "changed" | "restore" | "leader" | "term" | "refusal" | "reason">;
-
-const UNCHANGED: Outcome = {
-  ok: false,
-  changed: false,
-  restore: null,
-  leader: null,
-  term: null,
-  refusal: null,
-  reason: null,
-};
 
 /** Returns null if interrupted by Ctrl-C. */
 export async function commitRestore(
@@ -133,14 +131,6 @@ export function typeClusterName(cluster: string, what: string): Confirmation {
   };
 }
 
-interface Sent {
-  readonly asked: string;
-  readonly action: CommitAction;
-  /** The term of the last attempt before this one. */
-  readonly before: number;
-  readonly deadlineMs: number;
-}
-
 /** Success is reported only once an established leader has the record, whatever the sidecar has replied. */
 async function verify(cluster: Cluster, reply: AdminRequestReply<CommitRestoreResult>, sent: Sent): Promise<Outcome> {
   const result = reply.ok ? reply.result : null;
@@ -159,24 +149,4 @@ async function verify(cluster: Cluster, reply: AdminRequestReply<CommitRestoreRe
     changed: null,
     reason: cause ?? "could not read the restore record from an established leader",
   };
-}
-
-/**
- * Returns null until a leader is established in a term after the restore's. Its data then decides for good. For example,
- * the restore was promised in term 5. The leader of term 4 proves nothing, because it can still be replaced. If the
- * leader of term 6 has the record of term 5, the restore took effect, and otherwise it never will.
- */
-export function outcomeOf(states: readonly RestoreStateJson[], { asked, action, before }: Sent): Outcome | null {
-  const leader = leaderOf(states);
-  if (leader?.leads_term == null) return null;
-  const elected = { ...UNCHANGED, leader: leader.node, term: leader.leads_term };
-  const restore = leader.database?.last_restore ?? null;
-  if (restore !== null && restore.term > before) {
-    if (restore.node === asked && (restore.kind === "undo") === (action === "undo"))
-      return { ...elected, ok: true, changed: true, restore };
-    return { ...elected, changed: null, reason: `another restore took effect in term ${restore.term}` };
-  }
-  const attempted = Math.max(...states.map(({ restore_term }) => restore_term));
-  if (attempted <= before || leader.leads_term <= attempted) return null;
-  return { ...elected, reason: `${leader.node} was elected with the data from before this request` };
 }

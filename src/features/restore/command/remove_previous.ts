@@ -4,9 +4,10 @@ import type { Cluster } from "../../../admin/context.js";
 import type { CliContext } from "../../../cli/context.js";
 import { approvePlan } from "../../../cli/operation.js";
 import { formatBytes } from "../../../platform/format.js";
+import { type StateResponse, statesOf } from "../decide.js";
 import type { RemovePreviousJson } from "../schema/commit.js";
 import { type CommitOptions, typeClusterName } from "./commit.js";
-import { fetchRestoreState, requireAnyResponse, type StateResponse, statesOf } from "./restore_states.js";
+import { fetchRestoreState, requireAnyResponse } from "./restore_states.js";
 
 export async function removePrevious(
   context: CliContext,

@@ -4,16 +4,13 @@ import type { Cluster } from "../../../admin/context.js";
 import { callJsonRpc } from "../../../admin/sidecars/json_request.js";
 import { noSidecarAnswered } from "../../../admin/sidecars/status_query.js";
 import type { NodeConfig } from "../../../config/cluster_config.js";
-import { RESTORE_STATE_RPC, type RestoreStateJson } from "../schema/commit.js";
+import type { StateResponse } from "../decide.js";
+import { RESTORE_STATE_RPC } from "../schema/commit.js";
 
 /** A node without data also lists the repository. */
 const INSPECT_DEADLINE_MS = 75_000;
 /** Deleting takes one system call per file. */
 const REMOVE_DEADLINE_MS = 3_600_000;
-
-export type StateResponse =
-  | { readonly id: string; readonly state: RestoreStateJson }
-  | { readonly id: string; readonly state: null; readonly reason: string; readonly isOlder: boolean };
 
 /** @param remove the ids of previous data to remove first. */
 export async function fetchRestoreState(
@@ -35,18 +32,8 @@ export function fetchRestoreStates(cluster: Cluster): Promise<StateResponse[]> {
   return Promise.all(cluster.config.nodes.filter(({ witness }) => !witness).map((n) => fetchRestoreState(cluster, n)));
 }
 
-export function statesOf(responses: readonly StateResponse[]): RestoreStateJson[] {
-  return responses.flatMap(({ state }) => state ?? []);
-}
-
 /** @throws if no sidecar is reachable. */
 export function requireAnyResponse(responses: readonly StateResponse[]): void {
   const failures = responses.flatMap((each) => (each.state === null && !each.isOlder ? each : []));
   if (failures.length === responses.length) throw noSidecarAnswered(failures);
-}
-
-/** The established leader of the highest term, if it has responded. */
-export function leaderOf(states: readonly RestoreStateJson[]): RestoreStateJson | undefined {
-  const leaders = states.filter(({ leads_term }) => leads_term !== null);
-  return leaders.sort((a, b) => (b.leads_term ?? 0) - (a.leads_term ?? 0))[0];
 }

@@ -1,28 +1,11 @@
 /** `quorate restore --commit`, `--undo` and `--remove-previous`, and what the command asks each sidecar. */
 import * as z from "zod";
 import { refusal } from "../../../api/operation_schemas.js";
-import { parts } from "../../../api/schemas.js";
+import { parts } from "../../../api/parts.js";
+import { position, restoreRecordShape } from "../schema.js";
 
 const { id, lsn, count } = parts;
-const position = z.looseObject({ timeline: count, lsn });
 const note = z.looseObject({ code: z.string(), text: z.string() });
-
-/** A committed restore or undo, in `quorate history`. */
-export const restoreRecordShape = z.looseObject({
-  /** The timeline that the data was promoted to. No leader has this term. */
-  term: count,
-  kind: z.enum(["restore", "undo"]),
-  node: id,
-  at: z.iso.datetime(),
-  cause: z.string(),
-  target: z.string(),
-  /** Where the new timeline forks. */
-  position,
-  /** The end of the replaced state. Null if all nodes were empty. */
-  previous: position.nullable(),
-  abandoned_timelines: z.array(count),
-  disabled_subscriptions: z.array(z.string()),
-});
 
 export const restoreStateRequestShape = z.object({
   /** The ids of the previous data to remove before responding. */
@@ -120,7 +103,6 @@ export const removePreviousShape = z.looseObject({
   failed: z.array(z.looseObject({ node: id, reason: z.string() })),
 });
 
-export type RestoreRecordJson = z.infer<typeof restoreRecordShape>;
 export type RestoreStateJson = z.infer<typeof restoreStateShape>;
 export type DiscardedJson = z.infer<typeof discardedShape>;
 export type RestoreCommitJson = z.infer<typeof restoreCommitShape>;

@@ -7,7 +7,7 @@ import { loadConfig } from "../../../config/load.js";
 import { BYTES_MAX, decodeText } from "../../../config/text.js";
 import type { SettingsDocument } from "../../../core/messages/cluster_settings.js";
 import { readAtMost } from "../../../tls/files.js";
-import { invalidFile, parseDocumentText } from "./document_text.js";
+import { invalidFile, parseDocumentText } from "../text/document.js";
 
 export interface DocumentFile {
   readonly document: SettingsDocument;

@@ -8,9 +8,9 @@ import { dirname, join } from "node:path";
 import type { AdminContext } from "../../../admin/context.js";
 import { CommandFailed, EXIT } from "../../../admin/errors.js";
 import { isSameDocument } from "../decide.js";
+import { formatDocument, parseDocumentText } from "../text/document.js";
 import type { Base, Proposer } from "./change.js";
 import { parseDocumentFile, readDocumentText } from "./document_file.js";
-import { formatDocument, parseDocumentText } from "./document_text.js";
 import { withDefaults } from "./proposers.js";
 import type { Session } from "./session.js";
 

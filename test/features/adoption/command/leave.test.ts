@@ -1,10 +1,10 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { leaveShape } from "../../../../src/api/operation_schemas.js";
 import type { StatusJson } from "../../../../src/api/schemas.js";
 import type { LeaveCluster } from "../../../../src/features/adoption/command/leave/leave_node.js";
-import { registerLeave } from "../../../../src/features/adoption/command/leave.js";
+import { registerLeave } from "../../../../src/features/adoption/command.js";
+import { leaveShape } from "../../../../src/features/adoption/schema.js";
 import { answering, cli, errorCode } from "../../../cli/cli_run.js";
 import { servedCluster } from "../../../cli/served_cluster.js";
 import { statusOf } from "../../../cli/statuses.js";

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { loadConfig } from "../../../../src/config/load.js";
 import type { SetupHost } from "../../../../src/features/installation/command/host.js";
-import { registerSetup } from "../../../../src/features/installation/command/setup_command.js";
+import { registerSetup } from "../../../../src/features/installation/command.js";
 import { setupShape } from "../../../../src/features/installation/schema.js";
 import { freePorts } from "../../../../src/local_cluster/free_ports.js";
 import { CodedError } from "../../../../src/platform/errors.js";

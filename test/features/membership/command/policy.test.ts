@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
 import type { AdminRefusal, ChangeResult, RulesetChangeRequest } from "../../../../src/core/messages/admin_requests.js";
 import type { Ruleset } from "../../../../src/core/ruleset/ruleset.js";
-import { registerPolicy } from "../../../../src/features/membership/command/policy.js";
+import { registerPolicy } from "../../../../src/features/membership/command.js";
 import { policyShape } from "../../../../src/features/membership/schema.js";
 import { freePorts } from "../../../../src/local_cluster/free_ports.js";
 import { cli, errorCode } from "../../../cli/cli_run.js";

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
-import { verifiedText, withProgress } from "../../../../src/features/migration/command/verify.js";
+import { withProgress } from "../../../../src/features/migration/command/verify.js";
+import { verifiedText } from "../../../../src/features/migration/text.js";
 
 async function printedProgress(isTTY: boolean): Promise<string> {
   let text = "";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { EXIT } from "../../../../src/admin/errors.js";
-import { registerRejoin } from "../../../../src/features/regions/command/rejoin.js";
+import { registerRejoin } from "../../../../src/features/regions/command.js";
 import { cli, errorCode } from "../../../cli/cli_run.js";
 
 const rejoin = (...args: string[]) => cli(["rejoin", "--allow-unsaved", "--yes", ...args], [registerRejoin]);

@@ -1,13 +1,15 @@
 import { describe, expect, test } from "vitest";
 import { requireConfirmation } from "../../../../src/admin/confirmation.js";
-import { outcomeOf, typeClusterName } from "../../../../src/features/restore/command/commit.js";
-import type { StateResponse } from "../../../../src/features/restore/command/restore_states.js";
+import { typeClusterName } from "../../../../src/features/restore/command/commit.js";
 import {
   type CommitAction,
-  formatCommitPlan,
+  outcomeOf,
   planCommit,
-} from "../../../../src/features/restore/decide/commit_plan.js";
-import type { RestoreRecordJson, RestoreStateJson } from "../../../../src/features/restore/schema/commit.js";
+  type StateResponse,
+} from "../../../../src/features/restore/decide.js";
+import type { RestoreStateJson } from "../../../../src/features/restore/schema/commit.js";
+import type { RestoreRecordJson } from "../../../../src/features/restore/schema.js";
+import { formatCommitPlan } from "../../../../src/features/restore/text/commit.js";
 
 const NOW = new Date("2026-03-01T12:00:00Z");
 const COPY = {

@@ -2,7 +2,7 @@
 
 import type { Cluster } from "../../../../admin/context.js";
 import { CommandFailed } from "../../../../admin/errors.js";
-import type { ForceRemovalJson } from "../../../../api/operation_schemas.js";
+import type { ForceRemovalJson } from "../../schema.js";
 import { askSidecar } from "./requests.js";
 
 export type MissingAfter = NonNullable<ForceRemovalJson["missing_after"]>;
@@ -34,11 +34,4 @@ export async function findMissingAfter(
 
 export function later(a: MissingAfter | null, b: MissingAfter | null): MissingAfter | null {
   return a === null || (b !== null && b.time > a.time) ? b : a;
-}
-
-export function formatMissingAfter(bound: MissingAfter | null | undefined): string {
-  return bound == null
-    ? "the time after which commits may be missing is unknown: no remaining node reported a commit in its recent WAL"
-    : `commits acknowledged after ${bound.time} may be missing; all earlier ones are kept (by the old primary's ` +
-        `clock, from the WAL of ${bound.node})`;
 }

@@ -10,7 +10,7 @@ import { OBSERVERS_MAX } from "../../../../core/limits.js";
 import { policyText } from "../../../../core/ruleset/policy.js";
 import { readPolicy } from "../../../../core/ruleset/read_policy.js";
 import { deadlineAfter } from "../../../../platform/polling.js";
-import type { RejoinPlan, ReturningNode } from "./plan.js";
+import type { RejoinPlan, ReturningNode } from "../../decide/rejoin.js";
 import { askLeader, fetchLeader } from "./requests.js";
 
 const POLL_INTERVAL_MS = 300;

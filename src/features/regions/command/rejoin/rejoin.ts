@@ -8,10 +8,12 @@ import { type ApprovalOptions, approvePlan } from "../../../../cli/operation.js"
 import type { NodeConfig } from "../../../../config/cluster_config.js";
 import { regionOf } from "../../../../core/ruleset/regions.js";
 import { deadlineAfter } from "../../../../platform/polling.js";
+import { defersDiscard, type PlanOptions, type RejoinPlan, type ReturningNode } from "../../decide/rejoin.js";
 import type { RejoinJson, RejoinStateJson } from "../../schema/rejoin.js";
-import { type OnProgress, type SavedLoss, saveLostCommits } from "../lost/save.js";
+import { formatRejoinPlan } from "../../text.js";
+import { type OnProgress, saveLostCommits } from "../lost/save.js";
 import { catchUp, RESUME_HINT } from "./catch_up.js";
-import { formatRejoinPlan, type PlanOptions, planRejoin, type RejoinPlan, type ReturningNode } from "./plan.js";
+import { planRejoin } from "./plan.js";
 import { askNode, fetchLeader } from "./requests.js";
 
 const RESTART_TIMEOUT_MS = 120_000;
@@ -58,20 +60,6 @@ export async function rejoin(context: CliContext, cluster: Cluster, options: Rej
   if (kept.length > 0) throw oldDataKept(kept.map(({ node }) => node.id));
   const leader = await catchUp(context, cluster, plan, options.waitMs);
   return { ...planned, leader: leader.id, nodes: prepared, next_step: nextStep(cluster, plan, leader) };
-}
-
-/**
- * The operator confirmed the deletion before it was known that the old data has commits that are saved nowhere else.
- * For example, a1 saves its lost transactions but cannot read one of their rows. Its old data may hold the only copy of
- * that row, so `--discard-old-data` takes effect only when the command is repeated.
- */
-export function defersDiscard(
-  { node, steps }: Pick<ReturningNode, "steps"> & { readonly node: Pick<NodeConfig, "id" | "witness"> },
-  saved: readonly Pick<SavedLoss, "node" | "complete">[],
-): boolean {
-  if (!steps.includes("renew") || !steps.includes("discard")) return false;
-  // A witness has only WAL, which it has copied with its report.
-  return !saved.some((loss) => loss.node === node.id && (loss.complete || node.witness));
 }
 
 function oldDataKept(ids: readonly string[]): CommandFailed {

@@ -4,7 +4,7 @@ import { fileURLToPath } from "node:url";
 import { describe, expect, test } from "vitest";
 import { parse, stringify } from "yaml";
 import { loadConfig } from "../../../../../src/config/load.js";
-import { configImportShape } from "../../../../../src/features/installation/schema.js";
+import { configImportShape } from "../../../../../src/features/adoption/schema.js";
 import { cli, errorCode } from "../../../../cli/cli_run.js";
 import { tempDir } from "../../../../temp_dir.js";
 

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { defersDiscard } from "../../../../../src/features/regions/command/rejoin/rejoin.js";
+import { defersDiscard } from "../../../../../src/features/regions/decide/rejoin.js";
 
 const node = { id: "a1", witness: false };
 const steps = ["renew", "discard", "join"] as const;

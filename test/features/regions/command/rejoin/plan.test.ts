@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { stepsOf } from "../../../../../src/features/regions/command/rejoin/plan.js";
+import { stepsOf } from "../../../../../src/features/regions/decide/rejoin.js";
 
 const spare = { id: "n4", observer: false };
 const outside = { isRemoved: false, isMember: false };

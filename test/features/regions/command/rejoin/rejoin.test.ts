@@ -15,7 +15,6 @@ vi.mock("../../../../../src/features/regions/command/rejoin/catch_up.js", () => 
   RESUME_HINT: "",
 }));
 vi.mock("../../../../../src/features/regions/command/rejoin/plan.js", () => ({
-  formatRejoinPlan: () => "",
   planRejoin: async () => ({
     nodes: [
       {
@@ -25,6 +24,7 @@ vi.mock("../../../../../src/features/regions/command/rejoin/plan.js", () => ({
       },
     ],
     remaining: [],
+    cloneBytes: 0,
     change: null,
   }),
 }));

@@ -3,7 +3,7 @@ import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { parseAssignments } from "../../../../src/features/settings/command/assignments.js";
 import { parseDocumentFile, readDocumentText } from "../../../../src/features/settings/command/document_file.js";
-import { formatDocument, parseDocumentText } from "../../../../src/features/settings/command/document_text.js";
+import { formatDocument, parseDocumentText } from "../../../../src/features/settings/text/document.js";
 
 async function read(content: string | Buffer) {
   const text = await readDocumentText("s.yaml", Readable.from([Buffer.from(content)]));

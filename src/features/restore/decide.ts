@@ -1,13 +1,14 @@
-/** Chooses the node and the directory for `quorate restore --commit` or `--undo`, and lists what is discarded. */
+/**
+ * Chooses the node and the directory for `quorate restore --commit` or `--undo`, lists what is discarded, and
+ * determines the outcome.
+ */
 
-import { newRefusal } from "../../../admin/refusal.js";
-import type { Refusal } from "../../../api/operation_schemas.js";
-import type { RestoreSource } from "../../../core/messages/restore.js";
-import { parseLsn } from "../../../core/wal/lsn.js";
-import { comparePositions, POSITION_EMPTY, type Position } from "../../../core/wal/position.js";
-import { formatBytes } from "../../../platform/format.js";
-import { leaderOf, type StateResponse, statesOf } from "../command/restore_states.js";
-import type { DiscardedJson, RestoreCommitJson, RestoreStateJson } from "../schema/commit.js";
+import { newRefusal } from "../../admin/refusal.js";
+import type { Refusal } from "../../api/operation_schemas.js";
+import type { RestoreSource } from "../../core/messages/restore.js";
+import { parseLsn } from "../../core/wal/lsn.js";
+import { comparePositions, POSITION_EMPTY, type Position } from "../../core/wal/position.js";
+import type { DiscardedJson, RestoreCommitJson, RestoreStateJson } from "./schema/commit.js";
 
 export type CommitAction = "commit" | "undo";
 
@@ -155,32 +156,56 @@ function discardedAfter({ states, current, until }: Facts, after: string | null,
   };
 }
 
-/** The text of the confirmation and of a dry run. */
-export function formatCommitPlan(
-  { action, target, discarded, cloned, notes }: CommitPlan,
-  cluster: string,
-  node: string,
-): string {
-  const source =
-    action === "undo" ? `the previous data on ${node} (${target})` : `the restored copy on ${node} (${target})`;
-  const waits = cloned.length === 0 ? [] : [`  - ${cloned.join(", ")} must be cloned, and commits may wait for that`];
-  const remarks = [...notes.map(({ text }) => `  - ${text}`), ...waits];
-  if (discarded === null) return [`Cluster ${cluster} is bootstrapped from ${source}.`, ...remarks].join("\n");
-  const { after, until, wal_bytes } = discarded;
-  const since = after !== null ? after : action === "undo" ? "the restore" : "the recovery target";
-  const amount = wal_bytes === null ? "" : ` (${formatBytes(wal_bytes)} of WAL at ${until})`;
-  const list = (label: string, names: readonly string[]) =>
-    names.length === 0 ? [] : [`  - ${label}: ${names.join(", ")}`];
-  return [
-    `The data of cluster ${cluster} is replaced with ${source}.`,
-    `  - every transaction committed after ${since} is discarded, up to the moment of the replacement${amount}`,
-    "  - roles and passwords, except Quorate's, return to that state too; unlogged tables are emptied",
-    ...list("logical slots are dropped, and their feeds and subscribers must resynchronize", discarded.logical_slots),
-    ...list("physical slots are dropped", discarded.physical_slots),
-    ...list("subscriptions are disabled", discarded.subscriptions),
-    "  - all client connections are closed, and writes stop until a new leader is established",
-    ...remarks,
-    "Members, durability policy, cluster-wide settings and the archive stay as they are.",
-    "The replaced data is kept on the nodes, and quorate restore --undo returns to it.",
-  ].join("\n");
+export type StateResponse =
+  | { readonly id: string; readonly state: RestoreStateJson }
+  | { readonly id: string; readonly state: null; readonly reason: string; readonly isOlder: boolean };
+
+export function statesOf(responses: readonly StateResponse[]): RestoreStateJson[] {
+  return responses.flatMap(({ state }) => state ?? []);
+}
+
+/** The established leader of the highest term, if it has responded. */
+export function leaderOf(states: readonly RestoreStateJson[]): RestoreStateJson | undefined {
+  const leaders = states.filter(({ leads_term }) => leads_term !== null);
+  return leaders.sort((a, b) => (b.leads_term ?? 0) - (a.leads_term ?? 0))[0];
+}
+
+export type Outcome = Pick<RestoreCommitJson, "ok" | "changed" | "restore" | "leader" | "term" | "refusal" | "reason">;
+
+export const UNCHANGED: Outcome = {
+  ok: false,
+  changed: false,
+  restore: null,
+  leader: null,
+  term: null,
+  refusal: null,
+  reason: null,
+};
+
+export interface Sent {
+  readonly asked: string;
+  readonly action: CommitAction;
+  /** The term of the last attempt before this one. */
+  readonly before: number;
+  readonly deadlineMs: number;
+}
+
+/**
+ * Returns null until a leader is established in a term after the restore's. Its data then decides for good. For example,
+ * the restore was promised in term 5. The leader of term 4 proves nothing, because it can still be replaced. If the
+ * leader of term 6 has the record of term 5, the restore took effect, and otherwise it never will.
+ */
+export function outcomeOf(states: readonly RestoreStateJson[], { asked, action, before }: Sent): Outcome | null {
+  const leader = leaderOf(states);
+  if (leader?.leads_term == null) return null;
+  const elected = { ...UNCHANGED, leader: leader.node, term: leader.leads_term };
+  const restore = leader.database?.last_restore ?? null;
+  if (restore !== null && restore.term > before) {
+    if (restore.node === asked && (restore.kind === "undo") === (action === "undo"))
+      return { ...elected, ok: true, changed: true, restore };
+    return { ...elected, changed: null, reason: `another restore took effect in term ${restore.term}` };
+  }
+  const attempted = Math.max(...states.map(({ restore_term }) => restore_term));
+  if (attempted <= before || leader.leads_term <= attempted) return null;
+  return { ...elected, reason: `${leader.node} was elected with the data from before this request` };
 }

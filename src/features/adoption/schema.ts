@@ -1,0 +1,89 @@
+/** The JSON of `quorate adopt`, `leave` and `config import`. */
+
+import * as z from "zod";
+import { refusal } from "../../api/operation_schemas.js";
+import { parts } from "../../api/parts.js";
+
+const { id, count } = parts;
+
+/** `quorate adopt -o json`: exit code 0 if `ok`, 4 with a refusal, else 1. */
+export const adoptShape = z.looseObject({
+  schema: z.literal("quorate.adopt/1"),
+  ok: z.boolean(),
+  dry_run: z.boolean(),
+  leader: id.nullable(),
+  term: count.nullable(),
+  took_ms: z.number().nonnegative(),
+  refusal: refusal.nullable(),
+  reason: z.string().nullable(),
+  /**
+   * The role of each node, or null if unknown. For a refused request, the plan applies once everything in `to_do` is
+   * done.
+   */
+  plan: z
+    .looseObject({
+      leader: id,
+      system_identifier: z.string(),
+      term: count,
+      nodes: z.array(z.looseObject({ id, does: z.enum(["leads", "follows", "clones"]) })),
+      /** What the operator must do first. Absent in older versions. */
+      to_do: z.array(z.looseObject({ reason: z.string(), next_step: z.string() })).optional(),
+    })
+    .nullable(),
+});
+
+export type AdoptJson = z.infer<typeof adoptShape>;
+
+/** `quorate leave -o json`: exit code 0 if `ok`, 4 with a refusal, else 1. */
+export const leaveShape = z.looseObject({
+  schema: z.literal("quorate.leave/1"),
+  ok: z.boolean(),
+  node: id,
+  /** The role of the standalone server. */
+  as: z.enum(["primary", "standby"]),
+  dry_run: z.boolean(),
+  /** For a dry run, the steps that would be performed, in order. */
+  plan: z.array(z.string()).nullable(),
+  timeline: count.nullable(),
+  /** Backup copies of the modified files. */
+  kept: z.array(z.string()),
+  /** What the operator should do next, in order. */
+  next_steps: z.array(z.string()),
+  took_ms: z.number().nonnegative(),
+  /** Set if the request was refused, in which case the node is unchanged. */
+  refusal: refusal.nullable(),
+});
+
+export type LeaveJson = z.infer<typeof leaveShape>;
+
+/** `quorate config import -o json` */
+export const configImportShape = z.looseObject({
+  schema: z.literal("quorate.config_import/1"),
+  /** The text of quorate.yaml. */
+  config: z.string(),
+  /** False if the file lists too few nodes. It is otherwise valid. */
+  complete: z.boolean(),
+  /** The file that `--write` created. */
+  written: z.string().nullable(),
+  dynamic: z.looseObject({
+    source: z.enum(["file", "data_directory", "bootstrap", "none"]),
+    file: z.string().nullable(),
+  }),
+  /** The Patroni keys or files that `postgres.hba` comes from. */
+  hba_sources: z.array(z.string()),
+  keys: z.array(
+    z.looseObject({
+      /** A key of the dynamic configuration has no prefix `bootstrap.dcs`. */
+      key: z.string(),
+      source: z.enum(["local", "dynamic", "default"]),
+      status: z.enum(["carried_over", "not_needed", "unsupported", "unknown"]),
+      /** The key in quorate.yaml. */
+      to: z.string().nullable(),
+      reason: z.string().nullable(),
+      nodes: z.array(id),
+    }),
+  ),
+  warnings: z.array(z.looseObject({ code: z.string(), text: z.string() })),
+});
+
+export type ConfigImportJson = z.infer<typeof configImportShape>;
