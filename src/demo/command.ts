@@ -1,8 +1,7 @@
 import { type Command, InvalidArgumentError, Option } from "commander";
-import { writeLines } from "../admin/context.js";
 import { CommandFailed, EXIT } from "../admin/errors.js";
 import type { CliContext } from "../cli/context.js";
-import { writeJson } from "../cli/output/render.js";
+import { printResult } from "../cli/output/render.js";
 import type { Policy } from "../core/ruleset/policy.js";
 import { destroyLocalCluster } from "../local_cluster/cleanup.js";
 import { findClusterDir } from "../local_cluster/cluster_dir.js";
@@ -103,9 +102,8 @@ async function stopDemo(
     throw error instanceof LocalClusterError ? new CommandFailed(EXIT.failed, error.code, error.message) : error;
   });
   const left = await destroyLocalCluster(demoDir);
-  if (options.output === "json")
-    writeJson(context.stdout, { schema: "quorate.demo-stop/1", dir: demoDir.dir, left_behind: left });
-  else if (left.length === 0) writeLines(context.stdout, `stopped the demo and removed ${demoDir.dir}`);
+  const json = { schema: "quorate.demo-stop/1", dir: demoDir.dir, left_behind: left };
+  printResult(context, options, json, ({ dir }) => (left.length === 0 ? `stopped the demo and removed ${dir}` : ""));
   if (left.length > 0)
     throw new CommandFailed(
       EXIT.failed,

@@ -1,6 +1,4 @@
-import { execFile } from "node:child_process";
 import { dirname, join } from "node:path";
-import { promisify } from "node:util";
 import type { Policy } from "../core/ruleset/policy.js";
 import type { LocalCluster } from "../local_cluster/cluster.js";
 import { isHealthy } from "../local_cluster/cluster_status.js";
@@ -10,6 +8,7 @@ import { quorateCommand } from "../local_cluster/sidecars.js";
 import { LocalClusterError, wallMs } from "../local_cluster/waiting.js";
 import type { Writer } from "../local_cluster/writer.js";
 import { errorMessage } from "../platform/errors.js";
+import { programOutput } from "../platform/run_program.js";
 
 export const HOME_REGION = "east";
 
@@ -56,7 +55,7 @@ export async function switchBack(cluster: LocalCluster, writer: Writer, signal: 
   const args = [quorateCommand(), "switchover", "--region", HOME_REGION, "-c", cluster.paths.config];
   const [gap] = await Promise.all([
     writer.gapSince(wallMs(), limited),
-    promisify(execFile)(process.execPath, args, { signal: limited }),
+    programOutput(process.execPath, args, { signal: limited }),
   ]).catch((error: unknown) => {
     throw new LocalClusterError(`could not switch back to region ${HOME_REGION}: ${errorMessage(error)}`);
   });

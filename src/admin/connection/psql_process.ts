@@ -1,8 +1,8 @@
-import { execFile, spawn } from "node:child_process";
+import type { ChildProcess } from "node:child_process";
 import { existsSync } from "node:fs";
 import { constants } from "node:os";
 import { delimiter, join } from "node:path";
-import { promisify } from "node:util";
+import { programOutput, runProgram } from "../../platform/run_program.js";
 import { traitsOf } from "../../postgres/versions.js";
 import { type ScramProxy, startScramProxy } from "./scram_proxy.js";
 
@@ -45,16 +45,18 @@ export function createPsqlRunner(environment: NodeJS.ProcessEnv): RunPsql {
       ? { uri, variables: {}, proxy: null }
       : await scramOnlyLogin(binary, uri, password, environment);
     const env = { ...environment, ...login.variables };
-    const child = spawn(binary, [...args, "--dbname", login.uri], { stdio: "inherit", env });
+    let child: ChildProcess | undefined;
+    const onSpawn = (spawned: ChildProcess) => {
+      child = spawned;
+    };
     // The terminal sends Ctrl-C to both processes. In psql it cancels the query and must not end the session.
     const ignore = () => undefined;
-    const forwardSignal = (name: NodeJS.Signals) => child.kill(name);
+    const forwardSignal = (name: NodeJS.Signals) => child?.kill(name);
     process.on("SIGINT", ignore).on("SIGTERM", forwardSignal).on("SIGHUP", forwardSignal);
     try {
-      return await new Promise((resolve, reject) => {
-        child.once("error", reject);
-        child.once("exit", (code, signal) => resolve(code ?? 128 + (signal === null ? 0 : constants.signals[signal])));
-      });
+      const options = { stdio: "inherit", env, onSpawn } as const;
+      const { code, signal } = await runProgram(binary, [...args, "--dbname", login.uri], options);
+      return code ?? 128 + (signal === null ? 0 : constants.signals[signal]);
     } finally {
       login.proxy?.close();
       process.off("SIGINT", ignore).off("SIGTERM", forwardSignal).off("SIGHUP", forwardSignal);
@@ -87,6 +89,6 @@ async function scramOnlyLogin(
 
 /** The major version of psql, or 0 if unknown. */
 async function psqlMajorVersion(binary: string): Promise<number> {
-  const { stdout } = await promisify(execFile)(binary, ["--version"]).catch(() => ({ stdout: "" }));
+  const stdout = await programOutput(binary, ["--version"]).catch(() => "");
   return Number(/\b(\d+)(\.|devel|beta|rc)/.exec(stdout)?.[1] ?? 0);
 }

@@ -1,11 +1,11 @@
 /** Reads the last hour of the local sidecar's log, from the journal or from the files given on the command line. */
 
-import { spawn } from "node:child_process";
 import { open } from "node:fs/promises";
 import { parse } from "node:path";
-import type { Readable } from "node:stream";
 import type { ClusterConfig } from "../../config/cluster_config.js";
 import { inKubernetes } from "../../platform/deployment.js";
+import { errorMessage, hasCode } from "../../platform/errors.js";
+import { runProgram } from "../../platform/run_program.js";
 import { type LogLine, readLine } from "../../telemetry/recent_lines.js";
 
 const HOUR_MS = 3_600_000;
@@ -77,34 +77,19 @@ async function readFileTail(path: string): Promise<ReadResult> {
 }
 
 /** Keeps only the end of a long journal, since the newest lines matter most. */
-function readJournal(unit: string): Promise<ReadResult> {
-  if (inKubernetes()) return Promise.resolve({ text: "", reason: "a container cannot read its own log" });
+async function readJournal(unit: string): Promise<ReadResult> {
+  if (inKubernetes()) return { text: "", reason: "a container cannot read its own log" };
   const args = ["-u", unit, "--since", "1 hour ago", "-o", "cat", "--no-pager", "-q"];
-  const child = spawn("journalctl", args, { stdio: ["ignore", "pipe", "pipe"] });
-  const limit = setTimeout(() => child.kill(), JOURNAL_TIMEOUT_MS);
-  const [text, errors] = [collectTail(child.stdout), collectTail(child.stderr)];
-  return new Promise((resolve) => {
-    const end = (failure: string | null) => {
-      clearTimeout(limit);
-      resolve({ text: text(), reason: failure === null ? null : `journalctl -u ${unit}: ${failure}` });
-    };
-    child.once("error", (error: NodeJS.ErrnoException) =>
-      end(error.code === "ENOENT" ? "journalctl is not installed on this host" : error.message),
-    );
-    child.once("close", (code, signal) => end(code === 0 ? null : errors().trim() || `exited with ${signal ?? code}`));
-  });
-}
-
-/** Collects the last `BYTES_MAX` of a stream. */
-function collectTail(stream: Readable): () => string {
-  const chunks: Buffer[] = [];
-  let bytes = 0;
-  stream.on("data", (chunk: Buffer) => {
-    chunks.push(chunk);
-    bytes += chunk.length;
-    while (bytes > BYTES_MAX) bytes -= chunks.shift()?.length ?? bytes;
-  });
-  return () => Buffer.concat(chunks).toString("utf8");
+  const failed = (cause: string, text = "") => ({ text, reason: `journalctl -u ${unit}: ${cause}` });
+  const limits = { timeoutMs: JOURNAL_TIMEOUT_MS, tailBytes: { stdout: BYTES_MAX, stderr: BYTES_MAX } };
+  try {
+    const { code, signal, stdout, stderr } = await runProgram("journalctl", args, limits);
+    return code === 0
+      ? { text: stdout, reason: null }
+      : failed(stderr.trim() || `exited with ${signal ?? code}`, stdout);
+  } catch (error) {
+    return failed(hasCode(error, "ENOENT") ? "journalctl is not installed on this host" : errorMessage(error));
+  }
 }
 
 /** A line without a cluster name or timestamp, such as a stack trace, belongs to the preceding line. */

@@ -12,7 +12,6 @@ import { abortableSleep, withInterrupt } from "../../admin/waiting.js";
 import type { HandoverJson } from "../../api/operation_schemas.js";
 import type { ClusterConfig } from "../../config/cluster_config.js";
 import type { LeaderTransfer } from "../../core/state/operations.js";
-import { confirmRegion } from "../../features/regions/confirm_region.js";
 import { switchRegion } from "../../features/regions/region_switch.js";
 import { addCommonOptions, type CommonOptions, requireConfig } from "../arguments/options.js";
 import { requireDuration } from "../arguments/values.js";
@@ -125,9 +124,12 @@ async function run(
   const tls = await requireClientTlsForNode(context, config, options.node);
   const cluster = { config, tls };
   const request = { ...options, kind, deadlineMs };
-  const execute = () => {
+  const execute = async () => {
     const { confirmRegion: confirmed } = options;
-    if (confirmed !== undefined) return confirmRegion(context, cluster, { ...request, confirmRegion: confirmed });
+    if (confirmed !== undefined) {
+      const { confirmRegion } = await import("../../features/regions/confirm_region.js");
+      return confirmRegion(context, cluster, { ...request, confirmRegion: confirmed });
+    }
     if (region !== undefined) return switchRegion({ context, cluster, options: { ...options, region, deadlineMs } });
     return transferLeadership(context, cluster, request);
   };

@@ -2,6 +2,7 @@
 import { createServer, type Server } from "node:http";
 import { CommandFailed, EXIT } from "../../admin/errors.js";
 import type { CliContext } from "../../cli/context.js";
+import { Periodic } from "../../platform/periodic.js";
 import type { Feed, Progress } from "./api.js";
 
 const REDRAW_INTERVAL_MS = 1_000;
@@ -53,7 +54,7 @@ export class FeedReport {
   /** Redraws a progress line periodically. Returns a function that stops it and leaves the last line visible. */
   draw(write: (text: string) => void): () => void {
     let before = 0;
-    const timer = setInterval(async () => {
+    const redraw = async () => {
       const progress = await this.#feed.progress();
       const rate = Math.round((this.changes - before) / (REDRAW_INTERVAL_MS / 1000));
       before = this.changes;
@@ -62,9 +63,10 @@ export class FeedReport {
           ? ""
           : `, lag ${(Number(progress.lagBytes) / 1e6).toFixed(1)} MB, ${progress.lagSeconds.toFixed(1)} s`;
       write(`${CLEAR_LINE}${this.changes} changes, ${rate}/s${behind}`);
-    }, REDRAW_INTERVAL_MS);
+    };
+    const timer = new Periodic(redraw, { intervalMs: REDRAW_INTERVAL_MS, keepAlive: true }).start();
     return () => {
-      clearInterval(timer);
+      void timer.stop();
       if (this.changes > 0) write("\n");
     };
   }

@@ -11,9 +11,10 @@ import { printResult } from "../../cli/output/render.js";
 import type { ClusterConfig } from "../../config/cluster_config.js";
 import { PGBOUNCER_LINES } from "../../config/pgbouncer_settings.js";
 import { inKubernetes } from "../../platform/deployment.js";
+import { Periodic } from "../../platform/periodic.js";
 import { PoolerCluster } from "./command/config.js";
-import { checkPgBouncer } from "./service/check.js";
-import { drainPgBouncer } from "./service/drain.js";
+import type { CheckOptions } from "./service/check.js";
+import type { DrainOptions } from "./service/drain.js";
 import { startAgent } from "./service.js";
 import { formatCheck } from "./text.js";
 
@@ -54,7 +55,13 @@ export interface PoolerSettings {
   readonly from: { readonly host: string; readonly port: number } | undefined;
 }
 
-const ADAPTERS = { check: checkPgBouncer, drain: drainPgBouncer, start: startAgent };
+/** The agent needs neither the check nor the drain, so they are imported lazily. */
+const ADAPTERS = {
+  check: async (options: CheckOptions) => (await import("./service/check.js")).checkPgBouncer(options),
+  drain: async (options: DrainOptions) => (await import("./service/drain.js")).drainPgBouncer(options),
+  start: startAgent,
+};
+
 /** Tests substitute their own. */
 export type PoolerParts = typeof ADAPTERS;
 
@@ -125,15 +132,16 @@ async function runAgent(context: CliContext, options: PoolerOptions, start: Pool
     targetCluster: target && { config: target.config, tls: target.tls },
   });
   let isRunning = true;
-  const reloadTimer = setInterval(async () => {
+  const reload = async () => {
     await Promise.all([first.reload(), target?.reload()]);
     if (isRunning) agent.setClusters(first.config, target?.config);
-  }, RELOAD_INTERVAL_MS);
+  };
+  const reloading = new Periodic(reload, { intervalMs: RELOAD_INTERVAL_MS, keepAlive: true }).start();
   const signal = await new Promise<NodeJS.Signals>((done) => {
     for (const each of ["SIGTERM", "SIGINT", "SIGHUP"] as const) process.once(each, () => done(each));
   });
   isRunning = false;
-  clearInterval(reloadTimer);
+  void reloading.stop();
   await agent.close();
   context.exitWith(signal === "SIGINT" ? EXIT.interrupted : EXIT.done);
 }

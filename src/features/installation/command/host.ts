@@ -1,7 +1,8 @@
 /** The parts of a host that `quorate setup` uses. Tests substitute their own. */
-import { execFile } from "node:child_process";
 import { SYSTEM_CONFIG_DIR } from "../../../admin/configuration/lookup.js";
 import type { NodeConfig } from "../../../config/cluster_config.js";
+import { errorMessage } from "../../../platform/errors.js";
+import { runProgram } from "../../../platform/run_program.js";
 
 export interface CommandOutcome {
   readonly ok: boolean;
@@ -44,13 +45,15 @@ export function systemdHost(): SetupHost {
   };
 }
 
-function run(program: string, args: readonly string[]): Promise<CommandOutcome> {
-  return new Promise((resolve) => {
+async function run(program: string, args: readonly string[]): Promise<CommandOutcome> {
+  try {
     // The PostgreSQL user may have no access to the working directory.
-    execFile(program, args, { cwd: "/", timeout: COMMAND_TIMEOUT_MS }, (error, stdout, stderr) =>
-      resolve({ ok: error === null, stdout: stdout.trim(), stderr: stderr.trim() || (error?.message ?? "") }),
-    );
-  });
+    const { failure, stdout, stderr } = await runProgram(program, args, { cwd: "/", timeoutMs: COMMAND_TIMEOUT_MS });
+    const cause = failure === null ? "" : `${[program, ...args].join(" ")} failed with ${failure}`;
+    return { ok: failure === null, stdout: stdout.trim(), stderr: stderr.trim() || cause };
+  } catch (error) {
+    return { ok: false, stdout: "", stderr: errorMessage(error) };
+  }
 }
 
 /** Returns a property of a systemd unit, or null if systemd is not available. */

@@ -1,12 +1,11 @@
 /** Lets the operator edit the settings in a temporary file, which is kept unless its content was stored. */
 
-import { spawn } from "node:child_process";
-import { once } from "node:events";
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import type { AdminContext } from "../../../admin/context.js";
 import { CommandFailed, EXIT } from "../../../admin/errors.js";
+import { runProgram } from "../../../platform/run_program.js";
 import { isSameDocument } from "../decide.js";
 import { formatDocument, parseDocumentText } from "../text/document.js";
 import type { Base, Proposer } from "./change.js";
@@ -68,13 +67,14 @@ async function createDraft(parent: string, text: string): Promise<string> {
 
 /** As in Git, the shell runs the editor, which may have arguments. Standard output is reserved for the result. */
 async function runEditor(editor: string, file: string): Promise<void> {
-  const child = spawn("/bin/sh", ["-c", `${editor} "$1"`, "sh", file], { stdio: ["inherit", 2, "inherit"] });
-  const [code, signal] = await once(child, "exit");
-  if (code === 0) return;
+  const { failure } = await runProgram("/bin/sh", ["-c", `${editor} "$1"`, "sh", file], {
+    stdio: ["inherit", 2, "inherit"],
+  });
+  if (failure === null) return;
   throw new CommandFailed(
     EXIT.failed,
     "editor_failed",
-    `editor "${editor}" ended with ${signal ?? `exit code ${code}`}; nothing was changed. Hint: check VISUAL and ` +
+    `editor "${editor}" ended with ${failure}; nothing was changed. Hint: check VISUAL and ` +
       "EDITOR, or use quorate config set or quorate config apply.",
   );
 }

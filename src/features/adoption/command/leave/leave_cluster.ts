@@ -5,7 +5,7 @@
  */
 
 import { existsSync } from "node:fs";
-import { copyFile, type FileHandle, readFile, rename, rm } from "node:fs/promises";
+import { copyFile, type FileHandle, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { applyDelayOf } from "../../../../config/apply_delay.js";
@@ -19,7 +19,7 @@ import { dropReserves } from "../../../../node/reserves.js";
 import { buildStartOptions } from "../../../../node/start_options.js";
 import { findDataDir } from "../../../../node/state.js";
 import { syncDirectory, syncFile, writeFileDurably } from "../../../../platform/durable_files.js";
-import { hasCode } from "../../../../platform/errors.js";
+import { readIfExists } from "../../../../platform/exists.js";
 import type { OsUser } from "../../../../platform/os_user.js";
 import { deadlineAfter, pollUntil } from "../../../../platform/polling.js";
 import { readControlData } from "../../../../postgres/data_directory/control_data.js";
@@ -40,8 +40,14 @@ import { openDebianFiles } from "./debian_files.js";
 import { type FinalState, finalizeAsPrimary, finalizeAsStandby, startForUninstall } from "./finalize_data.js";
 import { standaloneLocalAccess } from "./local_access.js";
 import { type StandaloneFiles, writeStandaloneFiles } from "./standalone_files.js";
-import type { LeaveOutcome, LeaveRequest, LeaveResult } from "./steps.js";
-import { describeDryRun, hbaLines, nextSteps } from "./steps.js";
+import {
+  describeDryRun,
+  hbaLines,
+  type LeaveOutcome,
+  type LeaveRequest,
+  type LeaveResult,
+  nextSteps,
+} from "./steps.js";
 
 /** If only the sidecar was stopped, its fencing watchdog stops PostgreSQL after four to six times `detect`. */
 const POSTGRES_EXIT_TIMEOUT_MS = 30_000;
@@ -229,10 +235,7 @@ function refuse(code: string, reason: string, next_step: string): LeaveOutcome {
 }
 
 async function readDecided(work: string): Promise<"primary" | "standby" | null> {
-  const text = await readFile(join(work, DECIDED_FILE), "utf8").catch((error: unknown) => {
-    if (hasCode(error, "ENOENT")) return "";
-    throw error;
-  });
+  const text = (await readIfExists(join(work, DECIDED_FILE))) ?? "";
   const role = text.trim();
   return role === "primary" || role === "standby" ? role : null;
 }

@@ -9,7 +9,6 @@ import {
   copyFile,
   type FileHandle,
   open,
-  readFile,
   realpath,
   rename,
   rm,
@@ -19,6 +18,7 @@ import {
 import { basename, dirname, join } from "node:path";
 import { syncDirectory, syncFile } from "../../../../platform/durable_files.js";
 import { errorMessage, hasCode } from "../../../../platform/errors.js";
+import { readIfExists } from "../../../../platform/exists.js";
 import type { OsUser } from "../../../../platform/os_user.js";
 import type { Binaries } from "../../../../postgres/binaries/binaries.js";
 import {
@@ -124,10 +124,7 @@ const DEBIAN_LAYOUT_PARAMETERS: ReadonlySet<string> = new Set([
 /** Preserves the file mode. Returns the path of the backup, or null if the file is new or unchanged. */
 async function replaceFile(requestedPath: string, edit: (text: string) => string): Promise<string | null> {
   const path = await realpath(requestedPath).catch(() => requestedPath);
-  const before = await readFile(path, "utf8").catch((error: unknown) => {
-    if (hasCode(error, "ENOENT")) return null;
-    throw error;
-  });
+  const before = await readIfExists(path);
   const after = edit(before ?? "");
   if (after === before) return null;
   const { mode } = before === null ? { mode: NEW_FILE_MODE } : await stat(path);
