@@ -1,4 +1,4 @@
-import { chmod, mkdir, readFile, writeFile } from "node:fs/promises";
+import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { registerPassword } from "../../../src/cli/commands/password.js";
@@ -32,8 +32,9 @@ test("prints the superuser password from the local credentials file, or reports 
   );
   expect(await password()).toMatchObject({ code: 0, stdout: "sesame\n" });
   expect(errorCode(await password("--restore"))).toBe("node_not_selected");
-  if (process.geteuid?.() === 0) return;
-  await chmod(credentialsFile, 0);
+  // File modes do not restrict root, but nobody can read a directory as a file.
+  await rm(credentialsFile);
+  await mkdir(credentialsFile);
   expect(errorCode(await password())).toBe("credentials_unreadable");
 });
 

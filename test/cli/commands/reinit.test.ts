@@ -221,8 +221,10 @@ test.each<[string, string | null, "always" | "by default", Partial<Durable>, Par
     { discardedCommits: { timeline: 2n, lsn: 80n } },
     {},
   ],
-])("the refusal for %s is %s, %s", async (_, expected, when, stored, change) => {
-  const { dataDir, reinit } = await withStoppedNode(statusOf({ restore_term: 0, ...change }));
+])("while it is unreachable, the refusal for %s is %s, %s", async (_, expected, when, stored, change) => {
+  const { dataDir, reinit } = await withStoppedNode(
+    statusOf({ restore_term: 0, ...change }, { n2: { reachable: false, streaming: false } }),
+  );
   const kept = ["damaged", "discarded.3", "force_removed.0123456789abcdef", "previous.2"].map(
     (name) => `pgdata.${name}`,
   );
