@@ -135,7 +135,7 @@ exit 0
  * kill other users' processes but not inspect them (ptrace(2)). Processes that have exited or cannot be inspected are
  * missing from the result.
  */
-function inspectAsOwner(owner: Owner, pids: readonly number[]): ReadonlyMap<number, ProcessDetails> {
+export function inspectAsOwner(owner: Owner, pids: readonly number[]): ReadonlyMap<number, ProcessDetails> {
   const entries = runScriptAs(owner, INSPECT_SCRIPT, pids.map(String)).stdout.split("\x02").slice(0, -1);
   return new Map(
     entries.map((entry) => {
