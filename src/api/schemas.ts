@@ -260,6 +260,8 @@ export const statusShape = z.looseObject({
         left_ms: ms.nullable(),
         /** Whether `quorate cancel` can still cancel it. */
         cancellable: z.boolean(),
+        /** Since 0.3.0: the id of a job, such as a backup, for `quorate cancel --job`. `waits_for` is its progress. */
+        job: z.string().optional(),
       }),
     )
     .optional(),

@@ -46,8 +46,15 @@ export interface SnapshotOptions {
   readonly cluster: string;
   readonly addresses: readonly KnownNode[];
   readonly superuser: string;
+  readonly jobs?: readonly RequestJson[];
   readonly backup?: BackupStatusJson | undefined;
   readonly restoredCopy?: Pick<RestoredCopyJson, "copy" | "preparation"> | undefined;
+}
+
+type RequestJson = ReturnType<typeof adminRequestsJson>[number] & { readonly job?: string };
+
+function requestsAndJobs(state: State, { jobs = [] }: SnapshotOptions): RequestJson[] {
+  return [...adminRequestsJson(state), ...jobs];
 }
 
 export function buildSnapshot(state: State, options: SnapshotOptions, rates: ReplayRates) {
@@ -84,7 +91,7 @@ export function buildSnapshot(state: State, options: SnapshotOptions, rates: Rep
     failover_estimate: estimateFailover(state, observed, leader, effective, survives, rates),
     enforced: leader?.enforced ?? null,
     change: changeJson(leader),
-    orders: adminRequestsJson(state),
+    orders: requestsAndJobs(state, options),
     poolers: state.volatile.poolers.map(({ name, problems }) => ({ name, ...(problems && { problems }) })),
     spare:
       effective === undefined || leader === null

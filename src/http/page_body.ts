@@ -93,10 +93,13 @@ function adviceText({ blocked, paused, orders, nodes }: Snapshot): string {
   const notices = [
     ...(blocked === null ? [] : [{ reason: blocked.reason, next: blocked.next_step }]),
     ...(paused ? [resume] : []),
-    ...orders.map(({ order, waits_for, cancellable }) => ({
-      reason: `request in progress: ${order}${waits_for === null ? "" : `; waiting: ${waits_for}`}`,
-      next: cancellable ? "wait for the request to finish, or run quorate cancel" : "wait for the request to finish",
-    })),
+    // A job, such as the nightly backup, is not a problem.
+    ...orders
+      .filter(({ job }) => job === undefined)
+      .map(({ order, waits_for, cancellable }) => ({
+        reason: `request in progress: ${order}${waits_for === null ? "" : `; waiting: ${waits_for}`}`,
+        next: cancellable ? "wait for the request to finish, or run quorate cancel" : "wait for the request to finish",
+      })),
     ...nodes.flatMap(({ id, troubles }) =>
       (troubles ?? []).map((problem) => ({ reason: `${id}: ${problem.text}`, next: problem.next })),
     ),

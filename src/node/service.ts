@@ -12,6 +12,7 @@ import type { CertificateReloader } from "../tls/certificate_reloader.js";
 import type { JsonHandler, JsonRpc } from "../transport/calls.js";
 import type { CoreAccess } from "./core_access.js";
 import type { DataNodeEnvironment, NodeEnvironment } from "./environment.js";
+import type { JobRegistry } from "./jobs.js";
 import type { ShutdownMode } from "./local_node.js";
 
 /** The first constructor argument of a service. Other services that it needs are further arguments. */
@@ -24,6 +25,8 @@ export interface NodeContext {
   readonly core: CoreAccess;
   readonly clock: SystemClock;
   readonly problems: ProblemRegistry;
+  /** A service runs its long work as jobs, and ends them in `stop`. */
+  readonly jobs: JobRegistry;
   readonly log: Log;
   /** Logs the event, and counts it in the metrics. */
   readonly logEvent: (event: LogEvent) => void;

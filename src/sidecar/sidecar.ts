@@ -19,6 +19,7 @@ import { HttpListener } from "../http/listener.js";
 import { CoreAccess } from "../node/core_access.js";
 import { checkDataDirLocation } from "../node/data_dir_checks.js";
 import { logStart, type NodeEnvironment, openEnvironment } from "../node/environment.js";
+import { JobRegistry } from "../node/jobs.js";
 import { LatencyMonitor, timedPorts } from "../node/latency_monitor.js";
 import type { ShutdownMode, Sidecar } from "../node/local_node.js";
 import { buildNodeReport } from "../node/node_report.js";
@@ -101,7 +102,8 @@ async function startSidecar(
   const core = new CoreAccess(clock);
   const metrics = new EventMetrics({ cluster: config.cluster, node: node.id });
   const logEvent = (event: LogEvent) => logCoreEvent(event, metrics, log);
-  const context: NodeContext = { config, node, environment, certificates, core, clock, problems, log, logEvent };
+  const jobs = new JobRegistry(node.id, logEvent);
+  const context: NodeContext = { config, node, environment, certificates, core, clock, problems, jobs, log, logEvent };
   const { failed, fail } = createFailureSignal();
   const services = await createServices(context, { loadStatus, apply, privileged, kubernetes, failed });
   const { local, onDisk, membership } = services;
@@ -185,8 +187,8 @@ function openLog({ cluster }: ClusterConfig, { id: node, log: { level } }: NodeC
   return { lines, log: createLog({ level, base: { cluster, node }, prefixed, onLine: lines.add }) };
 }
 
-function snapshotOf({ config, core }: NodeContext, { all }: NodeServices, state: State) {
-  const options = snapshotOptions(config);
+function snapshotOf({ config, core, jobs }: NodeContext, { all }: NodeServices, state: State) {
+  const options = { ...snapshotOptions(config), jobs: jobs.status() };
   for (const service of all) Object.assign(options, service.status?.());
   return buildSnapshot(state, options, core.loop.replay);
 }

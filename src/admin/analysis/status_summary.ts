@@ -35,12 +35,13 @@ const CANCEL_COMMAND = "quorate cancel";
 
 /** One line per request in progress. Older sidecars do not report them. */
 export function adminRequestLines({ orders }: StatusJson): string[] {
-  return (orders ?? []).map(({ node, order, waits_for, left_ms, cancellable }) => {
-    const left = left_ms === null ? "" : ` for up to ${formatRemaining(left_ms)}`;
-    const waiting =
-      left_ms === null ? "" : waits_for === null ? ` is waiting${left}` : ` is waiting${left}: ${waits_for}`;
-    const next = cancellable ? `. Hint: to cancel it, run \`${CANCEL_COMMAND}\`` : "";
-    return `request to ${node} (${order})${waiting === "" ? " is in progress" : waiting}${next}`;
+  return (orders ?? []).map(({ node, order, waits_for, left_ms, cancellable, job }) => {
+    const command = job === undefined ? CANCEL_COMMAND : `${CANCEL_COMMAND} --job ${job}`;
+    const next = cancellable ? `. Hint: to cancel it, run \`${command}\`` : "";
+    const detail = waits_for === null ? "" : `: ${waits_for}`;
+    if (job !== undefined) return `job on ${node} (${order})${detail}${next}`;
+    const state = left_ms === null ? "is in progress" : `is waiting for up to ${formatRemaining(left_ms)}${detail}`;
+    return `request to ${node} (${order}) ${state}${next}`;
   });
 }
 

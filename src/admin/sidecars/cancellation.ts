@@ -14,7 +14,7 @@ import type { AdminContext, Cluster } from "../context.js";
 import { CommandFailed, EXIT } from "../errors.js";
 import { withInterrupt } from "../waiting.js";
 import { requestTarget } from "./requests.js";
-import { fetchAllStatuses, type StatusResponse } from "./status_query.js";
+import { fetchAllStatuses, noSidecarAnswered, type StatusResponse } from "./status_query.js";
 
 const CANCEL_TIMEOUT_MS = 5000;
 /**
@@ -71,22 +71,25 @@ function describeNotCanceled(cancelReply: AdminRequestReply<CancelResult>): stri
 
 const DEADLINE_MS = 5000;
 
-/** @param only one node, or undefined for all nodes. */
-export async function cancelAdminRequests({ config, tls }: Cluster, only: string | undefined): Promise<CancelJson> {
+/**
+ * @param only one node, or undefined for all nodes.
+ * @param job the id of the job to cancel instead of the pending requests.
+ */
+export async function cancelAdminRequests(
+  { config, tls }: Cluster,
+  only: string | undefined,
+  job?: string,
+): Promise<CancelJson> {
   const responses = await fetchAllStatuses(config, tls);
-  if (responses.every(({ status }) => status === null))
-    throw new CommandFailed(
-      EXIT.unreachable,
-      "no_sidecar_answered",
-      `could not reach any sidecar: ${responses.map(({ id, reason }) => `${id}: ${reason}`).join("; ")}`,
-    );
-  const recipients = config.nodes.filter(
-    ({ id }) => (only ?? id) === id && mayHaveRequests(responses.find((response) => response.id === id)),
+  if (responses.every(({ status }) => status === null)) throw noSidecarAnswered(responses);
+  const selected = responses.filter(({ id }) => (only ?? id) === id);
+  const recipients = config.nodes.filter(({ id }) =>
+    selected.some((response) => response.id === id && mayRun(response, job)),
   );
   const replies = await Promise.all(
     recipients.map(async (node) => {
       const to = { ...requestTarget(config, node, tls), deadlineMs: DEADLINE_MS };
-      return { id: node.id, reply: await sendAdminRequest(to, ADMIN_CALLS.cancelOrder, { cause: null }) };
+      return { id: node.id, reply: await sendAdminRequest(to, ADMIN_CALLS.cancelOrder, { cause: job ?? null }) };
     }),
   );
   const requests = replies.flatMap(({ id, reply }) =>
@@ -100,14 +103,30 @@ export async function cancelAdminRequests({ config, tls }: Cluster, only: string
       : [],
   );
   const failed = replies.flatMap(({ id, reply }) => (reply.ok ? [] : [{ node: id, reason: reply.reason }]));
-  return { schema: "quorate.cancel/1", ok: failed.length === 0, orders: requests, failed };
+  if (job !== undefined && requests.length === 0 && failed.length === 0) throw jobNotFound(job, selected);
+  const json = { schema: "quorate.cancel/1", ok: failed.length === 0, orders: requests, failed } as const;
+  const other_jobs = selected
+    .flatMap(({ status }) => status?.orders ?? [])
+    .flatMap(({ node, job: id, order }) => (id === undefined || id === job ? [] : [{ node, job: id, order }]));
+  return other_jobs.length === 0 ? json : { ...json, other_jobs };
 }
 
-/** An older sidecar neither reports nor cancels requests. It is contacted anyway if it is changing the membership. */
-function mayHaveRequests(response: StatusResponse | undefined): boolean {
-  const status = response?.status;
-  if (status == null) return false;
-  return status.orders === undefined
-    ? status.leader === response?.id && status.change != null
-    : status.orders.length > 0;
+/**
+ * Whether the node may be running the job or, without one, a request. An older sidecar neither reports nor cancels
+ * requests. It is contacted anyway if it is changing the membership.
+ */
+function mayRun({ id, status }: StatusResponse, job: string | undefined): boolean {
+  if (status === null) return false;
+  if (status.orders !== undefined) return status.orders.some((each) => each.job === job);
+  return job === undefined && status.leader === id && status.change != null;
+}
+
+function jobNotFound(job: string, responses: readonly StatusResponse[]): CommandFailed {
+  const down = responses.filter(({ status }) => status === null).map(({ id }) => id);
+  const detail = down.length === 0 ? "the job has ended, or the id is wrong" : `no response from ${down.join(", ")}`;
+  return new CommandFailed(
+    EXIT.failed,
+    "job_unknown",
+    `could not find job ${job}: ${detail}. Hint: run quorate status.`,
+  );
 }

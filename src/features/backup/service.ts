@@ -77,6 +77,7 @@ export class BackupService implements Service {
               binaries: () => programs.binaries,
             }),
             reportProblems: (problems) => context.problems.report("backup", problems),
+            jobs: context.jobs,
             logger: log.logger,
           });
   }

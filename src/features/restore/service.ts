@@ -1,5 +1,6 @@
 /** The sidecar's side of `quorate restore`, on a data node: the restored copy, its commit, and the previous data. */
 
+import { previousDataDeletionOf } from "../../core/retention/facts.js";
 import { isRestoreSettled } from "../../core/view/restore.js";
 import { ledTermOf, nodeViewOf } from "../../node/node_view.js";
 import { repositoriesOf } from "../../node/repositories.js";
@@ -47,7 +48,7 @@ export class RestoreService implements Service {
   readonly rpcs = [
     handleRpc(RESTORED_COPY_RPC, (request) => this.execute(request).catch(refusal)),
     handleRpc(RESTORE_STATE_RPC, async ({ remove }) => {
-      for (const id of remove) await this.commits.removePrevious(id);
+      for (const id of remove) await this.removePrevious(id);
       return this.commits.inspect();
     }),
   ];
@@ -69,6 +70,7 @@ export class RestoreService implements Service {
       dataDir: environment.dataDir,
       superuser: node.postgres.superuser.user,
       source: (kind) => sourceOf(context, kind),
+      jobs: context.jobs,
       logger: log.logger,
     });
     const recovery = new ClusterRecovery(context, instance, backups, settings);
@@ -93,6 +95,12 @@ export class RestoreService implements Service {
   stop(): Promise<void> {
     const { logger } = this.context.log;
     return this.copy.close().catch((err: unknown) => logger.warn({ err }, "could not stop the restored copy"));
+  }
+
+  private removePrevious(id: string): Promise<void> {
+    const { core, jobs } = this.context;
+    const facts = () => previousDataDeletionOf(core.state);
+    return jobs.run(`removal of previous data ${id}`, (job) => this.committer.previous.remove(id, facts, job));
   }
 
   private async execute(request: CopyRequest): Promise<CopyResponse> {

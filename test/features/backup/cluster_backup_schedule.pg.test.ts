@@ -119,6 +119,35 @@ describe("backups with pgBackRest", await needsRepository("directory"), () => {
     expect(await job("verify", "--backup", first)).toMatchObject({ exitCode: 0 });
   });
 
+  test("a backup and a restore are cancelled only by their ids, and can be repeated", async (context) => {
+    const { cluster, leader, follower, command, job, list } = await clusterWithBackup(context);
+    const json = async (...args: string[]) => JSON.parse((await command(...args)).stdout);
+    const hangAndCancel = async (node: string, argument: string) => {
+      const find = () => cluster.processesOf(node).find(({ args }) => args.includes(argument));
+      const tool = await waitForValue("pgBackRest to start", HEAL_MS, find, 20);
+      sendSignal(tool, "SIGSTOP");
+      expect(await json("cancel")).toMatchObject({ ok: true, orders: [], other_jobs: [{ node }] });
+      const { orders } = await json("status");
+      expect(orders).toMatchObject([{ node, cancellable: true }]);
+      expect(await json("cancel", "--job", orders[0].job)).toMatchObject({ orders: [{ node, taken_back: true }] });
+      await waitFor("pgBackRest to exit", HEAL_MS, () => !isStillRunning(tool));
+    };
+    expect(errorCode(await command("cancel", "--job", "unknown"))).toBe("job_unknown");
+
+    const backup = job("now", "--type", "full");
+    await hangAndCancel(leader, "--type=full");
+    expect(await backup).toMatchObject({ exitCode: 1, error: { code: "cancelled" } });
+    expect(await job("now")).toMatchObject({ exitCode: 0 });
+    expect((await list()).backups).toMatchObject([{ type: "full" }, { type: "incremental" }]);
+
+    const restore = () => json("restore", "--to", "latest", "--on", follower);
+    const restoring = restore();
+    await hangAndCancel(follower, "restore");
+    expect(await restoring).toMatchObject({ ok: false, error: { code: "cancelled" } });
+    expect((await readdir(cluster.node(follower).dataDir)).filter((name) => name.includes(".restored"))).toEqual([]);
+    expect(await restore()).toMatchObject({ ok: true });
+  });
+
   test("a verification fails for damage and gaps, and leaves nothing behind after a crash", async (context) => {
     const options = { "compress-type": "none", "repo1-bundle": "y", "job-retry": "0" };
     const setup = await clusterWithBackup(context, { options });

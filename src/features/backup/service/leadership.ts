@@ -4,6 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { Blocked } from "../../../core/messages/nodes.js";
 import { whyKeep } from "../../../core/retention/rule.js";
 import type { Term } from "../../../core/wal/position.js";
+import { codeOf, type JobRegistry } from "../../../node/jobs.js";
 import { isOtherSystem, type NodeView, ownBackups } from "../../../node/node_view.js";
 import { CodedError, errorMessage, hasCode } from "../../../platform/errors.js";
 import type { Gap } from "../../../repository/continuity.js";
@@ -27,12 +28,14 @@ import {
 } from "../decide.js";
 import type { BackupRequest } from "../schema.js";
 import type { Catalog } from "./catalog.js";
-import { codeOf, Job } from "./job.js";
+import { BackupJob } from "./job.js";
 
 /** A backup of the previous leader that was about to complete has appeared in the repository after this time. */
 export const SETTLE_MS = 10_000;
 const QUORUM_POLL_MS = 200;
 const QUEUE_MAX = 8;
+/** A cancelled backup is still due, and would otherwise start again within a second. */
+const POSTPONE_MS = 3_600_000;
 /** These outcomes are reported from the state that causes them, and a retry would not change them. */
 const NOT_RETRIED = ["backup_needs_restart", "backup_damaged", "backups_kept"];
 const NO_REPLACEMENT = {
@@ -58,19 +61,21 @@ export interface LeadershipOptions {
   readonly archiving: () => Promise<Archiving>;
   /** PostgreSQL pauses for a minute after archiving has failed, as it does without a stanza. */
   readonly wakeArchiver: () => Promise<unknown>;
+  readonly jobs: JobRegistry;
   readonly logger: Pick<Logger, "info" | "warn">;
 }
 
-type Request = Extract<BackupRequest, { kind: "backup" | "expire" | "verdict" }> & { readonly job: Job };
+type Request = Extract<BackupRequest, { kind: "backup" | "expire" | "verdict" }> & { readonly job: BackupJob };
 
 export class BackupLeadership {
-  running: Job | null = null;
+  running: BackupJob | null = null;
   failure: { readonly count: number; readonly code: string; readonly message: string } | null = null;
   needsRestart = false;
   private readonly ended = new AbortController();
   private readonly requests: Request[] = [];
   private readonly beganMs = performance.now();
   private notBeforeMs = 0;
+  private postponedUntilMs = 0;
   private isPrepared = false;
   private work: Promise<void> | null = null;
 
@@ -84,7 +89,14 @@ export class BackupLeadership {
     if (this.requests.length >= QUEUE_MAX)
       throw new CodedError("backup_queue_full", `could not request a backup: ${QUEUE_MAX} others are already waiting.`);
     this.requests.push(request);
+    request.job.signal.addEventListener("abort", () => this.dequeue(request));
     this.tick();
+  }
+
+  private dequeue(request: Request): void {
+    if (!this.requests.includes(request)) return;
+    this.requests.splice(this.requests.indexOf(request), 1);
+    request.job.fail(request.job.signal.reason, "backup_aborted");
   }
 
   /** Starts the next piece of work, unless one is running. */
@@ -130,6 +142,7 @@ export class BackupLeadership {
 
   private async storeVerdict({ job, label, passed }: Extract<Request, { kind: "verdict" }>): Promise<void> {
     const { repository, catalog } = this.options;
+    job.passPointOfNoReturn("the result is being recorded in the repository");
     job.progress("recording the result in the repository");
     await repository.annotate(label, { [VERDICT]: passed ? "passed" : "failed" }, this.ended.signal);
     await catalog.refresh(this.ended.signal);
@@ -137,6 +150,7 @@ export class BackupLeadership {
   }
 
   private dueBackup() {
+    if (performance.now() < this.postponedUntilMs) return null;
     const due = decideBackup(this.situation());
     return due?.reason === "schedule" && performance.now() - this.beganMs < SETTLE_MS ? null : due;
   }
@@ -158,7 +172,6 @@ export class BackupLeadership {
 
   private async attempt(request: Request | null): Promise<void> {
     const { self, logger } = this.options;
-    const { signal } = this.ended;
     const startedMs = performance.now();
     this.running = request?.job ?? null;
     try {
@@ -170,12 +183,15 @@ export class BackupLeadership {
       const due = this.dueBackup();
       if (request !== null) await this.take(request.job, feasibleType(request.type, this.situation()), request.cause);
       else if (due !== null && (await this.isArchiving())) {
-        this.running = new Job(`scheduled-${Date.now()}`, "backup", self);
+        this.running = this.options.jobs.add(new BackupJob(`scheduled-${Date.now()}`, "backup", self, "scheduled"));
         await this.take(this.running, due.type, due.reason, due.slotMs);
       } else await this.storeConfiguration();
       this.failure = null;
       this.running?.succeed();
     } catch (cause) {
+      const cancelled = this.running?.signal.aborted ? this.running : null;
+      if (cancelled !== null && request === null) this.postponedUntilMs = performance.now() + POSTPONE_MS;
+      const { signal } = cancelled ?? this.ended;
       const error = signal.aborted ? signal.reason : cause;
       const [code, message] = [codeOf(error, "backup_failed"), errorMessage(error)];
       this.running?.fail(error, code);
@@ -229,9 +245,10 @@ export class BackupLeadership {
     return archiving === "on";
   }
 
-  private async take(job: Job, type: BackupType, cause: string, slotMs: number | null = null): Promise<void> {
+  private async take(job: BackupJob, type: BackupType, cause: string, slotMs: number | null = null): Promise<void> {
     const { self, repository, catalog, recovery, logger } = this.options;
-    const { signal } = this.ended;
+    const signal = AbortSignal.any([this.ended.signal, job.signal]);
+    job.signal.throwIfAborted();
     while (!(await this.isArchiving())) {
       if (this.needsRestart)
         throw new CodedError(
@@ -257,12 +274,13 @@ export class BackupLeadership {
       .backup({ type, annotations, signal, onProgress, onWarning })
       .catch(async (error) => {
         // Its files may have filled the repository, which stops archiving too.
-        if (!signal.aborted)
+        if (!this.ended.signal.aborted)
           await this.removeIncomplete(job).catch((err: unknown) =>
             logger.warn({ err }, "could not remove the failed backup"),
           );
         throw error;
       });
+    job.passPointOfNoReturn("the backup has been copied completely");
     await this.awaitQuorum(job, backup);
     job.backup = backupJson(backup, true);
     const { label } = backup;
@@ -280,14 +298,15 @@ export class BackupLeadership {
   }
 
   /** A replaced leader could take the running backup of the other side for an incomplete one. */
-  private async removeIncomplete(job: Job): Promise<void> {
+  private async removeIncomplete(job: BackupJob): Promise<void> {
     job.progress("removing incomplete backups");
     await this.options.catalog.refresh(this.ended.signal);
     this.requireNotReplaced();
     await this.options.repository.removeIncomplete?.(this.ended.signal);
   }
 
-  private async expireNow(job: Job): Promise<void> {
+  private async expireNow(job: BackupJob): Promise<void> {
+    job.passPointOfNoReturn("backups are being deleted");
     await this.removeIncomplete(job);
     const [newest] = usable(this.situation());
     if (newest !== undefined) await this.awaitQuorum(job, newest);
@@ -301,7 +320,7 @@ export class BackupLeadership {
   }
 
   /** Until a quorum has its last record, a failover can make the backup useless, so no other may be removed for it. */
-  private async awaitQuorum(job: Job, { stop }: BaseBackup): Promise<void> {
+  private async awaitQuorum(job: BackupJob, { stop }: BaseBackup): Promise<void> {
     while ((this.view().quorumLsn ?? 0n) < stop.lsn) {
       job.progress("waiting for a quorum to flush the end of the backup");
       await sleep(QUORUM_POLL_MS, undefined, { signal: this.ended.signal });
@@ -309,7 +328,7 @@ export class BackupLeadership {
   }
 
   /** Applies the retention, or returns why every backup must be kept. */
-  private async expire(job: Job): Promise<Blocked | null> {
+  private async expire(job: BackupJob): Promise<Blocked | null> {
     const { repository, catalog, logger } = this.options;
     const [before, { expiry }] = [this.situation(), this.view()];
     const isReplaceable = expiry !== undefined && mayExpire(before) && whyFullIsRequired(before) === null;

@@ -2,6 +2,7 @@
 
 import type { Problem } from "../../../core/messages/postgres_facts.js";
 import type { Term } from "../../../core/wal/position.js";
+import { codeOf } from "../../../node/jobs.js";
 import { CodedError, errorMessage } from "../../../platform/errors.js";
 import { severalRepositories } from "../../../repository/pgbackrest/setup.js";
 import type { Logger } from "../../../telemetry/log.js";
@@ -9,7 +10,7 @@ import { damageProblem, failureProblem, gapProblem, NEEDS_RESTART, overdueProble
 import { damagedBackup, openGap } from "../decide.js";
 import type { BackupRequest, BackupResponse, BackupStatusJson } from "../schema.js";
 import type { Catalog } from "./catalog.js";
-import { codeOf, Job } from "./job.js";
+import { BackupJob } from "./job.js";
 import { BackupLeadership, type LeadershipOptions } from "./leadership.js";
 import { type MonitorOptions, RepositoryMonitor } from "./monitor.js";
 import { type TestRestore, Verifier } from "./verifier.js";
@@ -33,7 +34,7 @@ export interface NodeBackupsOptions extends Omit<LeadershipOptions, "catalog" | 
 export class NodeBackups {
   private readonly monitor: RepositoryMonitor;
   private readonly verifier: Verifier;
-  private readonly jobs = new Map<string, Job>();
+  private readonly jobs = new Map<string, BackupJob>();
   private readonly closed = new AbortController();
   private leadership: BackupLeadership | null = null;
   /** Resolves when the tools of all earlier leaderships have exited. */
@@ -98,19 +99,25 @@ export class NodeBackups {
 
   private async jobFor(
     request: Exclude<BackupRequest, { kind: "list" | "configuration" | "timelines" }>,
-  ): Promise<Job> {
+  ): Promise<BackupJob> {
     const known = this.jobs.get(request.id);
     if (known !== undefined) return known;
     if (request.kind === "poll") throw new CodedError("job_unknown", "the sidecar was restarted or reloaded");
-    const job = new Job(request.id, request.kind === "verdict" ? "verify" : request.kind, this.options.self);
+    const cause = `requested by ${request.cause}`;
+    const job = new BackupJob(
+      request.id,
+      request.kind === "verdict" ? "verify" : request.kind,
+      this.options.self,
+      cause,
+    );
     if (request.kind === "verify") await this.verifier.start(job, request.label, request.cause);
     else {
       this.updateLeadership();
       if (this.leadership === null)
         throw new CodedError("no_leader", "could not start the job: the leader has changed. Hint: try again.");
-      this.leadership.request({ ...request, job, cause: `requested by ${request.cause}` });
+      this.leadership.request({ ...request, job, cause });
     }
-    this.jobs.set(job.id, job);
+    this.jobs.set(job.id, this.options.jobs.add(job));
     const oldest = [...this.jobs.values()].find(({ hasEnded }) => hasEnded);
     if (this.jobs.size > JOBS_KEPT && oldest !== undefined) this.jobs.delete(oldest.id);
     return job;

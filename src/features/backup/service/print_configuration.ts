@@ -3,13 +3,13 @@
 import type { NodeConfig } from "../../../config/cluster_config.js";
 import { asFileKeys } from "../../../config/stored_configuration.js";
 import type { NodeEnvironment } from "../../../node/environment.js";
+import { codeOf } from "../../../node/jobs.js";
 import { repositoriesOf } from "../../../node/repositories.js";
 import { errorMessage } from "../../../platform/errors.js";
 import { describeRepository } from "../../../repository/settings.js";
 import { chooseSource } from "../../../repository/source.js";
 import { storedConfigurationIn } from "../annotations.js";
 import type { BackupResponse } from "../schema.js";
-import { codeOf } from "./job.js";
 
 /** @param label null for the newest configuration. */
 export async function readStoredConfiguration(

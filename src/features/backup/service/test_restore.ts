@@ -19,7 +19,7 @@ import { guardedRestoreCommand } from "../../../repository/restore_command.js";
 import { runTool } from "../../../repository/tool_process.js";
 import type { CheckJson } from "../schema.js";
 import { type ArchiveRange, archiveRange } from "./archive_range.js";
-import type { Job } from "./job.js";
+import type { BackupJob } from "./job.js";
 import { ScratchDirectory } from "./scratch_directory.js";
 import type { TestRestore, Verification } from "./verifier.js";
 
@@ -177,10 +177,10 @@ async function check<T>({ job, signal }: Verification, name: CheckJson["name"], 
   }
 }
 
-function pass(job: Job, name: CheckJson["name"], detail: string): void {
+function pass(job: BackupJob, name: CheckJson["name"], detail: string): void {
   job.checks.push({ name, result: "passed", detail });
 }
 
-function skip(job: Job, name: CheckJson["name"], detail: string): void {
+function skip(job: BackupJob, name: CheckJson["name"], detail: string): void {
   job.checks.push({ name, result: "skipped", detail });
 }

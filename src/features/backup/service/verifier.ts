@@ -2,6 +2,7 @@
 
 import type { Problem } from "../../../core/messages/postgres_facts.js";
 import type { History } from "../../../core/wal/history.js";
+import { codeOf } from "../../../node/jobs.js";
 import { CodedError, errorMessage } from "../../../platform/errors.js";
 import { withTimeout } from "../../../platform/polling.js";
 import type { BaseBackup } from "../../../repository/repository.js";
@@ -9,14 +10,14 @@ import type { Logger } from "../../../telemetry/log.js";
 import { verificationProblem } from "../decide/problems.js";
 import { backupJson } from "../decide/summary.js";
 import { usable } from "../decide.js";
-import { codeOf, type Job } from "./job.js";
+import type { BackupJob } from "./job.js";
 import type { RepositoryMonitor } from "./monitor.js";
 
 /** Removing the scratch directory takes longer with more data, so a stopping sidecar leaves the rest to the next. */
 const CLOSE_MS = 15_000;
 
 export interface Verification {
-  readonly job: Job;
+  readonly job: BackupJob;
   readonly backup: BaseBackup;
   readonly history: History;
   readonly systemIdentifier: string;
@@ -52,7 +53,7 @@ export class Verifier {
   }
 
   /** Resolves when the job has started, and rejects if it cannot start. @param label null for the newest backup. */
-  async start(job: Job, label: string | null, cause: string): Promise<void> {
+  async start(job: BackupJob, label: string | null, cause: string): Promise<void> {
     const { monitor, restore, logger } = this.options;
     if (this.isBusy) throw new CodedError("verification_running", "another verification is running on this node");
     this.isBusy = true;
@@ -63,7 +64,7 @@ export class Verifier {
       await restore.checkSpace(backup);
       job.backup = backupJson(backup, true);
       logger.info({ mark: "verification_started", label: backup.label, cause }, `verifying backup ${backup.label}`);
-      this.work = this.run({ ...chosen, job, signal: this.closed.signal });
+      this.work = this.run({ ...chosen, job, signal: AbortSignal.any([this.closed.signal, job.signal]) });
     } catch (error) {
       this.isBusy = false;
       throw error;
@@ -106,9 +107,10 @@ export class Verifier {
     const { restore, logger } = this.options;
     const { label } = backup;
     const error = await restore.run(verification).then(
-      () => null,
+      (): CodedError | null => job.signal.reason ?? null,
       (cause: unknown) => this.classify(job, label, cause),
     );
+    job.tooLate = "the verification has ended, and its files are being removed";
     job.progress("removing the scratch directory");
     await this.remove();
     this.isBusy = false;
@@ -122,7 +124,8 @@ export class Verifier {
   }
 
   /** Only a failed check is evidence against the backup. */
-  private async classify(job: Job, label: string, cause: unknown): Promise<CodedError> {
+  private async classify(job: BackupJob, label: string, cause: unknown): Promise<CodedError> {
+    if (job.signal.aborted) return job.signal.reason;
     const { monitor } = this.options;
     const { signal } = this.closed;
     const isReadable = await monitor.poll(signal).then(

@@ -4,6 +4,7 @@ import type { Problem } from "../../../../src/core/messages/postgres_facts.js";
 import { backupStatusShape, type BackupRequest as Request } from "../../../../src/features/backup/schema.js";
 import type { Archiving } from "../../../../src/features/backup/service/leadership.js";
 import { NodeBackups, type NodeBackupsOptions } from "../../../../src/features/backup/service/node_backups.js";
+import { JobRegistry } from "../../../../src/node/jobs.js";
 import { CodedError } from "../../../../src/platform/errors.js";
 import { isRemovedInRepository, removalAnnotations } from "../../../../src/repository/forks.js";
 import type { BackupRequest, BaseBackup } from "../../../../src/repository/repository.js";
@@ -72,7 +73,9 @@ function start(backups: BaseBackup[] | null, change: Partial<NodeBackupsOptions>
     segments: async () => [],
     expire: (signal: AbortSignal) => call("expire", signal),
   };
+  const jobs = new JobRegistry("n1", () => undefined);
   const node = new NodeBackups({
+    jobs,
     recovery: {
       current: async () => ({ configuration: world.configuration ?? "" }),
       isOutdated: ({ annotations }) =>
@@ -110,7 +113,7 @@ function start(backups: BaseBackup[] | null, change: Partial<NodeBackupsOptions>
   onTestFinished(() => node.close());
   const codes = () => world.problems.map(({ code }) => code);
   const poll = (id: string) => node.handle({ kind: "poll", id });
-  return { world, node, codes, poll };
+  return { world, node, codes, poll, jobs };
 }
 
 const failOn = (failing: string) => async (name: string) => {
@@ -363,5 +366,46 @@ describe("a verification", () => {
     expect(await node.handle(VERIFY)).toMatchObject({ code: "disk_full" });
     expect(await node.handle(VERIFY)).toMatchObject({ kind: "job" });
     expect(await node.handle({ ...VERIFY, id: "w" })).toMatchObject({ code: "verification_running" });
+  });
+});
+
+describe("cancellation", () => {
+  const CANCELLED = { job: { state: "failed", error: { code: "cancelled" } } };
+
+  test("ends a scheduled backup only by its id, and postpones it without a failure", async () => {
+    const { world, node, jobs } = start([]);
+    world.before = hangOn("full");
+    await pass(5);
+    expect([jobs.cancel(null), jobs.cancel("scheduled")]).toEqual([null, null]);
+    expect(await jobs.cancel(jobs.status()[0]!.job)).toMatchObject({ takenBack: true, reason: "" });
+    world.before = async () => undefined;
+    await pass(3500);
+    expect([world.calls, jobs.status(), node.status().failing]).toEqual([["full"], [], false]);
+    await pass(110);
+    expect(world.calls).toEqual(["full", "full", "expire"]);
+  });
+
+  test("ends a queued backup, but not one that is expiring others", async () => {
+    const { world, node, jobs, poll } = start([FULL]);
+    world.before = hangOn("expire");
+    await node.handle(NOW);
+    await node.handle({ ...NOW, id: "queued" });
+    await pass(2);
+    expect(await jobs.cancel("queued")).toMatchObject({ takenBack: true });
+    expect(await poll("queued")).toMatchObject(CANCELLED);
+    expect(await jobs.cancel("a")).toMatchObject({ takenBack: false });
+    expect(jobs.status()).toMatchObject([{ job: "a", cancellable: false }]);
+  });
+
+  test("of a verification removes its files, and is no evidence against the backup", async () => {
+    const remove = vi.fn(async () => undefined);
+    const { node, jobs, poll } = start([FULL], {
+      restore: { checkSpace: async () => undefined, run: ({ signal }) => untilAborted(signal), remove },
+    });
+    await node.handle(VERIFY);
+    remove.mockClear();
+    await jobs.cancel("v");
+    expect(await poll("v")).toMatchObject(CANCELLED);
+    expect([remove.mock.calls.length, node.status().verification_failed]).toEqual([1, false]);
   });
 });

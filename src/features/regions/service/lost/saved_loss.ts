@@ -53,6 +53,9 @@ export async function readReports(root: string): Promise<SavedReport[]> {
   return (await Promise.all(names.map((name) => readReport(join(root, name))))).flatMap((report) => report ?? []);
 }
 
+/** Reports progress, and throws once the job has been aborted. */
+export type Progress = (text: string) => void;
+
 /** Appends to a file, and rejects before the disk is full. */
 export type Append = (content: string | Uint8Array) => Promise<void>;
 

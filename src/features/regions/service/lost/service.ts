@@ -7,31 +7,35 @@ import { applyDelayOf } from "../../../../config/apply_delay.js";
 import { isLoopback } from "../../../../config/hosts.js";
 import type { State } from "../../../../core/state/state.js";
 import { formatLsn, type Lsn, parseLsn } from "../../../../core/wal/lsn.js";
+import { codeOf, Job } from "../../../../node/jobs.js";
 import { nodeViewOf } from "../../../../node/node_view.js";
 import type { NodeContext } from "../../../../node/service.js";
 import { CodedError, errorMessage } from "../../../../platform/errors.js";
 import { exists } from "../../../../platform/exists.js";
 import { formatBytes, formatMicros } from "../../../../platform/format.js";
-import { deadlineAfter } from "../../../../platform/polling.js";
+import { deadlineAfter, withTimeout } from "../../../../platform/polling.js";
 import { readRemovals } from "../../../../postgres/rulesets/force_removed_table.js";
 import type { Instance } from "../../../../postgres/server/instance.js";
 import type { LostRequest, LostResponse, SavedReport } from "../../schema/lost.js";
 import { findRelations, type WithDatabase } from "../lost_wal/catalog.js";
 import { type LocalWal, lastTransactionTime } from "../lost_wal/local_wal.js";
-import { Job, type Progress } from "./job.js";
 import { saveReport } from "./save_report.js";
 import { saveRows } from "./save_rows.js";
-import { FILES, readReport, readReports } from "./saved_loss.js";
+import { FILES, type Progress, readReport, readReports } from "./saved_loss.js";
 
 /** `give-up` waits for this search. */
 const LAST_COMMIT_MS = 2_000;
+/** A request waits this long for the result of a save before it reports progress. */
+const RESULT_WAIT_MS = 1_000;
+/** A command that was waiting has received the cancellation by then, so a later request is a new attempt. */
+const CANCELLED_KEPT_MS = 5_000;
 const READ_BYTES = 2 ** 20;
 const WAIT_POLL_MS = 100;
 const REPLAY_STALL_MS = 60_000;
 /** After this many failed operations, PostgreSQL is assumed not to start. */
 const FAILURES_MAX = 3;
 
-export interface LostParts extends Pick<NodeContext, "node" | "core"> {
+export interface LostParts extends Pick<NodeContext, "node" | "core" | "jobs"> {
   readonly wal: () => Promise<LocalWal>;
   readonly instance: () => Instance | null;
 }
@@ -47,7 +51,8 @@ function isSettled({ config, volatile: { postgres } }: State): boolean {
 }
 
 export class LostService {
-  private readonly job = new Job();
+  private saving: { readonly key: string; readonly job: Job; readonly result: Promise<LostResponse> } | null = null;
+  private readonly closed = new AbortController();
   private readonly root: string;
 
   constructor(private readonly parts: LostParts) {
@@ -57,7 +62,7 @@ export class LostService {
   handle(request: LostRequest): Promise<LostResponse> {
     return this.execute(request).catch((error: unknown) => ({
       kind: "refused",
-      code: error instanceof CodedError ? error.code : "failed",
+      code: codeOf(error, "failed"),
       message: `${this.parts.node.id}: ${errorMessage(error)}`,
     }));
   }
@@ -67,8 +72,32 @@ export class LostService {
     return readReport(join(this.root, this.state.durable.incarnation));
   }
 
-  close(): Promise<void> {
-    return this.job.close();
+  /** Resolves once a save has stopped writing files. */
+  async close(): Promise<void> {
+    this.closed.abort(new CodedError("stopping", "the sidecar is stopping. Hint: repeat the command."));
+    await this.saving?.job.ended;
+  }
+
+  /** Runs one save at a time. The command repeats its request until it receives the result. */
+  private async poll(request: LostRequest, work: (progress: Progress) => Promise<LostResponse>): Promise<LostResponse> {
+    const key = JSON.stringify(request);
+    const last = this.saving?.job;
+    if (last?.signal.aborted && last.endedMs !== null && performance.now() - last.endedMs > CANCELLED_KEPT_MS)
+      this.saving = null;
+    if (this.saving === null) {
+      const job = this.parts.jobs.add(new Job({ description: "saving the lost commits" }));
+      const progress = (text: string) => {
+        for (const { signal } of [this.closed, job]) signal.throwIfAborted();
+        job.progress(text);
+      };
+      this.saving = { key, job, result: job.run(() => work(progress)) };
+    }
+    const { saving } = this;
+    const { job, result } = saving;
+    await withTimeout(Promise.allSettled([result]), RESULT_WAIT_MS, () => [], { ref: false });
+    if (job.hasEnded && this.saving === saving) this.saving = null;
+    if (!job.hasEnded) return { kind: "working", progress: job.phase };
+    return saving.key === key ? result : { kind: "working", progress: "starting" };
   }
 
   private get state(): State {
@@ -90,9 +119,9 @@ export class LostService {
         return { kind: "reports", incarnation, is_removed: givenUp === true, reports: await readReports(this.root) };
       }
       case "save":
-        return this.job.poll(JSON.stringify(request), (progress) => this.save(request, progress));
+        return this.poll(request, (progress) => this.save(request, progress));
       case "save_rows":
-        return this.job.poll(JSON.stringify(request), (progress) => this.saveRows(request.incarnation, progress));
+        return this.poll(request, (progress) => this.saveRows(request.incarnation, progress));
       case "read":
         return this.read(request);
     }

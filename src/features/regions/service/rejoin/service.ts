@@ -91,7 +91,10 @@ export class RejoinService {
   private async discard(accepted: readonly string[]): Promise<void> {
     for (const dir of await listKept(this.liveDir, "force_removed")) {
       const facts = { isLossSaved: await this.isSaved(dir), acceptsLoss: accepted.includes(dir) };
-      await deleteDirectory(dir, { kind: "force_removed_data", ...facts });
+      await this.context.jobs.run(`removal of ${dir}`, (job) => {
+        job.passPointOfNoReturn("the directory is being deleted");
+        return deleteDirectory(dir, { kind: "force_removed_data", ...facts });
+      });
     }
   }
 

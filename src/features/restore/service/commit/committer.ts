@@ -8,6 +8,7 @@ import type { PromoteCopy, RestoreSource, SwapCopy } from "../../../../core/mess
 import { contains, type History } from "../../../../core/wal/history.js";
 import type { Position, Term } from "../../../../core/wal/position.js";
 import { swapMarkerPath } from "../../../../datadir/swap.js";
+import { Job } from "../../../../node/jobs.js";
 import { errorMessage } from "../../../../platform/errors.js";
 import { exists } from "../../../../platform/exists.js";
 import { readDataMajorVersion } from "../../../../postgres/binaries/selection.js";
@@ -28,9 +29,10 @@ export interface CommitterOptions extends LocalPostgresOptions {
   readonly isRestoreSettled: () => boolean;
 }
 
-interface Job {
+interface Promotion {
   readonly term: Term;
-  readonly abort: AbortController;
+  /** Not in the registry: it is a step of the restore request, which the core lists and cancels. */
+  readonly job: Job;
   /** Never rejects. Null after a failure, when the directory has been released. */
   readonly promoted: Promise<TakenSource | null>;
 }
@@ -38,7 +40,7 @@ interface Job {
 export class RestoreCommitter implements Restores {
   readonly previous: PreviousDataManager;
   readonly sources: RestoreSources;
-  private job: Job | null = null;
+  private promotion: Promotion | null = null;
   /** Settles when all cancelled jobs have released their directories. */
   private cleanup: Promise<void> = Promise.resolve();
 
@@ -53,26 +55,31 @@ export class RestoreCommitter implements Restores {
   /** Runs in the background, and reports the outcome to the core. */
   promote(op: OpId, action: PromoteCopy): void {
     void this.cancel();
-    const abort = new AbortController();
-    const signal = AbortSignal.any([abort.signal, this.host().closing]);
-    this.job = { term: action.term, abort, promoted: this.cleanup.then(() => this.run(op, action, signal)) };
+    const job = new Job({ description: `promotion to timeline ${action.term}` });
+    const signal = AbortSignal.any([job.signal, this.host().closing]);
+    this.promotion = {
+      term: action.term,
+      job,
+      promoted: this.cleanup.then(() => job.run(() => this.run(op, action, signal))),
+    };
   }
 
   /** Never rejects. */
   cancel(): Promise<void> {
-    const { job } = this;
-    this.job = null;
-    if (job === null) return this.cleanup;
-    job.abort.abort(new Error("the restore was cancelled"));
-    this.cleanup = job.promoted.then((source) => this.release(source));
+    const { promotion } = this;
+    this.promotion = null;
+    if (promotion === null) return this.cleanup;
+    void promotion.job.abort(new Error("the restore was cancelled"));
+    this.cleanup = promotion.promoted.then((source) => this.release(source));
     return this.cleanup;
   }
 
   async swap(op: OpId, { term, keepPrevious }: SwapCopy): Promise<PostgresReport> {
-    const { job } = this;
-    this.job = null;
-    const source = (await job?.promoted) ?? null;
-    if (source === null || job?.term !== term) throw new Error(`no directory has been promoted to timeline ${term}`);
+    const { promotion } = this;
+    this.promotion = null;
+    const source = (await promotion?.promoted) ?? null;
+    if (source === null || promotion?.term !== term)
+      throw new Error(`no directory has been promoted to timeline ${term}`);
     try {
       await this.host().swapIn(source.dir, keepPrevious);
     } catch (error) {

@@ -11,6 +11,7 @@ import {
   removePreviousData,
   writePreviousMarker,
 } from "../../../../datadir/previous_data.js";
+import type { Job } from "../../../../node/jobs.js";
 import { CodedError, errorMessage } from "../../../../platform/errors.js";
 import { formatBytes } from "../../../../platform/format.js";
 import { deadlineAfter, pollUntil } from "../../../../platform/polling.js";
@@ -81,13 +82,14 @@ export class PreviousDataManager {
   }
 
   /** @param facts is called again after the archiving, which may take long. */
-  async remove(id: string, facts: () => PreviousDataDeletion): Promise<void> {
+  async remove(id: string, facts: () => PreviousDataDeletion, job: Job): Promise<void> {
     const isDecided = () => facts().isRestoring === true || whyKeep(facts()) === null || this.host().closing.aborted;
     await pollUntil(deadlineAfter(SETTLE_DEADLINE_MS), SETTLE_POLL_MS, isDecided);
     requireDeletable(facts());
     const previous = await this.take(id);
     try {
-      if (!previous.archived) await this.archiveBeforeRemoval(previous);
+      if (!previous.archived) await this.archiveBeforeRemoval(previous, job);
+      job.passPointOfNoReturn("the directory is being deleted");
       await removePreviousData(this.options.start.dataDir, previous, facts());
     } finally {
       this.release(id);
@@ -95,14 +97,15 @@ export class PreviousDataManager {
     await this.check();
   }
 
-  private async archiveBeforeRemoval({ id, dir }: PreviousData): Promise<void> {
+  private async archiveBeforeRemoval({ id, dir }: PreviousData, job: Job): Promise<void> {
+    job.progress("archiving its last WAL");
     const instance = this.host().instance();
     try {
       if (instance === null) throw new Error("PostgreSQL is not running");
       await this.archive(
         id,
         instance,
-        AbortSignal.any([this.host().closing, AbortSignal.timeout(ARCHIVE_DEADLINE_MS)]),
+        AbortSignal.any([job.signal, this.host().closing, AbortSignal.timeout(ARCHIVE_DEADLINE_MS)]),
       );
     } catch (cause) {
       throw new CodedError(

@@ -2,7 +2,6 @@
 
 import type { AdminRefusal } from "../../../../core/messages/admin_requests.js";
 import type { CommitRestoreRequest } from "../../../../core/messages/restore.js";
-import { previousDataDeletionOf } from "../../../../core/retention/facts.js";
 import type { State } from "../../../../core/state/state.js";
 import { statusOf } from "../../../../core/status/status.js";
 import { interlocksOf } from "../../../../core/view/interlocks.js";
@@ -91,10 +90,6 @@ export class CommitRequests {
     const listed = await this.committer.options.start.repository?.timelines(AbortSignal.timeout(LIST_DEADLINE_MS));
     const [history = 0n, wal = 0n] = [listed?.withHistory.at(-1), listed?.withWal.at(-1)];
     return history > wal ? history : wal;
-  }
-
-  async removePrevious(id: string): Promise<void> {
-    await this.committer.previous.remove(id, () => previousDataDeletionOf(this.core.state));
   }
 
   async inspect(): Promise<RestoreStateJson> {

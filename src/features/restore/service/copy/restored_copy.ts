@@ -3,7 +3,8 @@
 import type { History } from "../../../../core/wal/history.js";
 import type { Position } from "../../../../core/wal/position.js";
 import { checkFreeSpace, whileSpaceRemains } from "../../../../node/free_space.js";
-import { CodedError, errorMessage } from "../../../../platform/errors.js";
+import { codeOf, Job, type JobRegistry } from "../../../../node/jobs.js";
+import { CodedError, errorMessage, hasCode } from "../../../../platform/errors.js";
 import { exists } from "../../../../platform/exists.js";
 import { withTimeout } from "../../../../platform/polling.js";
 import { hasData } from "../../../../postgres/data_directory/data_dir.js";
@@ -47,16 +48,18 @@ export interface ReadyCopy {
 export interface RestoredCopyOptions extends CopyHost {
   /** @throws if that repository is not configured. */
   readonly source: (kind: RestorePlan["source"]) => RestoreSource;
+  readonly jobs: JobRegistry;
   readonly logger: Record<"info" | "warn", (data: object, text: string) => void>;
 }
 
 type ReadyMarker = CopyMarker & { readonly reached: Reached };
 
-interface Job {
+interface Preparation {
   readonly plan: RestorePlan;
   readonly progress: Progress;
-  readonly abort: AbortController;
-  ended: Promise<void>;
+  /** Null for a copy that was found changed. */
+  readonly job: Job | null;
+  /** Stays null if a shutdown ends the job, because the next sidecar resumes the preparation. */
   error: PreparationJson["error"];
 }
 
@@ -71,7 +74,7 @@ export class RestoredCopy {
   private readonly store: CopyStore;
   private readonly closed = new AbortController();
   /** Running, or failed. */
-  private job: Job | null = null;
+  private preparation: Preparation | null = null;
   private opening: Opening | null = null;
   private isTaken = false;
   private isLoaded = false;
@@ -87,7 +90,7 @@ export class RestoredCopy {
   }
 
   status(): CopyStatus & { readonly running: RestorePlan | null } {
-    const { job } = this;
+    const { preparation } = this;
     const marker = this.readyMarker();
     const copy = marker && {
       id: marker.plan.id,
@@ -96,11 +99,11 @@ export class RestoredCopy {
       directory: copyDirOf(this.options.dataDir, marker),
       ...marker.reached,
     };
-    if (job === null) return { copy, preparation: null, running: null };
-    const { plan, error } = job;
+    if (preparation === null) return { copy, preparation: null, running: null };
+    const { plan, error } = preparation;
     const state = error === null ? "running" : "failed";
-    const preparation = { id: plan.id, target: plan.request.target, state, ...job.progress.json(), error } as const;
-    return { copy, preparation, running: error === null ? plan : null };
+    const json = { id: plan.id, target: plan.request.target, state, ...preparation.progress.json(), error } as const;
+    return { copy, preparation: json, running: error === null ? plan : null };
   }
 
   /** Null also while another copy is being prepared. */
@@ -123,7 +126,7 @@ export class RestoredCopy {
   /** Starts the preparation in the background, unless this plan is running or complete. */
   prepare(plan: RestorePlan, { dryRun, cause }: { readonly dryRun: boolean; readonly cause: string }): Promise<void> {
     return this.serially(async () => {
-      if (this.isPreparing() ? this.job?.plan.id === plan.id : this.ready()?.id === plan.id) return;
+      if (this.isPreparing() ? this.preparation?.plan.id === plan.id : this.ready()?.id === plan.id) return;
       await this.checkCanPrepare(plan);
       if (dryRun) return;
       await this.stopServer();
@@ -135,12 +138,14 @@ export class RestoredCopy {
   discard(cause: string): Promise<void> {
     return this.serially(async () => {
       this.checkNotTaken();
-      this.job?.abort.abort();
-      await this.job?.ended;
-      this.job = null;
+      await this.preparation?.job?.abort();
+      this.preparation = null;
       await this.killServer();
       if (this.store.marker === null) return;
-      await this.store.remove();
+      await this.options.jobs.run(`removal of the restored copy: ${cause}`, (job) => {
+        job.passPointOfNoReturn("the directory is being deleted");
+        return this.store.remove();
+      });
       this.options.logger.info({ mark: "restored_copy_discarded", cause }, "discarded the restored copy");
     });
   }
@@ -191,7 +196,7 @@ export class RestoredCopy {
   /** The next sidecar resumes a preparation. */
   async close(): Promise<void> {
     this.closed.abort(new CodedError("sidecar_stopping", "the sidecar is shutting down"));
-    const ended = Promise.all([this.killServer(), this.queue, this.job?.ended]);
+    const ended = Promise.all([this.killServer(), this.queue, this.preparation?.job?.ended]);
     await withTimeout(ended, CLOSE_MS, () => undefined);
   }
 
@@ -222,18 +227,18 @@ export class RestoredCopy {
     const dir = copyDirOf(this.options.dataDir, marker);
     if (!(await exists(dir))) return this.store.remove();
     const message = `the restored copy in ${dir} has been promoted or changed. Hint: discard it, or restore again.`;
-    this.job = this.newJob(marker.plan);
-    this.job.error = { code: "restored_copy_changed", message };
+    const error = { code: "restored_copy_changed", message };
+    this.preparation = { plan: marker.plan, progress: new Progress(), job: null, error };
   }
 
   private readyMarker(): ReadyMarker | null {
     const { marker } = this.store;
-    if (marker?.reached == null || this.job?.plan.id === marker.plan.id) return null;
+    if (marker?.reached == null || this.preparation?.plan.id === marker.plan.id) return null;
     return { ...marker, reached: marker.reached };
   }
 
   private isPreparing(): boolean {
-    return this.job?.error === null;
+    return this.preparation?.error === null;
   }
 
   private async requireIntact(id: string | null): Promise<ReadyMarker> {
@@ -251,10 +256,10 @@ export class RestoredCopy {
   private async checkCanPrepare(plan: RestorePlan): Promise<void> {
     const { binaries, dataDir } = this.options;
     this.checkNotTaken();
-    if (this.job?.error === null)
+    if (this.preparation?.error === null)
       throw new CodedError(
         "restore_running",
-        `a restore to ${describeTarget(this.job.plan.request.target)} is running. Hint: wait for it, or run ` +
+        `a restore to ${describeTarget(this.preparation.plan.request.target)} is running. Hint: wait for it, or run ` +
           "quorate restore --discard.",
       );
     this.options.source(plan.source);
@@ -269,44 +274,48 @@ export class RestoredCopy {
     await checkFreeSpace(dataDir, Math.max(0, plan.database_bytes - (this.store.marker?.plan.database_bytes ?? 0)));
   }
 
-  private newJob(plan: RestorePlan): Job {
-    return { plan, progress: new Progress(), abort: new AbortController(), ended: Promise.resolve(), error: null };
-  }
-
   private begin(plan: RestorePlan, cause: string): void {
-    const job = this.newJob(plan);
     const target = describeTarget(plan.request.target);
     this.options.logger.info({ mark: "restore_started", id: plan.id, cause }, `preparing a restored copy at ${target}`);
-    this.job = job;
-    job.ended = this.run(job).catch((error: unknown) => this.fail(job, error));
+    const progress = new Progress();
+    const description = `restored copy at ${target}: ${cause}`;
+    const job = this.options.jobs.add(new Job({ id: plan.id, description, measure: () => progress.json() }));
+    const preparation = { plan, progress, job, error: null };
+    this.preparation = preparation;
+    this.run(preparation, job).then(
+      () => job.succeed(),
+      (error: unknown) => this.fail(preparation, job, error).finally(() => job.fail(error, "restore_failed")),
+    );
   }
 
-  private async run(job: Job): Promise<void> {
+  private async run({ plan, progress }: Preparation, job: Job): Promise<void> {
     const { options: host, store } = this;
-    const { plan, progress } = job;
-    const aborted = AbortSignal.any([job.abort.signal, this.closed.signal]);
+    const aborted = AbortSignal.any([job.signal, this.closed.signal]);
     const { repository } = host.source(plan.source);
     const marker = await whileSpaceRemains(host.dataDir, aborted, (signal) =>
       prepareCopy({ host, store, repository, plan, progress, signal }),
     );
     aborted.throwIfAborted();
-    const opening = this.startServer(marker, job.abort);
+    const opening = this.startServer(marker, aborted);
     await opening.settled;
     if (opening.outcome instanceof Error) throw opening.outcome;
     const readable = (await opening.outcome?.acceptsConnections()) === true;
     const found =
       readable && opening.outcome !== null ? await inspectCopy(opening.outcome, marker.unlocked_before) : [];
     aborted.throwIfAborted();
+    job.passPointOfNoReturn("the copy is complete");
     const warnings = [...(marker.reached.warnings ?? []), ...found];
     await store.write({ ...marker, reached: { ...marker.reached, readable, warnings } });
-    this.job = null;
+    this.preparation = null;
     const { timeline, lsn } = marker.reached;
     host.logger.info({ mark: "restore_prepared", id: plan.id }, `the restored copy is ready at ${timeline}:${lsn}`);
   }
 
   /** Leaves no incomplete copy, except for the next sidecar to resume. Never rejects. */
-  private async fail(job: Job, error: unknown): Promise<void> {
-    if (this.closed.signal.aborted || job.abort.signal.aborted) return;
+  private async fail(preparation: Preparation, { signal }: Job, thrown: unknown): Promise<void> {
+    const error = signal.aborted ? signal.reason : thrown;
+    const isDiscarded = signal.aborted && !hasCode(error, "cancelled");
+    if (this.closed.signal.aborted || isDiscarded) return;
     let message = errorMessage(error);
     try {
       await this.killServer();
@@ -314,15 +323,19 @@ export class RestoredCopy {
     } catch (cause) {
       message += ` The incomplete copy could not be removed: ${errorMessage(cause)}`;
     }
-    job.error = { code: error instanceof CodedError ? error.code : "restore_failed", message };
-    this.options.logger.warn({ mark: "restore_failed", id: job.plan.id, code: job.error.code }, message);
+    preparation.error = { code: codeOf(error, "restore_failed"), message };
+    this.options.logger.warn(
+      { mark: "restore_failed", id: preparation.plan.id, code: preparation.error.code },
+      message,
+    );
   }
 
-  private startServer(marker: ReadyMarker, abort = new AbortController()): Opening {
+  private startServer(marker: ReadyMarker, signal = this.closed.signal): Opening {
+    const abort = new AbortController();
     const settle = (outcome: PrivateServer | Error) => {
       opening.outcome = outcome;
     };
-    const started = startCopy(this.options, marker, AbortSignal.any([abort.signal, this.closed.signal]));
+    const started = startCopy(this.options, marker, AbortSignal.any([abort.signal, signal]));
     const settled = started.then(settle, (error: unknown) =>
       settle(error instanceof Error ? error : new Error(String(error))),
     );

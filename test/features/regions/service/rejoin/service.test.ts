@@ -6,6 +6,7 @@ import { forceRemovedDirOf } from "../../../../../src/datadir/kept_data.js";
 import type { RejoinRequest } from "../../../../../src/features/regions/schema/rejoin.js";
 import { FILES } from "../../../../../src/features/regions/service/lost/saved_loss.js";
 import { RejoinService } from "../../../../../src/features/regions/service/rejoin/service.js";
+import { JobRegistry } from "../../../../../src/node/jobs.js";
 import { tempDir } from "../../../../temp_dir.js";
 
 vi.mock("../../../../../src/core/view/rejoin.js", () => ({ reasonToRenew: () => null }));
@@ -49,6 +50,7 @@ test.each<[string, boolean, { report?: object; rows?: object }]>([
     node: { data_dir, witness: false },
     environment: { dataDir },
     core,
+    jobs: new JobRegistry("n1", vi.fn()),
     log: { logger: { warn: vi.fn() } },
   };
   const service = new RejoinService(parts as never, { instance: () => null }, { saved: async () => null }, () => false);
