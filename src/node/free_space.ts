@@ -1,8 +1,10 @@
 /** A restore shares its disks with the running server, and must fail before that server lacks space. */
+
 import { stat, statfs } from "node:fs/promises";
 import { dirname } from "node:path";
 import { CodedError } from "../platform/errors.js";
 import { formatMegabytes, MB } from "../platform/format.js";
+import { Periodic } from "../platform/periodic.js";
 import { listExternalDirs } from "../postgres/data_directory/external_dirs.js";
 
 /** What must remain free: 5% of a disk, within these limits. The upper one covers the default `rejoin.keep_wal`. */
@@ -67,17 +69,12 @@ export async function whileSpaceRemains<T>(
   signal.throwIfAborted();
   await check();
   signal.addEventListener("abort", forward, { once: true });
-  // The next check is scheduled after the last one, so that they do not pile up on a hung disk.
-  const timer: NodeJS.Timeout = setTimeout(() => {
-    check().then(
-      () => timer.refresh(),
-      (error: unknown) => full.abort(error),
-    );
-  }, CHECK_MS);
+  const onError = (error: unknown) => full.abort(error);
+  const checks = new Periodic(check, { pauseMs: () => CHECK_MS, onError, signal: full.signal }).start();
   try {
     return await work(full.signal);
   } finally {
-    clearTimeout(timer);
+    void checks.stop();
     signal.removeEventListener("abort", forward);
   }
 }

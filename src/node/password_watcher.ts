@@ -1,11 +1,11 @@
 /** Passes changed password files to the stored credentials, from which the leader applies them. */
 
 import { stat } from "node:fs/promises";
-import { setTimeout as delay } from "node:timers/promises";
 import type { NodeConfig } from "../config/cluster_config.js";
 import { readPasswordFile } from "../config/passwords.js";
 import type { ReportProblems } from "../core/messages/postgres_facts.js";
 import { errorMessage } from "../platform/errors.js";
+import { Periodic } from "../platform/periodic.js";
 import type { CredentialFile } from "../store/credential_file.js";
 
 const POLL_MS = 2_000;
@@ -56,17 +56,12 @@ export function watchPasswordFiles(
   report: ReportProblems,
   startedAsRoot: boolean,
 ): () => Promise<unknown> {
-  const stopped = new AbortController();
-  const { signal } = stopped;
-  const watching = (["superuser", "replication"] as const).map(async (role) => {
+  const watching = (["superuser", "replication"] as const).flatMap((role) => {
     const { file } = postgres[role];
-    if (file === undefined || witness) return;
+    if (file === undefined || witness) return [];
     const watcher = new PasswordWatcher(role, file, { credentials, report, startedAsRoot });
-    do await watcher.poll();
-    while (await delay(POLL_MS, true, { signal }).catch(() => false));
+    return new Periodic(() => watcher.poll(), { pauseMs: () => POLL_MS });
   });
-  return () => {
-    stopped.abort();
-    return Promise.all(watching);
-  };
+  for (const each of watching) void each.start().run();
+  return () => Promise.all(watching.map((each) => each.stop()));
 }

@@ -2,6 +2,7 @@
 
 import type { Snapshot } from "../api/status_snapshot.js";
 import { appendSample, type StatusSample, takeStatusSample } from "../core/status/recent_samples.js";
+import { Periodic } from "../platform/periodic.js";
 import type { buildHistoryJson } from "../runtime/history_json.js";
 
 type Term = ReturnType<typeof buildHistoryJson>["terms"][number];
@@ -38,16 +39,16 @@ export class RecentHistory {
   private changedMs = Number.NEGATIVE_INFINITY;
   private termsFetchedMs = Number.NEGATIVE_INFINITY;
   private isFetching = false;
-  private timer: NodeJS.Timeout | null = null;
+  private readonly polling = new Periodic(() => this.poll(), { intervalMs: POLL_INTERVAL_MS });
 
   constructor(private readonly options: RecentHistoryOptions) {}
 
   start(): void {
-    this.timer = setInterval(() => this.poll(), POLL_INTERVAL_MS).unref();
+    this.polling.start();
   }
 
   close(): void {
-    if (this.timer !== null) clearInterval(this.timer);
+    void this.polling.stop();
   }
 
   current() {

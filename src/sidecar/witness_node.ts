@@ -8,6 +8,7 @@ import { walOfWitness } from "../features/regions/service.js";
 import type { LocalNode } from "../node/local_node.js";
 import { StartRefused } from "../node/state.js";
 import { errorMessage, hasCode } from "../platform/errors.js";
+import { Periodic } from "../platform/periodic.js";
 import { Witness } from "../witness/witness.js";
 import { type AdapterContext, peerAddressResolver } from "./postgres.js";
 
@@ -34,8 +35,8 @@ export async function createWitnessNode(context: AdapterContext) {
     warn: (text, err) => log.logger.warn({ err }, text),
   });
   const stored = await openWitness(witness, node);
-  const checkTls = async () => tls?.check(tls.certificates.current().cert);
-  let tlsTimer: NodeJS.Timeout | undefined;
+  const tlsCheck =
+    tls && new Periodic(() => tls.check(tls.certificates.current().cert), { intervalMs: TLS_CHECK_INTERVAL_MS });
   const local: LocalNode = {
     port: witness,
     onDisk: { ...stored, running: null },
@@ -49,15 +50,12 @@ export async function createWitnessNode(context: AdapterContext) {
       Promise.reject(new Error("a witness does not store the leadership history; query a data node instead")),
     onPeerAddressChanged: () => witness.onAddressChanged(),
     inspectForAdoption: () => Promise.resolve(),
-    begin: async () => {
-      if (tls !== undefined) tlsTimer = setInterval(() => void checkTls(), TLS_CHECK_INTERVAL_MS).unref();
-      await checkTls();
-    },
+    begin: async () => tlsCheck?.start().run(),
     renewFencingWatchdog: () => undefined,
     // A witness has no process that could outlive the sidecar. Its WAL stays on disk.
     mayKeepRunning: () => Promise.resolve(false),
     end: async () => {
-      clearInterval(tlsTimer);
+      void tlsCheck?.stop();
       await witness.close();
     },
   };

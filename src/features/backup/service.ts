@@ -6,6 +6,7 @@ import type { ShutdownMode } from "../../node/local_node.js";
 import { ledTermOf, nodeViewOf } from "../../node/node_view.js";
 import { repositoriesOf } from "../../node/repositories.js";
 import { handleRpc, type NodeContext, type Service } from "../../node/service.js";
+import { Periodic } from "../../platform/periodic.js";
 import { historyFileName } from "../../postgres/data_directory/history_file.js";
 import { changeStatus, filesWithStatus } from "../../postgres/server/archive_status.js";
 import type { Instance } from "../../postgres/server/instance.js";
@@ -39,7 +40,6 @@ export class BackupService implements Service {
   private readonly backups: NodeBackups | null;
   private readonly ended = new AbortController();
   private fromLeader: BackupStatusJson | null = null;
-  private timer: NodeJS.Timeout | undefined;
 
   constructor(
     private readonly context: NodeContext,
@@ -87,7 +87,7 @@ export class BackupService implements Service {
     this.backups?.start();
     const catalog = node.restore_from === undefined ? this.backups?.catalog : null;
     if (catalog !== undefined) void reportRepositoryState(loop, catalog, this.ended.signal);
-    if (node.witness && config.nodes.some(({ backup }) => backup !== undefined)) void this.followLeader();
+    if (node.witness && config.nodes.some(({ backup }) => backup !== undefined)) this.followLeader();
   }
 
   afterStep(): void {
@@ -96,7 +96,6 @@ export class BackupService implements Service {
 
   async stop(mode: ShutdownMode): Promise<void> {
     this.ended.abort();
-    clearTimeout(this.timer);
     const closed = this.backups?.close();
     // The next sidecar must not meet this one's tools. Fencing and a switchover must not wait for them.
     if (mode === "leave" || mode === "reload") await closed;
@@ -157,11 +156,14 @@ export class BackupService implements Service {
     };
   }
 
-  private async followLeader(): Promise<void> {
-    const status = await this.leaderStatus();
-    if (status?.checked_at != null) this.fromLeader = status;
-    if (this.ended.signal.aborted) return;
-    this.timer = setTimeout(() => void this.followLeader(), status?.last == null ? RETRY_POLL_MS : POLL_MS).unref();
+  private followLeader(): void {
+    let status: BackupStatusJson | null = null;
+    const poll = async () => {
+      status = await this.leaderStatus();
+      if (status?.checked_at != null) this.fromLeader = status;
+    };
+    const pauseMs = () => (status?.last == null ? RETRY_POLL_MS : POLL_MS);
+    void new Periodic(poll, { pauseMs, signal: this.ended.signal }).start().run();
   }
 
   private async leaderStatus(): Promise<BackupStatusJson | null> {

@@ -68,7 +68,7 @@ export class AutomaticMembership implements Service {
       logger: log.logger,
     });
     this.running = { loop, reconciler };
-    void reconciler.run();
+    reconciler.start();
   }
 
   /** The first step of a shutdown. A pod that the ConfigMap no longer lists leaves the cluster here. */

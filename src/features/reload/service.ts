@@ -1,7 +1,6 @@
 /** Implements `automatic.reload`: polls the file and the core's state, and executes the decisions of decide.ts. */
 
 import { randomUUID } from "node:crypto";
-import { setTimeout as sleep } from "node:timers/promises";
 import { buildSnapshot } from "../../api/status_snapshot.js";
 import type { ClusterConfig } from "../../config/cluster_config.js";
 import type { Event } from "../../core/messages/events.js";
@@ -13,6 +12,7 @@ import type { PrivilegedResources } from "../../node/privileges/drop_privileges.
 import { backgroundService, type NodeContext, type Service } from "../../node/service.js";
 import { snapshotOptions } from "../../node/status_source.js";
 import { errorMessage } from "../../platform/errors.js";
+import { Periodic } from "../../platform/periodic.js";
 import { deadlineAfter, pollUntil } from "../../platform/polling.js";
 import type { Loop } from "../../runtime/loop.js";
 import {
@@ -72,6 +72,11 @@ type ValidFile = Extract<FileState, { kind: "valid" }>;
 export class AutomaticReload {
   private readonly file: FileWatcher;
   private readonly configurations: PeerConfigurations;
+  private readonly polling = new Periodic(() => this.poll(), {
+    pauseMs: () => POLL_MS,
+    onError: (error) => this.onError(error),
+  });
+  private lastError = "";
   private closed = false;
   /** Consecutive polls in which this node was ready and next in the queue. */
   private turnPolls = 0;
@@ -98,7 +103,7 @@ export class AutomaticReload {
       onRefused: ({ text, next }) => log.logger.warn({ mark: "reload_refused" }, `${text}. Hint: ${next}.`),
       nowMs: () => performance.now(),
     });
-    void this.run();
+    void this.polling.start().run();
   }
 
   /**
@@ -107,6 +112,7 @@ export class AutomaticReload {
    */
   async close(mode: ShutdownMode): Promise<void> {
     this.closed = true;
+    void this.polling.stop();
     if (mode !== "hand_over") return;
     const { loop, node, problems } = this.options;
     problems.report("automatic_reload", this.isRequestRunning() ? [RUNNING] : []);
@@ -114,22 +120,13 @@ export class AutomaticReload {
     await pollUntil(deadlineAfter(SHUTDOWN_WAIT_MS), SHUTDOWN_POLL_MS, areOthersIdle);
   }
 
-  private async run(): Promise<void> {
-    let lastError = "";
-    while (!this.closed) {
-      try {
-        await this.poll();
-        lastError = "";
-      } catch (err) {
-        // An unhandled rejection would fence PostgreSQL.
-        const text = `could not check for configuration changes: ${errorMessage(err)}`;
-        if (text !== lastError) this.options.log.logger.warn({ err }, text);
-        lastError = text;
-        this.turnPolls = 0;
-        this.report([pendingReload(this.file.ageMs, wait("refused", text))]);
-      }
-      await sleep(POLL_MS, undefined, { ref: false });
-    }
+  /** An unhandled rejection would fence PostgreSQL. */
+  private onError(err: unknown): void {
+    const text = `could not check for configuration changes: ${errorMessage(err)}`;
+    if (text !== this.lastError) this.options.log.logger.warn({ err }, text);
+    this.lastError = text;
+    this.turnPolls = 0;
+    this.report([pendingReload(this.file.ageMs, wait("refused", text))]);
   }
 
   private async poll(): Promise<void> {
@@ -142,6 +139,7 @@ export class AutomaticReload {
     if (this.turnPolls === turnPolls) this.turnPolls = 0;
     if (file.kind !== "valid") this.waitingSinceMs = null;
     this.report(this.isRequestRunning() ? [...problems, RUNNING] : problems);
+    this.lastError = "";
   }
 
   private advance(file: FileState, restartsPostgres: boolean): readonly Problem[] {

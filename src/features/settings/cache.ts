@@ -1,12 +1,11 @@
 /** The newest decided version of the cluster-wide settings, which PostgreSQL needs before any table can be read. */
 
 import { createHash } from "node:crypto";
-import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import * as z from "zod";
 import type { SettingsVersion } from "../../core/messages/cluster_settings.js";
-import { writeFileDurably } from "../../platform/durable_files.js";
-import { errorMessage, hasCode } from "../../platform/errors.js";
+import { errorMessage } from "../../platform/errors.js";
+import { readJsonFile, writeJsonFile } from "../../platform/json_file.js";
 import type { OsUser } from "../../platform/os_user.js";
 import { fromStored, toStored } from "../../postgres/rulesets/settings_table.js";
 
@@ -37,11 +36,7 @@ export function writeSettingsCache(
 ): Promise<void> {
   const settings = toStored(version);
   const file = { format: 1, incarnation, sha256: digest(incarnation, settings), settings };
-  return writeFileDurably({
-    path: join(stateDir, SETTINGS_CACHE_NAME),
-    content: `${JSON.stringify(file, null, 2)}\n`,
-    user,
-  });
+  return writeJsonFile(join(stateDir, SETTINGS_CACHE_NAME), file, { user, indent: 2 });
 }
 
 /** Never rejects. Without an incarnation, it accepts any. */
@@ -52,14 +47,15 @@ export async function readSettingsCache({
   const path = join(stateDir, SETTINGS_CACHE_NAME);
   const damaged = (why: string) => ({ version: null, damage: `could not read ${path}: ${why}` });
   try {
-    const file = FILE.safeParse(JSON.parse(await readFile(path, "utf8")), { jitless: true }).data;
-    if (file === undefined) return damaged("unknown format");
+    const read = await readJsonFile(path, FILE);
+    if (read.kind === "missing") return { version: null, damage: null };
+    if (read.kind === "damaged") return damaged(read.reason);
+    const file = read.value;
     if (file.sha256 !== digest(file.incarnation, file.settings)) return damaged("checksum mismatch");
     if (file.incarnation !== (incarnation ?? file.incarnation)) return { version: null, damage: null };
     const version = fromStored(file.settings);
     return version === null ? damaged("invalid settings") : { version, damage: null };
   } catch (error) {
-    if (hasCode(error, "ENOENT")) return { version: null, damage: null };
-    return damaged(error instanceof SyntaxError ? "invalid JSON" : errorMessage(error));
+    return damaged(errorMessage(error));
   }
 }

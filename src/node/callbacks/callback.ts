@@ -1,6 +1,8 @@
 /** Runs a configured command when the state of this node changes. Nothing waits for the command. */
-import { spawn } from "node:child_process";
+
 import { closeSync, openSync, readFileSync } from "node:fs";
+import { Periodic } from "../../platform/periodic.js";
+import { runProgram } from "../../platform/run_program.js";
 
 export type Event = "on_role_change" | "on_start" | "on_stop";
 
@@ -45,7 +47,7 @@ const WITHHELD_VARIABLES = /^(QUORATE_\w*PASSWORD$|NOTIFY_SOCKET$|WATCHDOG_)/;
 /** Runs one command at a time. The next run reports the state at that moment; intermediate states are skipped. */
 export class Callback {
   private readonly options: CallbackOptions;
-  private timer: NodeJS.Timeout | null = null;
+  private readonly polling = new Periodic(() => this.poll(), { intervalMs: POLL_INTERVAL_MS });
   private lastNotified: CallbackNotification | null = null;
   private isRunning = false;
   private isDetached = false;
@@ -55,13 +57,12 @@ export class Callback {
   }
 
   start(): void {
-    this.timer ??= setInterval(() => this.poll(), POLL_INTERVAL_MS).unref();
+    this.polling.start();
   }
 
   /** Suspends polling until `start` is called. */
   pause(): void {
-    if (this.timer !== null) clearInterval(this.timer);
-    this.timer = null;
+    void this.polling.stop();
   }
 
   /** Disables further runs, because the sidecar is exiting and leaves PostgreSQL running for its successor. */
@@ -127,16 +128,12 @@ export class Callback {
     const args = [event, role, cluster];
     const output = this.openOutput();
     try {
-      const child = spawn("timeout", [...timeoutArguments(command, deadlineS), ...args], {
+      const { code } = await runProgram("timeout", [...timeoutArguments(command, deadlineS), ...args], {
         cwd: "/",
-        detached: true,
+        processGroup: true,
         stdio: ["ignore", output, output],
         env: callbackEnvironment(environment, node),
-      });
-      child.unref();
-      const code = await new Promise<number | null>((resolve, reject) => {
-        child.once("error", reject);
-        child.once("exit", resolve);
+        onSpawn: (child) => child.unref(),
       });
       if (code === 0) return null;
       const outputTail = readFileSync(outputFile, "utf8").trim().slice(-OUTPUT_TAIL_LENGTH);

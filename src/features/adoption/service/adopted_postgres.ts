@@ -7,6 +7,7 @@ import type { OpId, PostgresAction, PostgresReport } from "../../../core/message
 import type { UnmanagedPostgres } from "../../../core/messages/unmanaged.js";
 import type { NodeIdentity } from "../../../core/ruleset/members.js";
 import { errorMessage } from "../../../platform/errors.js";
+import { Periodic } from "../../../platform/periodic.js";
 import type { PostgresPort } from "../../../runtime/ports.js";
 import { UnmanagedInspector } from "./inspector.js";
 import type { AdoptionOptions } from "./session.js";
@@ -35,7 +36,7 @@ export interface AdoptedPostgresOptions extends AdoptionOptions {
 export class AdoptedPostgres implements PostgresPort {
   private readonly options: AdoptedPostgresOptions;
   private readonly inspector: UnmanagedInspector;
-  private timer: NodeJS.Timeout | null = null;
+  private readonly polling = new Periodic(() => this.poll(), { pauseMs: () => this.pauseMs() });
   /** True until the server has been taken over. It may still be running under its previous manager. */
   isUnmanaged: boolean;
   private stopped = false;
@@ -63,7 +64,7 @@ export class AdoptedPostgres implements PostgresPort {
   }
 
   start(): void {
-    if (this.isUnmanaged) this.schedulePoll();
+    this.polling.start();
   }
 
   perform(op: OpId, action: PostgresAction): void {
@@ -97,7 +98,7 @@ export class AdoptedPostgres implements PostgresPort {
   /** Stops polling. */
   async close(): Promise<void> {
     this.stopped = true;
-    if (this.timer !== null) clearTimeout(this.timer);
+    void this.polling.stop();
     await this.inspector.close();
   }
 
@@ -120,15 +121,13 @@ export class AdoptedPostgres implements PostgresPort {
     if (this.observe !== null) options.adapter.perform(...this.observe);
   }
 
-  private schedulePoll(): void {
-    const delayMs = this.options.isAdopting() ? ADOPTING_POLL_INTERVAL_MS : POLL_INTERVAL_MS;
-    this.timer = setTimeout(() => void this.poll(), delayMs);
-    this.timer.unref();
+  private pauseMs(): number | null {
+    if (!this.isUnmanaged) return null;
+    return this.options.isAdopting() ? ADOPTING_POLL_INTERVAL_MS : POLL_INTERVAL_MS;
   }
 
   private async poll(): Promise<void> {
     await this.enqueueInspection(() => this.inspector.inspect(this.options.isAdopting()));
-    if (!this.stopped && this.isUnmanaged) this.schedulePoll();
   }
 
   /**

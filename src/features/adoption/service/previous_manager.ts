@@ -1,10 +1,9 @@
 /** Detects a service manager that would restart PostgreSQL after the sidecar has taken it over. */
 
-import { execFile } from "node:child_process";
 import { readFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { promisify } from "node:util";
 import { childEnvironment } from "../../../platform/child_environment.js";
+import { programOutput } from "../../../platform/run_program.js";
 import { shellQuote } from "../../../platform/shell_quote.js";
 
 /**
@@ -77,9 +76,9 @@ async function readUnitProperties(
   unit: string,
 ): Promise<Readonly<Record<"MainPID" | "Restart" | "UnitFileState", string>>> {
   const args = ["show", "--property=MainPID,Restart,UnitFileState", "--", unit];
-  const options = { env: childEnvironment(process.env), timeout: SYSTEMCTL_MS };
+  const options = { env: childEnvironment(process.env), timeoutMs: SYSTEMCTL_MS };
   // Without systemd there is no service that could restart the server.
-  const { stdout } = await promisify(execFile)("systemctl", args, options).catch(() => ({ stdout: "" }));
+  const stdout = await programOutput("systemctl", args, options).catch(() => "");
   const property = (name: string) => new RegExp(`^${name}=(.*)$`, "m").exec(stdout)?.[1] ?? "";
   return { MainPID: property("MainPID"), Restart: property("Restart"), UnitFileState: property("UnitFileState") };
 }

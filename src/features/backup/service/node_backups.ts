@@ -4,6 +4,7 @@ import type { Problem } from "../../../core/messages/postgres_facts.js";
 import type { Term } from "../../../core/wal/position.js";
 import { codeOf } from "../../../node/jobs.js";
 import { CodedError, errorMessage } from "../../../platform/errors.js";
+import { Periodic } from "../../../platform/periodic.js";
 import { severalRepositories } from "../../../repository/pgbackrest/setup.js";
 import type { Logger } from "../../../telemetry/log.js";
 import { damageProblem, failureProblem, gapProblem, NEEDS_RESTART, overdueProblem } from "../decide/problems.js";
@@ -44,7 +45,6 @@ export class NodeBackups {
   private polledEpoch = "";
   /** Each cause is logged once. */
   private pollFailure: string | null = null;
-  private timer: NodeJS.Timeout | undefined;
 
   constructor(private readonly options: NodeBackupsOptions) {
     this.monitor = new RepositoryMonitor(options);
@@ -57,7 +57,7 @@ export class NodeBackups {
 
   start(): void {
     this.verifier.cleanUp();
-    this.timer = setInterval(() => this.tick(), TICK_MS).unref();
+    new Periodic(() => this.tick(), { intervalMs: TICK_MS, signal: this.closed.signal }).start();
   }
 
   /** Aborts the backup as soon as this node stops leading. Called after every step of the core, so it must be cheap. */
@@ -69,7 +69,6 @@ export class NodeBackups {
   /** Resolves when all tools have exited. */
   async close(): Promise<void> {
     const why = `the sidecar of ${this.options.self} was stopped or reloaded`;
-    clearInterval(this.timer);
     this.closed.abort(new CodedError("sidecar_stopping", why));
     this.endLeadership(why);
     await Promise.all([this.ending, this.polling, this.verifier.close(why)]);

@@ -11,6 +11,7 @@ import type { Leading } from "../../../core/state/leading.js";
 import type { State } from "../../../core/state/state.js";
 import { formatPolicyYaml } from "../../../core/status/config_drift.js";
 import type { LocalRequests } from "../../../node/local_requests.js";
+import { Periodic } from "../../../platform/periodic.js";
 import type { Loop } from "../../../runtime/loop.js";
 import type { Log } from "../../../telemetry/log.js";
 import { listNodes } from "../decide/step.js";
@@ -45,6 +46,14 @@ export interface ReconcilerOptions {
 }
 
 export class Reconciler {
+  private readonly polling = new Periodic(() => this.poll(), {
+    pauseMs: () => POLL_MS,
+    onError: (err) => {
+      // A defect here must not stop the sidecar, which would fence PostgreSQL.
+      this.options.logger.error({ err }, "could not compare the ruleset with the configuration");
+      this.retryAtMs = performance.now() + SETTLED_INTERVAL_MS;
+    },
+  });
   private stopped = false;
   private request: Promise<unknown> = Promise.resolve();
   private lastTrigger = "";
@@ -54,20 +63,14 @@ export class Reconciler {
 
   constructor(private readonly options: ReconcilerOptions) {}
 
-  async run(): Promise<void> {
-    while (!this.stopped) {
-      await this.poll().catch((err: unknown) => {
-        // A defect here must not stop the sidecar, which would fence PostgreSQL.
-        this.options.logger.error({ err }, "could not compare the ruleset with the configuration");
-        this.retryAtMs = performance.now() + SETTLED_INTERVAL_MS;
-      });
-      await delay(POLL_MS, undefined, { ref: false });
-    }
+  start(): void {
+    void this.polling.start().run();
   }
 
   /** A change in progress would prevent both a switchover and a sidecar restart that leaves PostgreSQL running. */
   async stop(): Promise<void> {
     this.stopped = true;
+    void this.polling.stop();
     await Promise.race([this.request, delay(STOP_TIMEOUT_MS, undefined, { ref: false })]);
   }
 

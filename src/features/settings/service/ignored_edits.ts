@@ -3,16 +3,15 @@
  * normal, since `quorate config set` does not change the file. So each key is also compared with its baseline: its
  * value in the file when the node received its first version, or when the file last agreed with the version.
  */
+
 import { createHash } from "node:crypto";
-import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import * as z from "zod";
 import type { NodeConfig } from "../../../config/cluster_config.js";
 import { effectivePostgres } from "../../../config/cluster_settings.js";
 import type { SettingsDocument } from "../../../core/messages/cluster_settings.js";
 import { HOT_STANDBY_SETTINGS } from "../../../core/messages/postgres_facts.js";
-import { writeFileDurably } from "../../../platform/durable_files.js";
-import { hasCode } from "../../../platform/errors.js";
+import { readJsonFile, writeJsonFile } from "../../../platform/json_file.js";
 import type { SafeStartOptions } from "../../../postgres/server/start_options.js";
 
 /** Digests by key, since a value in the file may be a secret. */
@@ -28,9 +27,10 @@ export async function findIgnoredEdits(
   document: SettingsDocument,
 ): Promise<readonly string[]> {
   const path = join(stateDir, "settings_baseline.json");
-  const stored = await readBaseline(path);
+  // A missing or damaged file starts a new baseline.
+  const { value: stored } = await readJsonFile(path, fileShape);
   const file = valuesOf(shared);
-  const baseline = stored ?? file;
+  const baseline = new Map(stored ?? file);
   const [fromFile, inEffect] = [valuesOf(node.postgres), valuesOf(effectivePostgres(node, document))];
   const keys = [...new Set([...file.keys(), ...baseline.keys()])].sort();
   const isApplied = (key: string) =>
@@ -42,8 +42,7 @@ export async function findIgnoredEdits(
     const value = (ignored.includes(key) ? baseline : file).get(key);
     return value === undefined ? [] : [[key, value]];
   });
-  if (stored === null || JSON.stringify(next) !== JSON.stringify([...stored]))
-    await writeFileDurably({ path, content: `${JSON.stringify(next)}\n`, user, sync: "file" });
+  if (JSON.stringify(next) !== JSON.stringify(stored)) await writeJsonFile(path, next, { user, sync: "file" });
   return ignored;
 }
 
@@ -52,15 +51,4 @@ function valuesOf({ settings, hba, ident }: SettingsDocument): Values {
   return new Map(
     entries.map(([key, value]) => [key, createHash("sha256").update(JSON.stringify(value)).digest("hex")]),
   );
-}
-
-/** A missing or damaged file starts a new baseline. */
-async function readBaseline(path: string): Promise<Values | null> {
-  try {
-    const { data } = fileShape.safeParse(JSON.parse(await readFile(path, "utf8")), { jitless: true });
-    return data === undefined ? null : new Map(data);
-  } catch (error) {
-    if (error instanceof SyntaxError || hasCode(error, "ENOENT")) return null;
-    throw error;
-  }
 }

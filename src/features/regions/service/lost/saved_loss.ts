@@ -1,10 +1,12 @@
 /** The directories in which a node keeps its discarded commits: docs/development/protocol.md#lost-commits */
-import { type FileHandle, open, readdir, readFile, rename, rm } from "node:fs/promises";
+
+import { type FileHandle, open, rename, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { checkDiskSpace, KEEP_FREE_BYTES } from "../../../../platform/disk_space.js";
 import { syncDirectory } from "../../../../platform/durable_files.js";
-import { errorMessage, hasCode } from "../../../../platform/errors.js";
-import { exists } from "../../../../platform/exists.js";
+import { hasCode } from "../../../../platform/errors.js";
+import { exists, listDirectory } from "../../../../platform/exists.js";
+import { readIntactJsonFile } from "../../../../platform/json_file.js";
 import { lostRowShape, type SavedReport, savedReportShape } from "../../schema/lost.js";
 
 export const FILES = {
@@ -17,13 +19,12 @@ export const FILES = {
 
 /** Returns null if no report has been completed in the directory. */
 export async function readReport(directory: string): Promise<SavedReport | null> {
-  const path = join(directory, FILES.report);
-  try {
-    return { ...savedReportShape.parse(JSON.parse(await readFile(path, "utf8"))), directory };
-  } catch (cause) {
-    if (hasCode(cause, "ENOENT", "ENOTDIR")) return null;
-    throw new Error(`could not read ${path}: ${errorMessage(cause)}`, { cause });
-  }
+  const report = await readIntactJsonFile(join(directory, FILES.report), savedReportShape).catch((error: Error) => {
+    // An operator may keep files beside the directories.
+    if (hasCode(error.cause, "ENOTDIR")) return null;
+    throw error;
+  });
+  return report && { ...report, directory };
 }
 
 /** Whether the directory has everything that could be recovered from the node's data. */
@@ -46,10 +47,7 @@ export async function isLossSaved(directory: string, isWitness: boolean): Promis
 
 /** @param root has one directory for each force-removed incarnation of the node. */
 export async function readReports(root: string): Promise<SavedReport[]> {
-  const names = await readdir(root).catch((error: unknown) => {
-    if (hasCode(error, "ENOENT")) return [];
-    throw error;
-  });
+  const names = await listDirectory(root);
   return (await Promise.all(names.map((name) => readReport(join(root, name))))).flatMap((report) => report ?? []);
 }
 

@@ -14,6 +14,7 @@ import {
 import type { Job } from "../../../../node/jobs.js";
 import { CodedError, errorMessage } from "../../../../platform/errors.js";
 import { formatBytes } from "../../../../platform/format.js";
+import { Periodic } from "../../../../platform/periodic.js";
 import { deadlineAfter, pollUntil } from "../../../../platform/polling.js";
 import { directorySize } from "../../../../postgres/clone/rejoin_check.js";
 import { listExternalDirs } from "../../../../postgres/data_directory/external_dirs.js";
@@ -39,8 +40,8 @@ export class PreviousDataManager {
   /** The ids of the directories that an undo, a clone or a removal is using. */
   private readonly held = new Set<string>();
   private readonly sizes = new Map<string, number>();
-  private timer: NodeJS.Timeout | undefined;
-  private checking: Promise<void> = Promise.resolve();
+  private pauseMs: number | null = null;
+  private readonly checks = new Periodic(() => this.checkAndSchedule(), { pauseMs: () => this.pauseMs });
   private archiving: { readonly abort: AbortController; readonly done: Promise<void> } | null = null;
   private archiveFailure: { readonly text: string; readonly atMs: number } | null = null;
 
@@ -119,17 +120,17 @@ export class PreviousDataManager {
 
   /** Called at startup and after each swap. Repeats itself while there is previous data. Never rejects. */
   check(): Promise<void> {
-    this.checking = this.checking.then(async () => {
-      clearTimeout(this.timer);
-      if (this.host().closing.aborted) return;
-      const isKept = await this.checkOnce().catch((error: unknown) => {
-        this.options.warn("could not inspect the previous data that quorate restore has kept", error);
-        return null;
-      });
-      if (isKept === false) return;
-      this.timer = setTimeout(() => void this.check(), isKept ? CHECK_INTERVAL_MS : ARCHIVE_PAUSE_MS).unref();
-    });
-    return this.checking;
+    return this.checks.start().wake();
+  }
+
+  private async checkAndSchedule(): Promise<void> {
+    try {
+      const isKept = !this.host().closing.aborted && (await this.checkOnce());
+      this.pauseMs = isKept ? CHECK_INTERVAL_MS : null;
+    } catch (error) {
+      this.options.warn("could not inspect the previous data that quorate restore has kept", error);
+      this.pauseMs = ARCHIVE_PAUSE_MS;
+    }
   }
 
   async stopArchiving(): Promise<void> {

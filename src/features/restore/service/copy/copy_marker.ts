@@ -1,13 +1,15 @@
 /** `<pgdata>.restored.json` records a node's restored copy, and how far its preparation got before a crash. */
-import { readFile, rm } from "node:fs/promises";
+
+import { rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import * as z from "zod";
 import { parseLsn } from "../../../../core/wal/lsn.js";
 import type { Position } from "../../../../core/wal/position.js";
 import { swapMarkerPath } from "../../../../datadir/swap.js";
-import { syncDirectory, writeFileDurably } from "../../../../platform/durable_files.js";
+import { syncDirectory } from "../../../../platform/durable_files.js";
 import { CodedError, errorMessage, hasCode } from "../../../../platform/errors.js";
 import { exists } from "../../../../platform/exists.js";
+import { readIntactJsonFile, writeJsonFile } from "../../../../platform/json_file.js";
 import type { OsUser } from "../../../../platform/os_user.js";
 import { readControlData } from "../../../../postgres/data_directory/control_data.js";
 import { exactTargetShape, planShape, reachedShape } from "../../schema/shapes.js";
@@ -58,13 +60,12 @@ export class CopyStore {
   async load(): Promise<void> {
     const path = copyMarkerPath(this.dataDir);
     try {
-      this.marker = MARKER.parse(JSON.parse(await readFile(path, "utf8")));
+      this.marker = await readIntactJsonFile(path, MARKER);
     } catch (error) {
       this.marker = null;
-      if (hasCode(error, "ENOENT")) return;
       throw new CodedError(
         "restore_marker_damaged",
-        `could not read ${path}: ${error instanceof z.ZodError ? z.prettifyError(error) : errorMessage(error)}. ` +
+        `${errorMessage(error)}. ` +
           `Hint: remove this file and the directory ${this.dataDir}.restored.*, then repeat the command.`,
       );
     }
@@ -72,8 +73,7 @@ export class CopyStore {
 
   async write(marker: CopyMarker): Promise<CopyMarker> {
     this.closed.throwIfAborted();
-    const content = `${JSON.stringify(marker)}\n`;
-    await writeFileDurably({ path: copyMarkerPath(this.dataDir), content, user: this.user });
+    await writeJsonFile(copyMarkerPath(this.dataDir), marker, { user: this.user });
     this.marker = marker;
     return marker;
   }
