@@ -223,6 +223,8 @@ const part = (names) => target(`features/[^/]+/(${names})`);
 const PURE_HELPERS = [
   "admin/(refusal|analysis/(pending_settings|what_if))",
   "config/(automatic_zone|cron|desired_ruleset)",
+  "http/health",
+  "postgres/(ident_lines|managed_settings)",
   "repository/choose_backup",
 ];
 const FEATURE_INTERNALS = "^src/features/[^/]+/[^/]+/";

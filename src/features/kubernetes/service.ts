@@ -1,25 +1,20 @@
 /** Wires up the Kubernetes adapter, and derives its input from the core's state. */
 
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
-import { lookUp } from "../../core/lookup.js";
 import type { ReloadRequest, ReloadResult } from "../../core/messages/admin_requests.js";
-import type { NodeStatus } from "../../core/messages/nodes.js";
 import type { Durable } from "../../core/state/durable.js";
-import type { State } from "../../core/state/state.js";
-import { statusOf } from "../../core/status/status.js";
-import { isFresh } from "../../core/view/peers.js";
-import { isHealthy } from "../../http/health.js";
-import type { StatusSource, ViewResult } from "../../http/view.js";
+import type { StatusSource } from "../../http/view.js";
 import { StartRefused } from "../../node/state.js";
 import { type CodedError, errorMessage } from "../../platform/errors.js";
 import type { Loop } from "../../runtime/loop.js";
 import type { ProblemRegistry } from "../../runtime/problem_registry.js";
 import type { Log } from "../../telemetry/log.js";
 import { KubernetesApi } from "./api.js";
+import { hasRole, nodeStateOf, roleOf } from "./decide/roles.js";
 import { KubernetesAdapter } from "./service/adapter.js";
 import { lookUpRecord, type RecordLookup } from "./service/bootstrap_record.js";
 import { ProblemError } from "./service/failures.js";
-import type { AdapterContext, NodeState, Role } from "./service/node_state.js";
+import type { AdapterContext } from "./service/node_state.js";
 import { preferredSuccessor } from "./service/successor.js";
 
 /** Steps come in bursts, which share one check of the role. */
@@ -129,43 +124,4 @@ export class KubernetesNode {
       throw new ProblemError(result.refusal.code, result.refusal.reason, result.refusal.nextStep);
     this.parts.log.logger.info({ mark: "bootstrap_permitted" }, `${cause}; restarting the sidecar to bootstrap`);
   }
-}
-
-function hasRole({ volatile }: State): boolean {
-  return volatile.leading !== null || volatile.following !== null;
-}
-
-/** The role according to the health checks. */
-export function roleOf(result: ViewResult, { config }: State): Role {
-  if (config.witness === true) return "witness";
-  const passes = (path: string) => result.kind === "current" && isHealthy(path, new URLSearchParams(), result.view);
-  return passes("/primary") ? "primary" : passes("/replica") ? "replica" : "none";
-}
-
-export function nodeStateOf(state: State, role: Role | null, { nodes }: Pick<ClusterConfig, "nodes">): NodeState {
-  const { config, durable, volatile } = state;
-  const own = statusOf(state);
-  const peers = Object.values(volatile.peers).flatMap((peer) => (isFresh(state, peer) ? [peer.status] : []));
-  const statusOfNode = (id: string) => {
-    const peer = lookUp(volatile.peers, id);
-    return id === config.self ? own : isFresh(state, peer) ? peer.status : null;
-  };
-  // A bootstrap may have to be repeated until a second node has the data. A follower's rulesets may be unread.
-  const isComplete = own.established || own.streaming || own.rulesets.some((record) => record.state === "decided");
-  const hasData = durable.hadData && volatile.postgres.data === "present" && config.witness !== true;
-  return {
-    role,
-    term: role === "primary" ? own.term : durable.promise.term,
-    systemIdentifier: durable.systemIdentifier,
-    isBootstrapped: hasData && durable.systemIdentifier !== null && isComplete,
-    isNew: !durable.hadData && durable.sawCluster !== true,
-    areAllEmpty:
-      nodes.every(({ id, witness }) => witness || isEmpty(statusOfNode(id))) &&
-      peers.every((peer) => peer.witness !== undefined || isEmpty(peer)),
-  };
-}
-
-/** False for a node whose data is damaged or unmanaged, which may still be the only copy. */
-function isEmpty(status: NodeStatus | null): boolean {
-  return status?.systemIdentifier === null && status.unadopted === undefined && status.role === "none";
 }

@@ -9,6 +9,9 @@ import { holdWal, releaseWal } from "./service/lost_wal/held_wal.js";
  * A node in a region may have been force-removed while it was down, so it holds its WAL from before PostgreSQL starts
  * until it follows or leads. Any node holds it once it is notified of its removal. Without an upstream the WAL does not
  * grow, so this costs no disk space.
+ *
+ * Example: the east loses power, and the west is promoted without its last commits. When an east node starts again, a
+ * restartpoint could recycle the only WAL of those commits before any member has notified the node of its removal.
  */
 export async function startWalHold({ node, environment, log }: NodeContext): Promise<Service> {
   const { dataDir, user, durable } = environment;

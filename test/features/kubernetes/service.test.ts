@@ -3,7 +3,8 @@ import type { ClusterConfig, NodeConfig } from "../../../src/config/cluster_conf
 import type { NodeStatus } from "../../../src/core/messages/nodes.js";
 import type { State } from "../../../src/core/state/state.js";
 import { statusOf } from "../../../src/core/status/status.js";
-import { nodeStateOf, openKubernetes, roleOf } from "../../../src/features/kubernetes/service.js";
+import { nodeStateOf, roleOf } from "../../../src/features/kubernetes/decide/roles.js";
+import { openKubernetes } from "../../../src/features/kubernetes/service.js";
 import type { View } from "../../../src/http/view.js";
 import { ProblemRegistry } from "../../../src/runtime/problem_registry.js";
 import type { Log } from "../../../src/telemetry/log.js";

@@ -8,7 +8,7 @@ import { passwordFileOf } from "../../../postgres/session/conninfo.js";
 import { setDatabaseFromUri } from "../../../postgres/session/database_of_uri.js";
 import { DATABASE_REFUSED, FALLBACK_DATABASE } from "../../../postgres/session/local_connector.js";
 import { foreignOptions } from "../../../postgres/session/startup_options.js";
-import { planLocalAccess } from "./plan_local_access.js";
+import { planLocalAccess } from "../decide/plan_local_access.js";
 import { readStoppedServerConfig } from "./plan_stopped.js";
 import { PLAN_FACTS, PLAN_SETTINGS, type PlanFactsRow, type PlanSettingRow } from "./sql.js";
 

@@ -319,7 +319,12 @@ export class BackupLeadership {
     job.succeed();
   }
 
-  /** Until a quorum has its last record, a failover can make the backup useless, so no other may be removed for it. */
+  /**
+   * Until a quorum has its last record, a failover can make the backup useless, so no other may be removed for it.
+   *
+   * Example: the backup ends at 0/900, and the followers have flushed 0/800. If the leader fails now, the next timeline
+   * branches at 0/800, and only the older backups can be restored along it.
+   */
   private async awaitQuorum(job: BackupJob, { stop }: BaseBackup): Promise<void> {
     while ((this.view().quorumLsn ?? 0n) < stop.lsn) {
       job.progress("waiting for a quorum to flush the end of the backup");

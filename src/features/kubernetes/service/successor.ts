@@ -1,14 +1,9 @@
 /** Chooses the successor of a leader whose pod is being deleted. */
 
-import { LAG_CAUGHT_UP_BYTES } from "../../../core/limits.js";
-import { lookUp } from "../../../core/lookup.js";
-import { isAwayFromHome } from "../../../core/ruleset/home.js";
-import { type Member, priorityOf } from "../../../core/ruleset/ruleset.js";
+import { priorityOf } from "../../../core/ruleset/ruleset.js";
 import type { State } from "../../../core/state/state.js";
-import { hasFullDisk } from "../../../core/view/blocked.js";
-import { reportsFailingProbe } from "../../../core/view/health.js";
-import { isFresh, isNonVoter } from "../../../core/view/peers.js";
 import { hasStatus, type KubernetesApi } from "../api.js";
+import { readySuccessors } from "../decide/roles.js";
 
 /** The leader serves clients during the lookup, and decides without it after this time. */
 const LOOKUP_TIMEOUT_MS = 500;
@@ -41,28 +36,6 @@ export async function preferredSuccessor(
 function parsePodName(name: string) {
   const [, statefulSet, ordinal] = /^(.+)-(\d+)$/.exec(name) ?? [];
   return ordinal === undefined ? null : { name, statefulSet, ordinal: Number(ordinal) };
-}
-
-/** The members that could take over without delay. The core checks the target again, and may refuse it. */
-function readySuccessors(state: State): readonly Member[] {
-  const { leading, peers, postgres } = state.volatile;
-  if (leading === null) return [];
-  const reachable = Object.values(peers).flatMap((peer) => (isFresh(state, peer) ? [peer.status] : []));
-  const unreached = [...postgres.unreached, ...reachable.flatMap((status) => status.unreached ?? [])];
-  return leading.ruleset.cohort.filter(({ id, eligible, incarnation }) => {
-    // Only the core decides to leave the home region.
-    if (isAwayFromHome(leading.ruleset, id)) return false;
-    const sender = lookUp(leading.senders, id);
-    const peer = lookUp(peers, id);
-    if (!eligible || sender === undefined || !isFresh(state, peer) || isNonVoter(peer)) return false;
-    if (lookUp(leading.liveIncarnations, id) !== incarnation || unreached.includes(id)) return false;
-    const { flushLsn, replayLsn, troubles: problems } = peer.status;
-    if (problems?.some(({ code }) => code === "leaving_cluster")) return false;
-    const lags = [leading.flushLsn - sender.flushLsn, (flushLsn ?? 0n) - (replayLsn ?? flushLsn ?? 0n)];
-    return (
-      lags.every((lag) => lag <= LAG_CAUGHT_UP_BYTES) && !hasFullDisk(state, id) && !reportsFailingProbe(peer.status)
-    );
-  });
 }
 
 /**

@@ -10,12 +10,9 @@ import * as z from "zod";
 import type { NodeConfig } from "../../../config/cluster_config.js";
 import { effectivePostgres } from "../../../config/cluster_settings.js";
 import type { SettingsDocument } from "../../../core/messages/cluster_settings.js";
-import { HOT_STANDBY_SETTINGS } from "../../../core/messages/postgres_facts.js";
 import { readJsonFile, writeJsonFile } from "../../../platform/json_file.js";
 import type { SafeStartOptions } from "../../../postgres/server/start_options.js";
-
-/** Digests by key, since a value in the file may be a secret. */
-type Values = ReadonlyMap<string, string>;
+import { compareWithBaseline, type Values } from "../decide/baseline.js";
 
 const fileShape = z.array(z.tuple([z.string(), z.string()]));
 
@@ -32,16 +29,7 @@ export async function findIgnoredEdits(
   const file = valuesOf(shared);
   const baseline = new Map(stored ?? file);
   const [fromFile, inEffect] = [valuesOf(node.postgres), valuesOf(effectivePostgres(node, document))];
-  const keys = [...new Set([...file.keys(), ...baseline.keys()])].sort();
-  const isApplied = (key: string) =>
-    fromFile.get(key) === inEffect.get(key) ||
-    // `config apply` replaces such a parameter with its default instead of removing it.
-    (HOT_STANDBY_SETTINGS.has(key) && !file.has(key) && inEffect.get(key) !== baseline.get(key));
-  const ignored = keys.filter((key) => file.get(key) !== baseline.get(key) && !isApplied(key));
-  const next = keys.flatMap((key) => {
-    const value = (ignored.includes(key) ? baseline : file).get(key);
-    return value === undefined ? [] : [[key, value]];
-  });
+  const { ignored, next } = compareWithBaseline({ file, baseline, fromFile, inEffect });
   if (JSON.stringify(next) !== JSON.stringify(stored)) await writeJsonFile(path, next, { user, sync: "file" });
   return ignored;
 }

@@ -16,6 +16,7 @@ import { formatBytes, formatMicros } from "../../../../platform/format.js";
 import { deadlineAfter, withTimeout } from "../../../../platform/polling.js";
 import { readRemovals } from "../../../../postgres/rulesets/force_removed_table.js";
 import type { Instance } from "../../../../postgres/server/instance.js";
+import { isDown, isSettled } from "../../decide/removed_node.js";
 import type { LostRequest, LostResponse, SavedReport } from "../../schema/lost.js";
 import { findRelations, type WithDatabase } from "../lost_wal/catalog.js";
 import { type LocalWal, lastTransactionTime } from "../lost_wal/local_wal.js";
@@ -32,8 +33,6 @@ const CANCELLED_KEPT_MS = 5_000;
 const READ_BYTES = 2 ** 20;
 const WAIT_POLL_MS = 100;
 const REPLAY_STALL_MS = 60_000;
-/** After this many failed operations, PostgreSQL is assumed not to start. */
-const FAILURES_MAX = 3;
 
 export interface LostParts extends Pick<NodeContext, "node" | "core" | "jobs"> {
   readonly wal: () => Promise<LocalWal>;
@@ -41,14 +40,6 @@ export interface LostParts extends Pick<NodeContext, "node" | "core" | "jobs"> {
 }
 
 type Request<Kind> = Extract<LostRequest, { kind: Kind }>;
-
-/** Whether a force-removed node's server has finished recovery, and the restart that stops its TCP listener. */
-function isSettled({ config, volatile: { postgres } }: State): boolean {
-  const { finalPosition, sql, listener, delay: applyDelay } = postgres;
-  if (finalPosition === null) return false;
-  if (config.witness === true || applyDelay !== "none" || sql === "blocked") return true;
-  return sql === "accepted" && (listener !== "on" || config.timings.rejectMs === 0);
-}
 
 export class LostService {
   private saving: { readonly key: string; readonly job: Job; readonly result: Promise<LostResponse> } | null = null;
@@ -198,8 +189,6 @@ export class LostService {
         "not_notified",
         "no member has notified the node of its removal yet. Hint: restore its network connection to the members.",
       );
-    const isDown = ({ data, failures, process }: State["volatile"]["postgres"]) =>
-      data !== "present" || (process === "stopped" && failures >= FAILURES_MAX);
     while (!isSettled(this.state) && !isDown(this.state.volatile.postgres)) {
       const { fault } = this.state.volatile.postgres;
       progress(`waiting for PostgreSQL to start as a standby${fault === null ? "" : `: ${fault}`}`);

@@ -23,21 +23,14 @@ import type { Repositories } from "../../../../repository/source.js";
 import { storedConfigurationIn } from "../../../backup/annotations.js";
 import type { BackupService } from "../../../backup/service.js";
 import type { ReplicatedSettings } from "../../../settings/service.js";
+import { checkOriginalHasStopped, type RecoveryRefusal } from "../../decide/interlocks.js";
 import type { ReadyCopy } from "../copy/restored_copy.js";
 
 const LIST_DEADLINE_MS = 60_000;
-/** A running cluster archives at least this often: an idle leader writes every minute, and archive_timeout is one. */
-const ARCHIVE_INTERVAL_MS = 150_000;
 /** Also allows for a longer archive_timeout, and for the difference between clocks. */
 const RECENT_WAL_MS = 15 * 60_000;
 /** The timelines that a copy leaves to its original, so that a refresh never meets one number with two meanings. */
 const RESERVED_TIMELINES = 100n;
-
-export interface RecoveryRefusal {
-  readonly code: string;
-  readonly reason: string;
-  readonly nextStep: string;
-}
 
 export interface RecoveryReview {
   readonly notes: readonly RecoveryNote[];
@@ -148,7 +141,9 @@ export class ClusterRecovery {
   }
 
   private async reviewBootstrap(copy: Copy, signal: AbortSignal): Promise<RecoveryReview> {
-    const obstacle = copy.isForeign ? await this.checkOwnArchiveIsEmpty(signal) : this.checkOriginalHasStopped();
+    const obstacle = copy.isForeign
+      ? await this.checkOwnArchiveIsEmpty(signal)
+      : checkOriginalHasStopped(this.backups.archiveGrewAgoMs());
     if (obstacle !== null) return { notes: [], refusal: obstacle };
     const { recovered } = await this.recover(copy.isForeign, null, signal);
     if (recovered.kind === "refused") return { notes: [], refusal: recovered };
@@ -169,18 +164,6 @@ export class ClusterRecovery {
       `${describeRepository(this.sourceOf(true).config)} is only read. Subscriptions are disabled and lose their slot ` +
       "names; foreign servers and scheduled jobs still point to the original's targets";
     return [{ code: "copy_of_other_cluster", text }];
-  }
-
-  private checkOriginalHasStopped(): RecoveryRefusal | null {
-    const agoMs = this.backups.archiveGrewAgoMs();
-    if (agoMs === null || agoMs >= ARCHIVE_INTERVAL_MS) return null;
-    return {
-      code: "original_running",
-      reason: `the original cluster is still running: new WAL arrived in the archive ${formatDuration(agoMs)} ago`,
-      nextStep:
-        `stop it, wait ${formatDuration(ARCHIVE_INTERVAL_MS)}, and repeat the command with --to. For a copy beside ` +
-        "the original, name its repository in restore_from instead of backup",
-    };
   }
 
   private async recentWalNotes({ lastCommit }: Copy, signal: AbortSignal): Promise<RecoveryNote[]> {

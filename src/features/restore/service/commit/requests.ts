@@ -2,10 +2,6 @@
 
 import type { AdminRefusal } from "../../../../core/messages/admin_requests.js";
 import type { CommitRestoreRequest } from "../../../../core/messages/restore.js";
-import type { State } from "../../../../core/state/state.js";
-import { statusOf } from "../../../../core/status/status.js";
-import { interlocksOf } from "../../../../core/view/interlocks.js";
-import { isFresh } from "../../../../core/view/peers.js";
 import { formatLsn } from "../../../../core/wal/lsn.js";
 import type { Term } from "../../../../core/wal/position.js";
 import type { CoreAccess } from "../../../../node/core_access.js";
@@ -14,8 +10,9 @@ import { deadlineAfter, pollUntil } from "../../../../platform/polling.js";
 import { checkpoint } from "../../../../postgres/replication/promote.js";
 import type { Instance } from "../../../../postgres/server/instance.js";
 import { positionJson, restoreJson } from "../../../../runtime/history_json.js";
+import { type RecoveryRefusal, reportsMigration } from "../../decide/interlocks.js";
 import type { RestoreStateJson } from "../../schema/commit.js";
-import type { ClusterRecovery, RecoveryRefusal } from "./cluster_recovery.js";
+import type { ClusterRecovery } from "./cluster_recovery.js";
 import type { RestoreCommitter } from "./committer.js";
 import { inspectDatabase, sharedEnd } from "./inspection.js";
 import { undoes } from "./sources.js";
@@ -138,15 +135,4 @@ export class CommitRequests {
 
 function refusalOf({ code, reason, nextStep }: RecoveryRefusal) {
   return { code, reason, missing: [], next_step: nextStep };
-}
-
-/** Null while a reachable, established leader has not checked. A restore may be the only way to regain a leader. */
-function reportsMigration(state: State | null): boolean | null {
-  if (state === null) return null;
-  const peers = Object.values(state.volatile.peers);
-  const all = [statusOf(state), ...peers.flatMap(({ status }) => status ?? [])];
-  if (all.some((status) => interlocksOf(status).isMigrating === true)) return true;
-  const reachable = [statusOf(state), ...peers.flatMap((peer) => (isFresh(state, peer) ? [peer.status] : []))];
-  const leaders = reachable.filter(({ established }) => established);
-  return leaders.every((status) => interlocksOf(status).isMigrating === false) ? false : null;
 }

@@ -1,7 +1,7 @@
 /** Determines how an existing server's Unix sockets, authentication rules and user name maps carry over. */
 import { checkIdentLine, linesOfIdentFile } from "../../../postgres/ident_lines.js";
 import { isSocketDir } from "../../../postgres/managed_settings.js";
-import type { PlanFactsRow } from "./sql.js";
+import type { PlanFactsRow } from "../service/sql.js";
 
 export interface LocalAccessPlan {
   readonly socketDirs: readonly string[];
