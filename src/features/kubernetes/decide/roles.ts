@@ -5,7 +5,7 @@ import { LAG_CAUGHT_UP_BYTES } from "../../../core/limits.js";
 import { lookUp } from "../../../core/lookup.js";
 import type { NodeStatus } from "../../../core/messages/nodes.js";
 import { isAwayFromHome } from "../../../core/ruleset/home.js";
-import { type Member } from "../../../core/ruleset/ruleset.js";
+import type { Member } from "../../../core/ruleset/ruleset.js";
 import type { State } from "../../../core/state/state.js";
 import { statusOf } from "../../../core/status/status.js";
 import { hasFullDisk } from "../../../core/view/blocked.js";
