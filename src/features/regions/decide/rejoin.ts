@@ -9,7 +9,6 @@ import type { Policy } from "../../../core/ruleset/policy.js";
 import { readPolicy } from "../../../core/ruleset/read_policy.js";
 import { REGION_LABEL, regionOf } from "../../../core/ruleset/regions.js";
 import { formatPolicyYaml } from "../../../core/status/config_drift.js";
-import { isMember } from "../../membership/decide.js";
 import type { SavedLoss } from "../command/lost/save.js";
 import type { RejoinReply } from "../command/rejoin/requests.js";
 import type { RejoinStateJson } from "../schema/rejoin.js";
