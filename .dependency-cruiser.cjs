@@ -271,6 +271,21 @@ const FEATURE_RULES = [
   })),
 ].map((rule) => ({ ...rule, severity: "error" }));
 
+/** The modules that may import child_process. All others use platform/run_program.ts, which awaits a program's end. */
+const MAY_SPAWN = [
+  "platform/run_program",
+  // Fencing and postmaster startup.
+  "postgres/(fencing_watchdog/fencing_watchdog|server/(fence|process))",
+  // Synchronous calls: the process list for fencing, and the wrapper of restore_command.
+  "platform/run_as_user|postgres/server/guarded_fetch",
+  // Processes that must outlive their parent.
+  "postgres/private_server/launch|node/restart_responder|features/pooler/service/guard",
+  // Processes that exchange messages with their parent.
+  "platform/root_shell|postgres/clone/base_backup",
+  // The daemons of local clusters.
+  "local_cluster/(pgbouncer|sidecars)|testing/(pooler|pooler_main|supervisor)",
+];
+
 module.exports = {
   forbidden: [
     ...directoryRules,
@@ -283,6 +298,13 @@ module.exports = {
       comment: "src/core must not import other directories, packages or Node.js modules",
       from: { path: "^src/core/" },
       to: { pathNot: "^src/core/" },
+    },
+    {
+      name: "programs-use-run-program",
+      severity: "error",
+      comment: "run programs with src/platform/run_program.ts, or add the module and the reason to MAY_SPAWN",
+      from: { path: "^src/", pathNot: MAY_SPAWN.map((modules) => target(`(${modules})`)) },
+      to: { path: "^(node:)?child_process$", dependencyTypesNot: ["type-only"] },
     },
     {
       name: "admin-parses-no-arguments",

@@ -127,6 +127,7 @@ if (readerAbandoned) process.exit();
 if (!stoppedBySignal) await flushed(process.stdout);
 
 // A connection attempt to a host that is down or frozen lasts minutes, and gRPC cannot cancel it. Exit without waiting.
+// biome-ignore lint/style/noRestrictedGlobals: every command loads this file, and most need no periodic runner.
 setInterval(() => {
   if (onlyConnectionsRemain() && process.stdout.writableLength + process.stderr.writableLength === 0) process.exit();
 }, CONNECTION_POLL_MS).unref();

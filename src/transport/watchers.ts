@@ -67,6 +67,7 @@ export class Watchers {
       this.duplicates.closed(replaced[0]);
       end(replaced[1]);
     }
+    // biome-ignore lint/style/noRestrictedGlobals: each status postpones the heartbeat with `refresh`.
     const heartbeat = setInterval(() => repeat(watcher), this.heartbeatMs).unref();
     const watcher: Watcher = {
       node,

@@ -130,6 +130,7 @@ async function readPromptly<T>(read: (signal: AbortSignal) => Promise<T>): Promi
   try {
     return await new Promise<T>((resolve, reject) => {
       const attempt = () => void read(done.signal).then(resolve, reject);
+      // biome-ignore lint/style/noRestrictedGlobals: the attempts must overlap.
       timer = setInterval(attempt, REPEAT_READ_MS).unref();
       attempt();
     });
