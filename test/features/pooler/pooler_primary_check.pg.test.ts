@@ -1,6 +1,6 @@
-import { chmod, writeFile } from "node:fs/promises";
+import { appendFile, chmod, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { probeServer } from "../../../src/features/pooler/service/server_probe.js";
 import { readServerTls } from "../../../src/features/pooler/service/tls_files.js";
 import { freePorts } from "../../../src/local_cluster/free_ports.js";
@@ -9,7 +9,7 @@ import { HEAL_MS } from "../../pg/cluster/cluster.js";
 import { StandaloneServer } from "../../pg/cluster/standalone_server.js";
 import { tempDir } from "../../temp_dir.js";
 import { NEEDS_PGBOUNCER } from "./harness/bouncer.js";
-import { newCertificate, project } from "./harness/pooler_pod.js";
+import { newCertificate, poolerPod, project } from "./harness/pooler_pod.js";
 import { poolerSetup } from "./harness/pooler_setup.js";
 
 test("the probe verifies what PgBouncer's sslmode verifies, and adds nothing to the server log", async () => {
@@ -56,3 +56,36 @@ test(
     expect(await pool.serverOf(client)).toBe("n1");
   },
 );
+
+test("the agent reports that auth_user is refused, until it can look up passwords", NEEDS_PGBOUNCER, async () => {
+  const pod = await poolerPod();
+  const { postgres } = pod;
+  const expectProblem = (code: string, text: string) =>
+    expect.poll(problems, { timeout: HEAL_MS }).toMatchObject([{ code, text: expect.stringContaining(text) }]);
+  const problems = () =>
+    (pod.sidecars.n1.reports.at(-1)?.[0]?.problems ?? []).filter(({ text }) => text.includes('"lookup"'));
+  await postgres.query(`create role lookup login password 'new"one'`);
+  await postgres.reject("lookup", true);
+  const users = join(pod.options.directory, "users");
+  await appendFile(users, '"lookup" "old"\n');
+  await appendFile(join(pod.options.directory, "pgbouncer.ini"), "auth_user = lookup\n");
+  const console = await pod.startPgBouncer();
+  pod.lead("n1");
+  // No client has named a database yet.
+  await expectProblem("auth_query_failed", "pg_hba.conf");
+  // Depending on its version, PgBouncer rejects this client or lets it wait.
+  pod.client().catch(() => undefined);
+  onTestFinished(async () => void (await console.query("KILL postgres")));
+  await expectProblem("primary_unreachable", "pg_hba.conf");
+
+  await writeFile(
+    join(postgres.dataDir, "pg_hba.conf"),
+    "hostssl all lookup all scram-sha-256\nhost all all all trust",
+  );
+  await postgres.query("select pg_reload_conf()");
+  await expectProblem("primary_unreachable", "password authentication failed");
+  await writeFile(users, '"lookup" "new""one"\n"pgbouncer" ""\n');
+  await expectProblem("primary_unreachable", "permission denied");
+  await postgres.query("grant select on pg_shadow, pg_authid to lookup");
+  await expect.poll(problems, { timeout: HEAL_MS }).toEqual([]);
+});

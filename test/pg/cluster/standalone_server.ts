@@ -41,7 +41,7 @@ interface StandaloneOptions {
 export class StandaloneServer {
   private constructor(
     readonly port: number,
-    private readonly dataDir: string,
+    readonly dataDir: string,
     private readonly binaries: Binaries,
     private readonly socketDir: string,
   ) {}

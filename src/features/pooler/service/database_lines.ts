@@ -44,7 +44,7 @@ export function formatLine({ name, options }: DatabaseLine): string {
 
 export const quoteValue = (value: string): string => `'${value.replaceAll("'", "''")}'`;
 
-export function optionOf({ options }: DatabaseLine, key: "host" | "port" | "dbname" | "pool_mode"): string | undefined {
+export function optionOf({ options }: DatabaseLine, key: string): string | undefined {
   const value = options[key];
   return value?.startsWith("'") ? value.slice(1, -1).replaceAll("''", "'") : value;
 }

@@ -15,6 +15,7 @@ import {
 } from "./database_lines.js";
 import { errorFinding, type Finding, warningFinding } from "./finding.js";
 import { hostsFileText, MARKER } from "./hosts_file.js";
+import { findLookups, type Lookup } from "./login_probe.js";
 import type { NodeAddress, NodeAddresses } from "./node_addresses.js";
 import { notLoaded } from "./route_loader.js";
 import { checkSettings, checkVersion } from "./settings.js";
@@ -39,6 +40,7 @@ export interface Inspection {
   readonly config: ReadonlyMap<string, unknown>;
   readonly pid: number | null;
   readonly findings: readonly Finding[];
+  readonly lookups: readonly Lookup[];
   /** The databases whose address the agent does not control. */
   readonly fixed: readonly (HostPort & { readonly name: string })[];
   /** False: PgBouncer does not use the include file as it was last written. */
@@ -70,6 +72,10 @@ export async function inspect(options: InspectOptions): Promise<Inspection> {
     return !foreign.has(String(row.name)) && route !== undefined && sameAddress(addressOf(route), addressOfRow(row));
   };
   const following = databases.filter(follows);
+  // A database of the fallback line leaves SHOW DATABASES when it has no connection, as after a refused login.
+  const idle = (await console.query("SHOW POOLS")).filter(({ database }) => !all.some(({ name }) => name === database));
+  const used =
+    following.length > 0 ? following.map(({ name }) => String(name)) : idle.map(({ database }) => String(database));
 
   // A line that was added since the last RELOAD takes effect with the next switchover.
   const fixed = new Map([...foreign].map(([name, line]) => [name, addressOf(line)]));
@@ -102,6 +108,11 @@ export async function inspect(options: InspectOptions): Promise<Inspection> {
     version,
     config,
     pid: options.pid,
+    lookups: findLookups(
+      config,
+      used,
+      written.filter(({ name }) => !foreign.has(name)),
+    ),
     fixed: [...fixed].map(([name, address]) => ({ name, ...address })),
     isLoaded,
     stamp: all.flatMap(({ name, database }) => (name === MARKER ? String(database) : []))[0] ?? null,

@@ -7,9 +7,10 @@ import type { HostPort } from "../decide/node_view.js";
 import { DatabasesFile } from "./databases_file.js";
 import { errorFinding, type Finding } from "./finding.js";
 import { type Inspection, inspect } from "./inspect.js";
+import { probeLogin } from "./login_probe.js";
 import { type NodeAddress, NodeAddresses } from "./node_addresses.js";
 import type { PgBouncerController, PoolerLog } from "./pgbouncer_controller.js";
-import { PrimaryCheck } from "./primary_check.js";
+import { type Failure, PrimaryCheck } from "./primary_check.js";
 import { probeServer } from "./server_probe.js";
 import { readServerTls } from "./tls_files.js";
 
@@ -68,10 +69,11 @@ export class Monitor {
     if (latest !== null) void this.primaryCheck.poll((primary) => this.probe(primary, latest));
   }
 
-  private async probe(primary: HostPort, { config, pid }: Inspection): Promise<string | null> {
-    const { tls, findings } = await readServerTls(config, pid);
+  private async probe(primary: HostPort, inspection: Inspection): Promise<Failure | null> {
+    const { tls, findings } = await readServerTls(inspection.config, inspection.pid);
     this.tlsFindings = findings;
-    return probeServer(primary, tls, PGBOUNCER_SETTINGS.server_connect_timeout * 1000);
+    const timeoutMs = PGBOUNCER_SETTINGS.server_connect_timeout * 1000;
+    return (await probeServer(primary, tls, timeoutMs)) ?? probeLogin(primary, inspection, tls, timeoutMs);
   }
 
   async inspect(): Promise<void> {
@@ -105,7 +107,7 @@ export class Monitor {
     ];
     const now = [...new Map(all.map((finding) => [finding.what, finding])).values()];
     const missingIn = (others: readonly Finding[]) => (finding: Finding) =>
-      !others.some(({ what }) => what === finding.what);
+      !others.some(({ code, what }) => code === finding.code && what === finding.what);
     const [added, resolved] = [now.filter(missingIn(this.reported)), this.reported.filter(missingIn(now))];
     this.reported = now;
     for (const { what, next } of added) log.warn(`${what}. Hint: ${next}`);

@@ -1,7 +1,7 @@
 /** Tests new connections to PostgreSQL, without logging in. */
 import { once } from "node:events";
 import { createConnection, isIP, type Socket } from "node:net";
-import { checkServerIdentity, connect, type SecureContext } from "node:tls";
+import { type ConnectionOptions, checkServerIdentity, connect, type SecureContext } from "node:tls";
 import { errorMessage } from "../../../platform/errors.js";
 import { withTimeout } from "../../../platform/polling.js";
 import type { HostPort } from "../decide/node_view.js";
@@ -45,22 +45,25 @@ async function closeCleanly(socket: Socket): Promise<null> {
   return null;
 }
 
-async function negotiate(socket: Socket, host: string, { mode, context }: ServerTls): Promise<string | null> {
+export function tlsOptions(host: string, { mode, context }: ServerTls): ConnectionOptions {
+  return {
+    host,
+    ...(isIP(host) === 0 ? { servername: host } : {}),
+    ...(context === undefined ? {} : { secureContext: context }),
+    // Unlike Node.js, PgBouncer also accepts an IP address as the common name.
+    checkServerIdentity: (name, certificate) =>
+      mode === "verify-full" && certificate.subject?.CN !== name ? checkServerIdentity(name, certificate) : undefined,
+  };
+}
+
+async function negotiate(socket: Socket, host: string, tls: ServerTls): Promise<string | null> {
+  const { mode } = tls;
   socket.write(SSL_REQUEST);
   const [response] = await Promise.race([once(socket, "data"), once(socket, "end")]);
   if (String(response) === "N") return mode === "prefer" ? null : "the server does not offer TLS";
   if (String(response) !== "S") return "the server rejected the connection";
-  const secure = connect({
-    socket,
-    host,
-    ...(isIP(host) === 0 ? { servername: host } : {}),
-    ...(context === undefined ? {} : { secureContext: context }),
-    // The result is evaluated below, because the server would log an aborted connection.
-    rejectUnauthorized: false,
-    // Unlike Node.js, PgBouncer also accepts an IP address as the common name.
-    checkServerIdentity: (name, certificate) =>
-      mode === "verify-full" && certificate.subject?.CN !== name ? checkServerIdentity(name, certificate) : undefined,
-  });
+  // The result is evaluated below, because the server would log an aborted connection.
+  const secure = connect({ socket, ...tlsOptions(host, tls), rejectUnauthorized: false });
   // `once` reports the first error. Others may follow when the socket is destroyed.
   secure.on("error", () => undefined);
   await once(secure, "secureConnect");

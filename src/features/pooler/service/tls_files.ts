@@ -56,8 +56,10 @@ async function fingerprint(console: Console, pid: number | null): Promise<string
 }
 
 /** Where to find a file of PgBouncer's process, which may be in another container. The first that exists applies. */
-export const pathsSeenBy = (pid: number | null, path: string): readonly string[] =>
+const pathsSeenBy = (pid: number | null, path: string): readonly string[] =>
   pid === null ? [path] : [`/proc/${pid}/${isAbsolute(path) ? "root" : "cwd/"}${path}`, path];
+
+export const pathSeenBy = (pid: number | null, path: string): string => pathsSeenBy(pid, path).find(existsSync) ?? path;
 
 async function versionOf(path: string, pid: number | null): Promise<string> {
   for (const candidate of pathsSeenBy(pid, path)) {
@@ -80,7 +82,7 @@ export async function readServerTls(
   const unverified = mode === "prefer" ? mode : "require";
   const read = (kind: string) => {
     const path = String(config.get(`server_tls_${kind}_file`) ?? "");
-    return path === "" ? undefined : readFile(pathsSeenBy(pid, path).find(existsSync) ?? path);
+    return path === "" ? undefined : readFile(pathSeenBy(pid, path));
   };
   try {
     const [ca, cert, key] = await Promise.all(["ca", "cert", "key"].map(read));
