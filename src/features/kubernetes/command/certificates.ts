@@ -1,12 +1,13 @@
 /** The Secret of the CA, and the Secrets with the certificates that it signs. */
 
 import { createPrivateKey, type X509Certificate } from "node:crypto";
+import { isIP } from "node:net";
 import { CodedError } from "../../../platform/errors.js";
 import { type CertificatePair, canIssue, issue, newAuthority } from "../../../tls/authority.js";
 import { type Identity, uriOf } from "../../../tls/identity.js";
 import { parseCertificates } from "../../../tls/material.js";
 import type { StringMap } from "../api.js";
-import { hasExactNames, isDueForRenewal } from "../decide.js";
+import { isDueForRenewal } from "../decide.js";
 import type { SecretResult, SecretStore } from "./store.js";
 
 export interface CertificateSecret {
@@ -128,4 +129,11 @@ function hasKey(certificate: X509Certificate, pem: string): boolean {
     // The text is not a private key.
     return false;
   }
+}
+
+function hasExactNames(leaf: X509Certificate, uri: string, hosts: readonly string[]): boolean {
+  const names = leaf.subjectAltName?.split(", ") ?? [];
+  // An IPv6 address has several spellings.
+  const has = (host: string) => (isIP(host) === 0 ? names.includes(`DNS:${host}`) : leaf.checkIP(host) !== undefined);
+  return names.length === hosts.length + 1 && names.includes(`URI:${uri}`) && hosts.every(has);
 }
