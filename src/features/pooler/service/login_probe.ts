@@ -2,9 +2,9 @@
 import { readFile } from "node:fs/promises";
 import pg from "pg";
 import { errorMessage } from "../../../platform/errors.js";
+import type { HostPort } from "../decide/node_view.js";
 import { type DatabaseLine, FALLBACK, optionOf } from "./database_lines.js";
 import { errorFinding, type Finding, warningFinding } from "./finding.js";
-import type { HostPort } from "./node_view.js";
 import { type ServerTls, tlsOptions } from "./server_probe.js";
 import { pathSeenBy } from "./tls_files.js";
 
