@@ -60,6 +60,17 @@ export function proxyFiles(): Record<string, string> {
     withRegion(`${ROLE}/vars/main.yml`, yaml),
     withRegion("docs/connecting/haproxy.md", fenced("", haproxySection("write", "*:5000", threeNodes("10.0.0.")))),
     withRegion(
+      "docs/installation/install.md",
+      fenced("", haproxySection("write", "127.0.0.1:5000", threeNodes("10.0.0."))),
+    ),
+    withRegion(
+      "docs/connecting/standby-reads.md",
+      fenced("", haproxySection("read", "127.0.0.1:5001", threeNodes("10.0.0."))).replace(
+        "/replica",
+        "/replica?durable&lag=16MB",
+      ),
+    ),
+    withRegion(
       "deploy/docker/haproxy/haproxy.cfg",
       `${haproxySection("write", "*:5000", threeNodes("n"))}\n${haproxySection("read", "*:5001", threeNodes("n"))}`,
     ),
