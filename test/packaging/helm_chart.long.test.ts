@@ -89,15 +89,40 @@ describe("the Helm chart", needsPrograms("helm"), () => {
     expect(metadata.annotations["helm.sh/hook"].split(",")).toContain("post-rollback");
   });
 
-  test("puts its own hba rules first, also before those of a single node", async () => {
-    const postgres = { hba: ["host all all all reject"] };
-    const objects = render({ postgres, config: { nodes: { "pg-1": { postgres } } }, podNetworks: ["10.244.0.0/16"] });
+  test.each([
+    [["hostssl app app 10.244.0.0/16 scram-sha-256", "host all all all reject"], ["10.244.0.0/16 scram-sha-256"]],
+    [['host "my db",b  a, b 10.0.0.0 255.0.0.0 md5 # not quorate_pooler'], ["10.0.0.0 255.0.0.0 scram-sha-256"]],
+    [
+      ["host all postgres all reject", "host all all fd00::/8 reject", "host a a all md5", "host b b all md5"],
+      ["fd00::/8 reject", "all scram-sha-256"],
+    ],
+    [["local all all trust", "hostssl all all all cert", "hostssl a a all md5 clientcert=verify-ca"], []],
+    [["host replication all all md5", "hostnossl all all all md5"], []],
+    [["host app app all md5", "hostssl all quorate_pooler 10.244.0.0/16 md5"], []],
+  ])("adds hba rules only for the pooler, and opens no address: %j", async (hba, added) => {
+    const objects = render({ postgres: { hba }, config: { nodes: { "pg-1": { postgres: { hba } } } } });
     for (const node of (await configOf(objects)).nodes)
-      expect(node.postgres.hba).toEqual([
-        "hostssl all quorate_pooler 10.244.0.0/16 scram-sha-256",
-        "hostssl postgres,template1 postgres 10.244.0.0/16 scram-sha-256",
-        ...postgres.hba,
-      ]);
+      expect(node.postgres.hba).toEqual([...added.map((rule) => `hostssl all quorate_pooler ${rule}`), ...hba]);
+  });
+
+  test("adds no hba rule without a pooler", async () => {
+    const hba = ["host app app all md5"];
+    const { nodes } = await configOf(render({ postgres: { hba }, pooler: { replicas: 0 } }));
+    expect(nodes[0]?.postgres.hba).toEqual(hba);
+  });
+
+  test("lets the setup Job exec only in the data pods, and only if hba rules may refuse it", () => {
+    const postgres = { hba: ["host all all all reject"] };
+    const accessOf = (values: object) => {
+      const objects = render({ replicas: 2, witness: { enabled: true }, ...values });
+      const { serviceAccountName, automountServiceAccountToken } = objects["Job/pg-setup"].spec.template.spec;
+      return [serviceAccountName, automountServiceAccountToken, objects["Role/pg-setup"]?.rules];
+    };
+    const rule = { resources: ["pods/exec"], resourceNames: ["pg-0", "pg-1"] };
+    for (const values of [{ postgres }, { config: { nodes: { "pg-1": { postgres } } } }])
+      expect(accessOf(values)).toMatchObject(["pg-setup", true, [rule]]);
+    for (const values of [{}, { postgres, jobs: { skipExec: true } }])
+      expect(accessOf(values)).toEqual([undefined, false, undefined]);
   });
 
   test("takes every name from fullnameOverride, and accepts a parent chart's condition", () => {

@@ -25,15 +25,11 @@ postgres:
   # PostgreSQL parameters. Each upgrade validates and stores them as the cluster-wide settings, which replaces changes
   # made with quorate config. The sidecars restart PostgreSQL node by node where required.
   settings: {}
-  # The chart prepends rules for the pooler and its setup Job: see podNetworks.
+  # Lines of pg_hba.conf. The chart adds rules only for quorate_pooler: docs/installation/kubernetes.md#restricting-access
   hba:
     - hostssl all all all scram-sha-256
   # Lines of pg_ident.conf.
   ident: []
-
-# The addresses of pods, such as [10.244.0.0/16]. Regardless of postgres.hba, passwords are accepted from there for
-# quorate_pooler, and for postgres in the databases postgres and template1. Default: all addresses.
-podNetworks: []
 
 services:
   rw:
@@ -216,6 +212,9 @@ jobs:
   # Omits the trial start of PostgreSQL and PgBouncer before a change. Set it if that needs one of extraVolumes that does
   # not exist yet, or that only one pod can mount.
   skipTrialStart: false
+  # With your own postgres.hba, the setup Job may exec in the data pods to use the Unix socket. This omits that
+  # permission. Your rules must then admit postgres from the Job's pod to the databases postgres and template1.
+  skipExec: false
 
 # For the data nodes, the witness and the poolers.
 podAnnotations: {}

@@ -39,6 +39,12 @@ describe("operations", firstSkip(NEEDS_KUBERNETES, await needsReleasedCommits())
     );
   const onLeader = async (...statements: string[]) =>
     (await run(psql((await testbed().release.status()).leader!, ...statements))).trim();
+  const passwordIn = async (secret: string) =>
+    atob(await testbed().release.kubectl("get", "secret", secret, "-o", "jsonpath={.data.password}"));
+  const logsIn = async (host: string, user: string, password: string) => {
+    const uri = `postgresql://${user}:${password}@${host}/${user}`;
+    return (await attempt(testbed().release.exec("pg-0", "psql", uri, "-c", ""))).code === 0;
+  };
 
   test("chart-upgrade: keeps every object, and clients of the pooler see no error", async () => {
     const { release } = testbed();
@@ -53,16 +59,17 @@ describe("operations", firstSkip(NEEDS_KUBERNETES, await needsReleasedCommits())
     expect(await objects()).toBe(before);
   });
 
-  test("narrow-hba: the pooler and the next upgrade keep their access", async () => {
+  test("narrow-hba: the superuser is refused, but the pooler and the Jobs keep their access", async () => {
     const { release } = testbed();
-    const rejections = "select count(*) from pg_hba_file_rules where type = 'hostssl' and auth_method = 'reject'";
+    const password = await passwordIn("pg-superuser");
+    const hba = ["hostssl app,second app all scram-sha-256", "hostssl all all all reject"];
     await expectNoLoss(testbed(), { errorFree: true }, async () => {
-      await release.upgrade({ postgres: { hba: ["hostssl app app all scram-sha-256", "hostssl all all all reject"] } });
-      expect(await onLeader(rejections)).toBe("1");
-      await onLeader("select pg_terminate_backend(pid) from pg_stat_activity where usename = 'quorate_pooler'");
+      await release.upgrade({ postgres: { hba }, app: { database: "second" } });
+      expect(await logsIn("pg-rw", "postgres", password)).toBe(false);
+      // The setup Job has created the database that this uses, so PgBouncer has no connection to it yet.
       await run(release.command("helm", "test", "pg", TIMEOUT));
-      await release.upgrade({ postgres: {} });
-      expect(await onLeader(rejections)).toBe("0");
+      await release.upgrade({ postgres: {}, app: {} });
+      expect(await logsIn("pg-rw", "postgres", password)).toBe(true);
     });
   });
 
@@ -132,11 +139,6 @@ describe("operations", firstSkip(NEEDS_KUBERNETES, await needsReleasedCommits())
     const { release, writer } = testbed();
     await writer.stop();
     const { pods } = await release.untilHealthy();
-    const passwordIn = async (secret: string) =>
-      atob(await release.kubectl("get", "secret", secret, "-o", "jsonpath={.data.password}"));
-    const logsIn = async (host: string, user: string, password: string) =>
-      (await attempt(release.exec("pg-0", "psql", `postgresql://${user}:${password}@${host}/app`, "-c", ""))).code ===
-      0;
     const old = { postgres: await passwordIn("pg-superuser"), app: await passwordIn("pg-app") };
     await release.kubectl("patch", "secret", "pg-superuser", "-p", '{"stringData":{"password":"rotated"}}');
     await release.kubectl("delete", "secret", "pg-app", "pg-pooler-auth");

@@ -31,14 +31,9 @@
 {{- if .Values.waitForRestore }}{{ $_ := set $config "founded" true }}{{ end }}
 {{- if ((.Values.services).rw).selector }}{{ $_ := unset $config.kubernetes "service" }}{{ end }}
 {{- $config = mergeOverwrite $config (dict "postgres" (deepCopy .Values.postgres)) (deepCopy .Values.config) }}
-{{- /* The first matching rule applies, so those of the pooler and the setup Job come first. */}}
-{{- $own := list }}
-{{- range .Values.podNetworks | default (list "all") }}
-  {{- $own = concat $own (list (print "hostssl all quorate_pooler " . " scram-sha-256") (print "hostssl postgres,template1 postgres " . " scram-sha-256")) }}
-{{- end }}
 {{- range append (values $config.nodes) $config }}
-  {{- if and (kindIs "map" .) (.postgres).hba (ne (first .postgres.hba) "hostssl all all all scram-sha-256") }}
-    {{- $_ := set .postgres "hba" (concat $own .postgres.hba) }}
+  {{- if and $.Values.pooler.replicas (include "quorate.restrictsLogins" .) }}
+    {{- $_ := set .postgres "hba" (concat (include "quorate.poolerHba" .postgres.hba | fromJsonArray) .postgres.hba) }}
   {{- end }}
 {{- end }}
 {{- toYaml $config }}

@@ -10,8 +10,33 @@ spec:
   {{- include "quorate.pod" $ | nindent 2 }}
   {{- include "quorate.scheduling" $scheduling | indent 2 }}
   restartPolicy: Never
-  automountServiceAccountToken: {{ eq (index . 1) "secrets" }}
+  {{- $usesApi := or (eq (index . 1) "secrets") (and (eq (index . 1) "setup") (include "quorate.setupUsesExec" $)) }}
+  automountServiceAccountToken: {{ not (empty $usesApi) }}
+  {{- if $usesApi }}
+  serviceAccountName: {{ include "quorate.name" $ }}-{{ index . 1 }}
+  {{- end }}
   terminationGracePeriodSeconds: 1
+{{- end }}
+
+{{/* The ServiceAccount of a Job, with one permission. Argument: list ROOT COMPONENT RULE. */}}
+{{- define "quorate.jobAccount" -}}
+{{- $ := first . }}
+{{- $name := print (include "quorate.name" $) "-" (index . 1) }}
+{{- $metadata := include "quorate.metadata" (list $ $name (index . 1)) | nindent 2 -}}
+apiVersion: v1
+kind: ServiceAccount
+metadata: {{- $metadata }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata: {{- $metadata }}
+rules: [{{ set (last .) "apiGroups" (list "") | toJson }}]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata: {{- $metadata }}
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $name }} }
+subjects: [{ kind: ServiceAccount, name: {{ $name }}, namespace: {{ $.Release.Namespace | quote }} }]
 {{- end }}
 
 {{- define "quorate.jobResources" -}}

@@ -31,7 +31,6 @@
 {{- $ := first . -}}
 template:
   {{- include "quorate.jobPod" (list $ "secrets" dict) | nindent 2 }}
-    serviceAccountName: {{ include "quorate.name" $ }}-secrets
     containers:
       - name: secrets
         {{- include "quorate.container" $ | nindent 8 }}
@@ -41,21 +40,7 @@ template:
 
 {{- if $generated }}
 {{- $job := include "quorate.secretsJob" (list . $args) }}
-apiVersion: v1
-kind: ServiceAccount
-metadata: {{- include "quorate.metadata" (list . $name "secrets") | nindent 2 }}
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: Role
-metadata: {{- include "quorate.metadata" (list . $name "secrets") | nindent 2 }}
-rules:
-  - { apiGroups: [""], resources: [secrets], verbs: [get, create, patch], resourceNames: {{ toJson $generated }} }
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: RoleBinding
-metadata: {{- include "quorate.metadata" (list . $name "secrets") | nindent 2 }}
-roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $name }} }
-subjects: [{ kind: ServiceAccount, name: {{ $name }}, namespace: {{ .Release.Namespace | quote }} }]
+{{ include "quorate.jobAccount" (list . "secrets" (dict "resources" (list "secrets") "verbs" (list "get" "create" "patch") "resourceNames" $generated)) }}
 ---
 # A Job cannot be changed, so its name depends on its content. Each upgrade runs it, to restore a deleted Secret.
 apiVersion: batch/v1

@@ -5,6 +5,12 @@ kind: ConfigMap
 metadata: {{- include "quorate.metadata" (list . $name "setup") | nindent 2 }}
 data: {{- (.Files.Glob "files/*.{sql,mjs}").AsConfig | nindent 2 }}
 {{- if not .Values.hibernate }}
+{{- $usesExec := include "quorate.setupUsesExec" . }}
+{{- $pods := without (include "quorate.pods" . | fromJsonArray) (print (include "quorate.name" .) "-witness-0") }}
+{{- if $usesExec }}
+---
+{{ include "quorate.jobAccount" (list . "setup" (dict "resources" (list "pods/exec") "verbs" (list "get" "create") "resourceNames" $pods)) }}
+{{- end }}
 ---
 {{ include "quorate.leaderJob" (list . "setup" 1) }}
   template:
@@ -18,13 +24,27 @@ data: {{- (.Files.Glob "files/*.{sql,mjs}").AsConfig | nindent 2 }}
             - -c
             - |
               # The kubelet may take 90 s to pass a changed Secret to the leader.
-              for attempt in $(seq 90); do
+              waited=0
+              while [ $waited -lt 180 ]; do
                 {{ include "quorate.awaitPrimary" . }}
+                start=$(date +%s)
                 error=$(psql -Xc "" 2>&1) && exec psql -X "$@"
+                {{- if $usesExec }}
+                # The socket asks for no password, so the Secret is compared with the stored verifier.
+                psql="node --experimental-websocket --no-warnings /run/quorate/setup/through_socket.mjs psql -X"
+                if stored=$($psql -Atc "select rolpassword from pg_authid where rolname = session_user"); then
+                  [ "$(VERIFIER=$stored node /run/quorate/setup/password_matches.mjs PGPASSWORD)" = true ] && exec $psql "$@"
+                  error="the role postgres has another password"
+                fi
+                {{- end }}
                 sleep 2
+                waited=$((waited + $(date +%s) - start))
               done
               echo "could not log in with the password in Secret {{ $secrets.superuser }}: $error" >&2
-              echo "Hint: check podNetworks. If the password was changed in SQL, put it into the Secret." >&2
+              echo "Hint: if the password was changed in SQL, put it into the Secret." >&2
+              {{- if (.Values.jobs).skipExec }}
+              echo "With jobs.skipExec, postgres.hba must admit postgres to the databases postgres and template1." >&2
+              {{- end }}
               exit 78
             - psql
           args:
@@ -46,6 +66,11 @@ data: {{- (.Files.Glob "files/*.{sql,mjs}").AsConfig | nindent 2 }}
                 -c log_min_error_statement=panic -c pg_stat_statements.track=none
                 -c default_transaction_read_only=off -c statement_timeout=0 -c idle_session_timeout=0
                 -c password_encryption=scram-sha-256
+            {{- if $usesExec }}
+            - { name: DATA_PODS, value: {{ join "," $pods | quote }} }
+            - { name: PRIVATE_SOCKET, value: {{ (include "quorate.config" . | fromYaml).data_dir }}/state/socket/.s.PGSQL.5432 }
+            - { name: NODE_EXTRA_CA_CERTS, value: /var/run/secrets/kubernetes.io/serviceaccount/ca.crt }
+            {{- end }}
             {{- if .Values.pooler.replicas }}
             - { name: POOLER_PASSWORD, valueFrom: { secretKeyRef: { name: {{ $secrets.poolerAuth }}, key: password } } }
             {{- end }}
