@@ -84,7 +84,7 @@ spec:
 {{- end }}
 {{- end }}
 
-{{/* A shell command that waits for the primary. It needs no login, which the settings in effect may prevent. */}}
+{{/* A shell command that waits for the primary. It needs no login or valid certificate, whose errors it could not report. */}}
 {{- define "quorate.awaitPrimary" -}}
-until /usr/lib/postgresql/*/bin/pg_isready -q -U postgres -h {{ include "quorate.name" . }}-rw.{{ .Release.Namespace }}.svc; do sleep 1; done
+until PGSSLMODE=prefer /usr/lib/postgresql/*/bin/pg_isready -q -U postgres -h {{ include "quorate.name" . }}-rw.{{ .Release.Namespace }}.svc; do sleep 1; done
 {{- end }}
