@@ -1,4 +1,4 @@
-/** The three ways in which the test sets up a cluster. */
+/** The ways in which the test sets up a cluster. */
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
@@ -85,6 +85,18 @@ export async function installWithWitness(cluster: HostCluster): Promise<void> {
   await expectNoProgram([witness], "psql pg_ctlcluster");
   await cluster.installCommand();
   await cluster.healthy("a witness", ({ nodes }) => nodes.some(({ id, role }) => id === "n3" && role === "witness"));
+  await cluster.createSchema();
+}
+
+export async function installSingleNode(cluster: HostCluster): Promise<void> {
+  const { controller } = cluster;
+  await cluster.addNode("n1");
+  await controller.usePackage(await cluster.packages.first());
+  controller.vars.quorate_postgresql_version = "15";
+  await controller.expectRefusal("invalid_inventory");
+  Object.assign(controller.vars.quorate_config as object, { single_node: true });
+  await controller.playbook();
+  await cluster.installCommand();
   await cluster.createSchema();
 }
 

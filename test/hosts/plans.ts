@@ -1,7 +1,7 @@
 /** The installations that `test:hosts` makes, each with the scenarios that run on it. */
 import { allHostsLost, backupEnabled, installForBackup } from "./backup_scenarios.js";
 import type { HostCluster } from "./cluster.js";
-import { installWithNpm, installWithRole, installWithWitness } from "./installations.js";
+import { installSingleNode, installWithNpm, installWithRole, installWithWitness } from "./installations.js";
 import * as playbook from "./playbook_scenarios.js";
 import { FAULTS, leaderLosesPower, type Scenario } from "./scenarios.js";
 import { installWithVirtualIp, VIRTUAL_IP } from "./virtual_ip_scenarios.js";
@@ -50,4 +50,5 @@ export const PLANS: readonly Plan[] = [
     install: installWithVirtualIp,
     parts: { "virtual-ip": [playbook.secondRun, ...VIRTUAL_IP] },
   },
+  { name: "a single node", install: installSingleNode, parts: { "single-node": [playbook.secondRun] } },
 ];
