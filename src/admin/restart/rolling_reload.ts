@@ -84,7 +84,7 @@ async function reloadNode(
     return { ...emptyResult(node), reason: reply.unimplemented ? unsupportedVersionMessage(node) : reply.reason };
   if (reply.result.kind === "refused") return { ...emptyResult(node), refusal: refusalJson(reply.result.refusal) };
   if (!before.ok) return { ...emptyResult(node), reason: before.reason };
-  report(`${id}: configuration accepted; restarting the sidecar while PostgreSQL keeps running`);
+  report(`${id}: configuration accepted; restarting the sidecar`);
   const { read_at, reload_failed, values } = before.running;
   let after = before.running;
   const { row } = await waitForSidecarRestart(config, node, tls, status, async () => {
