@@ -90,7 +90,12 @@ async function runLookup(
   // The password must not go to a server that is verified less strictly than PgBouncer would.
   if (password === null || (configuredMode.startsWith("verify") && tls?.mode !== configuredMode)) return;
   const client = new pg.Client({
-    ...{ host, port, user, database, password: () => password, application_name: "quorate pooler" },
+    host,
+    port,
+    user,
+    database,
+    password: () => password,
+    application_name: "quorate pooler",
     ssl: tls !== null && { ...tlsOptions(host, tls), rejectUnauthorized: tls.mode.startsWith("verify") },
     connectionTimeoutMillis: timeoutMs,
     query_timeout: timeoutMs,
