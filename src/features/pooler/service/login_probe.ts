@@ -10,7 +10,6 @@ import { pathSeenBy } from "./tls_files.js";
 
 /** Limits the logins of one check. */
 const LOOKUPS_MAX = 4;
-const INVALID_PASSWORD = "28P01";
 /** A refused login, or a missing schema, function or privilege. Other errors are temporary, or a client's typo. */
 const REFUSED = /^(28|3F|42)/;
 const HASHED = /^(md5[0-9a-f]{32}$|SCRAM-SHA-256\$)/;
@@ -72,8 +71,9 @@ export async function probeLogin(
   const { lookup, error } = refused[0];
   const what = `could not run auth_query as ${JSON.stringify(lookup.user)} in database ${JSON.stringify(lookup.database)} on the primary: ${error.message}`;
   const next = "check postgres.hba, the role's password in PgBouncer's auth_file, and its privileges for auth_query";
+  // A new installation must become healthy before its roles exist, and a missing role looks like a wrong password.
   const isComplete = !lookup.isGuess && bouncer.lookups.length <= LOOKUPS_MAX;
-  return !hasSucceeded && (isComplete || error.code === INVALID_PASSWORD)
+  return !hasSucceeded && isComplete
     ? errorFinding("primary_unreachable", what, next)
     : warningFinding("auth_query_failed", what, next);
 }

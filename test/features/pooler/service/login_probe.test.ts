@@ -1,0 +1,19 @@
+import { once } from "node:events";
+import { type AddressInfo, createServer } from "node:net";
+import { expect, onTestFinished, test } from "vitest";
+import { probeLogin } from "../../../../src/features/pooler/service/login_probe.js";
+
+test.each([
+  { isGuess: true, code: "auth_query_failed" },
+  { isGuess: false, code: "primary_unreachable" },
+])("a missing role degrades the cluster only once a database is in use: $code", async ({ isGuess, code }) => {
+  const refusal = Buffer.from("E....SFATAL\0C28P01\0Mpassword authentication failed\0\0");
+  refusal.writeInt32BE(refusal.length - 1, 1);
+  const host = "127.0.0.1";
+  const server = createServer((socket) => socket.once("data", () => socket.end(refusal))).listen(0, host);
+  onTestFinished(() => void server.close());
+  await once(server, "listening");
+  const { port } = server.address() as AddressInfo;
+  const bouncer = { config: new Map(), pid: null, lookups: [{ user: "lookup", database: "postgres", isGuess }] };
+  expect(await probeLogin({ host, port }, bouncer, null, 10_000)).toMatchObject({ code });
+});
