@@ -20,7 +20,8 @@ const OWNERS: Readonly<Record<string, string>> = {
     postgres.retryAtMs postgres.rewindTerm postgres.delay postgres.settings postgres.slotLostInTerm postgres.troubles
     postgres.archiveTerm postgres.relay postgres.interlocks
     postgres.unadopted postgres.findings postgres.room postgres.unreached postgres.tlsOffer postgres.walDamage
-    postgres.sql postgres.listener postgres.listenerChangedMs postgres.rejectsSinceMs postgres.clientPaths
+    postgres.sql postgres.listener postgres.listenerChangedMs postgres.listenerRetries postgres.rejectsSinceMs
+    postgres.clientPaths
     postgres.repository postgres.cloneWait postgres.known durable.lostWal durable.discardedCommits
     postgres.clusterSettings`,
   leader: `volatile.progress leading.catchUpTargets leading.change leading.checkpoint leading.counted leading.establishedMs

@@ -36,8 +36,11 @@ export function trackRejection(ctx: StepContext): void {
   // A promotion starts the listener itself.
   if (postgres.listener !== "on" && (leading !== null || REPLACES_DATA.includes(postgres.op?.what)))
     ctx.setPostgres({ listener: "on" });
+  if (postgres.clientAccess === "open" && postgres.listenerRetries > 0) ctx.setPostgres({ listenerRetries: 0 });
   const rejects = rejectsClients(ctx) && mayBeServedElsewhere(ctx.state());
-  const rejectsSinceMs = rejects ? (postgres.rejectsSinceMs ?? ctx.nowMs) : null;
+  // The time does not begin during a restart. Otherwise a slow one would be the reason for the next.
+  const mayBeRestarting = postgres.op?.what === "revoke";
+  const rejectsSinceMs = rejects ? (postgres.rejectsSinceMs ?? (mayBeRestarting ? null : ctx.nowMs)) : null;
   if (rejectsSinceMs !== postgres.rejectsSinceMs) ctx.setPostgres({ rejectsSinceMs });
   if (leading === null || rejectsSinceMs === null || leading.request.founding) return;
   if (hasPassed(ctx, rejectsSinceMs, config.timings.rejectMs * timeoutFactor(ctx.state())))
@@ -61,6 +64,8 @@ export function changeListener(ctx: StepContext): boolean {
   if (listener === before) return false;
   ctx.setPostgres({ listener, listenerChangedMs: ctx.nowMs, rejectsSinceMs: null });
   if (before !== "on" && listener !== "on") return false;
+  if (before === "not_streaming" && ctx.postgres.streaming)
+    ctx.setPostgres({ listenerRetries: ctx.postgres.listenerRetries + 1 });
   if (listener === "on") ctx.logEvent("info", "listener_started", "restarting PostgreSQL with its TCP listener", {});
   else
     ctx.logEvent(
@@ -90,13 +95,15 @@ function loginFault(ctx: StepContext): "files_unusable" | "login_fails" | null {
 }
 
 function reasonToStopListening(ctx: StepContext): LocalPostgres["listener"] {
-  const { rejectsSinceMs } = ctx.postgres;
+  const { rejectsSinceMs, listenerRetries } = ctx.postgres;
   if (rejectsSinceMs === null || isReadyToOpen(ctx, 0)) return "on";
   const state = ctx.state();
-  const isDue = ctx.durable.givenUp === true || hasPassed(ctx, rejectsSinceMs, ctx.config.timings.rejectMs);
+  const { rejectMs } = ctx.config.timings;
+  const isDue = (ms: number) => ctx.durable.givenUp === true || hasPassed(ctx, rejectsSinceMs, ms);
   // An election is also blocked until its last reply has arrived.
-  if (!reachesLeader(state) && isCutOff(state)) return isDue || electionOf(state) === null ? "cut_off" : "on";
-  return isDue ? "not_streaming" : "on";
+  if (!reachesLeader(state) && isCutOff(state)) return isDue(rejectMs) || electionOf(state) === null ? "cut_off" : "on";
+  // A server that always needs longer to stream after a start would otherwise restart forever.
+  return isDue(rejectMs * 2 ** listenerRetries) ? "not_streaming" : "on";
 }
 
 function needsListener(ctx: StepContext): boolean {

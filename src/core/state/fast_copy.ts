@@ -80,6 +80,7 @@ export function copyPostgres(p: LocalPostgres, change: Partial<LocalPostgres>): 
     clientAccess: p.clientAccess,
     listener: p.listener,
     listenerChangedMs: p.listenerChangedMs,
+    listenerRetries: p.listenerRetries,
     rejectsSinceMs: p.rejectsSinceMs,
     op: p.op,
     retryAtMs: p.retryAtMs,

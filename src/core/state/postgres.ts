@@ -91,6 +91,8 @@ export interface LocalPostgres {
   /** `on`, or why PostgreSQL is to run without a TCP listener (`standby/tcp_listener.ts`). */
   readonly listener: "on" | "cut_off" | "not_streaming" | "files_unusable" | "login_fails";
   readonly listenerChangedMs: number;
+  /** How often streaming has started the listener since client access was last open. */
+  readonly listenerRetries: number;
   /** Since when the server has rejected clients that another node might serve. */
   readonly rejectsSinceMs: number | null;
   readonly op: { readonly id: OpId; readonly what: string; readonly term: Term } | null;
@@ -212,6 +214,7 @@ export function initialPostgresState(data: StartupData): LocalPostgres {
     clientAccess: "closed",
     listener: "on",
     listenerChangedMs: 0,
+    listenerRetries: 0,
     rejectsSinceMs: null,
     op: null,
     retryAtMs: 0,

@@ -30,6 +30,22 @@ export const CLIENT_PATH_MUTANTS: readonly Mutant[] = [
     script: "listener_login_fault.txt",
   },
   {
+    name: "listener-slow-restart-counts",
+    file: LISTENER,
+    find: 'postgres.op?.what === "revoke"',
+    replace: "false",
+    why: "A slow restart causes no further restart (docs/development/protocol.md#tcp-listener)",
+    script: "listener_slow_restart.txt",
+  },
+  {
+    name: "listener-slow-stream-without-backoff",
+    file: LISTENER,
+    find: "2 ** listenerRetries",
+    replace: "1 ** listenerRetries",
+    why: "A standby that is slow to connect eventually serves (docs/development/protocol.md#tcp-listener)",
+    script: "listener_slow_restart.txt",
+  },
+  {
     name: "client-path-without-quorum",
     file: CLIENT_PATH,
     find: "satisfiedAll(rules, id, reporters)",
