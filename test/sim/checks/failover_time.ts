@@ -59,10 +59,14 @@ export function assertTimelyFailover(world: World, core: readonly Machine[], fau
   // Only the new primary's own replay may take longer with more WAL.
   const candidates = others.filter((m) => m !== lagging);
   const replayUs = Math.max(0, ...candidates.map((m) => m.postgres.replayUsUpTo(leader.postgres.flushed)));
+  // Crash recovery is replay too. It adds nothing if any successor has completed it.
+  const successors = possibleSuccessors(leader, voters).filter((m) => m !== lagging);
+  const recoveriesUs = successors.map((m) => m.postgres.hotStandby.remainingRecoveryUs);
+  const recoveryUs = successors.length === 0 ? 0 : Math.min(...recoveriesUs);
   const atHome = homeCandidates(leader, voters);
   // The election waits for the replay of a node in the home region, until its next retry after `detect`.
   const homeUs = lagging !== undefined && atHome.includes(lagging) ? (4 / 3) * world.detectMs * 1000 : 0;
-  const boundUs = replayUs + homeUs + failoverBoundUs(world, fault, others);
+  const boundUs = Math.max(replayUs, recoveryUs) + homeUs + failoverBoundUs(world, fault, others);
   const mustStayHome = replayUs < world.detectMs * 500 && atHome.some((m) => m !== lagging);
   world.log(`--- a single fault of ${leader.id}: ${fault}`);
   injectFault(world, leader, fault);
@@ -84,6 +88,12 @@ export function assertTimelyFailover(world: World, core: readonly Machine[], fau
     `no write was acknowledged for ${ms} ms after ${fault} on ${leader.id}: ` +
       `${core.map((m) => describeMachine(m)).join("; ")}`,
   );
+}
+
+function possibleSuccessors(leader: Machine, others: readonly Machine[]): readonly Machine[] {
+  const rulesets = leader.loop?.state.volatile.leading?.effectiveRulesets ?? [];
+  const voters = new Set(others.map(({ id }) => id));
+  return others.filter(({ id }) => rulesets.every((r) => memberOf(r, id)?.eligible) && suffices(rulesets, voters, id));
 }
 
 /** The machines of the home region that could succeed the leader. */
@@ -110,11 +120,7 @@ function assertLeaderAtHome(world: World, machines: readonly Machine[]): void {
 /** Gives one standby a replay lag far beyond the bound, provided that another can be elected. Returns that standby. */
 function injectReplayLag(world: World, leader: Machine, others: readonly Machine[]): Machine | undefined {
   const [lagging, ...rest] = others.filter((m) => m.postgres.replaysSlowly);
-  const rulesets = leader.loop?.state.volatile.leading?.effectiveRulesets ?? [];
-  const voters = new Set(others.map(({ id }) => id));
-  const mayLead = ({ id }: Machine) =>
-    rulesets.every((r) => memberOf(r, id)?.eligible) && suffices(rulesets, voters, id);
-  if (lagging === undefined || !rest.some(mayLead)) return undefined;
+  if (lagging === undefined || !possibleSuccessors(leader, others).some((m) => rest.includes(m))) return undefined;
   world.log(`--- ${lagging.id} falls behind in replay`);
   lagging.postgres.ownReplayUsPerByte = LAGGING_US_PER_BYTE;
   for (let write = 0; write < LAGGING_WRITES; write++) {

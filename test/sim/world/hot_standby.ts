@@ -10,6 +10,7 @@ const REPORT_US = 100_000;
  */
 export class HotStandby {
   isRecovering = false;
+  private recoveryEndsUs = 0;
   /** The transaction ends with its timeline, or with the first record that is replayed after `endsUs`. */
   private transaction: { readonly timeline: bigint; readonly endsUs: number } | null = null;
   /** Whether the last position came from the files. */
@@ -24,6 +25,10 @@ export class HotStandby {
 
   get acceptsSql(): boolean {
     return !this.isRecovering && this.transaction === null;
+  }
+
+  get remainingRecoveryUs(): number {
+    return this.isRecovering ? Math.max(0, this.recoveryEndsUs - this.postgres.machine.world.nowUs) : 0;
   }
 
   /** Called when the server exits or is promoted. */
@@ -42,7 +47,8 @@ export class HotStandby {
     if (rng.chance(startsWithoutSql)) this.transaction = { timeline: postgres.position().timeline, endsUs };
     this.isRecovering = rng.chance(startsWithoutSql / 2);
     if (!this.isRecovering) return;
-    postgres.wait(rng.below(detectMs * 6_000), () => {
+    this.recoveryEndsUs = world.nowUs + rng.below(detectMs * 6_000);
+    postgres.wait(this.remainingRecoveryUs, () => {
       this.isRecovering = false;
       postgres.operations.replayedTo();
     });
