@@ -181,11 +181,14 @@ export class Checker {
       this.world.violate("I10", `standby ${postgres.machine.id} served a read without having streamed since its start`);
   }
 
-  /** Requires that this WAL position is never lost. */
+  /**
+   * Requires that this WAL position is never lost. A suspended leader may report one after a restore, which must then
+   * have recorded it for its undo (I14).
+   */
   decide(tip: Tip, description: string): void {
     const { decided } = this;
     if (holds(tip, decided)) this.decided = tip;
-    else if (!holds(decided, tip))
+    else if (!holds(decided, tip) && !this.world.restores.hasReplaced(tip))
       this.world.violate(
         "I1",
         `${description} ${formatTip(tip)}, which conflicts with the decided position ${formatTip(decided)}`,

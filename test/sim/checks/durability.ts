@@ -35,7 +35,9 @@ export class Durability {
       if (machine === undefined) return false;
       if (machine.disk?.incarnation === incarnation && holds(machine.postgres.flushed, tip)) return true;
       // WAL destroyed by a fault that the policy does not tolerate still counts, because the leader acted correctly.
-      return machine.destroyedWal.some((copy) => copy.incarnation === incarnation && holds(copy.tip, tip));
+      // So does WAL that a restore replaced while a removed leader, which it does not recruit, was suspended.
+      const formerCopies = [...machine.destroyedWal, ...machine.walBeforeRestores];
+      return formerCopies.some((copy) => copy.incarnation === incarnation && holds(copy.tip, tip));
     });
   }
 

@@ -51,6 +51,8 @@ export class Machine {
   lostPromise: PromiseRecord | null = null;
   /** WAL destroyed by a fault that the policy does not tolerate. */
   readonly destroyedWal: { readonly incarnation: string; readonly tip: Tip }[] = [];
+  /** WAL that this machine had flushed when it swapped in restored data. */
+  readonly walBeforeRestores: { readonly incarnation: string; readonly tip: Tip }[] = [];
   /** Whether the sidecar exited for a planned restart and left PostgreSQL running. */
   isPlannedRestart = false;
   publishedUs = 0;

@@ -430,6 +430,7 @@ export class Operations extends RevocationOperations {
     const { postgres, world } = this;
     if (!holds(tip, postgres.flushed)) world.mark("diverged_tail_dropped");
     this.killed("swap");
+    world.restores.swapping(postgres.machine, tip);
     if (keep === null) world.restores.discarding(postgres.machine, tip);
     else postgres.restoreJob.keep(keep);
     postgres.rewind.replaced(tip);

@@ -45,6 +45,8 @@ interface Attempt {
 /** Operators who commit and undo restores, and the checks of I14. */
 export class Restores {
   private readonly attempts = new Map<Branch, Attempt>();
+  /** The restores that took effect, oldest first. */
+  private readonly effective: Branch[] = [];
   private readonly outcomes = new Map<string, CommitRestoreResult["kind"] | "waiting">();
   /** The end of the decided WAL before each restore that took effect. */
   readonly abandoned: Tip[] = [];
@@ -140,8 +142,22 @@ export class Restores {
     if (!holds(replaced, decided) && this.pendingIn(replaced) === undefined)
       world.violate("I14", `${call} recorded ${formatTip(replaced)} for its undo, which lacks ${formatTip(decided)}`);
     if (decided !== null) this.abandoned.push(decided);
+    this.effective.push(branch);
     world.mark("restore_took_effect");
     if (this.abandoned.some((tip) => tip !== decided && holds(branch.parent, tip))) world.mark("restore_undone");
+  }
+
+  /** Whether the first restore that took effect after this WAL's term recorded the WAL for its undo. */
+  hasReplaced(tip: Tip): boolean {
+    const branch = this.effective.find(({ timeline }) => timeline > tip.branch.timeline);
+    return branch !== undefined && holds(this.attempts.get(branch)?.replaced ?? null, tip);
+  }
+
+  /** Called before any node's WAL is replaced by `next`. */
+  swapping({ disk, walBeforeRestores, postgres: { flushed } }: Machine, next: Tip): void {
+    const [restore] = restoresIn(next);
+    if (disk !== null && flushed !== null && restore !== undefined && restore.timeline > flushed.branch.timeline)
+      walBeforeRestores.push({ incarnation: disk.incarnation, tip: flushed });
   }
 
   /** Called before a data node's WAL is replaced by `next`, and is not kept. */
