@@ -125,7 +125,9 @@ function untilEnded(child: ChildProcess, options: ProgramOptions): Promise<Exit>
         if (processGroup) process.kill(-child.pid, name);
         else child.kill(name);
       } catch (error) {
-        if (!hasCode(error, "ESRCH")) reject(error);
+        // macOS returns EPERM for a group that has only zombies.
+        const isGone = hasCode(error, "ESRCH") || (process.platform === "darwin" && hasCode(error, "EPERM"));
+        if (!isGone) reject(error);
       }
     };
     stop = () => {
@@ -141,7 +143,11 @@ function untilEnded(child: ChildProcess, options: ProgramOptions): Promise<Exit>
     };
     if (timeoutMs !== undefined) timers.push(setTimeout(expire, timeoutMs));
     signal?.addEventListener("abort", stop, { once: true });
-    child.on("error", reject).once("close", end);
+    child.on("error", reject).once("close", (code, killedBy) => {
+      // An interrupted program has not waited for its workers. A hung one would keep their lock, such as pgBackRest's.
+      if (processGroup && (killedBy !== null || timedOut || signal?.aborted)) send("SIGKILL");
+      end(code, killedBy);
+    });
   }).finally(() => {
     signal?.removeEventListener("abort", stop);
     for (const timer of timers) clearTimeout(timer);

@@ -1,5 +1,7 @@
 import { expect, test } from "vitest";
+import { readIfExists } from "../../src/platform/exists.js";
 import { type ProgramOptions, programOutput, runProgram } from "../../src/platform/run_program.js";
+import { NEEDS_LINUX } from "../setup/skip.js";
 
 const sh = (script: string, options?: ProgramOptions) => runProgram("/bin/sh", ["-c", script], options);
 
@@ -41,4 +43,21 @@ test("an abort reaches the process group and awaits it", async () => {
   await expect(run()).rejects.toBe(reason);
   await expect(run()).rejects.toBe(reason);
   expect(lines).toEqual(["ready", "ended"]);
+});
+
+test.for(["aborted", "killed"])("a hung worker does not outlive a program that is %s", NEEDS_LINUX, async (how) => {
+  const abort = new AbortController();
+  let worker = "";
+  const stdout = (line: string) => {
+    const [parent, child] = line.split(" ");
+    worker = String(child);
+    if (how === "aborted") abort.abort();
+    else process.kill(Number(parent), "SIGKILL");
+  };
+  const script = "trap '' TERM; sleep 60 >/dev/null 2>&1 & trap - TERM; echo $$ $!; wait";
+  const running = runProgram("sh", ["-c", script], { processGroup: true, signal: abort.signal, onLine: { stdout } });
+  const [{ status }] = await Promise.allSettled([running]);
+  expect(status).toBe(how === "aborted" ? "rejected" : "fulfilled");
+  const state = async () => /\) (\w)/.exec((await readIfExists(`/proc/${worker}/stat`)) ?? "")?.[1] ?? "Z";
+  await expect.poll(state).toBe("Z");
 });
