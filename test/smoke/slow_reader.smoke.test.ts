@@ -10,7 +10,7 @@ const STALL = "read -r line; sleep 6";
 /** The manual page is the longest output that needs no cluster. Rejects unless the command exits with 0. */
 function manPageTo(reader: string) {
   const script = `set -o pipefail; "$0" "$1" man | { ${reader}; }`;
-  return promisify(execFile)("bash", ["-c", script, process.execPath, quorateCommand()]);
+  return promisify(execFile)("bash", ["--norc", "-c", script, process.execPath, quorateCommand()]);
 }
 
 test("a slow reader receives the whole output, or ends the command by closing the pipe", async () => {

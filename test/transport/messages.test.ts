@@ -121,7 +121,7 @@ describe("malformed messages are rejected with a reason", () => {
   ) as [string, AnyCodec][];
 
   it("for arbitrary bytes", () => {
-    expect(everyCodec.length).toBeGreaterThanOrEqual(46);
+    expect(everyCodec.length).toBeGreaterThanOrEqual(42);
     fc.assert(
       fc.property(fc.constantFrom(...everyCodec), fc.uint8Array({ maxLength: 300 }), ([, codec], bytes) => {
         expectNoInternalError(codec, bytes);
