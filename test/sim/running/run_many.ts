@@ -60,15 +60,18 @@ export async function runMany(options: RunOptions): Promise<number> {
     progress: progressReporter(isSoak ? minutes * 60_000 : null, json || options.hashes, print),
   });
   for (const signal of ["SIGINT", "SIGTERM"] as const) process.off(signal, stop);
-  const kept = isSoak ? saveFailures(total.violations, print) : [];
   const missed = unreachedStates(total.marks);
   if (options.hashes)
     process.stdout.write(`${total.hash} ${total.seeds} seeds starting at ${from}, Node ${process.version}\n`);
   else process.stdout.write(`${json ? formatJson(total, missed) : formatTable(total, missed)}\n`);
-  if (options.report !== null) {
+  const writeReport = async (kept: string[]) => {
+    if (options.report === null) return;
     await writeFile(options.report, formatSoakReport({ total, missed, kept, interrupted: interrupt.signal.aborted }));
     print(`wrote report to ${options.report}`);
-  }
+  };
+  // Shrinking can take many minutes, and an interruption of it must not lose the results.
+  await writeReport([]);
+  if (isSoak && total.violations.length > 0) await writeReport(saveFailures(total.violations, print));
   return total.violations.length > 0 || (total.seeds >= COVERAGE_SEEDS_MIN && missed.length > 0) ? 1 : 0;
 }
 
