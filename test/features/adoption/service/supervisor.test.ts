@@ -35,7 +35,8 @@ test("reports any unknown parent process, such as the test runner", async () => 
 });
 
 test("does not report an interactive shell", async () => {
-  const shell = spawnForTest("bash", ["--login"]);
+  // The user's profile would start other children, and may leave a lock behind when the shell is killed.
+  const shell = spawnForTest("bash", ["--login"], { ...process.env, HOME: "/nonexistent" });
   shell.stdin?.write("sleep 60\n");
   expect(findSupervisor(await childOf(shell))).toBeNull();
 });
