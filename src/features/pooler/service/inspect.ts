@@ -73,7 +73,8 @@ export async function inspect(options: InspectOptions): Promise<Inspection> {
   };
   const following = databases.filter(follows);
   // A database of the fallback line leaves SHOW DATABASES when it has no connection, as after a refused login.
-  const idle = (await console.query("SHOW POOLS")).filter(({ database }) => !all.some(({ name }) => name === database));
+  const pools = await console.query("SHOW POOLS");
+  const idle = pools.filter(({ database }) => !all.some(({ name }) => name === database));
   const used =
     following.length > 0 ? following.map(({ name }) => String(name)) : idle.map(({ database }) => String(database));
 
@@ -112,6 +113,7 @@ export async function inspect(options: InspectOptions): Promise<Inspection> {
       config,
       used,
       written.filter(({ name }) => !foreign.has(name)),
+      pools.filter(({ database }) => database !== "pgbouncer").map(({ user }) => String(user)),
     ),
     fixed: [...fixed].map(([name, address]) => ({ name, ...address })),
     isLoaded,

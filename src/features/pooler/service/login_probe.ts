@@ -18,7 +18,7 @@ const HASHED = /^(md5[0-9a-f]{32}$|SCRAM-SHA-256\$)/;
 export interface Lookup {
   readonly user: string;
   readonly database: string;
-  /** No client has named a database yet, and clients may never use this one. */
+  /** No client has needed a lookup yet. Clients may never use this database, or may all be in `auth_file`. */
   readonly isGuess: boolean;
 }
 
@@ -28,12 +28,19 @@ interface Bouncer {
   readonly lookups: readonly Lookup[];
 }
 
-/** @param used the names of the databases that the agent routes. */
-export function findLookups(config: Bouncer["config"], used: readonly string[], lines: readonly DatabaseLine[]) {
+/**
+ * @param used the names of the databases that the agent routes.
+ * @param poolUsers the users that have a pool. PgBouncer creates one for `auth_user` at the first lookup.
+ */
+export function findLookups(
+  config: Bouncer["config"],
+  used: readonly string[],
+  lines: readonly DatabaseLine[],
+  poolUsers: readonly string[],
+) {
   const lineOf = (name: string) =>
     lines.find((line) => line.name === name) ?? lines.find((line) => line.name === FALLBACK);
-  const isGuess = used.length === 0;
-  const names = isGuess ? ["postgres"] : used;
+  const names = used.length === 0 ? ["postgres"] : used;
   const lookups = names.flatMap((name): Lookup[] => {
     const line = lineOf(name);
     if (line === undefined || "user" in line.options || "auth_query" in line.options) return [];
@@ -41,7 +48,7 @@ export function findLookups(config: Bouncer["config"], used: readonly string[], 
     const [user, target] = [option("auth_user"), option("auth_dbname") || name];
     const isRouted = target === name || used.includes(target);
     const database = optionOf(lineOf(target) ?? line, "dbname") ?? target;
-    return user !== "" && isRouted ? [{ user, database, isGuess }] : [];
+    return user !== "" && isRouted ? [{ user, database, isGuess: !poolUsers.includes(user) }] : [];
   });
   return [...new Map(lookups.map((lookup) => [JSON.stringify(lookup), lookup])).values()];
 }
