@@ -1,6 +1,8 @@
 /** Lines of PgBouncer's `[databases]` section. They may contain passwords, so no message quotes one. */
+
 import { readFile, realpath } from "node:fs/promises";
 import { isAbsolute } from "node:path";
+import { lookUp } from "../../../core/lookup.js";
 import type { HostPort } from "../decide/node_view.js";
 
 export interface DatabaseLine {
@@ -45,7 +47,7 @@ export function formatLine({ name, options }: DatabaseLine): string {
 export const quoteValue = (value: string): string => `'${value.replaceAll("'", "''")}'`;
 
 export function optionOf({ options }: DatabaseLine, key: string): string | undefined {
-  const value = options[key];
+  const value = lookUp(options, key);
   return value?.startsWith("'") ? value.slice(1, -1).replaceAll("''", "'") : value;
 }
 
