@@ -33,20 +33,22 @@ jobs:
 
   # These do not depend on the installed PostgreSQL.
   once:
-    name: Project ${{ matrix.project }}
+    name: Project ${{ matrix.project }}, Node.js ${{ matrix.node }}
     runs-on: ubuntu-24.04
     timeout-minutes: 180
     strategy:
       fail-fast: false
       matrix:
         project: [unit, long, containers]
+        node: [24]
+        include: [{ project: unit, node: 20 }]
     steps:
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0
       - uses: ./.github/actions/setup
         with:
-          node: 24
+          node: ${{ matrix.node }}
           postgres: 18
       - uses: ./.github/actions/packaging
       - run: sudo -E env "PATH=$PATH" npm run -s test:all -- --project ${{ matrix.project }}
