@@ -162,6 +162,12 @@ function bootstrapLines({ blocked, leader, established, ruleset }: StatusJson): 
   return [`next: wait a few seconds for ${leader} to bootstrap the cluster; quorate watch shows the progress`];
 }
 
+/** The sidecar's own hint assumes that the missing nodes can return. */
+function quorumLossLines({ blocked }: StatusJson): string[] {
+  if (blocked?.code !== "not_enough") return [];
+  return ["only if these nodes are permanently lost: quorate explain shows how to recover with quorate give-up"];
+}
+
 /** Lists problems and next steps, the most urgent first. */
 export function adviceLines(status: StatusJson, paint: Paint): string[] {
   const { paused, blocked } = status;
@@ -170,6 +176,7 @@ export function adviceLines(status: StatusJson, paint: Paint): string[] {
   return [
     ...(paused ? [paint.red(PAUSED)] : []),
     ...(blocked === null ? [] : [`${paint.red("blocked")}: ${blocked.reason}`, `next: ${blocked.next_step}`]),
+    ...quorumLossLines(status),
     ...bootstrapLines(status),
     ...adminRequestLines(status),
     ...[...problemLines(status, "problem"), ...poolerLines(status, "problem")].map(

@@ -145,9 +145,10 @@ export function formatForceRemoval(json: ForceRemovalJson): string {
 export function formatRejoinPlan({ leader, nodes, remaining, cloneBytes, change }: RejoinPlan): string {
   const lines = nodes.map(({ node, state, steps }) => {
     const copy = node.witness ? "copy the recent WAL" : `clone about ${formatBytes(cloneBytes)}`;
+    const hasOldData = steps.includes("renew") || state.old_data.length > 0;
     const parts = [
       ...(steps.includes("renew") ? ["save the lost commits"] : []),
-      steps.includes("discard") ? "DELETE the old data directory" : "keep the old data directory",
+      ...(hasOldData ? [`${steps.includes("discard") ? "DELETE" : "keep"} the old data directory`] : []),
       ...(state.unsaved_data ?? []).map((dir) => `LOSE any unsaved commits in ${dir}`),
       ...(steps.includes("renew") || steps.includes("join") ? [copy] : []),
       ...(steps.includes("join") ? ["become a member"] : []),

@@ -108,6 +108,17 @@ describe("quorate status", () => {
     expect(displayed(null)).not.toMatch(/^lease/m);
   });
 
+  test("mentions give-up only after a quorum loss", { tags: ["wording"] }, () => {
+    const displayed = (code: string) =>
+      renderStatus(
+        statusOf({ blocked: { code, reason: "", missing: ["n1"], next_step: "" } }),
+        [],
+        paintFor({}, false),
+      );
+    expect(displayed("not_enough")).toContain("quorate give-up");
+    expect(displayed("founding_incomplete")).not.toContain("quorate give-up");
+  });
+
   test("shows no PostgreSQL state for a witness, whether or not it is a member", { tags: ["wording"] }, () => {
     const displayed = (role: "witness" | "observer" | "none") =>
       renderStatus(statusOf({}, { n3: { role, wal_from: "0/1000000" } }), [], paintFor({}, false));
