@@ -15,7 +15,7 @@ import { buildInitialRuleset } from "../proposal/decide.js";
 import { enforcementFor } from "../quorum/enforcement.js";
 import { satisfied } from "../quorum/policy.js";
 import type { NodeId } from "../ruleset/ruleset.js";
-import { initialRulesetText, memberOf, withoutBootstrapHold } from "../ruleset/ruleset.js";
+import { BOOTSTRAP_DISABLED, initialRulesetText, memberOf, withoutBootstrapHold } from "../ruleset/ruleset.js";
 import type { State } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
 import { unmanagedNodes, unmanagedPostgresOf } from "../view/adoption.js";
@@ -208,8 +208,22 @@ function unreachableNodes(state: State, ids: readonly NodeId[]): readonly Blocke
   ];
 }
 
+function bootstrapDisabled(ids: readonly NodeId[]): Blocker {
+  return blocker(
+    "not_possible",
+    ids,
+    `bootstrap is disabled on ${ids.join(" and ")}, by \`founded: true\` or by the data_dir of an earlier cluster`,
+    "only if that cluster is permanently stopped: remove the key or move its data_dir aside, and restart the sidecars",
+  );
+}
+
 function configurationMismatches(state: State, ids: readonly NodeId[]): readonly Blocker[] {
   const local = withoutBootstrapHold(bootstrapText(state));
+  const disabled = ids.filter(
+    (id) =>
+      (id === state.config.self ? local : lookUp(state.volatile.peers, id)?.status?.initial) === BOOTSTRAP_DISABLED,
+  );
+  if (disabled.length > 0) return [bootstrapDisabled(disabled)];
   const different = ids.filter((id) => {
     const status = lookUp(state.volatile.peers, id)?.status;
     return status != null && withoutBootstrapHold(status.initial) !== local;
