@@ -30,7 +30,7 @@ export const forceRemovalShape = z.looseObject({
     .looseObject({
       remaining: z.array(id),
       policy,
-      /** Sets of removed nodes, each sufficient to acknowledge a commit. If empty, no data can be lost. */
+      /** Sets of removed or non-voting nodes, each sufficient to acknowledge a commit. If empty, no data can be lost. */
       lost_with: z.array(z.array(id)),
       /** The remaining witnesses whose newer WAL is left out, because no data node can fetch it. Absent if none. */
       stranded: z.array(id).optional(),

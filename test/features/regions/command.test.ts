@@ -86,6 +86,15 @@ describe("the plan of a forced removal", () => {
     expect(planned).toMatchObject({ ok: true, plan: { json: { lost_with: [] } } });
   });
 
+  test.for([
+    [true, []],
+    [false, [["n1", "n3"]]],
+  ] as const)("relies on the WAL of a remaining node only if it votes: %s", ([voter, lost_with]) => {
+    const status = statusOf({ leader: null, established: false }, { n1: LOST_NODE, n3: { voter } });
+    const planned = planForceRemoval(answersOf(status, ["n2", "n3"]), { ...REQUEST, nodes: ["n1"] });
+    expect(planned).toMatchObject({ ok: true, plan: { json: { lost_with } } });
+  });
+
   test("is refused if a named node is reachable and not wiped, or another node is unreachable", () => {
     const withReachableN1 = (n1: Partial<NodeJson>) => ({
       ...SURVIVOR_STATUS,

@@ -105,7 +105,7 @@ export function planForceRemoval(
   const json = {
     remaining,
     policy: policyToJson(reduced.ruleset.policy),
-    ...lossOf(statuses, [...rulesets, ...strandedRulesets], [...gone, ...stranded]),
+    ...lossOf(statuses, [...rulesets, ...strandedRulesets], [...gone, ...stranded, ...nonVoters(left, remaining)]),
     ...(stranded.length === 0 ? {} : { stranded }),
     newest: { node: newest.id, timeline: newest.node.timeline, flush_lsn: newest.node.flush_lsn },
     last_heard: gone.map((id) => lastKnownPosition(statuses, id, newest.node)),
@@ -114,6 +114,13 @@ export function planForceRemoval(
     (id) => nodeWithNewestWal(left, (node) => node.id === id)?.node.timeline === newest.node.timeline,
   );
   return { ok: true, plan: { gone, asked, onNewestTimeline, ruleset: reduced.ruleset, json } };
+}
+
+/** A member that does not vote, as after damage to its WAL, may lack commits that it has acknowledged. */
+function nonVoters(responses: readonly StatusResponse[], members: readonly NodeId[]): NodeId[] {
+  return responses
+    .filter(({ id, status }) => members.includes(id) && !status?.nodes.some((node) => node.id === id && node.voter))
+    .map(({ id }) => id);
 }
 
 function lossOf(statuses: readonly StatusJson[], rulesets: readonly Ruleset[], lost: NodeId[]) {
