@@ -64,12 +64,16 @@ export function coordinate(ctx: StepContext): void {
   }
 }
 
-/** Promises that were made before a forced removal was requested do not record it, so it needs a term of its own. */
+/**
+ * A forced removal needs a term of its own. Earlier promises do not record it, and earlier replies may be outdated: a
+ * damaged node that replied and was then stopped would count as still responding.
+ */
 function restartForRemoval(ctx: StepContext): void {
-  const { election } = ctx.volatile;
+  const { election, leaderTransfer } = ctx.volatile;
+  if (leaderTransfer?.forceRemoval === undefined) return;
   if (election.stage !== "recruiting" && election.stage !== "catching_up") return;
-  const { removes = [] } = election.stage === "recruiting" ? election : election.recruiting;
-  if (requestedRemoval(ctx.state())?.some((id) => !removes.includes(id)))
+  const { startedMs, removes = [] } = election.stage === "recruiting" ? election : election.recruiting;
+  if (startedMs < leaderTransfer.sinceMs || requestedRemoval(ctx.state())?.some((id) => !removes.includes(id)))
     abandonElection(ctx, election, "force_removal", "an operator requested a forced removal", false);
 }
 

@@ -61,7 +61,7 @@ export function resolveForceRemoval(ctx: StepContext, request: ForceRemoveReques
       "not_gone",
       `cannot force-remove ${running.join(" and ")}: still running`,
       [],
-      "force-remove only nodes that will never run again",
+      "force-remove only nodes that are lost or stopped",
     );
   const served = streamingFrom(ctx, removedMembers);
   if (served !== null)

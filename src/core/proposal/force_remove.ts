@@ -89,7 +89,9 @@ function remainingMembersMissing(missing: readonly NodeId[]): Blocked {
     code: "remaining_missing",
     reason: `forced removal requires the vote of every remaining member; missing: ${nodes}`,
     missing,
-    nextStep: `bring ${nodes} back online, or force-remove any node that is also permanently lost`,
+    nextStep:
+      `bring ${nodes} back online, or force-remove any node that is also permanently lost; quorate status shows ` +
+      "why a running node does not vote",
   };
 }
 
