@@ -122,9 +122,18 @@ function needsListener(ctx: StepContext): boolean {
 
 function isReadyToOpen(ctx: StepContext, streamingForMs: number): boolean {
   const { following } = ctx.volatile;
+  if (servesKeptData(ctx)) return true;
   const sinceMs = ctx.postgres.streaming ? ctx.postgres.receiver?.streamsSinceMs : null;
   if (following?.ready == null || sinceMs == null || !hasPassed(ctx, sinceMs, streamingForMs)) return false;
   return !lacksLeadersSettings(ctx) && mayShowOwnWal(ctx, following);
+}
+
+/** A delayed observer that cannot stream admits clients, which may need the rows that only it still has. */
+function servesKeptData(ctx: StepContext): boolean {
+  const { delay } = ctx.postgres;
+  if (delay !== "diverged" && delay !== "unserved") return false;
+  const hasLeader = ctx.volatile.following?.ready != null && reachesLeader(ctx.state());
+  return hasLeader && ctx.durable.givenUp !== true && !lacksLeadersSettings(ctx);
 }
 
 function mayBeServedElsewhere(state: State): boolean {
