@@ -176,7 +176,15 @@ describe("interfaces for load balancers, monitoring and systemd", () => {
     };
     await waitFor("writers to reach the leader", HEAL_MS, routesWritesTo(oldLeader));
     await waitFor("readers to reach a follower", HEAL_MS, routesReadsExcept(oldLeader));
-    const session = await connect({ host: HOST, port: ports.primary }, HEAL_MS);
+    // HAProxy routes to every server until that server's first check, and then closes the sessions on the standbys.
+    const session = await waitForValue("a session on the leader", HEAL_MS, async () => {
+      const client = await connect({ host: HOST, port: ports.primary }).catch(() => null);
+      if (client === null) return null;
+      const result = await client.query("select where not pg_is_in_recovery()").catch(() => null);
+      if (result?.rowCount === 1) return client;
+      disconnect(client);
+      return null;
+    });
     const next = await cluster.crashLeader(oldLeader);
     await waitFor("writers to reach the new leader", HEAL_MS, routesWritesTo(next));
     await expect(session.query("select 1")).rejects.toThrow();
