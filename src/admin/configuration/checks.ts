@@ -46,7 +46,10 @@ export function rulesetDriftWarnings(config: ClusterConfig, status: StatusJson):
     ownSettings(ruleset),
   );
   const extra = configuredMembers.map(({ id }) => id).filter((id) => !cohort.includes(id));
-  const join = `add ${extra.length === 1 ? "it" : "the first one"} with \`quorate join ${extra[0]}\``;
+  const rejoin = extra.some((id) => status.forced_removal?.nodes.includes(id))
+    ? " (`quorate rejoin` if it has its old data)"
+    : "";
+  const join = `add ${extra.length === 1 ? "it" : "the first one"} with \`quorate join ${extra[0]}\`${rejoin}`;
   const nonMembers = `${extra.join(" and ")}, which ${extra.length === 1 ? "is not a member" : "are not members"}`;
   const unlisted = cohort.filter(
     (id) => !configured.some((node) => node.id === id) && nodes.every(({ founds }) => founds?.includes(id) !== false),

@@ -6,6 +6,7 @@ import type { StatusJson } from "../../api/schemas.js";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
 import type { HandoverResult } from "../../core/messages/admin_requests.js";
 import type { LeaderTransfer } from "../../core/state/operations.js";
+import { timingsFrom } from "../../core/timings.js";
 import { memberRegion } from "../../features/regions/decide.js";
 import { deadlineAfter } from "../../platform/polling.js";
 import type { TlsMaterial } from "../../tls/material.js";
@@ -89,7 +90,11 @@ function warnOfLeavingHome({ stderr }: AdminContext, status: StatusJson, to: str
 }
 
 /** Exceeds the time that the sidecar may still wait after its deadline for a leader to be established. */
-const RESPONSE_MARGIN_MS = 30_000;
+export function responseMarginMs({ timings }: ClusterConfig): number {
+  const { detectMs, establishMs } = timingsFrom(timings.detect_ms);
+  return Math.max(30_000, 2 * (detectMs + establishMs));
+}
+
 const LEADER_POLL_INTERVAL_MS = 200;
 const LEADER_TIMEOUT_MS = 10_000;
 /** A node that did not respond to a request may be down, so do not wait long for its status. */
@@ -123,7 +128,7 @@ export async function transferLeadership(
   warnOfLeavingHome(context, before, options.to);
   const startedMs = performance.now();
   const { id } = recipient;
-  const to = { ...requestTarget(config, recipient, tls), deadlineMs: deadlineMs + RESPONSE_MARGIN_MS };
+  const to = { ...requestTarget(config, recipient, tls), deadlineMs: deadlineMs + responseMarginMs(config) };
   const force = options.force === true ? { force: true } : {};
   const request = {
     to: options.to ?? null,

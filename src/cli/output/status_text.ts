@@ -163,8 +163,9 @@ function bootstrapLines({ blocked, leader, established, ruleset }: StatusJson): 
 }
 
 /** The sidecar's own hint assumes that the missing nodes can return. */
-function quorumLossLines({ blocked }: StatusJson): string[] {
-  if (blocked?.code !== "not_enough") return [];
+function quorumLossLines({ blocked, nodes }: StatusJson): string[] {
+  if (blocked?.code !== "not_enough" || nodes.some(({ id, reachable }) => reachable && blocked.missing.includes(id)))
+    return [];
   return ["only if these nodes are permanently lost: quorate explain shows how to recover with quorate give-up"];
 }
 

@@ -109,12 +109,11 @@ describe("quorate status", () => {
   });
 
   test("mentions give-up only after a quorum loss", { tags: ["wording"] }, () => {
-    const displayed = (code: string) =>
-      renderStatus(
-        statusOf({ blocked: { code, reason: "", missing: ["n1"], next_step: "" } }),
-        [],
-        paintFor({}, false),
-      );
+    const displayed = (code: string, reachable = false) => {
+      const blocked = { code, reason: "", missing: ["n1"], next_step: "" };
+      return renderStatus(statusOf({ blocked }, { n1: { reachable } }), [], paintFor({}, false));
+    };
+    expect(displayed("not_enough", true)).not.toContain("quorate give-up");
     expect(displayed("not_enough")).toContain("quorate give-up");
     expect(displayed("founding_incomplete")).not.toContain("quorate give-up");
   });

@@ -3,7 +3,7 @@
 import type { Confirmation } from "../../../admin/confirmation.js";
 import type { AdminContext, Cluster } from "../../../admin/context.js";
 import { CommandFailed, EXIT } from "../../../admin/errors.js";
-import { handoverOutcome, outcomeFromStatus } from "../../../admin/leadership/handover.js";
+import { handoverOutcome, outcomeFromStatus, responseMarginMs } from "../../../admin/leadership/handover.js";
 import { sendInterruptibly } from "../../../admin/sidecars/cancellation.js";
 import { requestCause, requestTarget } from "../../../admin/sidecars/requests.js";
 import { fetchAllStatuses, type StatusResponse } from "../../../admin/sidecars/status_query.js";
@@ -21,9 +21,6 @@ import { type ForceRemovalPlan, planForceRemoval } from "../decide/force_removal
 import type { ForceRemovalJson } from "../schema.js";
 import { formatForceRemovalPlan } from "../text.js";
 import { findMissingAfter, later } from "./lost/missing_after.js";
-
-/** Exceeds the time that the sidecar may still wait after its deadline for a leader to be established. */
-const RESPONSE_MARGIN_MS = 30_000;
 
 interface ForceRemovalOptions extends ApprovalOptions {
   readonly nodes: readonly string[];
@@ -65,7 +62,7 @@ export async function forceRemove(
   if (!isApproved) return { ...head, ...nothing, ok: true, plan: plan.json };
   const asked = requireConfiguredNode(config, options.node ?? plan.asked);
   const { id } = asked;
-  const to = { ...requestTarget(config, asked, tls), deadlineMs: deadlineMs + RESPONSE_MARGIN_MS };
+  const to = { ...requestTarget(config, asked, tls), deadlineMs: deadlineMs + responseMarginMs(config) };
   const cause = requestCause(context, options.reason);
   const archivedTimeline = await highestArchivedTimeline(context, { config, tls }, responses, nodes);
   const giveUp = { nodes: plan.gone, policy, archivedTimeline, stranded: plan.json.stranded };
@@ -83,7 +80,7 @@ export async function forceRemove(
       ? { ...EMPTY_OUTCOME, refusal: unsupportedVersionRefusal(id) }
       : await outcomeFromStatus(config, tls, id, reply);
   const took_ms = Math.round(performance.now() - startedMs);
-  const next_step = outcome.ok ? recoveryHint(plan) : null;
+  const next_step = outcome.ok ? `${pauseHint(responses)}${recoveryHint(plan)}` : null;
   const missing_after = outcome.ok ? await finalMissingAfter({ config, tls }, plan, outcome) : null;
   return { ...head, ...outcome, asked: id, took_ms, plan: plan.json, missing_after, next_step };
 }
@@ -134,6 +131,12 @@ function unsupportedVersionRefusal(id: string): NonNullable<ForceRemovalJson["re
     missing: [],
     next_step: "upgrade the remaining nodes, then try again",
   };
+}
+
+/** A forced removal holds one election, and does not end a pause. */
+function pauseHint(responses: readonly StatusResponse[]): string {
+  const isPaused = responses.some(({ status }) => status?.paused === true);
+  return isPaused ? "run quorate resume, or no leader is elected after the next restart; " : "";
 }
 
 function recoveryHint({ gone, json }: ForceRemovalPlan): string {
