@@ -111,7 +111,7 @@ describe("the plan of a forced removal", () => {
 });
 
 /** Starts a fake sidecar for n3. Nothing listens on the ports of n1 and n2. */
-async function cluster() {
+async function cluster(status = SURVIVOR_STATUS) {
   const ports = await freePorts(3);
   const nodes = ports.map(
     (port, i) => `  n${i + 1}: { host: 127.0.0.1, port: ${port}, postgres: { port: ${50 + i} } }\n`,
@@ -124,7 +124,7 @@ async function cluster() {
     id: "n3",
     port: ports[2] ?? 0,
     peers: [],
-    snapshot: () => JSON.stringify(SURVIVOR_STATUS),
+    snapshot: () => JSON.stringify(status),
     deliver: (arrival) => {
       if (arrival.kind !== "failover") return;
       requests.push(arrival.request);
@@ -150,6 +150,12 @@ describe("quorate give-up", () => {
     const { code, stdout } = await run("n2, n1", "n1", "n2", "-c", file);
     expect([code, stdout]).toEqual([0, expect.stringMatching(/^n3 .* 4\b/m)]);
     expect(requests).toMatchObject([{ to: null, giveUp: { nodes: ["n1", "n2"], policy: null } }]);
+  });
+
+  test.for([true, false])("advises quorate resume if paused: %s", { tags: ["wording"] }, async (paused) => {
+    const { file } = await cluster({ ...SURVIVOR_STATUS, paused });
+    const { code, stdout } = await run(null, "n1", "n2", "--yes", "-c", file);
+    expect([code, stdout.includes("quorate resume")]).toEqual([0, paused]);
   });
 
   test("supports --yes and JSON output for scripts", async () => {
