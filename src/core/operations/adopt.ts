@@ -208,12 +208,15 @@ function unreachableNodes(state: State, ids: readonly NodeId[]): readonly Blocke
   ];
 }
 
-function bootstrapDisabled(ids: readonly NodeId[]): Blocker {
+function bootstrapDisabled({ config: { initial } }: State, ids: readonly NodeId[]): Blocker {
   return blocker(
     "not_possible",
     ids,
-    `bootstrap is disabled on ${ids.join(" and ")}, by \`founded: true\` or by the data_dir of an earlier cluster`,
-    "only if that cluster is permanently stopped: remove the key or move its data_dir aside, and restart the sidecars",
+    `bootstrap is disabled on ${ids.join(" and ")}, by the configuration or by the data of an earlier cluster`,
+    initial.kubernetes === true
+      ? "adopt the data in a new Helm release"
+      : "only if that cluster is permanently stopped: remove `founded: true` or move its data_dir aside, and " +
+          "restart the sidecars",
   );
 }
 
@@ -223,7 +226,7 @@ function configurationMismatches(state: State, ids: readonly NodeId[]): readonly
     (id) =>
       (id === state.config.self ? local : lookUp(state.volatile.peers, id)?.status?.initial) === BOOTSTRAP_DISABLED,
   );
-  if (disabled.length > 0) return [bootstrapDisabled(disabled)];
+  if (disabled.length > 0) return [bootstrapDisabled(state, disabled)];
   const different = ids.filter((id) => {
     const status = lookUp(state.volatile.peers, id)?.status;
     return status != null && withoutBootstrapHold(status.initial) !== local;
