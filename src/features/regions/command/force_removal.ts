@@ -118,7 +118,7 @@ function requireConfiguredNode(config: ClusterConfig, id: string) {
 function typeNodeNames(nodes: readonly string[]): Confirmation {
   const asSet = (ids: readonly string[]) => [...new Set(ids)].sort().join();
   return {
-    question: `to confirm that these nodes are lost and serve no clients, type their names (${nodes.join(" ")}):`,
+    question: `to confirm that these nodes are down and will never run in isolation, type their names (${nodes.join(" ")}):`,
     accepts: (typed) => asSet(typed.split(/[\s,]+/).filter((word) => word !== "")) === asSet(nodes),
     ifDeclined: "the names that you typed do not match the nodes to force-remove; nothing was changed",
   };
