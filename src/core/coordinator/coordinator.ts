@@ -167,7 +167,7 @@ function reportRestore(ctx: StepContext, node: NodeId): void {
 /** Reports the election that this node would start if elections were not paused. */
 function reportPausedElection(ctx: StepContext, reason: Suspicion): void {
   const { by } = ctx.durable.pause;
-  const blocked: Blocked = {
+  const blocked: Blocked = findQuorumLoss(ctx, reason) ?? {
     code: "paused",
     reason: `${reason.cause}, but elections are paused (requested through node ${by})`,
     missing: [],
@@ -175,6 +175,17 @@ function reportPausedElection(ctx: StepContext, reason: Suspicion): void {
   };
   ctx.set({ blocked: refineBlocked(ctx.state(), blocked, ctx.volatile.blocked), possibleSinceMs: null });
   logBlocked(ctx, blocked, reason);
+}
+
+const QUORUM_LOSS: ReadonlySet<string> = new Set(["not_enough", "wiped_node", "needs_catch_up", "commits_missing"]);
+
+/** A quorum loss takes precedence over a pause, because neither `resume` nor `failover` would elect a leader. */
+function findQuorumLoss(ctx: StepContext, reason: Suspicion): Blocked | null {
+  if (!hasVote(ctx)) return null;
+  const replies = predictReplies(ctx.state(), { ...reason, firstHand: true });
+  const decision = decideCached(ctx.config, replies, candidateRule(ctx));
+  if (decision.ok || !QUORUM_LOSS.has(decision.blocked.code)) return null;
+  return { ...decision.blocked, reason: `${decision.blocked.reason}. Elections are also paused until quorate resume` };
 }
 
 /** If this node leads and is waiting for a quorum, reports the missing followers in the log and in `quorate status`. */
