@@ -13,6 +13,7 @@ import { findAdoptionBlocker } from "../operations/adopt.js";
 import { candidateRule, requestedElection } from "../operations/failover.js";
 import { electionAfterRestore } from "../operations/restore.js";
 import { decideCached } from "../proposal/decision_cache.js";
+import { MISSING_MEMBER_CODES } from "../proposal/force_remove.js";
 import { predictReplies, rankOf } from "../proposal/pre_vote.js";
 import type { NodeId } from "../ruleset/ruleset.js";
 import { hasPassed, leaderlessSinceMs } from "../state/clock.js";
@@ -177,14 +178,12 @@ function reportPausedElection(ctx: StepContext, reason: Suspicion): void {
   logBlocked(ctx, blocked, reason);
 }
 
-const QUORUM_LOSS: ReadonlySet<string> = new Set(["not_enough", "wiped_node", "needs_catch_up", "commits_missing"]);
-
 /** A quorum loss takes precedence over a pause, because neither `resume` nor `failover` would elect a leader. */
 function findQuorumLoss(ctx: StepContext, reason: Suspicion): Blocked | null {
   if (!hasVote(ctx)) return null;
   const replies = predictReplies(ctx.state(), { ...reason, firstHand: true });
   const decision = decideCached(ctx.config, replies, candidateRule(ctx));
-  if (decision.ok || !QUORUM_LOSS.has(decision.blocked.code)) return null;
+  if (decision.ok || !MISSING_MEMBER_CODES.has(decision.blocked.code)) return null;
   return { ...decision.blocked, reason: `${decision.blocked.reason}. Elections are also paused until quorate resume` };
 }
 

@@ -23,7 +23,7 @@ import type { Choice } from "./decide.js";
 import { chooseCandidate, isWitnessIn, positionOnlyVotes, rulesetsOfReplies } from "./decide.js";
 
 /** The codes of blocked decisions that are caused by missing members. */
-const MISSING_MEMBER_CODES: ReadonlySet<string> = new Set([
+export const MISSING_MEMBER_CODES: ReadonlySet<string> = new Set([
   "not_enough",
   "wiped_node",
   "needs_catch_up",
