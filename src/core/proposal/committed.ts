@@ -21,6 +21,10 @@ export function missingCommits(proposal: Proposal, answers: readonly NodeReply[]
     (a) => !a.unknownNode && a.systemIdentifier === system && isBelow(position, a.committed),
   );
   if (reporter?.committed === undefined) return null;
+  const { timeline } = reporter.committed;
+  // A delayed status may predate these commits, unless its sender had already promised a later term.
+  if (answers.some((a) => a.statusPromise !== undefined && a.statusPromise <= timeline && recruited.includes(a.id)))
+    return null;
   const missing = ruleset.cohort.map(({ id }) => id).filter((id) => !recruited.includes(id));
   return {
     code: "commits_missing",

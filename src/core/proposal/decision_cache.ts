@@ -83,6 +83,7 @@ function sameReply(a: NodeReply, b: NodeReply | undefined): boolean {
     a.rewindsFrom === b.rewindsFrom &&
     a.committed === b.committed &&
     a.isEstimate === b.isEstimate &&
+    a.statusPromise === b.statusPromise &&
     a.voter === b.voter &&
     a.restarted === b.restarted &&
     a.removes === b.removes &&

@@ -82,6 +82,7 @@ export function predictReplies(state: State, reason: Suspicion): NodeReply[] {
       history: status.history,
       committed: status.committed,
       isEstimate: status.history === undefined && status.rewindsFrom === undefined,
+      statusPromise: status.promise,
       rewindsFrom: peer.lostPromise ? undefined : status.rewindsFrom,
     });
   }

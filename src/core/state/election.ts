@@ -94,6 +94,8 @@ export interface NodeReply extends RegionEvidence, WalEvidence {
   readonly replayLsn?: Lsn;
   /** Pre-vote only: the node may have more WAL than `position`. */
   readonly isEstimate?: boolean;
+  /** Pre-vote only: the promise in a peer's status. The peer may have received WAL of this or a later term since. */
+  readonly statusPromise?: Term;
   /** `Durable.restoreTerm`, which only a status reports. */
   readonly restoreTerm?: Term | undefined;
   readonly initial: string;
