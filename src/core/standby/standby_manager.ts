@@ -79,7 +79,9 @@ export function manageStandby(ctx: StepContext): void {
   const streamsFromOtherTerm = postgres.receiver !== null && postgres.receiver.term !== following?.term;
   const replays = waitsForOwnReplay(ctx);
   const refused = !replays && isUnservedByLeader(ctx);
-  if (refused && following !== null && isServed(ctx, following)) ctx.setPostgres({ slotLostInTerm: following.term });
+  // One late `Follow` must not cost an observer the whole timeout again.
+  if (refused && following !== null && isServed(ctx, following, ctx.config.timings.unservedMs / 2))
+    ctx.setPostgres({ slotLostInTerm: following.term });
   const mustStopReplication =
     volatile.pending !== null ||
     following === null ||
@@ -209,8 +211,8 @@ function isDisconnectedFor(ctx: StepContext, ms: number): boolean {
  * Whether the leader serves this node. It serves all members of the rulesets in effect. Observers and removed nodes are
  * served only while they receive `Follow`; connecting or cloning without it would only add load to the leader.
  */
-function isServed(ctx: StepContext, { calledMs }: Following): boolean {
-  return !ctx.volatile.notMember || !hasPassed(ctx, calledMs, ctx.config.timings.detectMs);
+function isServed(ctx: StepContext, { calledMs }: Following, withinMs = ctx.config.timings.detectMs): boolean {
+  return !ctx.volatile.notMember || !hasPassed(ctx, calledMs, withinMs);
 }
 
 /**

@@ -22,6 +22,22 @@ export const LOST_WAL_MUTANTS: readonly Mutant[] = [
     script: "lost_wal_snapshot.txt",
   },
   {
+    name: "delayed-status-proves-lost-wal",
+    file: "src/core/proposal/committed.ts",
+    find: "a.statusPromise <= timeline",
+    replace: "a.statusPromise <= timeline && Boolean(0)",
+    why: `A status that may predate the commits is no evidence of their loss ${CITATION}`,
+    script: "sim_i9_7628.txt",
+  },
+  {
+    name: "late-follow-delays-a-clone",
+    file: "src/core/standby/standby_manager.ts",
+    find: ", ctx.config.timings.unservedMs / 2)",
+    replace: ")",
+    why: "An observer that its leader does not serve is cloned after one timeout (docs/development/protocol.md#rejoining)",
+    script: "observer_unserved_with_late_follow.txt",
+  },
+  {
     name: "clone-deletes-discarded-commits",
     file: "src/core/retention/rule.ts",
     find: "data.hasDiscardedCommits || ",
