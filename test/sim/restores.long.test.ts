@@ -9,11 +9,14 @@ import { drawDeletions } from "./world/deletions.js";
 import { drawRestores } from "./world/restores.js";
 
 const SEEDS = Number(process.env.QUORATE_RESTORE_SEEDS ?? byDepth(55, 3_000));
+/** A relay promises a term, and forwards its WAL from the former leader before replication has stopped. */
+const RELAY_SEED = 1932;
 
 test(`${SEEDS} random runs with restores violate no invariant`, () => {
   const reached = new Set<string>();
   const violations = [];
-  for (let seed = 1; seed <= SEEDS; seed++) {
+  const seeds = Array.from({ length: SEEDS }, (_, index) => index + 1);
+  for (const seed of new Set([...seeds, RELAY_SEED])) {
     const config = drawConfig(seed);
     // A restore needs every member, so most of the faults are left out.
     const faults = drawSchedule(config).filter(

@@ -12,16 +12,21 @@ export function relayedName(id: string, term: bigint): string {
   return `${id}@${term}${RELAYED_SUFFIX}`;
 }
 
+/** Whether a relay's own connection, named `upstreamName`, is still that of the term in which it serves this node. */
+export function relaysWithinTerm({ down, name }: Connection, upstreamName: string | undefined): boolean {
+  return isRelayed(name) && name === `${down.machine.id}@${upstreamName?.split("@")[1]}${RELAYED_SUFFIX}`;
+}
+
 /**
- * H3: a relay forwards no WAL of a term that it has promised and the receiver has not
- * (docs/development/protocol.md#relays). A relay that has not promised that term either received the WAL from a former
- * leader, as any follower can.
+ * H3: once a relay has promised a term and stopped replication, it forwards no WAL of that term to a node that has not
+ * promised it (docs/development/protocol.md#relays). Until then it can receive such WAL from a former leader, as any
+ * follower can.
  */
-export function checkRelayedWal({ up, down, name }: Connection, { branch }: Tip): void {
+export function checkRelayedWal({ up, down, name }: Connection, { branch }: Tip, sentWithinTerm: boolean): void {
   if (!isRelayed(name)) return;
   const { world, id, disk } = down.machine;
   world.mark("wal_relayed");
   const promised = disk?.promise.term ?? 0n;
-  if (branch.timeline > promised && (up.machine.disk?.promise.term ?? 0n) >= branch.timeline)
+  if (!sentWithinTerm && branch.timeline > promised && (up.machine.disk?.promise.term ?? 0n) >= branch.timeline)
     world.violate("I4", `relay ${up.machine.id} sent timeline ${branch.timeline} to ${id}, which promised ${promised}`);
 }

@@ -4,7 +4,7 @@ import { acceptsConnection, admitsDiverged, markObserver } from "./admission.js"
 import type { Connection } from "./connection.js";
 import type { Machine } from "./machine.js";
 import type { Postgres } from "./postgres.js";
-import { checkRelayedWal, isRelayed } from "./relay_slots.js";
+import { checkRelayedWal, isRelayed, relaysWithinTerm } from "./relay_slots.js";
 import { SelfAck } from "./self_ack.js";
 import { Slots } from "./slots.js";
 import type { Tip } from "./wal.js";
@@ -268,6 +268,7 @@ export class Replication {
     const { world, index } = this.machine;
     const peerIndex = connection.down.machine.index;
     const target = self.flushed;
+    const sentWithinTerm = relaysWithinTerm(connection, this.target?.name);
     connection.sending = true;
     world.network.whenPassing(index, peerIndex, "wal", () =>
       world.after(world.network.latencyUs(index, peerIndex), () => {
@@ -275,21 +276,21 @@ export class Replication {
         if (world.network.faultsDisabled && !world.network.passes(index, peerIndex, "wal")) return;
         connection.sending = false;
         connection.sent = target;
-        connection.down.replication.arrive(connection, target);
+        connection.down.replication.arrive(connection, target, sentWithinTerm);
         if (connection.upOpen) this.send(connection);
       }),
     );
   }
 
-  private arrive(connection: Connection, tip: Tip): void {
+  private arrive(connection: Connection, tip: Tip, sentWithinTerm: boolean): void {
     const { self } = this;
     if (this.up !== connection || !self.running) return;
     if (self.pausedUntilUs > this.machine.world.nowUs) {
-      self.later(0, () => this.arrive(connection, tip));
+      self.later(0, () => this.arrive(connection, tip, sentWithinTerm));
       return;
     }
     if (!holds(tip, self.pending)) return;
-    checkRelayedWal(connection, tip);
+    checkRelayedWal(connection, tip, sentWithinTerm);
     self.rewind.received(connection.up);
     self.receive(tip);
     self.walTail.connected(connection.up);
