@@ -28,7 +28,9 @@ function scheduleStall(machine: Machine): void {
   const { leases } = world.config;
   const maxStallMs = (leases ? maxGrantDelayMs(leaseTimings(detectMs)) : detectMs) / 2;
   world.after(rng.between(detectMs * 250, detectMs * 2000), () => {
-    machine.pauseSidecar(rng.below(Math.floor(maxStallMs * 1000)));
+    const stallUs = rng.below(Math.floor(maxStallMs * 1000));
+    // Overlapping stalls would exceed the limit.
+    if (!machine.isSidecarPaused) machine.pauseSidecar(stallUs);
     scheduleStall(machine);
   });
 }
