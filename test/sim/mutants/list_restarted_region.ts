@@ -57,8 +57,8 @@ export const RESTARTED_REGION_MUTANTS: readonly Mutant[] = [
   {
     name: "restarted-region-removal-in-running-term",
     file: "src/core/coordinator/coordinator.ts",
-    find: "!removes.includes(id)",
-    replace: "!removes.includes(id) && Boolean(0)",
+    find: "if (leaderTransfer?.forceRemoval === undefined) return;",
+    replace: "if (leaderTransfer?.forceRemoval === undefined || Boolean(1)) return;",
     why: `I16: every promise that a forced removal uses records that removal ${SECTION}`,
     script: "region_restarted_removal_promised.txt",
   },
