@@ -14,7 +14,6 @@ import { chooseOsUser } from "../../src/platform/os_user.js";
  */
 
 const ROOT = join(import.meta.dirname, "..", "..");
-const INSTALL_MS = 300_000;
 const run = promisify(execFile);
 
 let directory = "";
@@ -65,7 +64,7 @@ async function startsCluster(command: string): Promise<void> {
   expect(JSON.parse(stdout)).toEqual({ from: expect.any(String), to: expect.any(String) });
 }
 
-describe("the tarball from npm pack", { timeout: INSTALL_MS }, () => {
+describe("the tarball from npm pack", () => {
   let command = "";
 
   beforeAll(async () => {
@@ -87,12 +86,8 @@ describe("the tarball from npm pack", { timeout: INSTALL_MS }, () => {
   });
 });
 
-test(
-  "installing from a git URL provides the command",
-  async ({ skip }) => {
-    skip(!existsSync(join(ROOT, ".git")), "this is not a git clone");
-    const command = await install("git", `git+file://${ROOT}`);
-    expect((await run(command, ["--version"], { cwd: directory })).stdout).toMatch(/^\d+\.\d+\.\d+(-dev)?\n$/);
-  },
-  INSTALL_MS,
-);
+test("installing from a git URL provides the command", async ({ skip }) => {
+  skip(!existsSync(join(ROOT, ".git")), "this is not a git clone");
+  const command = await install("git", `git+file://${ROOT}`);
+  expect((await run(command, ["--version"], { cwd: directory })).stdout).toMatch(/^\d+\.\d+\.\d+(-dev)?\n$/);
+});
