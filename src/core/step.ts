@@ -76,7 +76,7 @@ import { onCopySwapped, swapPromotedCopy } from "./standby/promoted_copy.js";
 import { observeRelay, serveRelayed, trackRelay } from "./standby/relay.js";
 import { onReport, resetUnservedTimeout, trackStreaming } from "./standby/reports.js";
 import { manageStandby } from "./standby/standby_manager.js";
-import { trackRejection } from "./standby/tcp_listener.js";
+import { resetListenerForNewData, trackRejection } from "./standby/tcp_listener.js";
 import type { Durable } from "./state/durable.js";
 import type { State } from "./state/state.js";
 import { StepContext } from "./state/step_context.js";
@@ -136,6 +136,7 @@ function runPhases(ctx: StepContext, event: Event): void {
   advanceCatchUp(ctx);
   trackRelay(ctx);
   manageStandby(ctx);
+  resetListenerForNewData(ctx);
   serveRelayed(ctx);
   // Reply to pending calls. A position is final only if no operation was started above.
   replyToCatchUp(ctx);

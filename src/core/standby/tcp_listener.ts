@@ -34,8 +34,7 @@ export function trackRejection(ctx: StepContext): void {
   const { leading } = ctx.volatile;
   if (config.timings.rejectMs === 0 || config.witness === true) return;
   // A promotion starts the listener itself.
-  if (postgres.listener !== "on" && (leading !== null || REPLACES_DATA.includes(postgres.op?.what)))
-    ctx.setPostgres({ listener: "on" });
+  if (postgres.listener !== "on" && leading !== null) ctx.setPostgres({ listener: "on" });
   if (postgres.clientAccess === "open" && postgres.listenerRetries > 0) ctx.setPostgres({ listenerRetries: 0 });
   const rejects = rejectsClients(ctx) && mayBeServedElsewhere(ctx.state());
   // The time does not begin during a restart. Otherwise a slow one would be the reason for the next.
@@ -45,6 +44,12 @@ export function trackRejection(ctx: StepContext): void {
   if (leading === null || rejectsSinceMs === null || leading.request.founding) return;
   if (hasPassed(ctx, rejectsSinceMs, config.timings.rejectMs * timeoutFactor(ctx.state())))
     stepDown(ctx, "cut_off", "this leader is not established, and the other nodes may have elected another");
+}
+
+/** Must follow the start of operations in a step, because a quick swap ends with the next event. */
+export function resetListenerForNewData(ctx: StepContext): void {
+  const { listener, op } = ctx.postgres;
+  if (listener !== "on" && REPLACES_DATA.includes(op?.what)) ctx.setPostgres({ listener: "on" });
 }
 
 function rejectsClients(ctx: StepContext): boolean {
