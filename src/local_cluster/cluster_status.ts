@@ -1,6 +1,7 @@
 import * as z from "zod";
 import { statusShape } from "../api/schemas.js";
 import { follows } from "../core/status/cluster_state.js";
+import { NO_TCP_LISTENER } from "../core/view/client_path.js";
 import { type AdminQuery, fetchStatus } from "../transport/admin_client.js";
 import { HOST } from "./plan.js";
 
@@ -107,7 +108,7 @@ async function fetchNodeStatus(
   return parsed.success ? { id: node.id, status: parsed.data } : null;
 }
 
-/** Uses the same criteria as `quorate status`. */
+/** Whether a leader is established, and all members vote, stream and listen. `quorate status` checks more. */
 export function isHealthy(status: LocalStatus): boolean {
   return (
     status.leader !== null &&
@@ -135,6 +136,7 @@ function describeNodeProblem(status: LocalStatus, node: LocalStatusNode): string
   if (!node.reachable) return `${node.id} is unreachable`;
   if (node.why_not !== null || !node.voter) return `${node.id}: ${node.why_not ?? "not a voter"}`;
   if (node.postgres !== "running") return `PostgreSQL state on ${node.id} is ${node.postgres ?? "unknown"}`;
+  if (node.troubles?.some(({ code }) => code === NO_TCP_LISTENER)) return `${node.id} has no TCP listener`;
   if (node.id === status.leader) return null;
   if (!follows(node) || node.term !== status.term) return `${node.id} is not following term ${status.term}`;
   return node.streaming ? null : `${node.id} is not streaming`;

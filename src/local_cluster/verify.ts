@@ -14,8 +14,8 @@ export interface NodeRows {
 
 const REPLAY_MS = 30_000;
 const POLL_INTERVAL_MS = 20;
-/** SQLSTATE of a connection rejected by pg_hba.conf. */
-const HBA_REJECTED = "28000";
+/** Rejected by pg_hba.conf, still starting, or not listening. */
+const NOT_READY = ["28000", "57P03", "ECONNREFUSED"];
 
 export async function createTable(leader: NodePlan & Login): Promise<void> {
   await withClient(leader, (client) => client.query("create table public.demo_ledger (n bigint primary key)"));
@@ -68,7 +68,7 @@ async function withClient<T>(node: NodePlan & Login, work: (client: pg.Client) =
   }
 }
 
-/** Retries, because a leader opens client access shortly after it reports being established. */
+/** Retries, because a node can be established or streaming shortly before it accepts clients. */
 async function connectWithRetry(node: NodePlan & Login): Promise<pg.Client> {
   const deadline = deadlineAfter(LONG_CONNECT_TIMEOUT_MS);
   for (;;) {
@@ -76,7 +76,7 @@ async function connectWithRetry(node: NodePlan & Login): Promise<pg.Client> {
       return await connect({ ...node, host: HOST, port: node.pgPort }, LONG_CONNECT_TIMEOUT_MS);
     } catch (error) {
       const { code, message } = error as Error & { readonly code?: string };
-      if (code !== HBA_REJECTED || deadline.hasPassed())
+      if (!NOT_READY.includes(code ?? "") || deadline.hasPassed())
         throw new LocalClusterError(`could not connect to ${node.id} on port ${node.pgPort}: ${message}`);
       await delay(POLL_INTERVAL_MS);
     }
