@@ -171,7 +171,11 @@ describe("a delayed observer", { shuffle: false }, () => {
   test("keeps its data and reports a problem once it has replayed diverged WAL", async () => {
     await untilReceived();
     const hasReplayed = async () => (await cluster.queryValue(DELAYED, ROWS)) === "20001";
-    await diverge(() => waitFor("the diverged commit to be replayed", HEAL_MS, hasReplayed));
+    await diverge(async () => {
+      await waitFor("the diverged commit to be replayed", HEAL_MS, hasReplayed);
+      // Advances the minimum recovery point. Otherwise the crash below could undo the replay.
+      await cluster.queryValue(DELAYED, "checkpoint");
+    });
     await waitFor("the problem", HEAL_MS, async () => (await command("status")).stdout.includes("delayed_data_kept"));
     await cluster.killNode(DELAYED);
     cluster.start(DELAYED);
