@@ -1,7 +1,6 @@
 import * as z from "zod";
 import { statusShape } from "../api/schemas.js";
 import { follows } from "../core/status/cluster_state.js";
-import { NO_TCP_LISTENER } from "../core/view/client_path.js";
 import { type AdminQuery, fetchStatus } from "../transport/admin_client.js";
 import { HOST } from "./plan.js";
 
@@ -136,7 +135,7 @@ function describeNodeProblem(status: LocalStatus, node: LocalStatusNode): string
   if (!node.reachable) return `${node.id} is unreachable`;
   if (node.why_not !== null || !node.voter) return `${node.id}: ${node.why_not ?? "not a voter"}`;
   if (node.postgres !== "running") return `PostgreSQL state on ${node.id} is ${node.postgres ?? "unknown"}`;
-  if (node.troubles?.some(({ code }) => code === NO_TCP_LISTENER)) return `${node.id} has no TCP listener`;
+  if (node.troubles?.some(({ code }) => code === "no_tcp_listener")) return `${node.id} has no TCP listener`;
   if (node.id === status.leader) return null;
   if (!follows(node) || node.term !== status.term) return `${node.id} is not following term ${status.term}`;
   return node.streaming ? null : `${node.id} is not streaming`;

@@ -15,7 +15,7 @@ export interface PathFailure extends PathFault {
   readonly reporter: NodeId;
 }
 
-export const NO_TCP_LISTENER = "no_tcp_listener";
+const NO_TCP_LISTENER = "no_tcp_listener";
 
 const LISTENER_HINTS = {
   cut_off: "restore the connection to the other nodes",
