@@ -16,6 +16,8 @@ const SEEDS = Number(process.env.QUORATE_SETTINGS_SEEDS ?? byDepth(60, 3_000));
 const LOST_FOLLOW_SEEDS = [397, 872, 957];
 /** The leader fails soon after the restart of a follower that had granted an extended lease. */
 const EXTENDED_LEASE_SEED = 2688;
+/** A crash is still scheduled when the faults end. */
+const PENDING_CRASH_SEED = 2080;
 const CRASHES = ["machine", "sidecar", "postgres"] as const;
 
 function drawSettings({ seed, chaosUs, nodes, detectMs }: SimConfig): Action[] {
@@ -41,7 +43,7 @@ test(`${SEEDS} random runs with changes of the settings violate no invariant`, (
   const reached = new Set<string>();
   const violations = [];
   const seeds = Array.from({ length: SEEDS }, (_, index) => index + 1);
-  for (const seed of new Set([...seeds, ...LOST_FOLLOW_SEEDS, EXTENDED_LEASE_SEED])) {
+  for (const seed of new Set([...seeds, ...LOST_FOLLOW_SEEDS, EXTENDED_LEASE_SEED, PENDING_CRASH_SEED])) {
     const config = drawConfig(seed);
     // The model of the table does not cover a restore, which copies it.
     const faults = drawSchedule(config).filter(({ kind }) => kind !== "restore");

@@ -58,6 +58,8 @@ export function assertProgress(world: World, core: readonly Machine[]): void {
   if (!waitForConvergence(world, core, boundUs)) return;
   world.mark("progress_after_healing");
   if (world.settings.enabled && !waitForSettings(world, core, boundUs)) return;
+  // The following checks each measure the effect of a single fault.
+  world.settings.cancelCrashes();
   if (world.config.slowAtTheEnd > 0) assertFewTerms(world, core);
   const [walLoss] = world.config.walLosses;
   if (walLoss !== undefined && !world.settings.enabled && world.machines.every((m) => !m.damaged))

@@ -55,6 +55,11 @@ export class ClusterSettings {
     this.sidecarOf(machine)?.store.advance();
   }
 
+  /** Cancels the scheduled crashes whose step has not been reached. */
+  cancelCrashes(): void {
+    for (const sidecar of this.sidecars.values()) sidecar.crash = null;
+  }
+
   perform(machine: Machine, { what, confirmWithinMs, crash, step = 0 }: SettingsAction): void {
     const { world } = this;
     const sidecar = this.sidecarOf(machine);
