@@ -4,6 +4,7 @@ import { readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { NodeIdentity } from "../../src/core/ruleset/members.js";
 import type { Position, Term } from "../../src/core/wal/position.js";
+import { writeFileDurably } from "../../src/platform/durable_files.js";
 import { chownToUser, type OsUser, spawnIdentity } from "../../src/platform/os_user.js";
 import type { Binaries } from "../../src/postgres/binaries/binaries.js";
 import {
@@ -274,6 +275,31 @@ export class Node {
 
   async log(): Promise<string> {
     return readFile(this.logFile, "utf8");
+  }
+
+  /** Waits for a message in the server log. Fails with the end of the log if the server exits without it. */
+  async untilLogged(message: string | RegExp): Promise<void> {
+    await until(`${this.id} to log ${message}`, async () => {
+      const hasExited = this.#child?.exitCode !== null;
+      const log = await this.log();
+      if (typeof message === "string" ? log.includes(message) : message.test(log)) return true;
+      if (hasExited) throw new Error(`${this.id} exited: ${log.slice(-2000)}`);
+      return false;
+    });
+  }
+
+  /** Adds a file to pg_wal atomically. A running standby polls that directory, and exits if it cannot read a file. */
+  async writeWalFile(name: string, content: string | Uint8Array): Promise<void> {
+    await writeFileDurably({
+      path: join(this.dataDir, "pg_wal", name),
+      content,
+      user: this.cluster.user,
+      sync: "none",
+    });
+  }
+
+  async copyWalFile(from: Node, name: string): Promise<void> {
+    await this.writeWalFile(name, await readFile(join(from.dataDir, "pg_wal", name)));
   }
 }
 

@@ -2,12 +2,11 @@
  * @module-tag gate
  * @module-tag gate-newest
  */
-import { copyFile, open, readFile, unlink } from "node:fs/promises";
+import { open, readFile, unlink } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import { type Lsn, parseLsn } from "../../src/core/wal/lsn.js";
 import type { Position } from "../../src/core/wal/position.js";
-import { chownToUser } from "../../src/platform/os_user.js";
 import { historyFileName, realHistoriesAbove } from "../../src/postgres/data_directory/history_file.js";
 import { normalize } from "../../src/postgres/data_directory/normalize.js";
 import { hasPartialRecord, truncatePartialRecord } from "../../src/postgres/data_directory/partial_record.js";
@@ -182,8 +181,7 @@ describe("WAL after the last complete record", () => {
     await n2.promote(3n, { followers: ["n3"] });
     await n3.setUpstream(n2, 3n);
     // PostgreSQL 15.18 fails with the first message. 18.6 waits and logs the second.
-    const ahead = /ahead of the (WAL|upstream server's) flush position/;
-    await until("the WAL request of n3 to fail", async () => ahead.test(await n3.log()));
+    await n3.untilLogged(/ahead of the (WAL|upstream server's) flush position/);
   });
 
   it("a partial record is distinguished from a complete one, wherever it ends", async () => {
@@ -245,10 +243,8 @@ describe("WAL after the last complete record", () => {
     await n1.promote(3n);
     await n1.write("insert into public.t values (1)");
     await n1.kill();
-    for (const name of [historyFileName(3n), segmentName({ timeline: 3n, number: position.lsn / SEGMENT }, SEGMENT)]) {
-      await copyFile(join(n1.dataDir, "pg_wal", name), join(n3.dataDir, "pg_wal", name));
-      await chownToUser(cluster.user, join(n3.dataDir, "pg_wal", name));
-    }
+    for (const name of [historyFileName(3n), segmentName({ timeline: 3n, number: position.lsn / SEGMENT }, SEGMENT)])
+      await n3.copyWalFile(n1, name);
     expect((await inspectTrailingWal({ dataDir: n3.dataDir, position })).isUnread).toBe(true);
     const after = await startAndGetPosition(n3);
     expect(after.timeline).toBe(3n);
@@ -260,19 +256,15 @@ describe("WAL after the last complete record", () => {
     expect(await startAndGetPosition(n2)).toEqual(position);
     expect(await startAndGetPosition(n1)).toEqual(position);
     await n1.promote(3n);
-    const name = join("pg_wal", historyFileName(3n));
-    await copyFile(join(n1.dataDir, name), join(n3.dataDir, name));
-    await chownToUser(cluster.user, join(n3.dataDir, name));
-    await until("n3 to select timeline 3", async () => (await n3.log()).includes("new target timeline is 3"));
+    await n3.copyWalFile(n1, historyFileName(3n));
+    await n3.untilLogged("new target timeline is 3");
     await n1.kill();
     expect(await n3.position()).toEqual(position);
     expect(await realHistoriesAbove(n3.dataDir, position.timeline)).toEqual([3n]);
 
     await n2.promote(4n, { names: syncStandbyNamesOf([n3], 4n), followers: ["n3"] });
     await n3.setUpstream(n2, 4n);
-    await until("the WAL request of n3 to fail", async () =>
-      (await n3.log()).includes("requested timeline 3 is not in this server's history"),
-    );
+    await n3.untilLogged("requested timeline 3 is not in this server's history");
     await n3.kill();
     await n3.setAutoConf({ primary_conninfo: "" });
     await normalize(n3.dataDir);

@@ -1,5 +1,5 @@
 /** @module-tag gate */
-import { access, copyFile, readdir, readFile, rename, writeFile } from "node:fs/promises";
+import { access, readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { contains } from "../../src/core/wal/history.js";
@@ -82,8 +82,7 @@ describe("promotion to a term", () => {
     const full = await readFile(join(wal, name(timeline, 0n)));
     const segments = async () => (await readdir(wal)).filter((file) => file.length === name(2n, 0n).length).sort();
     // Other recycled segments may already exist.
-    for (const ahead of [1n, 9n]) await writeFile(join(wal, name(timeline, ahead)), full);
-    await cluster.chownRecursive(wal);
+    for (const ahead of [1n, 9n]) await n1.writeWalFile(name(timeline, ahead), full);
     const recycledCount = (await segments()).filter((file) => file > name(timeline, 0n)).length;
     await n1.promote(2n, { followers: ["n2"] });
     const expected = Array.from({ length: recycledCount + 1 }, (_, ahead) => name(2n, BigInt(ahead)));
@@ -116,7 +115,7 @@ describe("promotion to a term", () => {
     await establish();
     await n2.revoke();
     const held = await n2.position();
-    await writeFile(join(n2.dataDir, "pg_wal", historyFileName(3n)), "2\t0/7000000\tno recovery target specified\n");
+    await n2.writeWalFile(historyFileName(3n), "2\t0/7000000\tno recovery target specified\n");
     expect(await n2.tryPromote(5n, { position: held })).toMatchObject({ kind: "refused", code: "history_above" });
   });
 
@@ -126,11 +125,10 @@ describe("promotion to a term", () => {
     await caughtUp(n1, n2);
     await n2.revoke();
     const held = await n2.position();
-    await writeFile(join(n2.dataDir, "pg_wal", historyFileName(3n)), "2\t0/7000000\tno recovery target specified\n");
-    await cluster.chownRecursive(n2.dataDir);
+    await n2.writeWalFile(historyFileName(3n), "2\t0/7000000\tno recovery target specified\n");
     // The startup process switches to the newest timeline at its next rescan.
     await n2.session.query("select pg_reload_conf()");
-    await until("n2 to select timeline 3", async () => (await n2.log()).includes("new target timeline is 3"));
+    await n2.untilLogged("new target timeline is 3");
     await n2.session.query("select pg_promote(false)");
     await until("n2 to be promoted", async () => !(await n2.recovering()));
     const invalidHistory = await readHistory(n2.dataDir, 4n);
@@ -174,13 +172,9 @@ describe("promotion to a term", () => {
     expect(promoted.switchLsn).toBe(held.lsn);
     // PostgreSQL probes timeline numbers consecutively to find the newest, so the follower also fetches the
     // placeholders.
-    const names = await historyFilesOf(n2);
-    for (const name of names) await copyFile(join(n2.dataDir, "pg_wal", name), join(n3.dataDir, name));
-    // PostgreSQL polls pg_wal continuously, and would exit if it found a file that it cannot read.
-    await cluster.chownRecursive(n3.dataDir);
-    for (const name of names) await rename(join(n3.dataDir, name), join(n3.dataDir, "pg_wal", name));
+    for (const name of await historyFilesOf(n2)) await n3.copyWalFile(n2, name);
     await n3.session.query("select pg_reload_conf()");
-    await until("n3 to select timeline 5", async () => (await n3.log()).includes("new target timeline is 5"));
+    await n3.untilLogged("new target timeline is 5");
     expect(await n3.position()).toEqual(held);
     // The promotion itself wrote the first record of the new timeline.
     await n3.follow(n2, 5n);
@@ -227,9 +221,7 @@ describe("promotion to a term", () => {
     await twin.revoke();
     await connect(slotName(identityOf("n2")));
     await twin.session.query("select pg_reload_conf()");
-    await until("the slot to be reported as active", async () =>
-      (await twin.log()).includes(`"${slotName(identityOf("n2"))}" is active`),
-    );
+    await twin.untilLogged(`"${slotName(identityOf("n2"))}" is active`);
     // PostgreSQL lists the old walsender until it detects that its receiver is gone.
     await until("the name to appear once with slots", async () => (await count()) === 1);
   });
