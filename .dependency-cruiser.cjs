@@ -194,7 +194,8 @@ const layerRules = (directory, layers) =>
   );
 
 /** Helpers that every directory except the core may import. */
-const SHARED = "(platform/(errors|exists|format|json_file|periodic|polling|run_program)|postgres/versions)";
+const SHARED =
+  "(platform/(errors|exists|format|json_file|periodic|polling|run_program)|postgres/(versions|session/destroy_client))";
 
 const directoryRules = Object.entries(MAY_IMPORT).map(([directory, allowed]) => ({
   name: `${directory}-imports`,

@@ -1,6 +1,7 @@
 /** Opens a feed's connections to one node. */
 import { Client, type ClientConfig } from "pg";
 import { setDatabaseFromUri } from "../../postgres/session/database_of_uri.js";
+import { destroyClient } from "../../postgres/session/destroy_client.js";
 import { ScramClient } from "../../postgres/session/scram_client.js";
 import type { Address, Login } from "./login.js";
 
@@ -119,12 +120,6 @@ async function connect(uri: string, slot: string, kind: Kind, ClientClass: typeo
 
 function asText(value: string): string {
   return value;
-}
-
-/** Closes the connection without waiting for the server, which may be frozen. */
-export function destroyClient(client: Client): void {
-  client.end().catch(() => undefined);
-  client.connection.stream.destroy();
 }
 
 /** All values are text, or null. */

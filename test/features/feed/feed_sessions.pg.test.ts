@@ -2,7 +2,8 @@
 import pg from "pg";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { ADOPTION_FACTS, type AdoptionFactsRow } from "../../../src/features/adoption/service/sql.js";
-import { addressesOf, destroyClient, openSession } from "../../../src/features/feed/sessions.js";
+import { addressesOf, openSession } from "../../../src/features/feed/sessions.js";
+import { destroyClient } from "../../../src/postgres/session/destroy_client.js";
 import { LeaderSession } from "../../../src/postgres/session/leader_session.js";
 import { binaries, Instance, SUPERUSER } from "../../pg/harness/instance.js";
 

@@ -2,9 +2,10 @@
 
 import type { Client } from "pg";
 import { connectionErrorMessage } from "../../../platform/errors.js";
+import { destroyClient } from "../../../postgres/session/destroy_client.js";
 import { FeedError } from "../decide/feed_error.js";
 import type { Address } from "../login.js";
-import { destroyClient, firstRow, hostPortOf, openSession, WRONG_PASSWORD } from "../sessions.js";
+import { firstRow, hostPortOf, openSession, WRONG_PASSWORD } from "../sessions.js";
 
 export interface Leader {
   /** Host and port. */

@@ -3,8 +3,9 @@
 import type { Client } from "pg";
 import { connectionErrorMessage, hasCode } from "../../../platform/errors.js";
 import { withTimeout } from "../../../platform/polling.js";
+import { destroyClient } from "../../../postgres/session/destroy_client.js";
 import { MIGRATION_DATABASE, MIGRATION_TRUST } from "../../../postgres/sql/migration_state.js";
-import { addressesOf, destroyClient, firstRow, hostPortOf, openSession, uriWithDatabase } from "../../feed/sessions.js";
+import { addressesOf, firstRow, hostPortOf, openSession, uriWithDatabase } from "../../feed/sessions.js";
 import type { Endpoint } from "../schema.js";
 import { MigrationRefused } from "./error.js";
 import { releaseSession, type Session, takeIdleSession } from "./session_reuse.js";

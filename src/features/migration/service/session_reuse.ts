@@ -5,8 +5,8 @@
 
 import type { Client } from "pg";
 import { withTimeout } from "../../../platform/polling.js";
+import { destroyClient } from "../../../postgres/session/destroy_client.js";
 import { MIGRATION_DATABASE } from "../../../postgres/sql/migration_state.js";
-import { destroyClient } from "../../feed/sessions.js";
 import type { Endpoint } from "../schema.js";
 import { RESET_SESSION } from "./session_settings.js";
 

@@ -6,7 +6,7 @@
 import type { Client } from "pg";
 import { connectionErrorMessage } from "../../../platform/errors.js";
 import { Periodic } from "../../../platform/periodic.js";
-import { destroyClient } from "../../feed/sessions.js";
+import { destroyClient } from "../../../postgres/session/destroy_client.js";
 import type { Endpoint } from "../schema.js";
 import { connectPrimary, type Row, rowsOf, withSession } from "./session.js";
 

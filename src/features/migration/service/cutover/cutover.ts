@@ -7,7 +7,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { connectionErrorMessage } from "../../../../platform/errors.js";
 import { deadlineAfter } from "../../../../platform/polling.js";
-import { destroyClient } from "../../../feed/sessions.js";
+import { destroyClient } from "../../../../postgres/session/destroy_client.js";
 import { turnToEnter } from "../../decide.js";
 import type { CutoverRequest, CutoverResult, Endpoint } from "../../schema.js";
 import { MigrationRefused } from "../error.js";

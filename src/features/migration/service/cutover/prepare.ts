@@ -5,7 +5,7 @@
 
 import { randomUUID } from "node:crypto";
 import type { Client } from "pg";
-import { destroyClient } from "../../../feed/sessions.js";
+import { destroyClient } from "../../../../postgres/session/destroy_client.js";
 import type { Attempt } from "../../decide.js";
 import type { CutoverRequest, Endpoint } from "../../schema.js";
 import { MigrationRefused } from "../error.js";

@@ -4,7 +4,8 @@
  * docs/operations/major-upgrade.md#if-the-source-is-lost
  */
 import { type Client, DatabaseError } from "pg";
-import { addressesOf, destroyClient, hostPortOf, openSession, uriWithDatabase } from "../../../feed/sessions.js";
+import { destroyClient } from "../../../../postgres/session/destroy_client.js";
+import { addressesOf, hostPortOf, openSession, uriWithDatabase } from "../../../feed/sessions.js";
 import type { Endpoint, PossibleLoss, SourceLostRequest } from "../../schema.js";
 import { MigrationRefused } from "../error.js";
 import { takeMigrationLock } from "../lock.js";

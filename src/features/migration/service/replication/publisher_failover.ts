@@ -5,7 +5,8 @@
  * docs/development/postgres.md#subscriptions
  */
 import type { Client } from "pg";
-import { addressesOf, destroyClient, openSession, uriWithDatabase } from "../../../feed/sessions.js";
+import { destroyClient } from "../../../../postgres/session/destroy_client.js";
+import { addressesOf, openSession, uriWithDatabase } from "../../../feed/sessions.js";
 import type { Endpoint } from "../../schema.js";
 import { MigrationRefused } from "../error.js";
 import { firstValue, type Row, rowsOf, STATE_DATABASE, withSession } from "../session.js";

@@ -14,7 +14,7 @@ import { randomBytes } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Client, escapeLiteral } from "pg";
 import { connectionErrorMessage, hasCode } from "../../../../platform/errors.js";
-import { destroyClient } from "../../../feed/sessions.js";
+import { destroyClient } from "../../../../postgres/session/destroy_client.js";
 import type { VerifyRequest } from "../../schema.js";
 import { MigrationRefused } from "../error.js";
 import { PUBLICATION, writeMarker } from "../replication/publication.js";
