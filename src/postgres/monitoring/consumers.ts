@@ -42,12 +42,15 @@ interface ConsumersOptions extends LocalPostgresOptions {
 
 /** Slots advance continuously, so only problems that persist this long are reported. */
 const PERSISTENT_MS = 60_000;
+/** A check that archives files can be slow. After this time it is reported, because no other check starts meanwhile. */
+const STALLED_MS = 300_000;
 
 export class Consumers {
   private readonly archive: ArchiveManager;
   private readonly forks: ArchiveForkCheck;
   private readonly leader: LeaderSession;
-  private busy = false;
+  /** When the running check began, or null if none is running. */
+  private startedMs: number | null = null;
   private role: "leader" | "follower" | null = null;
   /** This node has been leader since its last check as a follower. */
   private wasLeader = false;
@@ -72,11 +75,17 @@ export class Consumers {
 
   /** Runs in the background, since the archive or the leader may be slow. */
   check(instance: Instance, role: "leader" | "follower"): void {
-    if (this.busy || this.options.shutdownSignal.aborted) return;
-    this.busy = true;
-    void this.checkAs(role, instance).finally(() => {
-      this.busy = false;
-    });
+    if (this.options.shutdownSignal.aborted) return;
+    const nowMs = performance.now();
+    if (this.startedMs === null) {
+      this.startedMs = nowMs;
+      void this.checkAs(role, instance).finally(() => {
+        this.startedMs = null;
+      });
+    } else if (nowMs - this.startedMs >= STALLED_MS) {
+      const reason = `the last check has been running for more than ${STALLED_MS / 60_000} minutes`;
+      this.options.reportProblems("consumers", [maintenanceProblem(role, reason)]);
+    }
   }
 
   private async checkAs(role: "leader" | "follower", instance: Instance): Promise<void> {
