@@ -1,4 +1,5 @@
 import pg from "pg";
+import { destroyClient } from "../postgres/session/destroy_client.js";
 import type { Outcome } from "./ledger.js";
 
 /** The role and database of a connection. */
@@ -53,7 +54,7 @@ export async function connect(target: ConnectTarget, timeoutMs: number = CONNECT
 }
 
 export function disconnect(client: pg.Client): void {
-  client.end().catch(() => undefined);
+  destroyClient(client);
 }
 
 /** If the read-only check takes longer, the caller reconnects. */

@@ -1,9 +1,11 @@
 import { describe, expect, test } from "vitest";
 import { HOST, LOW_MEMORY_SETTINGS } from "../../src/local_cluster/plan.js";
+import { ARCHIVE_SLOT } from "../../src/postgres/replication/slots.js";
 import { clusterBinaries } from "./cluster/binaries.js";
 import { HEAL_MS, TestCluster } from "./cluster/cluster.js";
 import { quorate } from "./cluster/command.js";
 import { dedicatedCluster, sharedCluster } from "./cluster/scenarios.js";
+import { DEFAULT_TIMINGS } from "./cluster/timings.js";
 import { waitFor, waitForValue } from "./cluster/waiting.js";
 
 const { major } = await clusterBinaries();
@@ -77,6 +79,27 @@ describe("user-created replication slots", () => {
     for (const slot of ["barman", "unused"])
       await cluster.queryValue(next, `select pg_drop_replication_slot('${slot}')`);
     await waitForSlots(cluster, cluster.ids, "");
+  });
+
+  test("slots and the archive are maintained after a failover from a leader that closes no connection", async (context) => {
+    // With a longer `detect`, the next query on the frozen leader would time out and end the session.
+    const settings = { ...LOW_MEMORY_SETTINGS, archive_command: "true" };
+    const cluster = await dedicatedCluster(context, await TestCluster.bootstrap({ ...DEFAULT_TIMINGS, settings }));
+    const { leader } = await cluster.untilHealthy();
+    const followers = cluster.others(leader);
+    await cluster.queryValue(leader, "select pg_create_physical_replication_slot('earlier', true)");
+    await waitForSlots(cluster, followers, "earlier");
+    cluster.freezeNode(leader);
+    const next = await cluster.untilLeader([leader]);
+    await cluster.queryValue(next, "select pg_create_physical_replication_slot('later', true)");
+    const archivedTo = await cluster.queryValue(next, "select pg_switch_wal()");
+    // The slot never advances beyond the redo point.
+    await cluster.queryValue(next, "checkpoint");
+    await waitForSlots(cluster, followers, "earlier later");
+    const hasAdvanced = `select restart_lsn >= '${archivedTo}' from pg_replication_slots where slot_name = '${ARCHIVE_SLOT}'`;
+    await waitFor("the archive's slot to advance", HEAL_MS, async () => {
+      return (await cluster.queryValue(next, hasAdvanced)) === "true";
+    });
   });
 
   test("logical failover slots survive a switchover and a failover without missing a row", {

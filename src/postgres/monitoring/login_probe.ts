@@ -29,9 +29,7 @@ export async function loginProbe(address: ServerAddress, user: string, password:
   };
   try {
     const { client } = await connectRemote(address, (target) => new ScramClient({ ...target, ...login }));
-    // `end` waits for the server to close the connection, which a dead host never does.
-    void client.end();
-    client.connection.stream.destroy();
+    await client.end();
     return { kind: "passed" };
   } catch (error) {
     // Overload follows the clients to any node. The server's own probes detect a hang.

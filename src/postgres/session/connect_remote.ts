@@ -2,6 +2,7 @@
 import { lookup } from "node:dns";
 import { isIP, type LookupFunction, Socket } from "node:net";
 import { type Client, type ClientConfig, DatabaseError } from "pg";
+import { destroyClient } from "./destroy_client.js";
 import { type PgTlsOptions, pgTlsOptions } from "./replication_tls.js";
 import { type KnownAddress, preferDns, type ServerAddress } from "./server_address.js";
 
@@ -11,7 +12,10 @@ export interface Target extends Pick<ClientConfig, "stream">, PgTlsOptions {
   readonly port: number;
 }
 
-/** @param createClient creates an unconnected client. */
+/**
+ * @param createClient creates an unconnected client.
+ * @returns a client whose `end` does not wait for the server.
+ */
 export async function connectRemote<C extends Client>(
   address: ServerAddress,
   createClient: (target: Target) => C,
@@ -31,9 +35,12 @@ async function connectOnce<C extends Client>(address: ServerAddress, createClien
   client.on("error", () => undefined);
   try {
     await client.connect();
+    // `end` resolves when the socket closes. A frozen server or a failed host never closes its side.
+    const { stream } = client.connection;
+    stream.once("finish", () => stream.destroy());
     return { client, address };
   } catch (error) {
-    await client.end().catch(() => undefined);
+    destroyClient(client);
     throw error;
   }
 }

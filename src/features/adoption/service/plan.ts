@@ -6,6 +6,7 @@ import { checkSetting, rejectionReason } from "../../../postgres/managed_setting
 import { isRaised } from "../../../postgres/server/settings.js";
 import { passwordFileOf } from "../../../postgres/session/conninfo.js";
 import { setDatabaseFromUri } from "../../../postgres/session/database_of_uri.js";
+import { destroyClient } from "../../../postgres/session/destroy_client.js";
 import { DATABASE_REFUSED, FALLBACK_DATABASE } from "../../../postgres/session/local_connector.js";
 import { foreignOptions } from "../../../postgres/session/startup_options.js";
 import { planLocalAccess } from "../decide/plan_local_access.js";
@@ -81,7 +82,7 @@ export async function readAdoptionPlan(target: string): Promise<AdoptionPlan> {
       { cause },
     );
   } finally {
-    await client.end().catch(() => undefined);
+    destroyClient(client);
   }
 }
 

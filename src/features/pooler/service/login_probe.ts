@@ -2,6 +2,7 @@
 import { readFile } from "node:fs/promises";
 import pg from "pg";
 import { errorMessage } from "../../../platform/errors.js";
+import { destroyClient } from "../../../postgres/session/destroy_client.js";
 import type { HostPort } from "../decide/node_view.js";
 import { type DatabaseLine, FALLBACK, optionOf } from "./database_lines.js";
 import { errorFinding, type Finding, warningFinding } from "./finding.js";
@@ -114,7 +115,7 @@ async function runLookup(
     // No role has an empty name, so no secret is returned.
     await client.query(String(bouncer.config.get("auth_query")), [""]);
   } finally {
-    void client.end();
+    destroyClient(client);
   }
 }
 
