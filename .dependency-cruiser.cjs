@@ -185,7 +185,7 @@ const POSTGRES_LAYERS = [
   ["data_directory", "ident_lines", "managed_settings", "sql"],
   ["binaries", "session"],
   ["server"],
-  ["fencing_watchdog", "private_server", "replication", "rulesets", "validation"],
+  ["fencing_watchdog", "private_server", "replication", "rulesets", "truncation", "validation"],
   ["commit_guard", "roles", "wal_stream"],
   ["clone"],
   ["local_options"],

@@ -1,5 +1,25 @@
 /** What differs between the supported major versions: docs/development/postgres-versions.md */
 
+/** The record types that a truncated tail may contain, by resource manager: docs/development/wal-truncation.md */
+const DISCARDABLE_15 = {
+  xlog: [0x30, 0x40, 0x70, 0xa0, 0xb0],
+  transaction: [0x00, 0x10, 0x20, 0x30, 0x40, 0x50, 0x60],
+  clog: [0x00],
+  multixact: [0x00, 0x10, 0x20],
+  standby: [0x00, 0x10, 0x20],
+  heap2: [0x10, 0x20, 0x30, 0x40, 0x50, 0x60, 0x70],
+  heap: [0x00, 0x10, 0x20, 0x40, 0x50, 0x60, 0x70],
+  btree: [0x00, 0x10, 0x20, 0x30, 0x40, 0x50, 0x60, 0x70, 0x80, 0x90, 0xa0, 0xb0, 0xc0, 0xd0, 0xe0],
+  hash: [0x20, 0x30, 0x40, 0x50, 0x60, 0x70, 0x80, 0x90, 0xa0, 0xb0, 0xc0],
+  gin: [0x10, 0x20, 0x30, 0x40, 0x50, 0x60, 0x70, 0x80, 0x90],
+  gist: [0x00, 0x10, 0x20, 0x30, 0x60],
+  sequence: [0x00],
+  spgist: [0x10, 0x20, 0x30, 0x40, 0x50, 0x60, 0x70, 0x80],
+  brin: [0x10, 0x20, 0x30, 0x40, 0x50],
+  commitTs: [0x00],
+  message: [0x00],
+};
+
 const V15 = {
   major: 15,
   /** PG_CONTROL_VERSION, and the offsets of the fields of ControlFileData (catalog/pg_control.h) that have moved. */
@@ -35,6 +55,7 @@ const V15 = {
   decodesOnDemand: false,
   /** The offsets of multixact members have 32 bits. */
   membersWrapAround: true,
+  discardableRecords: DISCARDABLE_15,
 };
 
 export type VersionTraits = Readonly<typeof V15>;
@@ -60,6 +81,8 @@ const V17: VersionTraits = {
     ...["sync_replication_slots", "synchronized_standby_slots"],
   ],
   failoverSlots: true,
+  // Adds CHECKPOINT_REDO.
+  discardableRecords: { ...DISCARDABLE_15, xlog: [...DISCARDABLE_15.xlog, 0xe0] },
 };
 
 const V18: VersionTraits = {
@@ -87,6 +110,8 @@ const V19: VersionTraits = {
   copyErrorsColumn: "sync_table_error_count",
   decodesOnDemand: true,
   membersWrapAround: false,
+  // Pruning records have replaced VISIBLE.
+  discardableRecords: { ...V18.discardableRecords, heap2: [0x10, 0x20, 0x30, 0x50, 0x60, 0x70] },
 };
 
 /** Oldest first. */

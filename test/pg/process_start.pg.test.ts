@@ -86,7 +86,7 @@ describe("starting PostgreSQL", () => {
     const [init] = await session.query<{ segment: number; checksums: number }>(
       "SELECT bytes_per_wal_segment AS segment, data_page_checksum_version AS checksums FROM pg_control_init()",
     );
-    expect(control).toEqual({
+    expect(control).toMatchObject({
       systemIdentifier: BigInt(system?.id ?? 0),
       controlVersion: system?.version,
       state: RECOVERY_STATE,

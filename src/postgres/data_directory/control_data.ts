@@ -32,6 +32,19 @@ export interface ControlData {
   readonly minRecoveryTimeline: Term;
   readonly walSegmentBytes: number;
   readonly dataChecksums: boolean;
+  /** 1 if every page has a checksum. Higher while checksums are being enabled or disabled. */
+  readonly checksumState: number;
+  readonly walLogHints: boolean;
+  readonly checkpointFullPageWrites: boolean;
+  /** Without the epoch. */
+  readonly checkpointNextXid: number;
+  /** In Unix time, rounded down to a second. */
+  readonly updatedAtMs: number;
+  readonly catalogVersion: number;
+  readonly blockBytes: number;
+  readonly walBlockBytes: number;
+  /** The number of blocks in each file of a large relation. */
+  readonly blocksPerFile: number;
   /** True for wal_level = minimal, which a standby cannot replay. */
   readonly walLevelMinimal: boolean;
   readonly walLevelLogical: boolean;
@@ -44,10 +57,13 @@ export interface ControlData {
 const OFFSET = {
   systemIdentifier: 0,
   controlVersion: 8,
+  catalogVersion: 12,
   state: 16,
+  time: 24,
   checkpointLsn: 32,
   redoLsn: 40,
   checkpointTimeline: 48,
+  fullPageWrites: 56,
 } as const;
 
 /** These offsets are relative to that of wal_level. */
@@ -58,7 +74,10 @@ const PRIMARY_SETTINGS: Readonly<Record<string, number>> = {
   max_prepared_transactions: 20,
   max_locks_per_transaction: 24,
 };
+const WAL_LOG_HINTS = 4;
 const TRACK_COMMIT_TIMESTAMP = 28;
+const BLOCK_BYTES = 44;
+const BLOCKS_PER_FILE = 48;
 
 const READ_ATTEMPTS = 5;
 const RETRY_PAUSE_MS = 5;
@@ -85,13 +104,14 @@ export async function readControlData(dataDir: string): Promise<ControlData> {
 /** @throws if the checksum or the version is wrong. */
 export function parseControlData(bytes: Buffer): ControlData {
   const version = bytes.length >= 12 ? bytes.readUInt32LE(OFFSET.controlVersion) : 0;
-  const layout = VERSIONS.find(({ control }) => control.version === version)?.control;
-  if (layout === undefined || bytes.length < layout.crc + 4) {
+  const traits = VERSIONS.find(({ control }) => control.version === version);
+  if (traits === undefined || bytes.length < traits.control.crc + 4) {
     throw new CodedError(
       "unsupported_control_version",
       `unsupported pg_control version ${version}. Hint: use a data directory of a released PostgreSQL ${SUPPORTED_MAJORS}.`,
     );
   }
+  const layout = traits.control;
   if (crc32c(bytes.subarray(0, layout.crc)) !== bytes.readUInt32LE(layout.crc)) {
     throw new CodedError(
       "control_checksum_mismatch",
@@ -114,6 +134,15 @@ export function parseControlData(bytes: Buffer): ControlData {
     walLevelLogical: bytes.readUInt32LE(layout.walLevel) === 2,
     tracksCommitTimestamps: bytes.readUInt8(layout.walLevel + TRACK_COMMIT_TIMESTAMP) !== 0,
     dataChecksums: bytes.readUInt32LE(layout.dataChecksums) !== 0,
+    checksumState: bytes.readUInt32LE(layout.dataChecksums),
+    walLogHints: bytes.readUInt8(layout.walLevel + WAL_LOG_HINTS) !== 0,
+    checkpointFullPageWrites: bytes.readUInt8(OFFSET.fullPageWrites) !== 0,
+    checkpointNextXid: bytes.readUInt32LE(OFFSET.redoLsn + traits.checkpointNextXid),
+    updatedAtMs: Number(bytes.readBigInt64LE(OFFSET.time)) * 1000,
+    catalogVersion: bytes.readUInt32LE(OFFSET.catalogVersion),
+    blockBytes: bytes.readUInt32LE(layout.walLevel + BLOCK_BYTES),
+    walBlockBytes: bytes.readUInt32LE(layout.walSegmentBytes - 4),
+    blocksPerFile: bytes.readUInt32LE(layout.walLevel + BLOCKS_PER_FILE),
     primarySettings: Object.fromEntries(
       Object.entries(PRIMARY_SETTINGS).map(([name, offset]) => [name, bytes.readUInt32LE(layout.walLevel + offset)]),
     ),

@@ -167,7 +167,7 @@ async function missingPage(wal: Wal, timeline: Term, lsn: Lsn): Promise<Lsn | nu
  * Returns how many bytes of the record follow its first page. Not positive if it fits on that page or does not continue
  * this WAL.
  */
-function bytesAfterFirstPage(page: Buffer, at: number, lsn: Lsn): number {
+export function bytesAfterFirstPage(page: Buffer, at: number, lsn: Lsn): number {
   const length = page.readUInt32LE(at);
   const bytesOnPage = PAGE_BYTES - at;
   if (length < RECORD_HEADER_BYTES) return 0;

@@ -3,7 +3,26 @@
 import { traitsOf } from "../versions.js";
 import { isRunningTransactions, isShutdownCheckpoint, type WalkedRecord } from "./wal_walk.js";
 
-export const RMGR = { smgr: 2, standby: 8, heap2: 9, heap: 10 } as const;
+/** access/rmgrlist.h */
+export const RMGR = {
+  xlog: 0,
+  transaction: 1,
+  smgr: 2,
+  clog: 3,
+  multixact: 6,
+  standby: 8,
+  heap2: 9,
+  heap: 10,
+  btree: 11,
+  hash: 12,
+  gin: 13,
+  gist: 14,
+  sequence: 15,
+  spgist: 16,
+  brin: 17,
+  commitTs: 18,
+  message: 21,
+} as const;
 
 /** RelFileLocator. The database is 0 for a shared catalog. */
 export interface RelationFile {
@@ -18,39 +37,78 @@ export function fileAt(bytes: Buffer, at: number): RelationFile {
 }
 
 const ID = { dataShort: 255, dataLong: 254, origin: 253, topXid: 252 } as const;
-const [HAS_IMAGE, SAME_RELATION] = [0x10, 0x80];
-const [IMAGE_HAS_HOLE, IMAGE_COMPRESSED] = [0x01, 0x1c];
+const [FORK_MASK, HAS_IMAGE, WILL_INIT, SAME_RELATION] = [0x0f, 0x10, 0x40, 0x80];
+const [IMAGE_HAS_HOLE, IMAGE_APPLY, IMAGE_COMPRESSED] = [0x01, 0x02, 0x1c];
+
+export interface BlockReference {
+  readonly file: RelationFile;
+  readonly fork: number;
+  readonly block: number;
+  /** Replay builds the page without reading it. */
+  readonly initializes: boolean;
+  /** The image that replay restores, which excludes those of `wal_consistency_checking`. */
+  readonly image: { readonly payloadOffset: number; readonly compressed: boolean } | null;
+}
 
 export interface RecordParts {
   /** The first block reference. In a heap record it is the page of the new row version. */
-  readonly target: { readonly file: RelationFile; readonly block: number } | null;
+  readonly target: BlockReference | null;
+  readonly blocks: readonly BlockReference[];
+  /** The offset in the body at which the images and data of the blocks begin. */
+  readonly payloadAt: number;
+  /** The record was written under a replication origin. */
+  readonly hasOrigin: boolean;
   readonly data: Buffer;
 }
 
 /** Follows DecodeXLogRecord (access/xlogrecord.h). The main data is at the end of the body. */
 export function splitRecord(body: Buffer): RecordParts {
-  let target: RecordParts["target"] = null;
-  let payloadBytes = 0;
+  const blocks: BlockReference[] = [];
+  let [payloadBytes, dataBytes, hasOrigin] = [0, 0, false];
   for (let at = 0; body.length - at > payloadBytes; ) {
     const id = body.readUInt8(at);
-    if (id === ID.dataShort) return { target, data: body.subarray(body.length - body.readUInt8(at + 1)) };
-    if (id === ID.dataLong) return { target, data: body.subarray(body.length - body.readUInt32LE(at + 1)) };
+    if (id === ID.dataShort || id === ID.dataLong) {
+      dataBytes = id === ID.dataShort ? body.readUInt8(at + 1) : body.readUInt32LE(at + 1);
+      break;
+    }
     if (id === ID.origin || id === ID.topXid) {
+      hasOrigin ||= id === ID.origin;
       at += id === ID.origin ? 3 : 5;
       continue;
     }
-    const flags = body.readUInt8(at + 1);
-    payloadBytes += body.readUInt16LE(at + 2);
-    at += 4;
-    if ((flags & HAS_IMAGE) !== 0) {
-      const info = body.readUInt8(at + 4);
-      payloadBytes += body.readUInt16LE(at);
-      at += (info & IMAGE_HAS_HOLE) !== 0 && (info & IMAGE_COMPRESSED) !== 0 ? 7 : 5;
-    }
-    target ??= { file: fileAt(body, at), block: body.readUInt32LE(at + 12) };
-    at += (flags & SAME_RELATION) === 0 ? 16 : 4;
+    const header = blockHeader(body, at, payloadBytes, blocks.at(-1));
+    blocks.push(header.reference);
+    payloadBytes += header.payloadBytes;
+    at = header.end;
   }
-  return { target, data: body.subarray(body.length) };
+  const dataAt = body.length - dataBytes;
+  return {
+    target: blocks[0] ?? null,
+    blocks,
+    payloadAt: dataAt - payloadBytes,
+    hasOrigin,
+    data: body.subarray(dataAt),
+  };
+}
+
+function blockHeader(body: Buffer, start: number, payloadOffset: number, previous: BlockReference | undefined) {
+  const flags = body.readUInt8(start + 1);
+  let payloadBytes = body.readUInt16LE(start + 2);
+  let at = start + 4;
+  let image: BlockReference["image"] = null;
+  if ((flags & HAS_IMAGE) !== 0) {
+    const info = body.readUInt8(at + 4);
+    const compressed = (info & IMAGE_COMPRESSED) !== 0;
+    if ((info & IMAGE_APPLY) !== 0) image = { payloadOffset, compressed };
+    payloadBytes += body.readUInt16LE(at);
+    at += (info & IMAGE_HAS_HOLE) !== 0 && compressed ? 7 : 5;
+  }
+  const file = (flags & SAME_RELATION) === 0 ? fileAt(body, at) : previous?.file;
+  if (file === undefined) throw new Error("invalid WAL record: the first block reference names no relation");
+  if ((flags & SAME_RELATION) === 0) at += 12;
+  const initializes = (flags & WILL_INIT) !== 0;
+  const reference = { file, fork: flags & FORK_MASK, block: body.readUInt32LE(at), initializes, image };
+  return { reference, payloadBytes, end: at + 4 };
 }
 
 const HEAP = { insert: 0x00, delete: 0x10, update: 0x20, hotUpdate: 0x40, multiInsert: 0x50 } as const;
@@ -70,7 +128,7 @@ export function rowChange({ rmgr, info }: WalkedRecord, data: Buffer): RowChange
 }
 
 const XACT_HAS_INFO = 0x80;
-const XINFO = { database: 0x1, subtransactions: 0x2, droppedFiles: 0x4 } as const;
+const XINFO = { database: 0x1, subtransactions: 0x2, droppedFiles: 0x4, origin: 0x20 } as const;
 
 /** The arrays of a commit or abort record (access/xact.h). */
 export function transactionParts(info: number, data: Buffer) {
@@ -83,7 +141,8 @@ export function transactionParts(info: number, data: Buffer) {
     return items;
   };
   const subtransactions = array(XINFO.subtransactions, 4, (offset) => data.readUInt32LE(offset));
-  return { subtransactions, dropped: array(XINFO.droppedFiles, 12, (offset) => fileAt(data, offset)) };
+  const dropped = array(XINFO.droppedFiles, 12, (offset) => fileAt(data, offset));
+  return { subtransactions, dropped, hasOrigin: (flags & XINFO.origin) !== 0 };
 }
 
 const SMGR_CREATE = 0x10;

@@ -46,7 +46,7 @@ export interface CommittedTransaction extends TransactionEnd {
 }
 
 const RANGES_MAX = 256;
-const DECODED: ReadonlySet<number> = new Set(Object.values(RMGR));
+const DECODED: ReadonlySet<number> = new Set([RMGR.smgr, RMGR.standby, RMGR.heap2, RMGR.heap]);
 
 /** Sorts and joins ranges. Too many of them become one that covers all. */
 export function joinRanges(ranges: readonly BlockRange[], limit = RANGES_MAX): BlockRange[] {
