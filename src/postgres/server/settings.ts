@@ -147,6 +147,7 @@ function managed(options: CommandLineOptions): Record<string, string> {
     hot_standby: options.withoutHotStandby === true ? "off" : "on",
     wal_log_hints: "on",
     fsync: "on",
+    full_page_writes: "on",
     restart_after_crash: "off",
     recovery_target_timeline: "latest",
     // A recovery target left over from a restore would stop a follower's replay permanently, or promote it.

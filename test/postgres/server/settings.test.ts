@@ -90,9 +90,10 @@ describe("PostgreSQL command line", () => {
       wal_keep_size: "1GB",
       restart_after_crash: "off",
       fsync: "on",
+      full_page_writes: "on",
       hba_file: "/run/q/hba",
     });
-    for (const name of ["Restart_After_Crash", "full_page_writes", "work_mem"])
+    for (const name of ["Restart_After_Crash", "work_mem"])
       expect(settings({ userSettings })).not.toHaveProperty(name);
   });
 
@@ -126,6 +127,6 @@ describe("PostgreSQL command line", () => {
   it("uses small buffers in fast mode without reducing durability", () => {
     const fast = settings({ fast: true });
     expect(fast).toMatchObject({ fsync: "on", synchronous_commit: "on", shared_buffers: "32MB" });
-    expect(fast).not.toHaveProperty("full_page_writes");
+    expect(fast).toHaveProperty("full_page_writes", "on");
   });
 });
