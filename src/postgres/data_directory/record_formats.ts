@@ -46,6 +46,7 @@ export interface BlockReference {
   readonly block: number;
   /** Replay builds the page without reading it. */
   readonly initializes: boolean;
+  readonly hasData: boolean;
   /** The image that replay restores, which excludes those of `wal_consistency_checking`. */
   readonly image: { readonly payloadOffset: number; readonly compressed: boolean } | null;
 }
@@ -94,6 +95,7 @@ export function splitRecord(body: Buffer): RecordParts {
 function blockHeader(body: Buffer, start: number, payloadOffset: number, previous: BlockReference | undefined) {
   const flags = body.readUInt8(start + 1);
   let payloadBytes = body.readUInt16LE(start + 2);
+  const hasData = payloadBytes > 0;
   let at = start + 4;
   let image: BlockReference["image"] = null;
   if ((flags & HAS_IMAGE) !== 0) {
@@ -107,7 +109,7 @@ function blockHeader(body: Buffer, start: number, payloadOffset: number, previou
   if (file === undefined) throw new Error("invalid WAL record: the first block reference names no relation");
   if ((flags & SAME_RELATION) === 0) at += 12;
   const initializes = (flags & WILL_INIT) !== 0;
-  const reference = { file, fork: flags & FORK_MASK, block: body.readUInt32LE(at), initializes, image };
+  const reference = { file, fork: flags & FORK_MASK, block: body.readUInt32LE(at), initializes, hasData, image };
   return { reference, payloadBytes, end: at + 4 };
 }
 

@@ -8,6 +8,7 @@ import { errorMessage } from "../../platform/errors.js";
 import { exists } from "../../platform/exists.js";
 import { type ControlData, readControlData } from "../data_directory/control_data.js";
 import { PAGE_BYTES } from "../data_directory/wal_records.js";
+import { readStartParameters } from "../server/settings_file.js";
 import { VERSIONS } from "../versions.js";
 import type { CheckContext, CheckOptions, TailObstacle } from "./obstacle.js";
 import { readTail } from "./read_tail.js";
@@ -57,6 +58,9 @@ async function recoveryObstacle({ dataDir, major, control, branch }: CheckContex
     return { code: "unsupported_format", detail: `pg_control is not that of a supported PostgreSQL ${major}` };
   if (await exists(join(dataDir, "backup_label")))
     return { code: "not_crashed_primary", detail: "the data directory has a backup_label" };
+  // Only the command line rules out that a reload disabled it for a while since the checkpoint.
+  if ((await readStartParameters(dataDir)).get("full_page_writes") !== "on")
+    return { code: "no_page_images", detail: "postmaster.opts does not show a start with full_page_writes=on" };
   if (control.checkpointLsn < branch.lsn && control.minRecoveryLsn <= branch.lsn) return null;
   const detail = `the last checkpoint or the minimum recovery point is after the branch point ${formatLsn(branch.lsn)}`;
   return { code: "checkpoint_in_tail", detail };

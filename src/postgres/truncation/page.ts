@@ -1,6 +1,11 @@
 /** The header and the checksum of a relation page (storage/bufpage.h, storage/checksum_impl.h). */
 import type { Lsn } from "../../core/wal/lsn.js";
+import type { BlockReference } from "../data_directory/record_formats.js";
 import { PAGE_BYTES } from "../data_directory/wal_records.js";
+
+export type PageAddress = Pick<BlockReference, "file" | "fork" | "block">;
+
+export const MAIN_FORK = 0;
 
 const CHECKSUM_OFFSET = 8;
 const FNV_PRIME = 16_777_619;

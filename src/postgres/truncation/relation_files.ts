@@ -3,12 +3,13 @@ import { opendir, readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { formatLsn } from "../../core/wal/lsn.js";
 import { exists, ifExists } from "../../platform/exists.js";
-import type { BlockReference, RelationFile } from "../data_directory/record_formats.js";
+import type { RelationFile } from "../data_directory/record_formats.js";
 import { PAGE_BYTES } from "../data_directory/wal_records.js";
 import type { CheckContext, TailObstacle } from "./obstacle.js";
 import { openForReading } from "./open_file.js";
-import { hasValidChecksum, isUnwritten, pageLsn } from "./page.js";
+import { hasValidChecksum, isUnwritten, type PageAddress, pageLsn } from "./page.js";
 import type { TailEffects } from "./tail_effects.js";
+import { isBitSet } from "./visibility_map.js";
 
 const [DEFAULT_TABLESPACE, GLOBAL_TABLESPACE] = [1663, 1664];
 const FORK_SUFFIXES = ["", "_fsm", "_vm", "_init"];
@@ -16,17 +17,22 @@ const CONCURRENT_READS = 16;
 /** VAR_OID_PREFETCH */
 const OIDS_PER_RECORD = 8192;
 
+type CheckedPage = PageAddress & { readonly bits?: readonly number[] };
+
 interface FileBlocks {
   readonly relation: RelationFile;
-  readonly blocks: number[];
+  readonly blocks: CheckedPage[];
 }
 
-export async function pageObstacle(context: CheckContext, { pages }: TailEffects): Promise<TailObstacle | null> {
+export async function pageObstacle(
+  context: CheckContext,
+  { pages, clearedBits }: TailEffects,
+): Promise<TailObstacle | null> {
   const files = new Map<string, FileBlocks>();
-  for (const page of pages) {
+  for (const page of [...pages, ...clearedBits.values()]) {
     const path = pagePath(context, page);
     const file = files.get(path) ?? { relation: page.file, blocks: [] };
-    file.blocks.push(page.block);
+    file.blocks.push(page);
     files.set(path, file);
   }
   for (const [path, file] of files) {
@@ -48,13 +54,17 @@ async function fileObstacle(
     if (await exists(join(dataDir, relationPath(context, relation)))) return null;
     return { code: "file_missing", detail: `relation file ${path} does not exist` };
   }
-  const check = async (block: number): Promise<TailObstacle | null> => {
+  const check = async ({ block, bits }: CheckedPage): Promise<TailObstacle | null> => {
     const offset = (block % control.blocksPerFile) * PAGE_BYTES;
     const { buffer, bytesRead } = await handle.read(Buffer.allocUnsafe(PAGE_BYTES), 0, PAGE_BYTES, offset);
     const page = buffer.subarray(0, bytesRead);
     if (isUnwritten(page)) return null;
     if (!hasValidChecksum(page, block))
       return { code: "invalid_page", detail: `block ${block} in ${path} is incomplete or has an incorrect checksum` };
+    if (bits !== undefined) {
+      if (pageLsn(page) > control.redoLsn || bits.every((bit) => isBitSet(page, bit))) return null;
+      return { code: "page_written", detail: `block ${block} in ${path} has diverged visibility bits` };
+    }
     if (pageLsn(page) <= branch.lsn) return null;
     return {
       code: "page_written",
@@ -62,7 +72,7 @@ async function fileObstacle(
     };
   };
   try {
-    blocks.sort((a, b) => a - b);
+    blocks.sort((a, b) => a.block - b.block);
     for (let at = 0; at < blocks.length; at += CONCURRENT_READS) {
       signal.throwIfAborted();
       const results = await Promise.all(blocks.slice(at, at + CONCURRENT_READS).map(check));
@@ -117,7 +127,7 @@ function relationPath(context: CheckContext, { tablespace, database, filenode }:
   return `${tablespacePath(context, tablespace)}/${database}/${filenode}`;
 }
 
-function pagePath(context: CheckContext, { file, fork, block }: BlockReference): string {
+function pagePath(context: CheckContext, { file, fork, block }: PageAddress): string {
   const suffix = FORK_SUFFIXES[fork];
   if (suffix === undefined) throw new Error(`a WAL record names the unknown fork ${fork}`);
   const segment = Math.floor(block / context.control.blocksPerFile);

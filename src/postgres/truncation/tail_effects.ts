@@ -12,7 +12,8 @@ import { transactionEnd } from "../data_directory/wal_scan.js";
 import type { WalkedRecord } from "../data_directory/wal_walk.js";
 import { traitsOf } from "../versions.js";
 import type { CheckContext, TailObstacle } from "./obstacle.js";
-import { pageLsn } from "./page.js";
+import { MAIN_FORK, type PageAddress, pageLsn } from "./page.js";
+import { clearedBits } from "./visibility_map.js";
 
 const [NEXTOID, FPI_FOR_HINT] = [0x30, 0xa0];
 const [COMMIT_PREPARED, ABORT_PREPARED] = [0x30, 0x40];
@@ -24,9 +25,14 @@ const IMAGES_IN_PLACE: readonly number[] = [RMGR.heap, RMGR.heap2, RMGR.btree];
 
 const typeOf = ({ rmgr, info }: WalkedRecord): number => info & (FLAGGED.includes(rmgr) ? 0x70 : 0xf0);
 
+const keyOf = ({ file, fork, block }: PageAddress): string =>
+  `${file.tablespace}/${file.database}/${file.filenode}/${fork}/${block}`;
+
 export class TailEffects {
   /** The pages that the tail changed, except those that replay up to the branch point provably overwrites. */
-  readonly pages: BlockReference[] = [];
+  readonly pages: PageAddress[] = [];
+  /** The bits that the tail cleared without naming their visibility map page, by page. */
+  readonly clearedBits = new Map<string, PageAddress & { readonly bits: number[] }>();
   /** Transactions and subtransactions that had not ended at the branch point. */
   readonly xids = new Set<number>();
   readonly multixacts: number[] = [];
@@ -36,7 +42,8 @@ export class TailEffects {
   firstOutcomeAtMs = Number.POSITIVE_INFINITY;
   /** The leader assigns no transaction ID below this one. */
   reusableXid: number;
-  private readonly seenPages = new Set<string>();
+  /** Whether replay overwrites the page. */
+  private readonly seenPages = new Map<string, boolean>();
   private readonly accepted = new Map<number, readonly number[]>();
 
   constructor(private readonly context: Pick<CheckContext, "major" | "branch" | "control">) {
@@ -59,23 +66,38 @@ export class TailEffects {
     }
     const parts = splitRecord(body);
     if (xid !== 0) this.xids.add(xid);
-    for (const page of parts.blocks) {
-      const key = `${page.file.tablespace}/${page.file.database}/${page.file.filenode}/${page.fork}/${page.block}`;
-      if (this.seenPages.has(key)) continue;
-      this.seenPages.add(key);
-      if (!this.hasEarlierImage(record, page, body.subarray(parts.payloadAt))) this.pages.push(page);
-    }
+    this.addPages(record, parts, body.subarray(parts.payloadAt));
     if (rmgr === RMGR.xlog && type === NEXTOID) this.oidLimits.push(parts.data.readUInt32LE(0));
     if (rmgr === RMGR.multixact && type === MULTIXACT_CREATE) this.multixacts.push(parts.data.readUInt32LE(0));
     return rmgr === RMGR.transaction ? this.addTransaction(record, parts) : null;
   }
 
+  private addPages(record: WalkedRecord, parts: RecordParts, payload: Buffer): void {
+    for (const page of parts.blocks) {
+      const key = keyOf(page);
+      if (this.seenPages.has(key)) continue;
+      const isOverwritten = this.hasEarlierImage(record, page, payload);
+      this.seenPages.set(key, isOverwritten);
+      if (!isOverwritten) this.pages.push(page);
+    }
+    for (const { heap, map, bit } of clearedBits(record.rmgr, typeOf(record), parts)) {
+      const key = keyOf(map);
+      // A heap page that changed after the redo point became all-visible after it too, which logged the map's page.
+      if (this.seenPages.has(key) || this.seenPages.get(keyOf(heap)) === true) continue;
+      const page = this.clearedBits.get(key) ?? { ...map, bits: [] as number[] };
+      page.bits.push(bit);
+      this.clearedBits.set(key, page);
+    }
+  }
+
   /** Whether a page's first record in the tail proves that the page was logged between the redo and branch points. */
-  private hasEarlierImage(record: WalkedRecord, { image, initializes }: BlockReference, payload: Buffer): boolean {
+  private hasEarlierImage(record: WalkedRecord, page: BlockReference, payload: Buffer): boolean {
     const { rmgr } = record;
-    if (initializes) return false;
-    // Hash records also name pages that they only lock, and suppress their images.
-    if (image === null) return rmgr !== RMGR.hash && rmgr !== RMGR.xlog;
+    const { image } = page;
+    if (page.initializes) return false;
+    // REGBUF_NO_IMAGE is used for hash buckets that are only locked, and for heap pages that only become all-visible.
+    const maySuppress = rmgr === RMGR.hash || (rmgr === RMGR.heap2 && page.fork === MAIN_FORK && !page.hasData);
+    if (image === null) return !maySuppress && rmgr !== RMGR.xlog;
     const isInPlace = IMAGES_IN_PLACE.includes(rmgr) || (rmgr === RMGR.xlog && typeOf(record) === FPI_FOR_HINT);
     if (!isInPlace || image.compressed) return false;
     const previous = pageLsn(payload.subarray(image.payloadOffset));
