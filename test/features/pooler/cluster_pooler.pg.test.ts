@@ -1,5 +1,5 @@
 import type pg from "pg";
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import { STATUS_EXIT } from "../../../src/admin/errors.js";
 import { HEAL_MS } from "../../pg/cluster/cluster.js";
 import { quorate } from "../../pg/cluster/command.js";
@@ -81,8 +81,9 @@ describe("clients of a PgBouncer managed by quorate pooler", NEEDS_PGBOUNCER, ()
       () => "ended",
     );
     expect(await stuck).toBe("ended");
-    // Before 1.24, all clients of the database are disconnected.
-    await (KILLS_CLIENTS ? idle : await bouncer.client()).query("select 1");
+    // Before 1.24, all clients of the database are disconnected, and new ones are rejected until that is complete.
+    const reconnect = () => vi.waitFor(() => bouncer.client(), { timeout: 30_000 });
+    await (KILLS_CLIENTS ? idle : await reconnect()).query("select 1");
     thaw();
   });
 
