@@ -76,6 +76,20 @@ export const historyShape = z.looseObject({
       }),
     )
     .optional(),
+  /** The nodes whose WAL a later timeline lacked, oldest first. Sidecars send them since 0.4.0. */
+  diverged_wal: z
+    .array(
+      z.object({
+        node: id,
+        /** Where the node's WAL ended. */
+        timeline: count,
+        end_lsn: lsn,
+        /** `truncated`, or why the node needed a rewind or a clone. */
+        code: z.string(),
+        detail: z.string(),
+      }),
+    )
+    .optional(),
   /** Each `quorate restore --commit` and `--undo`, oldest first. Absent if there was none. */
   restores: z.array(restoreRecordShape).optional(),
 });

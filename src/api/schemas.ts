@@ -156,6 +156,10 @@ const statusNode = z.looseObject({
     .optional(),
   /** Whether the node reports corrupt pages, a missing disk or a failing start. Null if unknown. Since 0.3.0. */
   data_suspect: z.boolean().nullable().optional(),
+  /** Whether this follower streams from the leader and counts toward its quorum, also during crash recovery. Since 0.4.0. */
+  acknowledges_commits: z.boolean().optional(),
+  /** Whether this follower is an eligible voter that streams and has no long replay to finish. Since 0.4.0. */
+  promotable: z.boolean().optional(),
   /**
    * Whether the node could take over: `ready`, `behind`, `unfit` or `unchecked`. The effect of a risk is `corruption`,
    * `errors`, `loss`, `delay` or `none`. Null for a witness, and if unknown. Since 0.4.0.

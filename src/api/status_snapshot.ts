@@ -39,6 +39,7 @@ import {
   phasesJson,
   problemsJson,
   rejoinJson,
+  readinessJson,
   replicationTlsJson,
   settingsJson,
   settingsVersionJson,
@@ -331,6 +332,7 @@ function nodeJson(
     ...problemsJson(reachable ? status : null, reachableStatuses(observed), leader),
     ...findingsJson(reachable ? status : null),
     takeover: takeoverJson(reachable ? status : null, leader),
+    ...readinessJson(reachable ? status : null, leader, member?.eligible === true && !isOtherIncarnation),
     ...diskSpaceJson(reachable ? status : null),
     // The ruleset identifies a witness even before it has sent a status.
     ...(status?.witness === undefined && member?.witness !== true

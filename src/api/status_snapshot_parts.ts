@@ -1,5 +1,7 @@
 /** The parts of `quorate status` that are derived from a single node's state. */
 
+import { followerName } from "../core/quorum/sync_standby_names.js";
+import { reportsRecovery } from "../core/view/without_sql.js";
 import { type Findings, NO_FINDINGS } from "../core/messages/informational.js";
 import type { NodeStatus } from "../core/messages/nodes.js";
 import type { RejoinWork } from "../core/messages/postgres_facts.js";
@@ -119,6 +121,18 @@ export function takeoverJson(status: NodeStatus | null, leader: NodeStatus | nul
   const risks = ownRisks(status).map((risk) => ({ code: risk.code, subject: risk.subject, effect: effectOf(risk) }));
   const checked = risks.some(({ effect }) => effect === "delay") ? "behind" : "ready";
   return { state: isUnfit ? "unfit" : status.takeover.isComplete ? checked : "unchecked", risks };
+}
+
+/** A node in crash recovery already acknowledges commits, but its promotion would have to wait for replay. */
+export function readinessJson(status: NodeStatus | null, leader: NodeStatus | null, isEligibleMember: boolean) {
+  if (status === null || leader === null) return { acknowledges_commits: false, promotable: false };
+  const streams = status.streaming && status.term === leader.term;
+  const isListed = leader.enforced?.names.includes(`"${followerName(status.node, leader.term)}"`) === true;
+  const isReplaying = reportsRecovery(status) || ownRisks(status).some((risk) => effectOf(risk) === "delay");
+  return {
+    acknowledges_commits: streams && isListed && status.upstream === undefined,
+    promotable: streams && isEligibleMember && status.voter && !isReplaying,
+  };
 }
 
 /** The fields are null if the node is unreachable or has not checked its disks yet. */

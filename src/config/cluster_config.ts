@@ -52,6 +52,8 @@ export interface RejoinConfig {
   readonly at_once: number;
   /** Maximum WAL that a node retains for a node that is down or being cloned. */
   readonly keep_wal_kb: number;
+  /** Whether a former primary may rejoin by truncating its WAL. */
+  readonly truncate: boolean;
 }
 
 export interface HttpConfig {

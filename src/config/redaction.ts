@@ -98,7 +98,7 @@ const NODE: Allowlist = {
   },
   http: { host: "all", port: "all" },
   tls: { ca: "all", cert: "all", key: "all" },
-  rejoin: { max_rate_kb_per_s: "all", at_once: "all", keep_wal_kb: "all" },
+  rejoin: { max_rate_kb_per_s: "all", at_once: "all", keep_wal_kb: "all", truncate: "all" },
   backup: { ...REPOSITORY, owner: "all", schedule: "all", retention: "all", replicas: "all" },
   restore_from: REPOSITORY,
   // Shows which events have a callback, but not the commands.

@@ -123,8 +123,13 @@ export function resolveNode(file: string, top: FileConfig, id: string, passwords
 }
 
 function rejoinOf(top: FileConfig, node: FileNode): RejoinConfig {
-  const { max_rate = DEFAULT_MAX_RATE_KB, at_once = DEFAULT_AT_ONCE, keep_wal } = { ...top.rejoin, ...node.rejoin };
-  return { max_rate_kb_per_s: max_rate, at_once, keep_wal_kb: keep_wal ?? DEFAULT_KEEP_WAL_KB };
+  const {
+    max_rate = DEFAULT_MAX_RATE_KB,
+    at_once = DEFAULT_AT_ONCE,
+    keep_wal,
+    truncate = true,
+  } = { ...top.rejoin, ...node.rejoin };
+  return { max_rate_kb_per_s: max_rate, at_once, keep_wal_kb: keep_wal ?? DEFAULT_KEEP_WAL_KB, truncate };
 }
 
 /**

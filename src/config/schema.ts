@@ -201,10 +201,15 @@ const perNode = {
           "Maximum amount of WAL that each node retains for nodes that are down or being cloned.",
           { value: "4GB" },
         ),
+        truncate: key(
+          booleanKey("truncate"),
+          "Whether a former primary discards its unacknowledged WAL when that is provably safe, instead of being rewound or cloned.",
+          { value: true },
+        ),
       },
       { error: invalidValue("a map", "use { max_rate: 100MB }, or remove this key") },
     ),
-    "Limits for cloning and for WAL retention.",
+    "How nodes rejoin: WAL truncation, and limits for cloning and for WAL retention.",
   ),
   callbacks: key(
     z.strictObject(
@@ -379,7 +384,7 @@ export const KNOWN_KEYS: Readonly<Record<string, readonly string[]>> = {
   "postgres.replication": ["user", "password_file"],
   http: ["host", "port"],
   tls: ["ca", "cert", "key"],
-  rejoin: ["max_rate", "at_once", "keep_wal"],
+  rejoin: ["max_rate", "at_once", "keep_wal", "truncate"],
   callbacks: ["on_role_change", "on_start", "on_stop"],
   timings: ["detect"],
   log: ["level", "postgres"],

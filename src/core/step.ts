@@ -6,6 +6,7 @@
  * no effect. The main loop first writes `persist` to disk, and then executes `after`.
  */
 
+import { trackTail } from "./standby/deferred_recovery.js";
 import { handleForceRemoval, onPromote, onRecruit, replyToPendingRecruits } from "./acceptor/acceptor.js";
 import { abandonStaleCatchUp, advanceCatchUp, onCatchUp, replyToCatchUp } from "./acceptor/catch_up.js";
 import { checkOwnWal, onFollowAfterRemoval, onReportedRemoval } from "./acceptor/forks.js";
@@ -139,6 +140,7 @@ function runPhases(ctx: StepContext, event: Event): void {
   advanceRestart(ctx);
   advanceCatchUp(ctx);
   trackRelay(ctx);
+  trackTail(ctx);
   manageStandby(ctx);
   resetListenerForNewData(ctx);
   serveRelayed(ctx);

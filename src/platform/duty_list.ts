@@ -60,6 +60,8 @@ export const DUTIES = {
   password_files: { ...MINOR, scope: "always", action: "check the password files for changes" },
   outage_file: { ...MINOR, scope: "always", action: "store when the leader last served" },
   outage_history: { ...MINOR, scope: "leader", action: "record outages in the leadership history" },
+  rejoin_history: { ...MINOR, scope: "leader", action: "record diverged WAL in the leadership history" },
+  truncated_wal: { ...MINOR, scope: "always", action: "remove expired copies of truncated WAL" },
   log_rotation: { ...MINOR, scope: "always", action: "rotate the PostgreSQL log" },
 } as const satisfies Record<string, DutySpec>;
 

@@ -5,6 +5,7 @@
  * observations, WAL heartbeats and checkpoints run outside it.
  */
 
+import type { TailAction } from "../core/messages/wal_tail.js";
 import { existsSync } from "node:fs";
 import { setImmediate as immediate } from "node:timers/promises";
 import type { OpId, PostgresAction, PostgresReport } from "../core/messages/postgres.js";
@@ -18,7 +19,7 @@ import { withTimeout } from "../platform/polling.js";
 import { SerialQueue } from "../platform/serial_queue.js";
 import type { PostgresPort } from "../runtime/ports.js";
 import { hasData, hasDataOrIsEmpty, isRewindIncomplete } from "./data_directory/data_dir.js";
-import type { LocalPostgresOptions, RestoreHost, Restores, StartupInspection } from "./local_options.js";
+import type { ActionOf, LocalPostgresOptions, RestoreHost, Restores, StartupInspection } from "./local_options.js";
 import { DiskSpaceMonitor } from "./monitoring/disk_space_monitor.js";
 import { LimitsMonitor } from "./monitoring/limits_monitor.js";
 import { createMaintenanceTask } from "./monitoring/maintenance.js";
@@ -260,7 +261,7 @@ export class LocalPostgres implements PostgresPort {
   }
 
   perform(op: OpId, action: PostgresAction): void {
-    const { lifecycle, clientAccess, syncStandbyNames, following, leading, rejoining } = this;
+    const { lifecycle, clientAccess, syncStandbyNames, following, leading } = this;
     /** Queues an operation and reports its outcome. */
     const enqueueOperation = (run: () => Promise<PostgresReport>) =>
       this.queue.push(() => this.execute(op, action.kind, run));
@@ -282,7 +283,9 @@ export class LocalPostgres implements PostgresPort {
       case "observe":
         return this.observer.setPolling(action.everyMs, action.as, action.closely);
       case "revoke":
-        return enqueueOperation(() => following.revoke(action).then((facts) => ({ kind: "revoked", op, ...facts })));
+        return enqueueOperation(() =>
+          following.revokeOrDefer(action).then((facts) => ({ kind: "revoked", op, ...facts })),
+        );
       case "follow":
         return enqueueOperation(() => following.follow(action).then(() => ({ kind: "following", op })));
       case "set_relayed":
@@ -325,7 +328,21 @@ export class LocalPostgres implements PostgresPort {
         return enqueueOperation(() => leading.restartPrimary(op, action));
       case "write_wal_heartbeat":
         return this.background("WAL heartbeat", () => leading.writeWalHeartbeat());
+      default:
+        return this.performRejoin(op, action, enqueueOperation);
+    }
+  }
 
+  private performRejoin(
+    op: OpId,
+    action: ActionOf<"clone" | "cancel_clone" | "swap" | "discard_old" | "rewind"> | TailAction | RestoreAction,
+    enqueueOperation: (run: () => Promise<PostgresReport>) => void,
+  ): void {
+    const { following, rejoining } = this;
+    switch (action.kind) {
+      case "check_tail":
+      case "truncate_tail":
+        return enqueueOperation(() => following.performOnTail(op, action));
       case "clone":
         return this.background("clone", () => rejoining.clone(op, action));
       case "cancel_clone":

@@ -1,5 +1,6 @@
 /** Builds the output of `quorate history`: each term known to this node, with its leader, time and cause. */
 
+import { distinctDivergedWal, reportedDivergedWal } from "../core/status/diverged_wal.js";
 import type { State } from "../core/state/state.js";
 import type { LeadershipLog, LoggedRecord, RestoreRecord } from "../core/status/leaderships.js";
 import { type Leadership, leaderships } from "../core/status/leaderships.js";
@@ -30,6 +31,7 @@ export function buildHistoryJson(
     node: state.config.self,
     terms,
     outages: ongoing === null || terms.length === 0 ? outages : withOngoing(outages, ongoing),
+    diverged_wal: distinctDivergedWal([...(log.divergedWal ?? []), ...reportedDivergedWal(state)]),
     restores: log.restores?.map(restoreJson),
   };
 }

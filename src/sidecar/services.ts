@@ -1,5 +1,6 @@
 /** Creates the services of a node, and lists them in the order of their start and of their `afterStep`. */
 
+import { DivergedWalService } from "../node/diverged_wal.js";
 import { failoverAgeMs } from "../core/status/readings.js";
 import { BackupService } from "../features/backup/service.js";
 import type { KubernetesNode } from "../features/kubernetes/service.js";
@@ -81,6 +82,7 @@ export async function createServices(context: NodeContext, options: Options) {
     coreReadings(context),
     { readings: () => local.readings() },
     certificateExpiryService(context, local, tls?.files.certificateFile),
+    node.witness ? null : new DivergedWalService(context, local),
     // It stores only the duties that have been added.
     checks,
   ]);

@@ -319,6 +319,7 @@ function coreConfig(
     observers: config.nodes.filter(({ observer }) => observer).map(({ id }) => id),
     applyDelayMs: applyDelayOf(node),
     rewindFromBytes: rewindFromBytes(),
+    ...(node.witness ? {} : { truncatesWal: node.rejoin.truncate }),
     tls: node.tls !== null,
     automatic: config.automatic,
   };

@@ -89,7 +89,9 @@ function isFileState(value: unknown): value is FileState {
     (value.moves === undefined || (Array.isArray(value.moves) && value.moves.every(isPeerRelocation))) &&
     (value.givenUp === undefined || typeof value.givenUp === "boolean") &&
     (value.restoreTerm === undefined || typeof value.restoreTerm === "bigint") &&
-    [value.lostWal, value.discardedCommits].every((position) => position === undefined || isPosition(position)) &&
+    [value.lostWal, value.discardedCommits, value.truncatedAt].every(
+      (position) => position === undefined || isPosition(position),
+    ) &&
     (value.settledRestore === undefined || typeof value.settledRestore === "bigint") &&
     (value.removedNodes === undefined || isNodeList(value.removedNodes)) &&
     (value.divergence === undefined || isDivergence(value.divergence)) &&

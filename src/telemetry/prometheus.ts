@@ -26,6 +26,8 @@ const REJOINS: Readonly<Record<string, readonly [method: string, outcome: string
   clone_failed: ["clone", "failed"],
   rewinding: ["rewind", "begun"],
   rewound: ["rewind", "done"],
+  wal_truncated: ["truncate", "done"],
+  truncation_refused: ["truncate", "refused"],
 };
 
 export class EventMetrics {

@@ -115,6 +115,8 @@ export class Witness implements PostgresPort {
       case "drain":
       case "restart_primary":
       case "rewind":
+      case "check_tail":
+      case "truncate_tail":
       case "promote_copy":
       case "swap_copy":
         return operate(() => Promise.reject(new Error(NO_DATABASE)));

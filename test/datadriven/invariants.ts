@@ -19,6 +19,15 @@ export function checkLostWrites(world: World): string[] {
     .map((write) => `LOST: ${write} was acknowledged and ${newest.id}, leader of term ${termOf(newest)}, lacks it`);
 }
 
+/** Checks I20. Returns one line for each acknowledged write that a node has truncated. */
+export function checkTruncatedWrites({ machines, acknowledged, forfeited }: World): string[] {
+  return [...machines.values()].flatMap(({ id, postgres }) =>
+    postgres.tail.truncated
+      .filter(({ write }) => write !== null && (acknowledged.has(write) || forfeited.has(write)))
+      .map(({ write }) => `LOST: ${write} was acknowledged, and ${id} truncated it`),
+  );
+}
+
 /** The newest established leader, to which a client would connect. */
 export function newestLeader(world: World): Machine {
   const newest = establishedLeaders(world)[0];
@@ -44,6 +53,7 @@ export function exemptForceRemovedWrites(world: World, { givenUp, writtenBy }: R
   for (const write of world.acknowledged.keys()) {
     if (left.includes(write)) continue;
     world.acknowledged.delete(write);
+    world.forfeited.add(write);
     world.print(`${write} was acknowledged, but only force-removed nodes had it`);
   }
 }

@@ -1,3 +1,4 @@
+import type { KnownPositions } from "../../src/core/wal/known_positions.js";
 import type { Event } from "../../src/core/messages/events.js";
 import type { PostgresAction, PostgresReport } from "../../src/core/messages/postgres.js";
 import type { RestartRecord } from "../../src/core/messages/postgres_facts.js";
@@ -54,6 +55,8 @@ export interface Machine {
   waitingPersist: (() => void) | null;
   /** The record that the fencing watchdog would write for the next sidecar if this one exited now. */
   left: RestartRecord | null;
+  /** The positions file. Only scripts with `tail N on` write it. */
+  known?: KnownPositions | undefined;
   watchdogStale: boolean;
   operations: Operation[];
   lastObservation: string;

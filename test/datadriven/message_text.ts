@@ -61,8 +61,12 @@ export function actionText(action: PostgresAction): string {
       return `${action.kind.replace("_", " ")}${action.keepPrevious ? `, keeping previous.${action.keepPrevious.term}` : ""}`;
     case "revoke":
       if (action.discardOutside !== undefined) return "discard diverged WAL";
+      if (action.defersRecovery) return `revoke, deferring recovery${action.servesWal ? " and serving WAL" : ""}`;
       if (action.withoutListener) return "revoke without a TCP listener";
       return action.restartFirst ? "revoke with restart" : "revoke";
+    case "check_tail":
+    case "truncate_tail":
+      return `${action.kind.replace("_", " ")} after ${formatPosition(action.branch)}`;
     case "set_client_access":
       return action.open ? "open client access" : "close client access";
     case "set_names":

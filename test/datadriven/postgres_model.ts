@@ -1,3 +1,4 @@
+import { TailModel } from "./wal_tail.js";
 import type {
   Observation,
   PostgresAction,
@@ -62,6 +63,7 @@ export class PostgresModel {
   isInterim = false;
   /** A timeline that the server has switched to without receiving a record of it. */
   emptyTimeline: Term | null = null;
+  readonly tail = new TailModel(this);
   running = false;
   /** The number of starts, used as the process id. */
   starts = 1;
@@ -277,10 +279,14 @@ export class PostgresModel {
       };
     switch (action.kind) {
       case "revoke":
-        return this.revoke(op, action);
+        return this.tail.defer(op, action) ?? this.revoke(op, action);
+      case "check_tail":
+      case "truncate_tail":
+        return this.tail.execute(op, action);
       case "catch_up":
         return this.catchUp(op, leaderOf(action.source), action.position);
       case "follow":
+        if (this.tail.isEnabled === true) this.tail.started();
         this.receiver = { leader: action.relay ?? action.leader, term: action.term, isRelayed: "relay" in action };
         this.isInterim = action.interimFrom !== undefined;
         return { kind: "following", op };
@@ -390,7 +396,7 @@ export class PostgresModel {
       if (restartFirst && !this.keepsPartialEntry) this.partialEntry = null;
     } else this.receiver = null;
     this.withoutListener = withoutListener;
-    this.running = true;
+    this.tail.started();
     if (acceptsUnreplayed !== true) this.replayed = null;
     const { position, rulesets, clientAccess, partialEntry, emptyTimeline, replayLsn } = this;
     const beyond = {
@@ -444,7 +450,7 @@ export class PostgresModel {
    * source's.
    */
   private catchUp(op: number, source: PostgresModel, to: Position): PostgresReport {
-    if (!source.running || !this.log.every((entry, i) => source.log[i] === entry))
+    if (!(source.running || source.tail.servesWal) || !this.log.every((entry, i) => source.log[i] === entry))
       return { kind: "failed", op, reason: `${this.id} cannot stream from ${source.id}`, data: this.data };
     if (source.walFrom !== null && source.walFrom > this.position.lsn)
       return { kind: "failed", op, reason: `${source.id} has removed the WAL that ${this.id} needs`, data: this.data };
@@ -474,6 +480,7 @@ export class PostgresModel {
     this.foreignNames = null;
     this.clientAccess = "closed";
     this.primary = action.term;
+    this.tail.isInProduction = true;
     this.append(action.term, {});
     return { kind: "promoted", op, history: this.history, systemIdentifier: this.system ?? "?" };
   }

@@ -1,3 +1,4 @@
+import { tailCommand } from "./tail_commands.js";
 import type { InitialRuleset } from "../../src/core/ruleset/ruleset.js";
 import { withPromise } from "../../src/core/state/durable.js";
 import { reportedRuleset } from "../core/change_request.js";
@@ -7,7 +8,13 @@ import { deliverAck, writeAt } from "./clients.js";
 import { craft, parsePolicy, parseZone } from "./craft.js";
 import { detachSidecar } from "./detach.js";
 import { failOperation } from "./fault_injection.js";
-import { checkLostWrites, checkOneLeaderPerTerm, establishedLeaders, newestLeader } from "./invariants.js";
+import {
+  checkLostWrites,
+  checkOneLeaderPerTerm,
+  checkTruncatedWrites,
+  establishedLeaders,
+  newestLeader,
+} from "./invariants.js";
 import { leaseLine } from "./lease_line.js";
 import { nodeLine, problemsLine, readsLine, rejoinLine, voteLine } from "./node_line.js";
 import { deliverPoolerResponses, routeLine } from "./poolers.js";
@@ -69,6 +76,7 @@ import { World } from "./world.js";
  *   names N TEXT|none                          set synchronous_standby_names externally; `none` empties it
  *   standby N NAME LSN [waiting]               add a connection to N that has flushed LSN; `waiting`: not streaming
  *   standby N NAME gone                        close the connections of this name
+ *   tail N WORD [ARGUMENT]                     set up the truncation of the WAL of N (tail_commands.ts)
  *   data-size BYTES                            set the data size of every node; 2 GiB or more is rewound
  *   damaged-wal N on|off                       while N is down: damage its WAL so that it cannot start; restore it
  *   damaged-wal N restored                     while N is down: report its data as a backup restored in place
@@ -144,7 +152,12 @@ export class Script {
     if (commands[0]?.startsWith("simulate")) return simulate(commands).join("\n");
     for (const line of block.split("\n")) if (line.trim() !== "" && !line.startsWith("#")) this.command(line.trim());
     const lines = this.world.trace.splice(0);
-    return [...lines, ...checkLostWrites(this.world), ...checkOneLeaderPerTerm(this.world)].join("\n");
+    return [
+      ...lines,
+      ...checkLostWrites(this.world),
+      ...checkTruncatedWrites(this.world),
+      ...checkOneLeaderPerTerm(this.world),
+    ].join("\n");
   }
 
   leaderNow(): string | null {
@@ -321,6 +334,8 @@ export class Script {
         machine.incarnations++;
         return;
       }
+      case "tail":
+        return tailCommand(world, first(), args.slice(1));
       case "relocate":
         return relocate(first(), args[1] ?? "");
       case "old-machine":

@@ -25,6 +25,7 @@ export function configOf(
     applyDelayMs: postgres.isDelayed ? 3_600_000 : 0,
     admitObservers: observers !== null,
     observers: observers ?? [],
+    ...(postgres.tail.isEnabled === undefined ? {} : { truncatesWal: postgres.tail.isEnabled }),
     ...(place === UNKNOWN_LOCATION ? {} : { place }),
   };
 }

@@ -46,6 +46,8 @@ export class World {
   readonly holds = new Set<string>();
   readonly crafted = new Map<string, Entry>();
   readonly acknowledged = new Map<string, Lsn>();
+  /** Acknowledged, but lost by a forced removal or by a fault that the policy does not tolerate. */
+  readonly forfeited = new Set<string>();
   readonly unacknowledged = new Map<string, PendingCommit>();
   /** Creates the recorder for a starting loop. */
   recorderOf: (initial: State) => Recorder | null = () => null;
@@ -108,6 +110,7 @@ export class World {
       present: machine.postgres.data === "present",
       previousDataKept: false,
       rewindIncomplete: rewindInterrupted,
+      ...(machine.known && { known: machine.known }),
       // After the adoption, the state file records the data.
       ...(this.durableOf(machine).hadData ? {} : unmanagedReport(machine.postgres)),
     };
@@ -125,6 +128,7 @@ export class World {
 
   /** Crashes the sidecar, and with `power` also PostgreSQL. An unfinished state file write is lost. */
   crash(machine: Machine, power: boolean): void {
+    if (machine.postgres.tail.isEnabled === true) machine.known = machine.loop?.state.volatile.postgres.known;
     machine.loop?.end();
     machine.loop = null;
     machine.waitingPersist = null;

@@ -22,7 +22,7 @@ const OWNERS: Readonly<Record<string, string>> = {
     postgres.archiveTerm postgres.relay postgres.interlocks
     postgres.unadopted postgres.findings postgres.room postgres.unreached postgres.tlsOffer postgres.walDamage
     postgres.sql postgres.listener postgres.diskFullSinceMs postgres.listenerRetries postgres.rejectsSinceMs
-    postgres.clientPaths postgres.withoutHotStandby postgres.takeover
+    postgres.clientPaths postgres.withoutHotStandby postgres.takeover postgres.tail durable.truncatedAt
     postgres.repository postgres.cloneWait postgres.known durable.lostWal durable.discardedCommits
     postgres.clusterSettings`,
   leader: `volatile.progress leading.catchUpTargets leading.change leading.checkpoint leading.counted leading.establishedMs

@@ -296,6 +296,7 @@ const facts: fc.Arbitrary<NodeStatus["facts"]> = fc.oneof(
     hbaDigest: text(16),
     identDigest: text(16),
     applyDelayMs: fc.nat(),
+    divergedWal: fc.record({ end: position, code: text(16), detail: text(40) }),
     commitGuard: fc.boolean(),
   }),
 );

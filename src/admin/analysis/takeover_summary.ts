@@ -33,7 +33,9 @@ export function describeSuccessors({ nodes, leader }: StatusJson): string | null
     node.id !== leader && node.member === true && node.eligible && node.voter && node.streaming === true;
   const successors = nodes.filter((node) => isSuccessor(node) && hasPostgres(node));
   if (leader === null || successors.every(({ takeover }) => takeover == null)) return null;
-  const ready = successors.filter(({ takeover }) => takeover?.state === "ready").map(({ id }) => id);
+  const ready = successors
+    .filter(({ takeover, promotable }) => takeover?.state === "ready" && promotable !== false)
+    .map(({ id }) => id);
   const remarks = successors.flatMap((node) => {
     const remark = node.takeover == null ? "runs a sidecar without takeover checks" : takeoverConsequence(node);
     return remark === null ? [] : [`${node.id} ${remark}`];

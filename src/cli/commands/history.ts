@@ -21,6 +21,9 @@ the leader failed before recording them.
 The second table lists the write outages. Each lasts from the last moment at which a leader is known to have served
 clients until one serves again, so it includes failure detection, failed elections and the loss of a quorum.
 
+The third table lists the nodes whose last WAL the next leader lacked. Each has either truncated that WAL, or needed a
+rewind or a clone for the reason given.
+
 Exit codes: 0 success, 1 no sidecar could read the history, 3 no sidecar responded.`;
 
 const NODE_HELP = "query only this node (default: query all, and show the most recent history)";
@@ -42,7 +45,8 @@ export function registerHistory(program: Command, context: CliContext): void {
       const omitted = history.terms.at(-last - 1)?.term ?? 0;
       const restores = history.restores?.filter(({ term }) => term > omitted);
       const outages = outagesOf(history).filter(({ term }) => term === null || term > omitted);
-      return { ...history, terms: history.terms.slice(-last), outages, restores };
+      const diverged_wal = history.diverged_wal?.filter(({ timeline }) => timeline >= omitted);
+      return { ...history, terms: history.terms.slice(-last), outages, diverged_wal, restores };
     };
     await runQuery(context, options, { fetch, render: renderHistory });
   });

@@ -1,5 +1,6 @@
 /** The text output of `quorate history` and `quorate explain`. The support bundle contains both. */
 
+import { TRUNCATED } from "../../core/messages/wal_tail.js";
 import { outagesOf } from "../../admin/analysis/history.js";
 import { describeSets } from "../../admin/analysis/what_if.js";
 import type { ExplainJson, HistoryJson } from "../../api/inspection_schemas.js";
@@ -46,9 +47,15 @@ export function renderHistory(history: HistoryJson): string {
     return [...before.map(restoreRow), ...(before.at(-1)?.term === entry.term ? [] : [row]), ...changes];
   });
   const outages = outagesOf(history).map(outageRow);
-  return `${renderTable(HEAD, rows)}${outages.length === 0 ? "" : `\n\n${renderTable(OUTAGE_HEAD, outages)}`}`;
+  const diverged = (history.diverged_wal ?? []).map(({ node, timeline, end_lsn, code, detail }) => [
+    ...[node, String(timeline), end_lsn],
+    ...(code === TRUNCATED ? ["truncation", detail] : ["rewind or clone", `${code}: ${detail}`]),
+  ]);
+  const table = (head: string[], body: string[][]) => (body.length === 0 ? [] : [renderTable(head, body)]);
+  return [renderTable(HEAD, rows), ...table(OUTAGE_HEAD, outages), ...table(DIVERGED_HEAD, diverged)].join("\n\n");
 }
 
+const DIVERGED_HEAD = ["diverged node", "timeline", "end of WAL", "rejoins by", "detail"];
 const OUTAGE_HEAD = ["write outage", "from (UTC)", "until (UTC)", "ended in term"];
 
 function outageRow(outage: ReportedOutage): string[] {

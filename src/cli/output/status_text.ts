@@ -144,7 +144,14 @@ export function summaryFields(status: StatusJson): (readonly [string, string])[]
 export function nodeDetail(node: StatusJson["nodes"][number], answers: readonly StatusResponse[]): string {
   const age = node.reachable ? null : node.seen_age_ms;
   const lastContact = age === null ? null : `last heartbeat ${formatDuration(age)} ago`;
-  return [node.why_not ?? answers.find((a) => a.id === node.id)?.reason, lastContact, rejoinProgress(node.rejoin).line]
+  const isReplaying = node.acknowledges_commits === true && node.promotable === false && node.eligible && node.voter;
+  const readiness = isReplaying ? "acknowledges commits, not ready to be promoted" : null;
+  return [
+    readiness,
+    node.why_not ?? answers.find((a) => a.id === node.id)?.reason,
+    lastContact,
+    rejoinProgress(node.rejoin).line,
+  ]
     .filter((t) => t != null)
     .join("; ");
 }

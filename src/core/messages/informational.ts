@@ -1,5 +1,6 @@
 /** The parts of a status that are for display only and affect no decision. */
 
+import type { DivergedWal } from "./wal_tail.js";
 import type { NodeId, RulesetNumber } from "../ruleset/ruleset.js";
 import type { Term } from "../wal/position.js";
 import type { RejoinFacts, RuleDigests } from "./postgres_facts.js";
@@ -16,6 +17,8 @@ export interface NodeFacts extends RuleDigests {
   /** Phase durations of the last election that this node coordinated or won, in ms. */
   readonly phases: ElectionPhases | null;
   readonly rejoin: RejoinFacts | null;
+  /** The last since the sidecar started. Sent since 0.4.0. */
+  readonly divergedWal?: DivergedWal;
   /** From the node's configuration. If absent, the node is eligible and has the default priority. */
   readonly lead?: false;
   readonly priority?: number;

@@ -1,3 +1,4 @@
+import type { TailAction, TailChecked, TailObstacle, TailTruncated } from "./wal_tail.js";
 import type { NodeIdentity } from "../ruleset/members.js";
 import type { NodeId, RepositoryState, RulesetRecord } from "../ruleset/ruleset.js";
 import type { History } from "../wal/history.js";
@@ -49,7 +50,9 @@ export type PostgresAction =
       readonly restartFirst?: true;
       /** With large replay lag, report the position immediately, with a `replayLsn`. `replay_ended` follows later. */
       readonly acceptsUnreplayed?: true;
-      /** If hot standby is blocked, stop PostgreSQL and send its WAL to a candidate. */
+      /** Leave PostgreSQL stopped if it last ran as a primary, and its files show its position and rulesets. */
+      readonly defersRecovery?: true;
+      /** If hot standby is blocked or recovery is deferred, send the WAL to a candidate, with PostgreSQL stopped. */
       readonly servesWal?: true;
       /** Run without a TCP listener. A server that was started otherwise is restarted. */
       readonly withoutListener?: true;
@@ -82,6 +85,7 @@ export type PostgresAction =
       readonly relay?: NodeId;
     }
   | SetRelayed
+  | TailAction
   /**
    * Stream from the source up to exactly this position, then stop replication and report. Both nodes must have stopped
    * replication. Fails as soon as the source reports that the WAL has been removed.
@@ -232,6 +236,8 @@ export interface PrimaryRestarted {
 /** Reports about the server itself, in any role. */
 export type ServerReport =
   | PrimaryRestarted
+  | TailChecked
+  | TailTruncated
   | {
       /**
        * Replication is stopped. After `caught_up` the position is the requested one, unless the source had less WAL or
@@ -269,6 +275,10 @@ export type ServerReport =
       readonly withoutSql?: true;
       /** It never will, until it is promoted or follows a leader (see `isCutOff`). */
       readonly withoutHotStandby?: true;
+      /** PostgreSQL was not started, and has this much crash recovery to do. `follow` starts it. */
+      readonly deferredRecovery?: "short" | "long";
+      /** Why a former primary was started despite `defersRecovery`. */
+      readonly tailObstacle?: TailObstacle;
     }
   | { readonly kind: "following"; readonly op: OpId }
   | { readonly kind: "relayed_set"; readonly op: OpId; readonly nodes: readonly NodeId[] }

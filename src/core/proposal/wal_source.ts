@@ -7,7 +7,7 @@ import { comparePositions, TERM_NONE } from "../wal/position.js";
 import { decide } from "./decide.js";
 import { byRank, predictReplies } from "./pre_vote.js";
 
-const RECRUITED = { term: TERM_NONE, leader: null, firstHand: true, cause: "recruited", sinceMs: 0 };
+export const RECRUITED = { term: TERM_NONE, leader: null, firstHand: true, cause: "recruited", sinceMs: 0 };
 
 /**
  * Whether this node must begin to serve its WAL before it replies to a `Recruit`. That stops PostgreSQL, which would

@@ -18,6 +18,8 @@ import { POSITION_EMPTY, type Position, TERM_NONE, type Term } from "../wal/posi
 export type Deletion =
   | NodeDataDeletion
   | ReplacedDataDeletion
+  | TailDeletion
+  | KeptTailExpiry
   | PreviousDataDeletion
   | ForceRemovedDataDeletion
   | BackupExpiry;
@@ -76,6 +78,22 @@ export interface ReplacedDataDeletion {
   readonly hasDiscardedCommits: boolean;
   /** A forced removal may have continued without acknowledged commits that only this witness has. */
   readonly isWitnessBeforeRemoval: boolean;
+}
+
+/** The WAL of a former primary that `history` lacks. */
+export interface TailDeletion {
+  readonly kind: "wal_tail";
+  readonly history: History;
+  readonly committed: Position | null;
+  readonly isPreviousData: boolean;
+}
+
+/** The copy of a truncated tail. */
+export interface KeptTailExpiry {
+  readonly kind: "kept_tail";
+  readonly ageMs: number;
+  /** The number of newer copies. */
+  readonly newer: number;
 }
 
 /** `quorate restore --remove-previous` */

@@ -16,8 +16,12 @@ import type {
   PreviousDataDeletion,
   ReplacedDataDeletion,
   StoredFacts,
+  TailDeletion,
+  KeptTailExpiry,
 } from "./facts.js";
 
+const KEEP_TAIL_MS = 7 * 24 * 3_600_000;
+const KEPT_TAILS_MAX = 3;
 const ACCEPT_LOSS = "To delete the data regardless, add --discard-old-data";
 
 /** Returns null if the data may be deleted. An unknown fact never permits that. */
@@ -27,6 +31,10 @@ export function whyKeep(deletion: Deletion): Blocked | null {
       return whyClusterNeedsNode(deletion) ?? whyOnlyCopy(deletion);
     case "replaced_data":
       return whyKeepReplacedData(deletion);
+    case "wal_tail":
+      return whyKeepTail(deletion);
+    case "kept_tail":
+      return whyKeepCopyOfTail(deletion);
     case "previous_data":
       return whyKeepPreviousData(deletion);
     case "force_removed_data":
@@ -161,6 +169,20 @@ function differsInRemovals({ cluster: { removedNodes } }: NodeDataDeletion, stor
 function whyKeepReplacedData(data: ReplacedDataDeletion): Blocked | null {
   if (data.isInLeadersHistory || !(data.hasDiscardedCommits || data.isWitnessBeforeRemoval)) return null;
   return keep(COMMITS_DISCARDED, "the replaced data may have commits that the leader lacks", "copy what is needed");
+}
+
+/** Example: n1 has recorded 2:0/90 as committed. It never truncates its WAL for a timeline that begins at 2:0/50. */
+function whyKeepTail(tail: TailDeletion): Blocked | null {
+  const next = "wait for the rewind or clone";
+  if (tail.isPreviousData) return keep("previous_data_needed", "quorate restore --undo may need this data", next);
+  // The election proves that the tail has no acknowledged commit. This position only reveals a node that lost WAL.
+  if (tail.committed === null || contains(tail.history, tail.committed)) return null;
+  return keep(COMMITS_DISCARDED, "the new history lacks commits that a quorum has acknowledged", next);
+}
+
+function whyKeepCopyOfTail({ ageMs, newer }: KeptTailExpiry): Blocked | null {
+  if (ageMs >= KEEP_TAIL_MS || newer >= KEPT_TAILS_MAX) return null;
+  return keep("recent", "the truncated WAL is kept for inspection", "wait until it expires");
 }
 
 /**

@@ -75,7 +75,9 @@ export function checkFlushedWal(
   const { known } = ctx.postgres;
   if (report.kind !== "revoked" || report.delayed === true || !ctx.durable.hadData) return;
   const received = receivedTo !== undefined && isRecordEnd(receivedTo) ? { ...position, lsn: receivedTo } : null;
-  const lostWal = [known.flushed, received].find((bound) => isBelow(position, bound));
+  const { truncatedAt } = ctx.durable;
+  const flushed = known.flushed?.timeline === truncatedAt?.timeline ? truncatedAt : known.flushed;
+  const lostWal = [flushed, received].find((bound) => isBelow(position, bound));
   if (lostWal == null) return;
   ctx.promise({ nonVoter: true, lostWal });
   ctx.setPostgres({ known: { ...known, flushed: null } });

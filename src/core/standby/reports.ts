@@ -1,5 +1,7 @@
 /** Applies reports about the local PostgreSQL to the state on which the standby manager acts. */
 
+import { recordDeferral } from "./deferred_recovery.js";
+import { endDeferral, onTailChecked, onTailTruncated } from "./truncation.js";
 import { recordAction } from "../automation/backoff.js";
 import { LEADER_FAILURES_MAX } from "../limits.js";
 import type { ServerReport } from "../messages/postgres.js";
@@ -37,9 +39,12 @@ export function onReport(ctx: StepContext, report: ServerReport): void {
       return;
     case "primary_restarted":
       return ctx.setPostgres({ clientAccess: report.clientAccess });
+    case "tail_checked":
+      return onTailChecked(ctx, report);
+    case "tail_truncated":
+      return onTailTruncated(ctx, report);
     case "cloned":
-      onCloned(ctx, report);
-      return;
+      return onCloned(ctx, report);
     case "clone_progress": {
       const { clone } = ctx.postgres;
       if (clone === null || clone.op !== report.op) return;
@@ -47,8 +52,7 @@ export function onReport(ctx: StepContext, report: ServerReport): void {
       return onProgress(ctx, report);
     }
     case "swapped":
-      onSwapped(ctx);
-      return;
+      return onSwapped(ctx);
     case "rewound":
       return onRewound(ctx);
     case "rewind_progress":
@@ -92,11 +96,9 @@ export function onReport(ctx: StepContext, report: ServerReport): void {
       if (ctx.volatile.leading === null) ctx.setPostgres({ primaryGone: true });
       return;
     case "failed":
-      onFailed(ctx, report);
-      return;
+      return onFailed(ctx, report);
     case "exited":
-      onExited(ctx, report.reason);
-      return;
+      return onExited(ctx, report.reason);
   }
 }
 
@@ -164,7 +166,7 @@ function onRevoked(ctx: StepContext, report: Extract<ServerReport, { position: u
   const withoutHotStandby = report.withoutHotStandby === true;
   if (sql !== ctx.postgres.sql && sql === "blocked")
     ctx.logEvent("warn", "hot_standby_blocked", whyBlocked(withoutHotStandby).text, {});
-  if (sql !== ctx.postgres.sql && sql === "recovering")
+  if (sql !== ctx.postgres.sql && sql === "recovering" && report.deferredRecovery === undefined)
     ctx.logEvent("info", "crash_recovery", WITHOUT_SQL.recovering.text, {});
   if (dropped && sql === "accepted")
     ctx.logEvent(
@@ -209,6 +211,7 @@ function onRevoked(ctx: StepContext, report: Extract<ServerReport, { position: u
     ctx.promise({ hadData: true, founding: TERM_NONE, joining: TERM_NONE, systemIdentifier: report.systemIdentifier });
   }
   if (hasRuleset && adopting != null) ctx.promise({ adopting: null });
+  recordDeferral(ctx, report);
   checkFlushedWal(ctx, report);
 }
 
@@ -310,6 +313,7 @@ function onFailed(ctx: StepContext, report: Extract<ServerReport, { kind: "faile
     ...(cloneFailed ? { clone: null, slotLostInTerm: TERM_NONE } : NOT_STREAMING),
   });
   recordWalDamage(ctx, what, report.walDamage);
+  if (postgres.tail.deferral !== null) endDeferral(ctx, { code: "failed", detail: reason });
   if (what === "set_relayed") pauseRelaying(ctx);
   // The next position report shows whether the clone replaced the data. If not, the node clones again.
   if (what === "swap") {

@@ -6,6 +6,9 @@
  * earlier. While this node is the leader, `leader.ts` starts the operations instead.
  */
 
+import { advanceDeferral, beginRecovery, deferralOption } from "./deferred_recovery.js";
+import { reportUntruncated } from "./truncation.js";
+import { isBeforeTruncation } from "../view/without_sql.js";
 import { lookUp } from "../lookup.js";
 import type { PostgresAction } from "../messages/postgres.js";
 import { buildInitialRuleset } from "../proposal/decide.js";
@@ -72,6 +75,15 @@ export function manageStandby(ctx: StepContext): void {
     if (following?.ready != null && !hasLostData(ctx.state())) cloneOrSwap(ctx, following);
     return;
   }
+  const deferred = advanceDeferral(ctx);
+  if (deferred === null) manageReplication(ctx);
+  else if (deferred === "serve") serveWal(ctx);
+  else if (deferred === "follow" && following !== null) connectToLeader(ctx, following, null);
+}
+
+function manageReplication(ctx: StepContext): void {
+  const { volatile, postgres } = ctx;
+  const { following } = volatile;
   if (changeListener(ctx) || hasWrongDelay(ctx) || postgres.sql === "ready") {
     ctx.setPostgres({ finalPosition: null });
     return stopReplication(ctx);
@@ -93,10 +105,7 @@ export function manageStandby(ctx: StepContext): void {
   if (changesUpstream(ctx)) return stopReplication(ctx);
   const restartReason = restartReasonForRecruitment(ctx);
   if (restartReason !== null) return restartFromLastRecord(ctx, restartReason);
-  if (mustServeWal(ctx.state())) {
-    ctx.setPostgres({ finalPosition: null });
-    return stopReplication(ctx, { servesWal: true });
-  }
+  if (mustServeWal(ctx.state())) return serveWal(ctx);
   if (ctx.durable.givenUp === true && postgres.clientAccess === "open") {
     ctx.operate({ kind: "set_client_access", open: false }, ctx.durable.promise.term);
     return;
@@ -119,6 +128,11 @@ function restartFromLastRecord(ctx: StepContext, reason: string): void {
   stopReplication(ctx);
 }
 
+function serveWal(ctx: StepContext): void {
+  ctx.setPostgres({ finalPosition: null });
+  stopReplication(ctx, { servesWal: true });
+}
+
 function stopReplication(ctx: StepContext, serving: { servesWal?: true } = {}): void {
   const { hadData, adopting, promise, lostWal } = ctx.durable;
   const restartOption = ctx.postgres.restartFirst ? ({ restartFirst: true } as const) : {};
@@ -128,7 +142,7 @@ function stopReplication(ctx: StepContext, serving: { servesWal?: true } = {}): 
   const early = trustsFiles && !ctx.postgres.restartFirst ? ({ acceptsUnreplayed: true } as const) : {};
   const noRelaySlots = !ctx.postgres.relay.mayHaveSlots;
   const options = { ...promotionSettings(ctx), ...listenerOption(ctx), ...restartOption, ...early, ...serving };
-  ctx.operate({ kind: "revoke", noRelaySlots, ...options }, promise.term);
+  ctx.operate({ kind: "revoke", noRelaySlots, ...options, ...deferralOption(ctx) }, promise.term);
   ctx.setPostgres({ receiver: null, streaming: false });
 }
 
@@ -238,6 +252,7 @@ function rejoinLeader(ctx: StepContext, following: Following): void {
     isEmptyPosition(finalPosition.position) ||
     !mayStream(ctx, finalPosition.position, following.ready.history)
   ) {
+    if (!contains(following.ready.history, finalPosition.position)) reportUntruncated(ctx);
     // A rewind determines the point of divergence from the replayed WAL.
     if (!unserved && finalPosition.replayLsn !== null) return;
     if (ctx.durable.adopting != null && !contains(following.ready.history, finalPosition.position))
@@ -294,6 +309,7 @@ function connectToLeader(ctx: StepContext, following: Following, timelineStart: 
     ctx.operate(withArchive ? { ...follow, withArchive } : follow, term);
     // The report of durable reads must end before the receiver writes, which is before the next poll.
     updateRelayState(ctx, { isInterim: true });
+    beginRecovery(ctx);
   } else if (local?.position.timeline === term && connectToRelay(ctx)) return;
   else ctx.operate({ kind: "follow", leader, term, begins: endsAtTimelineStart ? timelineStart : null }, term);
   ctx.setPostgres({
@@ -394,7 +410,7 @@ function finishRejoin(ctx: StepContext, following: Following): void {
   const isSteady = hasPassed(ctx, postgres.receiver.streamsSinceMs ?? ctx.nowMs, ctx.config.timings.detectMs);
   if (postgres.archiveTerm !== TERM_NONE && isSteady) ctx.setPostgres({ archiveTerm: TERM_NONE });
   if (postgres.delay === "unserved" && isSteady) ctx.setPostgres({ delay: "active", slotLostInTerm: TERM_NONE });
-  if (postgres.listener !== "on" || postgres.sql !== "accepted") return;
+  if (postgres.listener !== "on" || postgres.sql !== "accepted" || isBeforeTruncation(ctx)) return;
   if (postgres.clientAccess === "closed" && ctx.config.witness !== true && !lacksLeadersSettings(ctx)) {
     if (mayShowOwnWal(ctx, following)) ctx.operate({ kind: "set_client_access", open: true }, postgres.receiver.term);
     return;

@@ -17,8 +17,7 @@ import { mayShowOwnWal } from "../term/durable_reads.js";
 import { stepDown } from "../term/leadership.js";
 import { pathFailures } from "../view/client_path.js";
 import { lacksLeadersSettings } from "../view/cluster_settings.js";
-import { membersWithStatus, newestTrustedRulesets } from "../view/membership.js";
-import { isFresh } from "../view/peers.js";
+import { newestTrustedRulesets, reachableMembers } from "../view/membership.js";
 import { postgresState } from "../view/postgres.js";
 import { mayStream } from "../view/restore.js";
 import { awaitsRepair } from "../view/ruleset_record.js";
@@ -175,10 +174,6 @@ function electionOf(state: State): "advancing" | "blocked" | null {
   const coordinator = [...own, ...reachableMembers(state)].find(({ electing }) => electing === term);
   if (coordinator === undefined || term === TERM_NONE) return null;
   return coordinator.blocked === null ? "advancing" : "blocked";
-}
-
-function reachableMembers(state: State) {
-  return membersWithStatus(state).flatMap(([, peer]) => (isFresh(state, peer) ? [peer.status] : []));
 }
 
 /** Whether an established leader is reachable, or a member streams from a leader that is not. */

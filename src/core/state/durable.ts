@@ -32,6 +32,8 @@ export interface Durable {
   readonly rewindsFrom?: Position | undefined;
   /** This node had flushed its WAL up to here, but could read less. Set until it has streamed that WAL again. */
   readonly lostWal?: Position | undefined;
+  /** This node has begun to truncate its WAL here. Set until it has replayed that far and is on a later timeline. */
+  readonly truncatedAt?: Position | undefined;
   /** This position was committed, but the leader lacks it. Set until the data has been moved aside. */
   readonly discardedCommits?: Position | undefined;
   /** The highest term in which this node started a promotion. It starts at most one per term. */

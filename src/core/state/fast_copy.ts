@@ -72,6 +72,7 @@ export function copyPostgres(p: LocalPostgres, change: Partial<LocalPostgres>): 
     finalPosition: p.finalPosition,
     receiver: p.receiver,
     relay: p.relay,
+    tail: p.tail,
     slotLostInTerm: p.slotLostInTerm,
     rewindTerm: p.rewindTerm,
     archiveTerm: p.archiveTerm,

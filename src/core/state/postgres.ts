@@ -1,3 +1,4 @@
+import { INITIAL_TAIL, type TailState } from "./wal_tail.js";
 import type { SettingsStatus } from "../messages/cluster_settings.js";
 import { type Findings, NO_FINDINGS } from "../messages/informational.js";
 import type { Interlocks } from "../messages/interlocks.js";
@@ -69,6 +70,7 @@ export interface LocalPostgres {
   /** The leader from which PostgreSQL is configured to stream, and when it last started to connect. */
   readonly receiver: Receiver | null;
   readonly relay: RelayState;
+  readonly tail: TailState;
   /**
    * The term whose leader does not serve this node although its history contains the position. The WAL is assumed to be
    * gone, so the node clones.
@@ -210,6 +212,7 @@ export function initialPostgresState(data: StartupData): LocalPostgres {
     finalPosition: null,
     receiver: null,
     relay: NO_RELAYING,
+    tail: INITIAL_TAIL,
     slotLostInTerm: TERM_NONE,
     rewindTerm: TERM_NONE,
     archiveTerm: TERM_NONE,

@@ -55,6 +55,8 @@ export interface NodeConfig {
   readonly automatic?: { readonly membership: boolean; readonly zone: boolean } | undefined;
   /** A diverged node with less data than this is cloned, which is fast enough. Defaults to `REWIND_FROM_BYTES`. */
   readonly rewindFromBytes?: number;
+  /** `rejoin.truncate`. Absent on a witness. */
+  readonly truncatesWal?: boolean;
   /** Set if this node has data only under another cluster or node name. It then takes part in no bootstrap. */
   readonly dataUnder?: OtherName;
   /** The location that distinguishes this node's state directory from a copy of it; absent if unknown. */

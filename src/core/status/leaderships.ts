@@ -1,5 +1,6 @@
 /** The leader history, derived from one node's ruleset records. Shared by the CLI and the HTTP API. */
 
+import type { DivergedWalRecord } from "./diverged_wal.js";
 import type { NodeId, RulesetNumber, RulesetRecord } from "../ruleset/ruleset.js";
 import type { History } from "../wal/history.js";
 import type { Lsn } from "../wal/lsn.js";
@@ -69,6 +70,7 @@ export interface LeadershipLog {
   readonly restores?: readonly RestoreRecord[];
   /** In the order in which they were stored. */
   readonly outages?: readonly OutageRecord[];
+  readonly divergedWal?: readonly DivergedWalRecord[];
 }
 
 /**

@@ -185,6 +185,7 @@ function factsOf(state: State): NodeFacts {
     rejoin,
     ...configuredFacts(config),
   };
+  if (postgres.tail.lastDiverged !== null) facts.divergedWal = postgres.tail.lastDiverged;
   if (hbaDigest !== undefined) facts.hbaDigest = hbaDigest;
   if (identDigest !== undefined) facts.identDigest = identDigest;
   if (commitGuard !== undefined) facts.commitGuard = commitGuard && postmasterPid === postgres.postmasterPid;

@@ -114,9 +114,9 @@ const FIELDS: { readonly [K in Exclude<keyof NodeStatus, keyof Findings>]-?: Fie
   rejectsClients: NOT_COMPARED,
   replicationTls: IMMEDIATE,
   facts: {
-    shown: ({ postmasterPid, hbaDigest, identDigest, applyDelayMs, commitGuard, phases, rejoin }) => [
+    shown: ({ postmasterPid, hbaDigest, identDigest, applyDelayMs, commitGuard, phases, rejoin, divergedWal }) => [
       ...[postmasterPid, hbaDigest, identDigest, applyDelayMs, phases?.term, phases?.recruitMs, phases?.establishMs],
-      ...[rejoin?.term, rejoin?.percent, rejoin?.work?.phase, rejoin?.work?.bytes, commitGuard],
+      ...[rejoin?.term, rejoin?.percent, rejoin?.work?.phase, rejoin?.work?.bytes, commitGuard, divergedWal?.end.lsn],
     ],
   },
 };

@@ -183,6 +183,11 @@ export function membersWithStatus(state: State): TrustedMembership["members"] {
   return trustedMembership(state).members;
 }
 
+/** The statuses of the other members that are reachable. */
+export function reachableMembers(state: State) {
+  return membersWithStatus(state).flatMap(([, peer]) => (isFresh(state, peer) ? [peer.status] : []));
+}
+
 /** The other members that report a running PostgreSQL server. */
 export function runningMembers(state: State): readonly NodeId[] {
   return membersWithStatus(state).flatMap(([id, peer]) =>

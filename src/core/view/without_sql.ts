@@ -1,5 +1,6 @@
 /** A node whose PostgreSQL runs but accepts no SQL (docs/development/protocol.md#nodes-without-sql). */
 
+import { switchPoint } from "../wal/history.js";
 import { lookUp } from "../lookup.js";
 import type { NodeStatus } from "../messages/nodes.js";
 import type { Problem } from "../messages/postgres_facts.js";
@@ -29,7 +30,17 @@ export const WITHOUT_SQL = {
   },
 } as const satisfies Record<string, Problem>;
 
+/** Sidecars before 0.4.0 rank a node by this code. */
+export const RECOVERY_DEFERRED: Problem = {
+  code: WITHOUT_SQL.recovering.code,
+  text:
+    "this former primary defers its crash recovery until it has the next leader's timeline history, or until an " +
+    "election needs it",
+  next: "restore the connection to the other nodes; to start PostgreSQL regardless, set rejoin.truncate to false",
+};
+
 export function withoutSqlProblems({ volatile: { postgres } }: State): readonly Problem[] {
+  if (postgres.tail.deferral !== null) return [RECOVERY_DEFERRED];
   if (postgres.sql === "accepted") return [];
   // A server without hot standby is restarted with it when it begins to follow.
   const isRestarted = postgres.withoutHotStandby && postgres.receiver !== null;
@@ -58,8 +69,8 @@ export function reportsRecovery({ troubles = [] }: Pick<NodeStatus, "troubles">)
  * it replies after replay, and nodes that are sufficient without it elect a leader meanwhile.
  */
 export function isRecoveringAhead(state: State): boolean {
-  const { sql, position } = state.volatile.postgres;
-  if (sql !== "recovering") return false;
+  const { sql, position, tail } = state.volatile.postgres;
+  if (sql !== "recovering" || tail.deferral?.servesWal === true) return false;
   return !membersWithStatus(state).some(
     ([, peer]) => isFresh(state, peer) && peer.status.voter && comparePositions(peer.status.position, position) >= 0,
   );
@@ -75,4 +86,17 @@ export function flushedRulesets({ volatile: { postgres, following, peers } }: St
   const leader = lookUp(peers, following.leader)?.status;
   if (leader?.established !== true || leader.term !== postgres.receiver?.term || leader.flushLsn === null) return null;
   return postgres.flushLsn >= leader.flushLsn ? leader.rulesets : null;
+}
+
+/**
+ * Whether pages may still show truncated WAL, because replay has not restored their images yet. PostgreSQL can begin hot
+ * standby that early if it crashed before the first checkpoint of its timeline.
+ */
+export function isBeforeTruncation({ durable: { truncatedAt }, volatile }: Pick<State, "durable" | "volatile">) {
+  const { replayLsn } = volatile.postgres;
+  if (truncatedAt === undefined || volatile.leading !== null) return false;
+  const history = volatile.following?.ready?.history;
+  // After a restore, the WAL may end before that LSN.
+  const start = (history && switchPoint(history)) ?? truncatedAt.lsn;
+  return replayLsn === null || (replayLsn < truncatedAt.lsn && replayLsn < start);
 }

@@ -1,3 +1,4 @@
+import type { TailAction } from "../../core/messages/wal_tail.js";
 import { isDeepStrictEqual } from "node:util";
 import { REWIND_FROM_BYTES } from "../../core/limits.js";
 import type { OpId, PostgresReport, RunningPostgres } from "../../core/messages/postgres.js";
@@ -195,6 +196,19 @@ export class Following {
       name: `${this.options.self}-catchup@${term}`,
     });
     return this.revoke();
+  }
+
+  async revokeOrDefer(revocation: Revocation): Promise<RevokedFacts> {
+    const outcome = revocation.defersRecovery === true ? await this.withoutSql.deferRecovery(revocation) : null;
+    if (outcome !== null && "position" in outcome)
+      return { ...outcome, rejoinOptions: await this.rejoinCheck.optionsAt(outcome.position) };
+    return { ...(await this.revoke(revocation)), ...(outcome && { tailObstacle: outcome }) };
+  }
+
+  async performOnTail(op: OpId, { kind, branch }: TailAction): Promise<PostgresReport> {
+    const tail = this.withoutSql.requireTail();
+    if (kind === "truncate_tail") return { kind: "tail_truncated", op, branch, kept: await tail.truncate(branch) };
+    return { kind: "tail_checked", op, ...(await tail.check(branch, this.lifecycle.closing.signal)) };
   }
 
   /** Restarts PostgreSQL at most once, since a second restart would not fix what the first did not. */

@@ -98,13 +98,19 @@ export class ServerLifecycle extends EventEmitter<{ gone: [string]; over: []; re
     void this.settings.check();
   }
 
-  async start(overrides: Partial<SafeStartOptions> = {}): Promise<Instance> {
+  /** Precedes any use of a stopped data directory. */
+  async prepareData(): Promise<void> {
     const { dataDir, user } = this.options.start;
     if (this.closing.signal.aborted) throw new Error("the sidecar is shutting down");
     // A swap that failed midway has left a mixture of two data directories.
     await finishSwap(dataDir, user);
     await this.options.selectBinaries?.(readDataMajorVersion(dataDir));
     await checkNotRestored(dataDir);
+  }
+
+  async start(overrides: Partial<SafeStartOptions> = {}): Promise<Instance> {
+    const { dataDir } = this.options.start;
+    await this.prepareData();
     await removeStaleSlots(dataDir);
     // A spread would evaluate the getters of settings that can change during the start.
     const base = Object.defineProperties({}, Object.getOwnPropertyDescriptors(this.options.start)) as SafeStartOptions;

@@ -91,10 +91,7 @@ export class StartingServer {
     const { dataDir } = this;
     // PostgreSQL has not yet copied the label's checkpoint to pg_control.
     if (this.pid === null || (await exists(join(dataDir, "backup_label")))) return null;
-    if (((await checkpointDamage(dataDir)) ?? (await recoveryRangeDamage(dataDir))) !== null) return null;
-    const position = await findRecoveryEnd(dataDir);
-    const files = position === null ? null : await WalFiles.of(dataDir, position);
-    return position === null || files === null ? null : { position, files };
+    return readWalOnDisk(dataDir);
   }
 
   /**
@@ -131,6 +128,14 @@ export class StartingServer {
     this.showsProgress ||= startup?.segment != null;
     return startup;
   }
+}
+
+/** Returns null unless the WAL reaches the point at which PostgreSQL becomes consistent. */
+export async function readWalOnDisk(dataDir: string): Promise<WalOnDisk | null> {
+  if (((await checkpointDamage(dataDir)) ?? (await recoveryRangeDamage(dataDir))) !== null) return null;
+  const position = await findRecoveryEnd(dataDir);
+  const files = position === null ? null : await WalFiles.of(dataDir, position);
+  return position === null || files === null ? null : { position, files };
 }
 
 /** Whether about this much WAL follows the redo point. A start reports an unreadable file. */

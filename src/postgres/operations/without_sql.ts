@@ -2,6 +2,8 @@
  * Votes, streams and is promoted while PostgreSQL accepts no SQL, using only its WAL files:
  * docs/development/protocol.md#nodes-without-sql
  */
+import { UnreplayedTail } from "./unreplayed_tail.js";
+import type { TailObstacle } from "../../core/messages/wal_tail.js";
 import { setTimeout as delay } from "node:timers/promises";
 import { followerName } from "../../core/quorum/sync_standby_names.js";
 import type { NodeId, RulesetRecord } from "../../core/ruleset/ruleset.js";
@@ -43,6 +45,8 @@ export class WithoutSql {
   private receiving: { readonly sink: PgWalSink; readonly receiver: InterimReceiver } | null = null;
   private receiverEnded: Promise<unknown> = Promise.resolve();
   private walsender: { close(): Promise<void> } | null = null;
+  /** Set while recovery is deferred. */
+  private tail: UnreplayedTail | null = null;
   /** Whether WAL was appended since the server started. */
   private hasReceived = false;
   /** After a failure, only replay is trusted to show the position. */
@@ -57,7 +61,45 @@ export class WithoutSql {
 
   /** Whether the last position came from the files. PostgreSQL may have begun to accept SQL since. */
   get isActive(): boolean {
-    return this.server !== null || this.walsender !== null;
+    return this.server !== null || this.walsender !== null || this.tail !== null;
+  }
+
+  requireTail(): UnreplayedTail {
+    if (this.tail === null) throw new Error("recovery is not deferred");
+    return this.tail;
+  }
+
+  /** Returns the facts from the files of a former primary, which stays stopped. Anything else means that it must start. */
+  async deferRecovery({ servesWal }: Revocation): Promise<RevokedFacts | TailObstacle | null> {
+    const { lifecycle, tail: before } = this;
+    if (this.server !== null || (lifecycle.instance !== null && !lifecycle.maybePrimary)) return null;
+    await lifecycle.fence();
+    await lifecycle.prepareData();
+    const tail = before === null || (await before.hasRun()) ? await UnreplayedTail.read(this.options.start) : before;
+    if (!(tail instanceof UnreplayedTail)) return tail;
+    const stopped = { ...tail.wal, isReplayed: false };
+    const { lsn } = stopped.position;
+    if (servesWal === true) await this.serve(stopped);
+    [this.tail, this.stopped] = [tail, stopped];
+    return {
+      ...(await this.factsOf(stopped)),
+      replayLsn: tail.redoLsn,
+      deferredRecovery: lsn - tail.redoLsn >= LONG_RECOVERY_BYTES ? "long" : "short",
+      ...(servesWal === true ? {} : { walFrom: lsn }),
+    };
+  }
+
+  private async factsOf({ position, rulesets }: Stopped): Promise<RevokedFacts> {
+    const { beyond } = await inspectTrailingWal({ dataDir: this.dataDir, position });
+    const systemIdentifier = await this.systemIdentifier();
+    return {
+      ...beyond,
+      position,
+      rulesets: rulesets ?? [],
+      systemIdentifier,
+      clientAccess: "closed",
+      withoutSql: true,
+    };
   }
 
   /** Whether the running start can continue. Otherwise the caller fences it. */
@@ -98,16 +140,10 @@ export class WithoutSql {
       return null;
     }
     this.stopped = stopped;
-    const { position, rulesets, isReplayed } = stopped;
-    const { beyond } = await inspectTrailingWal({ dataDir: this.dataDir, position });
+    const { position, isReplayed } = stopped;
     const replayLsn = await server.replayLsn();
     const facts: RevokedFacts = {
-      ...beyond,
-      position,
-      rulesets: rulesets ?? [],
-      systemIdentifier: await this.systemIdentifier(),
-      clientAccess: "closed",
-      withoutSql: true,
+      ...(await this.factsOf(stopped)),
       ...(server.listening === "not_ready" ? { withoutHotStandby: true } : {}),
       ...(isReplayed ? {} : { replayLsn: replayLsn < position.lsn ? replayLsn : position.lsn }),
       ...(this.isDelayed ? { delayed: true } : {}),
@@ -203,6 +239,7 @@ export class WithoutSql {
     const { stopped } = this;
     if (stopped === null) throw new Error("replication is not stopped");
     if (this.server !== null) return { server: this.server, stopped };
+    await this.tail?.requireUnstarted();
     await this.release();
     const server = this.start();
     while ((await server.outlasts(QUICK_START_MS)) && server.pid === null);
@@ -312,7 +349,7 @@ export class WithoutSql {
   /** Resolves once no WAL is written, acknowledged or served. */
   private async release(): Promise<void> {
     const { walsender } = this;
-    [this.server, this.stopped, this.walsender] = [null, null, null];
+    [this.server, this.stopped, this.walsender, this.tail] = [null, null, null, null];
     await Promise.all([this.endReceiver(), walsender?.close()]);
   }
 

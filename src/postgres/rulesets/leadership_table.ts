@@ -2,6 +2,7 @@
  * The leadership history, which is informational and affects no decision. As a table it is replicated like the
  * rulesets: it survives restarts and failovers, every node can show it, and a wiped node regains it with its clone.
  */
+import { type DivergedWalRecord, distinctDivergedWal } from "../../core/status/diverged_wal.js";
 import * as z from "zod";
 import type { LeadershipLog, LoggedRecord } from "../../core/status/leaderships.js";
 import { distinctOutages, OUTAGE_REASONS, type OutageRecord } from "../../core/status/outages.js";
@@ -47,6 +48,13 @@ const OUTAGES = z.object({ outages: z.array(OUTAGE_RECORD) });
 /** A term keeps this many outages without a leader change. */
 const OUTAGES_PER_TERM = 200;
 
+/** Stored like `OUTAGES`. */
+const DIVERGED_WAL = z.object({
+  diverged_wal: z.array(
+    z.object({ node: z.string(), timeline: z.int(), end_lsn: z.string(), code: z.string(), detail: z.string() }),
+  ),
+});
+
 /** `evidence` is JSON, so that new fields need no new column. */
 export const LEADERSHIP_CREATE = `
   create table if not exists quorate.leadership_history (
@@ -61,7 +69,8 @@ const LEADERSHIP_INSERT = `
   values ($1::bigint, $2, $3::jsonb)
   on conflict (term) do update set evidence = excluded.evidence || stored.evidence`;
 
-const OUTAGES_UPDATE = "update quorate.leadership_history set evidence = evidence || $2::jsonb where term = $1::bigint";
+const EVIDENCE_UPDATE =
+  "update quorate.leadership_history set evidence = evidence || $2::jsonb where term = $1::bigint";
 
 const LEADERSHIP_PRESENT = "select to_regclass('quorate.leadership_history') is not null as present";
 
@@ -100,6 +109,32 @@ export async function recordOutages(
   leader: string,
   records: readonly OutageRecord[],
 ): Promise<void> {
+  await updateEvidence(session, term, leader, (rows) => ({
+    outages: distinctOutages([...rows.flatMap(parseOutages), ...records]).filter(
+      (record, i, all) => record.served_term !== record.term || i >= all.length - OUTAGES_PER_TERM,
+    ),
+  }));
+}
+
+/** Like `recordOutages`. */
+export async function recordDivergedWal(
+  session: SqlRunner,
+  term: bigint,
+  leader: string,
+  records: readonly DivergedWalRecord[],
+): Promise<void> {
+  await updateEvidence(session, term, leader, (rows) => ({
+    diverged_wal: distinctDivergedWal([...rows.flatMap(parseDivergedWal), ...records]),
+  }));
+}
+
+/** @param keys returns the keys to replace in the term's row. */
+async function updateEvidence(
+  session: SqlRunner,
+  term: bigint,
+  leader: string,
+  keys: (rows: readonly { evidence: string }[]) => object,
+): Promise<void> {
   await localTransaction(session, async () => {
     await prepareTable(session);
     const rows = await session.query<{ evidence: string }>(`${LEADERSHIP_INSERT} returning evidence::text`, [
@@ -107,10 +142,7 @@ export async function recordOutages(
       leader,
       "{}",
     ]);
-    const outages = distinctOutages([...rows.flatMap(parseOutages), ...records]).filter(
-      (record, i, all) => record.served_term !== record.term || i >= all.length - OUTAGES_PER_TERM,
-    );
-    await session.query(OUTAGES_UPDATE, [String(term), JSON.stringify({ outages })]);
+    await session.query(EVIDENCE_UPDATE, [String(term), JSON.stringify(keys(rows))]);
   });
 }
 
@@ -128,6 +160,10 @@ async function prepareTable(session: SqlRunner): Promise<void> {
 
 function parseOutages({ evidence }: { readonly evidence: string }): OutageRecord[] {
   return OUTAGES.safeParse(JSON.parse(evidence)).data?.outages ?? [];
+}
+
+function parseDivergedWal({ evidence }: { readonly evidence: string }): DivergedWalRecord[] {
+  return DIVERGED_WAL.safeParse(JSON.parse(evidence)).data?.diverged_wal ?? [];
 }
 
 type LeadershipSelectRow = { term: string; leader: string; evidence: string };
@@ -164,7 +200,13 @@ export async function readLeadershipLog(session: SqlRunner): Promise<LeadershipL
   const log = { records: records.reverse().flatMap(parseRecord), evidence: evidenceRows.flatMap(parseEvidence) };
   const restores = await readRestores(session);
   const outages = evidenceRows.toReversed().flatMap(parseOutages);
-  return { ...log, ...(restores.length > 0 && { restores }), ...(outages.length > 0 && { outages }) };
+  const divergedWal = evidenceRows.toReversed().flatMap(parseDivergedWal);
+  return {
+    ...log,
+    ...(restores.length > 0 && { restores }),
+    ...(outages.length > 0 && { outages }),
+    ...(divergedWal.length > 0 && { divergedWal }),
+  };
 }
 
 async function selectRows<Row extends Record<string, unknown>>(session: SqlRunner, statement: string): Promise<Row[]> {

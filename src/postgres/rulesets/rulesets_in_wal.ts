@@ -17,6 +17,15 @@ export async function readRulesetsInWal(
   end: Lsn,
   major: number,
 ): Promise<readonly RulesetRecord[] | null> {
+  return (await findRulesetMessage(files, end, major))?.rulesets ?? null;
+}
+
+/** Like `readRulesetsInWal`. `at` is the end of the message's commit record. */
+export async function findRulesetMessage(
+  files: WalFiles,
+  end: Lsn,
+  major: number,
+): Promise<{ readonly rulesets: readonly RulesetRecord[]; readonly at: Lsn } | null> {
   const last = (end - 1n) / files.segmentBytes;
   for (let count = await segmentsToPrefix(files, last); ; count *= 4n) {
     const first = await files.firstOfLast(count, last);
@@ -25,7 +34,7 @@ export async function readRulesetsInWal(
     const { stored, table } = message;
     if (stored.text !== "") {
       const isCurrent = table !== null && !(await mayHaveChanged(files, table, BigInt(stored.at), end, major));
-      return isCurrent ? parseStoredRulesets(stored) : null;
+      return isCurrent ? { rulesets: parseStoredRulesets(stored), at: BigInt(stored.at) } : null;
     }
     if (last - first + 1n < count) return null;
   }

@@ -20,8 +20,8 @@ import { type Segment, segmentName } from "../data_directory/segment_name.js";
 import { markDone } from "../server/archive_status.js";
 import type { WalSink } from "./stream.js";
 
-/** PostgreSQL removes files with this prefix when it starts. */
-const TEMPORARY = "xlogtemp.quorate_interim";
+/** A server that is still starting would remove a file with its own prefix, `xlogtemp`. */
+const TEMPORARY = "quorate_interim.tmp";
 
 /** Read as a record length or a page header, these bytes mark the end of WAL. */
 const END_OF_WAL = Buffer.alloc(8);

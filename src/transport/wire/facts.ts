@@ -1,4 +1,5 @@
 /** Codecs for the informational parts of a node's status. */
+import type { DivergedWal } from "../../core/messages/wal_tail.js";
 import type { ChangeSummary, ElectionPhases, EnforcedSetting, NodeFacts } from "../../core/messages/informational.js";
 import type { NodeStatus } from "../../core/messages/nodes.js";
 import type { Problem, RejoinFacts, RejoinWork } from "../../core/messages/postgres_facts.js";
@@ -73,6 +74,7 @@ export const facts = message<NodeFacts, pb.NodeFacts>({
   dataDir: text,
   phases: orNull(phases),
   rejoin: orNull(rejoin),
+  divergedWal: orAbsent(message<DivergedWal, pb.DivergedWal>({ end: position, code: name, detail: text })),
   lead: named("neverLeads", neverLeads),
   priority: orAbsent(count),
   locale: orAbsent(name),

@@ -35,6 +35,7 @@ const WORLD = [
   ...["state_write_lost", "start_refused_torn_state", "fatal_state_file", "emergency_fence", "unflushed_tail_torn"],
   ...["part_ends_with_a_page", "part_ends_with_a_segment", "part_in_two_segments", "part_begins_a_timeline"],
   ...["durable_read_on_a_standby", "note crash_recovery", "note hot_standby_blocked", "promoted_without_sql"],
+  ...["note recovery_deferred", "note wal_truncated", "note truncation_refused"],
   ...["started_afresh emptyTimelines", "note started_afresh"],
   ...[
     "revoked_before_replay",

@@ -1,3 +1,4 @@
+import { TRUNCATION_MUTANTS } from "./list_truncation.js";
 import { ACCEPTOR_MUTANTS } from "./list_acceptor.js";
 import { ADMIN_REQUEST_MUTANTS } from "./list_admin_requests.js";
 import { ADOPT_MUTANTS } from "./list_adopt.js";
@@ -44,6 +45,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...CATCH_UP_MUTANTS,
   ...REPLAY_LAG_MUTANTS,
   ...LOST_WAL_MUTANTS,
+  ...TRUNCATION_MUTANTS,
   ...LEADER_MUTANTS,
   ...SYNC_STANDBY_MUTANTS,
   ...CHANGE_MUTANTS,

@@ -56,6 +56,8 @@ export interface SimConfig {
   readonly replayUsPerByte: number;
   /** Probability that a server accepts no SQL after a start (hot_standby.ts). */
   readonly startsWithoutSql: number;
+  /** `rejoin.truncate` */
+  readonly truncatesWal: boolean;
   readonly operationFails: number;
   readonly operationSlow: number;
   readonly promoteSwallowed: number;
@@ -297,7 +299,9 @@ export function drawMultiNodeConfig(seed: number): SimConfig {
   const slow = withSlowMachines(
     withDnsOutages(withUnfitNodes(withFullDisks(withAdoption(withArbitraryRulesets(older))))),
   );
-  return withRecurringFault(withWalLoss(withRegions(withLeaderFault(withUnhealthyServers(withoutSql(slow))))));
+  return withRecurringFault(
+    withWalLoss(withRegions(withLeaderFault(withUnhealthyServers(withoutSql(withTruncation(slow)))))),
+  );
 }
 
 /** One node bootstraps. Operators add the other machines, and may remove all members but one. */
@@ -359,6 +363,11 @@ function withLeaderFault(config: SimConfig): SimConfig {
   if (config.ending !== "core" || config.slowAtTheEnd > 0 || config.clocks === "beyond") return config;
   if (config.progress) return { ...config, leaderFaults: [rng.pick(LEADER_FAULTS)] };
   return rng.below(8) === 0 ? { ...config, leaderFaults: [rng.pick(CRASHES)] } : config;
+}
+
+/** A quarter of the seeds run without it, so that rewinds and clones stay frequent. */
+function withTruncation(config: SimConfig): SimConfig {
+  return { ...config, truncatesWal: new Rng(config.seed, "truncation").below(4) !== 0 };
 }
 
 /** In a quarter of the seeds, servers restart with a long crash recovery, or cannot begin hot standby. */
@@ -462,6 +471,7 @@ export const FEATURE_DEFAULTS = {
   slowAtTheEnd: 0,
   replayUsPerByte: 0,
   startsWithoutSql: 0,
+  truncatesWal: false,
   leaderFaults: [],
   walLosses: [],
   recurringFaults: [],

@@ -54,6 +54,12 @@ export class HotStandby {
     });
   }
 
+  beginDeferredRecovery(): void {
+    this.postgres.tail.clear();
+    this.isRecovering = false;
+    this.started();
+  }
+
   replayed(): void {
     const { transaction, postgres } = this;
     if (transaction === null) return;

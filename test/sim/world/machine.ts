@@ -252,6 +252,7 @@ export class Machine {
       sidecarStart: `${this.id}.${this.boot}`,
       initial: world.configuredRuleset,
       witness: this.witness,
+      ...(world.config.truncatesWal && !this.witness ? { truncatesWal: true } : {}),
       timings: timingsFrom(world.detectMs, world.config),
       host: this.id,
       postgresPort: 5432,

@@ -216,6 +216,9 @@ export class Operations extends RevocationOperations {
       case "swap":
         if (action.keepWal === true) this.postgres.keptWal.push(this.postgres.flushed);
         return this.swap(action.keepPrevious ?? null);
+      case "check_tail":
+      case "truncate_tail":
+        return this.onTail(action);
       case "swap_copy":
         return this.swapCopy(action.keepPrevious);
       case "rewind":
@@ -238,6 +241,7 @@ export class Operations extends RevocationOperations {
       const target = this.world.machineById(relay ?? leader);
       if (target === undefined) return this.fail(`no address is known for ${leader}`);
       this.stopAwaitingReplay();
+      if (this.postgres.tail.isDeferred) this.postgres.hotStandby.beginDeferredRecovery();
       const { id } = this.postgres.machine;
       const name = relay === undefined ? `${id}@${term}` : relayedName(id, term);
       this.postgres.replication.connect(target, name, interimFrom !== undefined);

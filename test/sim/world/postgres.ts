@@ -1,3 +1,4 @@
+import { UnreplayedTail } from "./unreplayed_tail.js";
 import type { PostgresReport } from "../../../src/core/messages/postgres.js";
 import { Commits } from "./commits.js";
 import { HotStandby } from "./hot_standby.js";
@@ -45,6 +46,7 @@ export class Postgres {
   readonly rewind: RewindJob;
   readonly restoreJob = new RestoreJob(this);
   readonly walTail: WalTail;
+  readonly tail: UnreplayedTail;
   readonly witnessWal: WitnessWal;
   system: string | null = null;
   /** The role of the unmanaged server until the sidecar takes it over, otherwise null. */
@@ -100,6 +102,7 @@ export class Postgres {
     this.commits = new Commits(this);
     this.hotStandby = new HotStandby(this);
     this.rewind = new RewindJob(this);
+    this.tail = new UnreplayedTail(this);
     this.walTail = new WalTail(this);
     this.witnessWal = new WitnessWal(this);
   }
@@ -150,6 +153,7 @@ export class Postgres {
       this.flushed = this.flushed === null ? this.pending : towards(this.flushed, this.pending, survive);
       this.walTail.tear(this.flushed, this.pending);
     }
+    this.tail.exited();
     if (this.commits.hasWaiters) world.mark("died_with_waiters");
     world.clients.serverDied(this);
     this.pending = this.flushed;
@@ -229,6 +233,7 @@ export class Postgres {
     this.pending = this.flushed;
     this.replayed = this.flushed;
     this.stopWorking();
+    this.tail.clear();
     this.walTail.started();
     this.replication.started();
   }
@@ -240,7 +245,7 @@ export class Postgres {
 
   sidecarGone(): void {
     // A witness receives WAL in the sidecar, so no process survives it.
-    if (this.machine.witness) this.kill("the sidecar is down");
+    if (this.machine.witness || this.tail.isDeferred) this.kill("the sidecar is down");
     this.operations.sidecarGone();
     this.poller.idle();
   }

@@ -1,3 +1,4 @@
+import type { TailAction } from "../../../src/core/messages/wal_tail.js";
 import type { OpId, PostgresAction } from "../../../src/core/messages/postgres.js";
 import { comparePositions } from "../../../src/core/wal/position.js";
 import { markCaughtUp } from "../checks/lease_coverage.js";
@@ -5,7 +6,7 @@ import { CATCH_UP_SUFFIX, hasRemovedWal } from "./admission.js";
 import type { Range } from "./operation_queue.js";
 import { FOLLOW, OperationQueue } from "./operation_queue.js";
 import { parseSyncStandbyNames } from "./postgres.js";
-import { holds, lsnOf, sameTip } from "./wal.js";
+import { holds, lsnOf, rulesetsOf, sameTip } from "./wal.js";
 import { walFromOf } from "./witness_wal.js";
 
 /** Duration of fencing, in microseconds. */
@@ -95,10 +96,13 @@ export abstract class RevocationOperations extends OperationQueue {
     const listens = action.withoutListener !== true;
     const changesListener = listens !== postgres.listens && (listens || postgres.hotStandby.acceptsSql);
     // Stopping replication needs a new connection. The adapter restarts a server on which it has failed.
-    const mustRestart = restartFirst || changesListener || postgres.probes.hasLostSharedMemory;
+    const mustRestart =
+      restartFirst || changesListener || postgres.probes.hasLostSharedMemory || postgres.tail.isDeferred;
     if (mustRestart || this.maybePrimary || !this.watched || !postgres.running) {
-      this.takeStep(postgres.running ? FENCE : [0, 1_000], () => {
+      this.takeStep(postgres.running && !postgres.tail.isDeferred ? FENCE : [0, 1_000], () => {
         this.killed("fenced to be started as a standby");
+        if (action.defersRecovery === true && postgres.tail.isInProduction && rulesetsOf(postgres.flushed).length > 0)
+          return this.deferRecovery(action);
         if (restartFirst) {
           for (const cause of Object.keys(postgres.walTail.reportFields)) this.world.mark(`started_afresh ${cause}`);
           postgres.walTail.cut();
@@ -116,6 +120,27 @@ export abstract class RevocationOperations extends OperationQueue {
       return;
     }
     this.running(REVOKE, () => this.stopReplication(action));
+  }
+
+  private deferRecovery(action: Revocation): void {
+    this.takeStep(REVOKE, () => {
+      if (!this.postgres.tail.isInProduction) return this.revoke(action);
+      const deferred = this.postgres.tail.defer(action.servesWal === true);
+      this.watched = true;
+      this.finish({ ...this.revoked(), ...deferred });
+      this.postgres.hotStandby.servesWal = action.servesWal === true;
+    });
+  }
+
+  protected onTail(action: TailAction): void {
+    const { tail } = this.postgres;
+    const { kind, branch } = action;
+    this.running(REVOKE, () => {
+      if (!tail.isDeferred) return this.fail("recovery is not deferred");
+      if (kind === "check_tail") return this.finish({ kind: "tail_checked", ...tail.check(branch) });
+      if (tail.cutSome(branch)) this.finish({ kind: "tail_truncated", branch, kept: "kept" });
+      else this.onTail(action);
+    });
   }
 
   protected restartWithListener(then: () => void): void {

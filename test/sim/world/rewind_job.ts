@@ -119,6 +119,7 @@ export class RewindJob {
 
   /** Called when a clone, initdb or snapshot replaces the data directory. Each includes its own checkpoint. */
   replaced(by: Tip | null): void {
+    this.postgres.tail.clear();
     this.isIncomplete = false;
     this.checkpointTimeline = positionOf(by).timeline;
   }

@@ -238,6 +238,12 @@ export interface RejoinFacts {
   work: RejoinWork | undefined;
 }
 
+export interface DivergedWal {
+  end: Position | undefined;
+  code: string;
+  detail: string;
+}
+
 export interface NodeFacts {
   postgresVersion?: string | undefined;
   host: string;
@@ -255,6 +261,7 @@ export interface NodeFacts {
   hbaDigest?: string | undefined;
   identDigest?: string | undefined;
   applyDelayMs?: number | undefined;
+  divergedWal: DivergedWal | undefined;
   commitGuard?: boolean | undefined;
 }
 
@@ -2020,6 +2027,74 @@ export const RejoinFacts: MessageFns<RejoinFacts> = {
   },
 };
 
+function createBaseDivergedWal(): DivergedWal {
+  return { end: undefined, code: "", detail: "" };
+}
+
+export const DivergedWal: MessageFns<DivergedWal> = {
+  encode(message: DivergedWal, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.end !== undefined) {
+      Position.encode(message.end, writer.uint32(10).fork()).join();
+    }
+    if (message.code !== "") {
+      writer.uint32(18).string(message.code);
+    }
+    if (message.detail !== "") {
+      writer.uint32(26).string(message.detail);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): DivergedWal {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseDivergedWal();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.end = Position.decode(reader, reader.uint32());
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.code = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.detail = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
 function createBaseNodeFacts(): NodeFacts {
   return {
     postgresVersion: undefined,
@@ -2038,6 +2113,7 @@ function createBaseNodeFacts(): NodeFacts {
     hbaDigest: undefined,
     identDigest: undefined,
     applyDelayMs: undefined,
+    divergedWal: undefined,
     commitGuard: undefined,
   };
 }
@@ -2091,6 +2167,9 @@ export const NodeFacts: MessageFns<NodeFacts> = {
     }
     if (message.applyDelayMs !== undefined) {
       writer.uint32(128).uint32(message.applyDelayMs);
+    }
+    if (message.divergedWal !== undefined) {
+      DivergedWal.encode(message.divergedWal, writer.uint32(138).fork()).join();
     }
     if (message.commitGuard !== undefined) {
       writer.uint32(1520).bool(message.commitGuard);
@@ -2237,6 +2316,14 @@ export const NodeFacts: MessageFns<NodeFacts> = {
             }
 
             message.applyDelayMs = reader.uint32();
+            continue;
+          }
+          case 17: {
+            if (tag !== 138) {
+              break;
+            }
+
+            message.divergedWal = DivergedWal.decode(reader, reader.uint32());
             continue;
           }
           case 190: {

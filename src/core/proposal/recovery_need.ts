@@ -1,0 +1,87 @@
+/**
+ * Predicts whether an election needs the crash recovery that a former primary has deferred
+ * (docs/development/protocol.md#deferred-recovery). A wrong prediction costs time or a clone, never safety.
+ */
+
+import type { NodeStatus } from "../messages/nodes.js";
+import { revokes } from "../quorum/sufficiency.js";
+import { memberOf } from "../ruleset/ruleset.js";
+import type { State } from "../state/state.js";
+import { newestTrustedRulesets, reachableMembers } from "../view/membership.js";
+import { isRecoveringAhead, reportsNoSql } from "../view/without_sql.js";
+import { isEmptyPosition } from "../wal/position.js";
+import { decide } from "./decide.js";
+import { byRank, predictReplies } from "./pre_vote.js";
+import { RECRUITED } from "./wal_source.js";
+
+/** Whether the other members could ever elect a leader without this node. */
+export function mayBeReplaced(state: State): boolean {
+  const { self, initial } = state.config;
+  const rulesets = newestTrustedRulesets(state)?.effectiveRulesets;
+  return rulesets?.some((ruleset) => !revokes(ruleset, new Set([self]))) ?? initial.nodes.length > 2;
+}
+
+/** For how long this node may still wait for a later timeline history, in ms; null while nothing waits for it. */
+export function deferralLimitMs(state: State): number | null {
+  const { pending, following, postgres, nowMs, startedMs } = state.volatile;
+  const { detectMs } = state.config.timings;
+  const { timeline } = postgres.position;
+  const members = reachableMembers(state);
+  const isElectable = canElect(state, () => true);
+  const mustReplay = pending !== null && pending.acceptsUnreplayed !== true;
+  const isAwaited =
+    pending !== null && (mustReplay || isElectable || members.some(({ electing }) => electing === pending.term));
+  const electionMs = 2 * detectMs;
+  const hasSuccessor = members.some(({ term, position }) => term > timeline || position.timeline > timeline);
+  if (following !== null || hasSuccessor) return isAwaited ? electionMs : null;
+  if (mustReplay) return postgres.tail.deferral?.servesWal === true ? electionMs : 0;
+  if (!isElectable && mayHaveUnknownSuccessor(state, members)) return isAwaited ? electionMs : null;
+  if (areOthersSufficient(state) || hasFasterCandidate(state)) return electionMs;
+  // This node has already lost time, and a standby that was shut down cleanly has no recovery to do.
+  const hasWaited = postgres.tail.deferral?.isRecoveryLong === true && nowMs >= startedMs + electionMs;
+  return hasWaited && members.some((status) => status.postgres === "starting") ? detectMs : 0;
+}
+
+/**
+ * Whether to send the WAL to a candidate instead of replaying it.
+ *
+ * Example: n3 is down, and n1 was cut off from n2. Only n1 has the last records, but n2 fetches them in milliseconds.
+ */
+export function shouldServeTail(state: State): boolean {
+  const { pending } = state.volatile;
+  if (pending?.acceptsUnreplayed !== true || !isRecoveringAhead(state)) return false;
+  return hasFasterCandidate(state) && !areOthersSufficient(state);
+}
+
+/** A member that is still starting may have WAL of any term that it has promised. */
+function mayHaveUnknownSuccessor(state: State, members: readonly NodeStatus[]): boolean {
+  const { timeline } = state.volatile.postgres.position;
+  const known = members.filter(({ promise, position }) => promise <= timeline || !isEmptyPosition(position));
+  const ids = new Set([state.config.self, ...known.map(({ node }) => node)]);
+  return newestTrustedRulesets(state)?.effectiveRulesets.some((ruleset) => !revokes(ruleset, ids)) === true;
+}
+
+/** After a restart of all nodes, the election waits for this node's reply even if the others are sufficient. */
+function areOthersSufficient(state: State): boolean {
+  const running = reachableMembers(state).filter(({ restarted }) => restarted !== true);
+  return canElect(state, (id) => running.some(({ node }) => node === id));
+}
+
+function hasFasterCandidate(state: State): boolean {
+  const { tail, position } = state.volatile.postgres;
+  const ruleset = newestTrustedRulesets(state)?.newest;
+  if (tail.deferral?.isRecoveryLong !== true || ruleset === undefined) return false;
+  return reachableMembers(state).some(
+    (status) =>
+      status.voter &&
+      status.postgres === "running" &&
+      status.position.timeline === position.timeline &&
+      memberOf(ruleset, status.node)?.eligible === true &&
+      !reportsNoSql(status),
+  );
+}
+
+function canElect(state: State, votes: (id: string) => boolean): boolean {
+  const replies = predictReplies(state, RECRUITED).filter(({ id }) => votes(id));
+  return decide(replies, state.config.initial, byRank(state)).ok;
+}
