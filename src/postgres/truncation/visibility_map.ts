@@ -1,5 +1,5 @@
 /**
- * Older minor releases clear visibility map bits without naming the map's page or advancing its LSN
+ * Some releases clear visibility map bits without naming the map's page or advancing its LSN
  * (access/heapam_xlog.h, access/heap/visibilitymap.c).
  */
 import { type RecordParts, RMGR } from "../data_directory/record_formats.js";
