@@ -61,8 +61,7 @@ async function measure(bench: Bench): Promise<Result> {
 }
 
 async function measureSidecars(bench: Bench, own: LocalCluster, other: string | null, seconds: number) {
-  const costOf = async (cluster: LocalCluster) => {
-    const postmasters = await createDatabases(bench, cluster);
+  const costOf = async (cluster: LocalCluster, postmasters: readonly number[]) => {
     bench.log(`measuring for ${WARM_UP_SECONDS} s, and then for ${seconds} s`);
     const first = await sidecarUsage(cluster, WARM_UP_SECONDS, bench.signal);
     const [later, postgres] = await Promise.all([
@@ -71,11 +70,14 @@ async function measureSidecars(bench: Bench, own: LocalCluster, other: string | 
     ]);
     return { first_minute_cpu_percent: first.cpu_percent, ...later, postgres_cpu_percent: postgres };
   };
-  if (other === null) return [await costOf(own)];
+  // One cluster at a time, because the combined load can cause a failover.
+  const ownPostmasters = await createDatabases(bench, own);
+  if (other === null) return [await costOf(own, ownPostmasters)];
   const home = await createClusterDir(join(bench.home.dir, "beside"));
   try {
     const beside = await startCluster({ ...bench, home }, { entryPoint: other });
-    return await Promise.all([own, beside].map(costOf));
+    const postmasters = await createDatabases(bench, beside);
+    return await Promise.all([costOf(own, ownPostmasters), costOf(beside, postmasters)]);
   } finally {
     for (const left of await destroyLocalCluster(home)) bench.log(`could not clean up: ${left}`);
   }
