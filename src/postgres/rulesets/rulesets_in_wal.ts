@@ -1,14 +1,16 @@
 /** Reads the rulesets as of the end of a data directory's WAL, without SQL: docs/development/postgres.md#rulesets-without-sql */
+import { PAGE_BYTES } from "../data_directory/wal_records.js";
 import type { RulesetRecord } from "../../core/ruleset/ruleset.js";
 import type { Lsn } from "../../core/wal/lsn.js";
 import { RMGR, splitRecord } from "../data_directory/record_formats.js";
 import type { WalFiles } from "../data_directory/wal_end.js";
 import { transactionEnd } from "../data_directory/wal_scan.js";
-import type { WalEvent, WalkedRecord } from "../data_directory/wal_walk.js";
+import { PAGE_HEADER_LONG_BYTES, type WalEvent, type WalkedRecord } from "../data_directory/wal_walk.js";
 import { applyWalRecord, messageText, NO_RULESETS, parseStoredRulesets } from "./ruleset_tracker.js";
 import { TABLE_PREFIX } from "./wal_message.js";
 
 const SEARCH_BYTES = 2 ** 22;
+const PAGE_HEADER_BYTES = 24;
 const SEARCH_LIMIT_BYTES = 2n ** 27n;
 
 /** Returns null unless the WAL proves them: it has a ruleset message, and the table has not changed since. */
@@ -73,6 +75,7 @@ async function lastMessage(files: WalFiles, first: bigint, end: Lsn) {
 
 /** A sidecar before 0.3.0 writes records without a message, and so would a user. */
 async function mayHaveChanged(files: WalFiles, table: string, from: Lsn, end: Lsn, major: number): Promise<boolean> {
+  if (!(await mentions(files, table, from, end))) return false;
   const writers = new Set<number>();
   let hasChanged = false;
   const onRecord = (record: WalkedRecord, body: Buffer | null) => {
@@ -85,4 +88,24 @@ async function mayHaveChanged(files: WalFiles, table: string, from: Lsn, end: Ls
   const options = { onRecord, keeps: (rmgr: number) => rmgr === RMGR.heap, checked: false };
   await files.walk(from, (end - 1n) / files.segmentBytes, options);
   return hasChanged;
+}
+
+/** False proves that no record in this range names the table's file. A byte search is far cheaper than parsing. */
+export async function mentions(files: Pick<WalFiles, "read" | "segmentBytes">, table: string, from: Lsn, end: Lsn) {
+  const locator = Buffer.alloc(8);
+  for (const [index, oid] of table.split("/", 2).entries()) locator.writeUInt32LE(Number(oid), 4 * index);
+  const [part, records] = [Buffer.allocUnsafeSlow(SEARCH_BYTES), Buffer.allocUnsafeSlow(SEARCH_BYTES)];
+  let skipped = Number(from % BigInt(PAGE_BYTES));
+  for (let at = from - BigInt(skipped), length = 0; at < end; ) {
+    const bytes = await files.read(at, part);
+    if (bytes.length === 0) return true;
+    // A page header, or the end of a read, can divide the locator.
+    length = records.copy(records, 0, Math.max(0, length - locator.length), length);
+    for (let page = 0; page < bytes.length && at < end; page += PAGE_BYTES, at += BigInt(PAGE_BYTES), skipped = 0) {
+      const header = at % files.segmentBytes === 0n ? PAGE_HEADER_LONG_BYTES : PAGE_HEADER_BYTES;
+      length += bytes.copy(records, length, page + Math.max(header, skipped), page + PAGE_BYTES);
+    }
+    if (records.subarray(0, length).includes(locator)) return true;
+  }
+  return false;
 }
