@@ -1,12 +1,11 @@
 /** The parts of `quorate status` that are derived from a single node's state. */
 
-import { followerName } from "../core/quorum/sync_standby_names.js";
-import { reportsRecovery } from "../core/view/without_sql.js";
 import { type Findings, NO_FINDINGS } from "../core/messages/informational.js";
 import type { NodeStatus } from "../core/messages/nodes.js";
 import type { RejoinWork } from "../core/messages/postgres_facts.js";
 import { offersTls } from "../core/messages/replication_tls.js";
 import { effectOf, ownRisks, risksOfSuccessor } from "../core/messages/takeover.js";
+import { followerName } from "../core/quorum/sync_standby_names.js";
 import type { NodeId } from "../core/ruleset/ruleset.js";
 import { type SnakeCase, snakeCase } from "../core/snake_case.js";
 import type { State } from "../core/state/state.js";
@@ -15,6 +14,7 @@ import { leaseOf } from "../core/term/lease_deadlines.js";
 import { activeAdminRequests } from "../core/view/active_requests.js";
 import { pathProblems } from "../core/view/client_path.js";
 import { interlocksOf } from "../core/view/interlocks.js";
+import { reportsRecovery } from "../core/view/without_sql.js";
 import { formatLsn } from "../core/wal/lsn.js";
 
 const ANCESTORS_MAX = 100;

@@ -6,7 +6,6 @@
  * no effect. The main loop first writes `persist` to disk, and then executes `after`.
  */
 
-import { trackTail } from "./standby/deferred_recovery.js";
 import { handleForceRemoval, onPromote, onRecruit, replyToPendingRecruits } from "./acceptor/acceptor.js";
 import { abandonStaleCatchUp, advanceCatchUp, onCatchUp, replyToCatchUp } from "./acceptor/catch_up.js";
 import { checkOwnWal, onFollowAfterRemoval, onReportedRemoval } from "./acceptor/forks.js";
@@ -74,6 +73,7 @@ import { compact, effectiveRulesetsOf } from "./ruleset/effective_rulesets.js";
 import type { NodeId, RulesetRecord } from "./ruleset/ruleset.js";
 import { onDetach, watchDetach } from "./sidecar_restart/detach.js";
 import { onRunningServer } from "./sidecar_restart/reattach.js";
+import { trackTail } from "./standby/deferred_recovery.js";
 import { trackKnownPositions } from "./standby/lost_wal.js";
 import { onCopySwapped, swapPromotedCopy } from "./standby/promoted_copy.js";
 import { observeRelay, serveRelayed, trackRelay } from "./standby/relay.js";

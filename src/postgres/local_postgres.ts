@@ -5,11 +5,11 @@
  * observations, WAL heartbeats and checkpoints run outside it.
  */
 
-import type { TailAction } from "../core/messages/wal_tail.js";
 import { existsSync } from "node:fs";
 import { setImmediate as immediate } from "node:timers/promises";
 import type { OpId, PostgresAction, PostgresReport } from "../core/messages/postgres.js";
 import type { RestoreAction } from "../core/messages/restore.js";
+import type { TailAction } from "../core/messages/wal_tail.js";
 import type { NodeIdentity } from "../core/ruleset/members.js";
 import type { NodeId } from "../core/ruleset/ruleset.js";
 import type { LeadershipLog } from "../core/status/leaderships.js";

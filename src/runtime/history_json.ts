@@ -1,7 +1,7 @@
 /** Builds the output of `quorate history`: each term known to this node, with its leader, time and cause. */
 
-import { distinctDivergedWal, reportedDivergedWal } from "../core/status/diverged_wal.js";
 import type { State } from "../core/state/state.js";
+import { distinctDivergedWal, reportedDivergedWal } from "../core/status/diverged_wal.js";
 import type { LeadershipLog, LoggedRecord, RestoreRecord } from "../core/status/leaderships.js";
 import { type Leadership, leaderships } from "../core/status/leaderships.js";
 import { listOutages, type OutageRecord, type ReportedOutage, withOngoing } from "../core/status/outages.js";

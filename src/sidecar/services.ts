@@ -1,6 +1,5 @@
 /** Creates the services of a node, and lists them in the order of their start and of their `afterStep`. */
 
-import { DivergedWalService } from "../node/diverged_wal.js";
 import { failoverAgeMs } from "../core/status/readings.js";
 import { BackupService } from "../features/backup/service.js";
 import type { KubernetesNode } from "../features/kubernetes/service.js";
@@ -11,6 +10,7 @@ import { ReplicatedSettings } from "../features/settings/service.js";
 import { BackgroundChecks, dutyRoleOf } from "../node/background_checks.js";
 import { certificateExpiryService } from "../node/certificate_expiry.js";
 import { ClientRouting } from "../node/client_routing.js";
+import { DivergedWalService } from "../node/diverged_wal.js";
 import type { LocalNode } from "../node/local_node.js";
 import { OutageService } from "../node/outages/service.js";
 import { watchPasswordFiles } from "../node/password_watcher.js";

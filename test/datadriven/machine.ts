@@ -1,9 +1,9 @@
-import type { KnownPositions } from "../../src/core/wal/known_positions.js";
 import type { Event } from "../../src/core/messages/events.js";
 import type { PostgresAction, PostgresReport } from "../../src/core/messages/postgres.js";
 import type { RestartRecord } from "../../src/core/messages/postgres_facts.js";
 import type { InitialRuleset, NodeId } from "../../src/core/ruleset/ruleset.js";
 import type { Durable } from "../../src/core/state/durable.js";
+import type { KnownPositions } from "../../src/core/wal/known_positions.js";
 import type { Lsn } from "../../src/core/wal/lsn.js";
 import type { Term } from "../../src/core/wal/position.js";
 import type { Loop } from "../../src/runtime/loop.js";

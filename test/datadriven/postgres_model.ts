@@ -1,4 +1,3 @@
-import { TailModel } from "./wal_tail.js";
 import type {
   Observation,
   PostgresAction,
@@ -16,6 +15,7 @@ import type { History } from "../../src/core/wal/history.js";
 import type { Lsn } from "../../src/core/wal/lsn.js";
 import type { Position, Term } from "../../src/core/wal/position.js";
 import { comparePositions, formatPosition, isEmptyPosition, POSITION_EMPTY } from "../../src/core/wal/position.js";
+import { TailModel } from "./wal_tail.js";
 
 /** One WAL record: a ruleset record, a client write, or the first record of a timeline. */
 export interface Entry {

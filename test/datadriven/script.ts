@@ -1,4 +1,3 @@
-import { tailCommand } from "./tail_commands.js";
 import type { InitialRuleset } from "../../src/core/ruleset/ruleset.js";
 import { withPromise } from "../../src/core/state/durable.js";
 import { reportedRuleset } from "../core/change_request.js";
@@ -23,6 +22,7 @@ import { parsePaths, parseProbe } from "./probe_text.js";
 import { declareOnlyInstance, relocate, switchToOtherCopy } from "./relocation.js";
 import { directoriesLine, requestRestore } from "./restore.js";
 import { simulate } from "./simulate.js";
+import { tailCommand } from "./tail_commands.js";
 import { assess, printTakeover } from "./takeover.js";
 import { inspectUnmanaged, writeUnmanaged } from "./unmanaged.js";
 import { retentionText } from "./witness.js";

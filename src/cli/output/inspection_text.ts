@@ -1,10 +1,10 @@
 /** The text output of `quorate history` and `quorate explain`. The support bundle contains both. */
 
-import { TRUNCATED } from "../../core/messages/wal_tail.js";
 import { outagesOf } from "../../admin/analysis/history.js";
 import { describeSets } from "../../admin/analysis/what_if.js";
 import type { ExplainJson, HistoryJson } from "../../api/inspection_schemas.js";
 import { operatorReason } from "../../core/messages/admin_requests.js";
+import { TRUNCATED } from "../../core/messages/wal_tail.js";
 import { outageLabel, outageLength, type ReportedOutage } from "../../core/status/outages.js";
 import type { RestoreRecordJson } from "../../features/restore/schema.js";
 import { renderFields, renderTable } from "./render.js";

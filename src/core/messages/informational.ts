@@ -1,9 +1,9 @@
 /** The parts of a status that are for display only and affect no decision. */
 
-import type { DivergedWal } from "./wal_tail.js";
 import type { NodeId, RulesetNumber } from "../ruleset/ruleset.js";
 import type { Term } from "../wal/position.js";
 import type { RejoinFacts, RuleDigests } from "./postgres_facts.js";
+import type { DivergedWal } from "./wal_tail.js";
 
 /** Information about a node, for display only. */
 export interface NodeFacts extends RuleDigests {

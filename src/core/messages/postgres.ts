@@ -1,4 +1,3 @@
-import type { TailAction, TailChecked, TailObstacle, TailTruncated } from "./wal_tail.js";
 import type { NodeIdentity } from "../ruleset/members.js";
 import type { NodeId, RepositoryState, RulesetRecord } from "../ruleset/ruleset.js";
 import type { History } from "../wal/history.js";
@@ -22,6 +21,7 @@ import type { TlsOffer } from "./replication_tls.js";
 import type { KeepPrevious, PromoteCopyReport, RestoreAction } from "./restore.js";
 import type { Assessment } from "./takeover.js";
 import type { UnmanagedPostgres } from "./unmanaged.js";
+import type { TailAction, TailChecked, TailObstacle, TailTruncated } from "./wal_tail.js";
 
 /** Identifies an operation on the local PostgreSQL server. The operation's report carries the same number. */
 export type OpId = number;

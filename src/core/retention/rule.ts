@@ -12,12 +12,12 @@ import type {
   BackupExpiry,
   Deletion,
   ForceRemovedDataDeletion,
+  KeptTailExpiry,
   NodeDataDeletion,
   PreviousDataDeletion,
   ReplacedDataDeletion,
   StoredFacts,
   TailDeletion,
-  KeptTailExpiry,
 } from "./facts.js";
 
 const KEEP_TAIL_MS = 7 * 24 * 3_600_000;

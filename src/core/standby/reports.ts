@@ -1,7 +1,5 @@
 /** Applies reports about the local PostgreSQL to the state on which the standby manager acts. */
 
-import { recordDeferral } from "./deferred_recovery.js";
-import { endDeferral, onTailChecked, onTailTruncated } from "./truncation.js";
 import { recordAction } from "../automation/backoff.js";
 import { LEADER_FAILURES_MAX } from "../limits.js";
 import type { ServerReport } from "../messages/postgres.js";
@@ -16,9 +14,11 @@ import { WITHOUT_SQL, whyBlocked } from "../view/without_sql.js";
 import { POSITION_EMPTY, TERM_NONE } from "../wal/position.js";
 import { describeCloneRetry, withFailure } from "./clone_retry.js";
 import { clearWalDamage, recordWalDamage } from "./damaged_wal.js";
+import { recordDeferral } from "./deferred_recovery.js";
 import { checkFlushedWal } from "./lost_wal.js";
 import { pauseRelaying, updateRelayState } from "./relay.js";
 import { dataAfterFailure, endPositionOnlyVote, onRewound } from "./rewind.js";
+import { endDeferral, onTailChecked, onTailTruncated } from "./truncation.js";
 
 /** Stopping replication drops all relay slots. */
 const NOT_RELAYING = Object.freeze({ served: [], mayHaveSlots: false });

@@ -6,9 +6,6 @@
  * earlier. While this node is the leader, `leader.ts` starts the operations instead.
  */
 
-import { advanceDeferral, beginRecovery, deferralOption } from "./deferred_recovery.js";
-import { reportUntruncated } from "./truncation.js";
-import { isBeforeTruncation } from "../view/without_sql.js";
 import { lookUp } from "../lookup.js";
 import type { PostgresAction } from "../messages/postgres.js";
 import { buildInitialRuleset } from "../proposal/decide.js";
@@ -30,6 +27,7 @@ import { isFresh } from "../view/peers.js";
 import { mayBeWithinRestore, mayStream, previousDataToKeep } from "../view/restore.js";
 import { hasLostData } from "../view/self.js";
 import { restartReasonForRecruitment, restartReasonForTimelines } from "../view/wal_end.js";
+import { isBeforeTruncation } from "../view/without_sql.js";
 import { contains } from "../wal/history.js";
 import type { Lsn } from "../wal/lsn.js";
 import { comparePositions, formatPosition, isEmptyPosition, POSITION_EMPTY, TERM_NONE } from "../wal/position.js";
@@ -37,10 +35,12 @@ import { tryArchiveFirst } from "./archived_wal.js";
 import { beginClone } from "./begin_clone.js";
 import { isCloneDue, withFailure } from "./clone_retry.js";
 import { mayReclone, swapDamaged } from "./damaged_wal.js";
+import { advanceDeferral, beginRecovery, deferralOption } from "./deferred_recovery.js";
 import { discardDivergedWal, hasWrongDelay, keepDelayedData } from "./delayed.js";
 import { changesUpstream, connectToRelay, updateRelayState } from "./relay.js";
 import { tryRewind } from "./rewind.js";
 import { changeListener, listenerOption } from "./tcp_listener.js";
+import { reportUntruncated } from "./truncation.js";
 
 /** Starts the next operation on the local PostgreSQL, unless this node is the leader. */
 export function manageStandby(ctx: StepContext): void {

@@ -1,4 +1,3 @@
-import { INITIAL_TAIL, type TailState } from "./wal_tail.js";
 import type { SettingsStatus } from "../messages/cluster_settings.js";
 import { type Findings, NO_FINDINGS } from "../messages/informational.js";
 import type { Interlocks } from "../messages/interlocks.js";
@@ -21,6 +20,7 @@ import type { Position, Term } from "../wal/position.js";
 import { POSITION_EMPTY, TERM_NONE } from "../wal/position.js";
 import { NO_RELAYING, type RelayState } from "./relay.js";
 import { INITIAL_TAKEOVER, type TakeoverState } from "./takeover.js";
+import { INITIAL_TAIL, type TailState } from "./wal_tail.js";
 
 export interface Receiver {
   readonly leader: NodeId;

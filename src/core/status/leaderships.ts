@@ -1,10 +1,10 @@
 /** The leader history, derived from one node's ruleset records. Shared by the CLI and the HTTP API. */
 
-import type { DivergedWalRecord } from "./diverged_wal.js";
 import type { NodeId, RulesetNumber, RulesetRecord } from "../ruleset/ruleset.js";
 import type { History } from "../wal/history.js";
 import type { Lsn } from "../wal/lsn.js";
 import type { Position, Term } from "../wal/position.js";
+import type { DivergedWalRecord } from "./diverged_wal.js";
 import type { OutageRecord } from "./outages.js";
 import type { TermEvidence } from "./term_evidence.js";
 

@@ -1,11 +1,11 @@
 /** A node whose PostgreSQL runs but accepts no SQL (docs/development/protocol.md#nodes-without-sql). */
 
-import { switchPoint } from "../wal/history.js";
 import { lookUp } from "../lookup.js";
 import type { NodeStatus } from "../messages/nodes.js";
 import type { Problem } from "../messages/postgres_facts.js";
 import { psqlCommand, sql } from "../sql_hint.js";
 import type { State } from "../state/state.js";
+import { switchPoint } from "../wal/history.js";
 import { comparePositions } from "../wal/position.js";
 import { membersWithStatus } from "./membership.js";
 import { isFresh } from "./peers.js";
@@ -39,9 +39,11 @@ export const RECOVERY_DEFERRED: Problem = {
   next: "restore the connection to the other nodes; to start PostgreSQL regardless, set rejoin.truncate to false",
 };
 
-export function withoutSqlProblems({ volatile: { postgres } }: State): readonly Problem[] {
+export function withoutSqlProblems(state: State): readonly Problem[] {
+  const { postgres } = state.volatile;
   if (postgres.tail.deferral !== null) return [RECOVERY_DEFERRED];
-  if (postgres.sql === "accepted") return [];
+  if (postgres.sql === "accepted")
+    return postgres.streaming && isBeforeTruncation(state) ? [WITHOUT_SQL.recovering] : [];
   // A server without hot standby is restarted with it when it begins to follow.
   const isRestarted = postgres.withoutHotStandby && postgres.receiver !== null;
   return [postgres.sql === "blocked" && !isRestarted ? whyBlocked(postgres.withoutHotStandby) : WITHOUT_SQL.recovering];

@@ -6,7 +6,7 @@ import type { Lsn } from "../../core/wal/lsn.js";
 import { crc32c } from "./crc32c.js";
 import { PAGE_BYTES, RECORD_HEADER_BYTES } from "./wal_records.js";
 
-const PAGE_HEADER_BYTES = 24;
+export const PAGE_HEADER_BYTES = 24;
 export const PAGE_HEADER_LONG_BYTES = 40;
 const PAGE_CONTINUES = 0x0001;
 /** Set if a primary crashed while writing a record and overwrote its continuation. */
@@ -215,10 +215,9 @@ export class WalWalk {
       if (this.isKept) this.body = [];
     }
     if (taken > headerBytes && (this.options.checked || this.isKept)) {
-      const part = bytes.subarray(from + headerBytes, from + taken);
-      if (this.options.checked) this.crc = crc32c(part, this.crc);
+      if (this.options.checked) this.crc = crc32c(bytes, this.crc, from + headerBytes, from + taken);
       // Copy, because the socket's buffer is reused.
-      if (this.isKept) this.body.push(Buffer.from(part));
+      if (this.isKept) this.body.push(Buffer.from(bytes.subarray(from + headerBytes, from + taken)));
     }
     if (this.remainingBytes === 0) this.onRecord();
     return taken;
@@ -238,7 +237,7 @@ export class WalWalk {
   private onRecord(): void {
     const { head } = this;
     this.headBytes = 0;
-    if (this.options.checked && crc32c(head.subarray(0, CRC_OFFSET), this.crc) !== head.readUInt32LE(CRC_OFFSET)) {
+    if (this.options.checked && crc32c(head, this.crc, 0, CRC_OFFSET) !== head.readUInt32LE(CRC_OFFSET)) {
       this.step = "broken";
       return;
     }

@@ -1,7 +1,7 @@
-import type { TailAction } from "../../core/messages/wal_tail.js";
 import { isDeepStrictEqual } from "node:util";
 import { REWIND_FROM_BYTES } from "../../core/limits.js";
 import type { OpId, PostgresReport, RunningPostgres } from "../../core/messages/postgres.js";
+import type { TailAction } from "../../core/messages/wal_tail.js";
 import { followerName } from "../../core/quorum/sync_standby_names.js";
 import type { NodeIdentity } from "../../core/ruleset/members.js";
 import type { NodeId } from "../../core/ruleset/ruleset.js";

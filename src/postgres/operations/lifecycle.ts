@@ -1,5 +1,7 @@
 import { EventEmitter } from "node:events";
+import { join } from "node:path";
 import { finishSwap } from "../../datadir/swap.js";
+import { syncFile } from "../../platform/durable_files.js";
 import { readDataMajorVersion } from "../binaries/selection.js";
 import { grantRewindPrivileges } from "../clone/rewind_job.js";
 import { checkNotRestored } from "../data_directory/wal_damage.js";
@@ -122,6 +124,10 @@ export class ServerLifecycle extends EventEmitter<{ gone: [string]; over: []; re
     this.promoted = start.asPrimary === true || this.starting?.isPromoted === true;
     this.watch(instance);
     void this.settings.check();
+    // After a power failure, this file proves that full_page_writes was on. PostgreSQL does not sync it.
+    syncFile(join(dataDir, "postmaster.opts")).catch((error: unknown) =>
+      this.options.warn("could not sync postmaster.opts; after a power failure, this node may need a clone", error),
+    );
     // Other nodes may connect as soon as this start is reported.
     if (instance.hasListener) await this.options.tls?.check(String(instance.running.pid));
     return instance;

@@ -2,9 +2,9 @@
  * Votes, streams and is promoted while PostgreSQL accepts no SQL, using only its WAL files:
  * docs/development/protocol.md#nodes-without-sql
  */
-import { UnreplayedTail } from "./unreplayed_tail.js";
-import type { TailObstacle } from "../../core/messages/wal_tail.js";
+
 import { setTimeout as delay } from "node:timers/promises";
+import type { TailObstacle } from "../../core/messages/wal_tail.js";
 import { followerName } from "../../core/quorum/sync_standby_names.js";
 import type { NodeId, RulesetRecord } from "../../core/ruleset/ruleset.js";
 import { comparePositions, formatPosition, type Position, type Term } from "../../core/wal/position.js";
@@ -20,6 +20,7 @@ import { InterimReceiver } from "../wal_stream/interim_receiver.js";
 import { PgWalSink } from "../wal_stream/pg_wal_sink.js";
 import type { ServerLifecycle } from "./lifecycle.js";
 import { type Listening, mustReplay, type StartingServer, type WalOnDisk } from "./starting_server.js";
+import { UnreplayedTail } from "./unreplayed_tail.js";
 
 /** Most starts finish within this time, and never read the WAL files. */
 const QUICK_START_MS = 400;

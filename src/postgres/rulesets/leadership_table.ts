@@ -2,8 +2,9 @@
  * The leadership history, which is informational and affects no decision. As a table it is replicated like the
  * rulesets: it survives restarts and failovers, every node can show it, and a wiped node regains it with its clone.
  */
-import { type DivergedWalRecord, distinctDivergedWal } from "../../core/status/diverged_wal.js";
+
 import * as z from "zod";
+import { type DivergedWalRecord, distinctDivergedWal } from "../../core/status/diverged_wal.js";
 import type { LeadershipLog, LoggedRecord } from "../../core/status/leaderships.js";
 import { distinctOutages, OUTAGE_REASONS, type OutageRecord } from "../../core/status/outages.js";
 import type { TermEvidence } from "../../core/status/term_evidence.js";

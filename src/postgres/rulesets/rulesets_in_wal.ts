@@ -1,16 +1,21 @@
 /** Reads the rulesets as of the end of a data directory's WAL, without SQL: docs/development/postgres.md#rulesets-without-sql */
-import { PAGE_BYTES } from "../data_directory/wal_records.js";
+
 import type { RulesetRecord } from "../../core/ruleset/ruleset.js";
 import type { Lsn } from "../../core/wal/lsn.js";
 import { RMGR, splitRecord } from "../data_directory/record_formats.js";
 import type { WalFiles } from "../data_directory/wal_end.js";
+import { PAGE_BYTES } from "../data_directory/wal_records.js";
 import { transactionEnd } from "../data_directory/wal_scan.js";
-import { PAGE_HEADER_LONG_BYTES, type WalEvent, type WalkedRecord } from "../data_directory/wal_walk.js";
+import {
+  PAGE_HEADER_BYTES,
+  PAGE_HEADER_LONG_BYTES,
+  type WalEvent,
+  type WalkedRecord,
+} from "../data_directory/wal_walk.js";
 import { applyWalRecord, messageText, NO_RULESETS, parseStoredRulesets } from "./ruleset_tracker.js";
 import { TABLE_PREFIX } from "./wal_message.js";
 
 const SEARCH_BYTES = 2 ** 22;
-const PAGE_HEADER_BYTES = 24;
 const SEARCH_LIMIT_BYTES = 2n ** 27n;
 
 /** Returns null unless the WAL proves them: it has a ruleset message, and the table has not changed since. */

@@ -1,9 +1,10 @@
 /** Codecs for the informational parts of a node's status. */
-import type { DivergedWal } from "../../core/messages/wal_tail.js";
+
 import type { ChangeSummary, ElectionPhases, EnforcedSetting, NodeFacts } from "../../core/messages/informational.js";
 import type { NodeStatus } from "../../core/messages/nodes.js";
 import type { Problem, RejoinFacts, RejoinWork } from "../../core/messages/postgres_facts.js";
 import type { UnmanagedPostgres } from "../../core/messages/unmanaged.js";
+import type { DivergedWal } from "../../core/messages/wal_tail.js";
 import * as pb from "../gen/quorate/v1/cluster.js";
 import {
   bytes,

@@ -93,8 +93,7 @@ describe("PostgreSQL command line", () => {
       full_page_writes: "on",
       hba_file: "/run/q/hba",
     });
-    for (const name of ["Restart_After_Crash", "work_mem"])
-      expect(settings({ userSettings })).not.toHaveProperty(name);
+    for (const name of ["Restart_After_Crash", "work_mem"]) expect(settings({ userSettings })).not.toHaveProperty(name);
   });
 
   it("enables logical slot synchronization on PostgreSQL 17 or later with wal_level = logical", () => {

@@ -1,4 +1,3 @@
-import { TRUNCATION_MUTANTS } from "./list_truncation.js";
 import { ACCEPTOR_MUTANTS } from "./list_acceptor.js";
 import { ADMIN_REQUEST_MUTANTS } from "./list_admin_requests.js";
 import { ADOPT_MUTANTS } from "./list_adopt.js";
@@ -28,6 +27,7 @@ import { REWIND_MUTANTS } from "./list_rewind.js";
 import { STANDBY_MUTANTS } from "./list_standby.js";
 import { SYNC_STANDBY_MUTANTS } from "./list_sync_standbys.js";
 import { TAKEOVER_MUTANTS } from "./list_takeover.js";
+import { TRUNCATION_MUTANTS } from "./list_truncation.js";
 import { UNKNOWN_NODE_MUTANTS } from "./list_unknown_nodes.js";
 import { WITNESS_MUTANTS } from "./list_witness.js";
 import type { Mutant } from "./mutant.js";

@@ -1,4 +1,3 @@
-import { UnreplayedTail } from "./unreplayed_tail.js";
 import type { PostgresReport } from "../../../src/core/messages/postgres.js";
 import { Commits } from "./commits.js";
 import { HotStandby } from "./hot_standby.js";
@@ -9,6 +8,7 @@ import { Probes } from "./probes.js";
 import { Replication } from "./replication.js";
 import { RestoreJob } from "./restore_job.js";
 import { RewindJob } from "./rewind_job.js";
+import { UnreplayedTail } from "./unreplayed_tail.js";
 import type { Tip } from "./wal.js";
 import { holds, lsnOf, positionOf, recordsBetween, rulesetsOf, sameTip, towards } from "./wal.js";
 import { WalTail } from "./wal_tail.js";

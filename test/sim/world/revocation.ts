@@ -1,5 +1,5 @@
-import type { TailAction } from "../../../src/core/messages/wal_tail.js";
 import type { OpId, PostgresAction } from "../../../src/core/messages/postgres.js";
+import type { TailAction } from "../../../src/core/messages/wal_tail.js";
 import { comparePositions } from "../../../src/core/wal/position.js";
 import { markCaughtUp } from "../checks/lease_coverage.js";
 import { CATCH_UP_SUFFIX, hasRemovedWal } from "./admission.js";
