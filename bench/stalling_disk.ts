@@ -39,8 +39,8 @@ export class StallingDisks {
   }
 
   /** Mounts a separate file system that never stalls, so that `syncfs` on it flushes no other node's data. */
-  async mountSeparate(path: string): Promise<void> {
-    await this.#mountFile(join(this.#files, `${basename(path)}.img`), INNER_BYTES, path);
+  async mountSeparate(path: string, bytes = INNER_BYTES): Promise<void> {
+    await this.#mountFile(join(this.#files, `${basename(path)}.img`), bytes, path);
     const { stdout: device } = await run("findmnt", ["--noheadings", "--output", "SOURCE", path]);
     // Without direct I/O, every page would be cached twice.
     await run("losetup", ["--direct-io=on", device.trim()]);

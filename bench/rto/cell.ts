@@ -16,10 +16,10 @@ import { backlogOf, positionsOf, readyAfterMs, type Sample, sampleReplay } from 
 const REJOINS: readonly Row[] = ["postmaster", "switchover"];
 const WRITE_BEFORE_MS = 1000;
 /** A second interruption within this time after the first commit counts as downtime too. */
-const WRITE_AFTER_MS = 1000;
+export const WRITE_AFTER_MS = 1000;
 const FIRST_COMMIT_MS = 30_000;
 /** Wide rows make WAL with little CPU time. Narrower ones make WAL that takes longer to replay. */
-const ROW_BYTES = { heavy: 4000, lag: 1000 };
+export const ROW_BYTES = { heavy: 4000, lag: 1000 };
 
 export interface CellOptions {
   readonly program: string;
@@ -200,7 +200,7 @@ async function stopReplay(primary: pg.Client, standby: pg.Client, signal: AbortS
   return startup;
 }
 
-async function endOfTimeline(primary: pg.Client, old: number, current: number): Promise<number> {
+export async function endOfTimeline(primary: pg.Client, old: number, current: number): Promise<number> {
   const path = join("pg_wal", historyFileName(BigInt(current)));
   const { bytes } = await firstRow<{ bytes: Buffer }>(primary, `select pg_read_binary_file('${path}') as bytes`);
   const file = parseHistoryFile(BigInt(current), bytes);

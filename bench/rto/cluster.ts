@@ -52,6 +52,7 @@ export interface Node {
 }
 
 interface Overrides {
+  readonly diskBytes?: number;
   readonly settings?: Readonly<Record<string, number>>;
   readonly timings?: { readonly detect: string };
 }
@@ -187,7 +188,7 @@ export async function startThreeHosts(
   for (const node of nodes)
     await (leaderDiskCanHang && node === first
       ? cluster.disks.mount(node.dataDir)
-      : cluster.disks.mountSeparate(node.dataDir));
+      : cluster.disks.mountSeparate(node.dataDir, overrides.diskBytes));
   const members = nodes.map(({ id, host }) => [
     id,
     { host: host.address, port: SIDECAR_PORT, data_dir: id, postgres: { port: PG_PORT } },

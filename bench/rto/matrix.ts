@@ -132,10 +132,10 @@ function sum(rounds: readonly Measurement[], key: "acked" | "lost"): number {
   return rounds.reduce((total, round) => total + round[key], 0);
 }
 
-function seconds(ms: number): string {
+export function seconds(ms: number): string {
   return `${(ms / 1000).toFixed(1)} s`;
 }
 
-function megabytes(bytes: number): string {
+export function megabytes(bytes: number): string {
   return `${Math.round(bytes / 2 ** 20)} MB`;
 }

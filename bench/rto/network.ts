@@ -72,6 +72,13 @@ export class Host {
     return [...firewallRules.matchAll(/packets (\d+)/g)].reduce((sum, [, packets]) => sum + Number(packets), 0);
   }
 
+  /** All traffic that the bridge has sent to this host, with packet headers. */
+  async receivedBytes(): Promise<number> {
+    const { stdout } = await run("ip", ["-json", "-statistics", "link", "show", this.port]);
+    const [link] = JSON.parse(stdout) as [{ stats64: { tx: { bytes: number } } }];
+    return link.stats64.tx.bytes;
+  }
+
   async remove(): Promise<void> {
     await run("ip", ["link", "delete", this.port]);
     await run("umount", [this.namespace]);
