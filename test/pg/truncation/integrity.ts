@@ -24,12 +24,12 @@ const PROBLEMS = [
 
 /** For the index types that amcheck does not cover in every version. Each condition is true for all rows. */
 const INDEX_CONDITIONS = [
-  "hashed = any (array(select generate_series(0, 199)))",
-  "signed = any (array(select generate_series(0, 199)))",
-  "ranged >= 0",
-  "location <@ box '(-1,-1),(9999,9999)'",
-  "tags && '{0,1,2,3,4,5,6}'",
-  "label ~>=~ '0'",
+  ["indexed", "hashed = any (array(select generate_series(0, 199)))"],
+  ["signatures", "value = any ('{0,1,2,3,4,5,6,7,8,9}')"],
+  ["indexed", "ranged >= 0"],
+  ["indexed", "location <@ box '(-1,-1),(9999,9999)'"],
+  ["indexed", "tags && '{0,1,2,3,4,5,6}'"],
+  ["indexed", "label ~>=~ '0'"],
 ];
 
 /** A digest of the visible rows and their locations, and the prepared transactions. */
@@ -55,9 +55,9 @@ export async function expectIntact(primary: pg.Client, acknowledged: readonly nu
   await primary.query(
     `${CHECKED} select bt_index_check(oid, heapallindexed => true) from indexes where amname = 'btree'`,
   );
-  const rows = "select count(*) || ' ' || sum(hashtext(ctid::text)) from indexed";
-  const expected = await column(primary, rows);
   await primary.query("set enable_seqscan = off");
-  for (const condition of INDEX_CONDITIONS)
-    expect(await column(primary, `${rows} where ${condition}`), condition).toEqual(expected);
+  for (const [table, condition] of INDEX_CONDITIONS) {
+    const rows = `select count(*) || ' ' || sum(hashtext(ctid::text)) from ${table}`;
+    expect(await column(primary, `${rows} where ${condition}`), condition).toEqual(await column(primary, rows));
+  }
 }

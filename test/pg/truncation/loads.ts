@@ -9,7 +9,7 @@ const INDEXED = 1000;
 const PARENTS = 200;
 
 const indexedRows = (from: number, to: number, salt: number) =>
-  `insert into indexed select g, v, v, v, point(v, g), array[v % 7, v], md5(v::text) from generate_series(${from}, ${to}) g,
+  `insert into indexed select g, v, v, point(v, g), array[v % 7, v], md5(v::text) from generate_series(${from}, ${to}) g,
     lateral (select (g * 31 + ${salt}) % 200 as v) value`;
 
 export const SCHEMA = `
@@ -27,11 +27,12 @@ export const SCHEMA = `
   alter table documents alter body set storage external;
   create table copied (n int, filler char(100) default '');
   create index on copied (n);
-  create table indexed (id int primary key, hashed int, ranged int, signed int, location point, tags int[], label text);
+  create table signatures as select g as id, g % 10 as value from generate_series(1, 200) g;
+  create index on signatures using bloom (value);
+  create table indexed (id int primary key, hashed int, ranged int, location point, tags int[], label text);
   ${indexedRows(1, INDEXED, 0)};
   create index on indexed using hash (hashed);
   create index on indexed using brin (ranged) with (pages_per_range = 2);
-  create index on indexed using bloom (signed);
   create index on indexed using gist (location);
   create index indexed_gin on indexed using gin (tags) with (gin_pending_list_limit = 64);
   create index on indexed using spgist (label)`;
@@ -77,6 +78,7 @@ const reindexRows = sql((rng) => {
   const from = rng.between(1, INDEXED - 40);
   return `delete from indexed where id between ${from} and ${from + 40}; ${indexedRows(from, from + 40, rng.below(200))}`;
 });
+const bloom = sql((rng) => `update signatures set value = (value + 1) % 10 where id % 20 = ${rng.below(20)}`);
 const cleanPendingList = sql(() => "select gin_clean_pending_list('indexed_gin')");
 const copy = sql((rng) => `copy copied (n) from program 'seq ${rng.between(50, 800)}'`);
 const vacuum = sql(
@@ -90,7 +92,7 @@ const ddl = sql((rng) =>
     "truncate copied",
     "vacuum full children",
     "vacuum full pg_shdescription",
-    `reindex table indexed`,
+    "reindex table indexed",
   ]),
 );
 const catalogChange = sql((rng) =>
@@ -145,10 +147,14 @@ export interface Load {
 const ROW_CHANGES = [transfer, rollback, setHints, sequence, foreignKey, savepoints, toast, reindexRows, copy, vacuum];
 
 export const LOADS = {
+  transfers: { steps: [transfer, rollback, setHints, sequence] },
   mixed: { steps: ROW_CHANGES },
   /** Changes of the tail reach the disk, but only on pages that replay restores from an image. */
-  restored_pages: { steps: [sql(credit), setHints], before: [setHints, updateEveryPage], last: [evict] },
-  transfers: { steps: [transfer, rollback, setHints, sequence] },
+  restored_pages: {
+    steps: [sql(credit), setHints],
+    before: [setHints, updateEveryPage, sql(credit), evict],
+    last: [evict],
+  },
   indexes: { steps: [reindexRows, reindexRows, cleanPendingList] },
   evicted_pages: { steps: [transfer], last: [updateEveryPage, setHints, evict] },
   savepoints: { steps: [savepoints, setHints] },
@@ -162,7 +168,9 @@ export const LOADS = {
   multixacts: { steps: [multixact, foreignKey] },
   catalog_changes: { steps: [catalogChange, transfer] },
   /** State outside of the relations must survive the truncation. */
-  after_ddl_and_prepare: { steps: [transfer, foreignKey, setHints], before: [ddl, multixact, prepare] },
+  after_ddl_and_prepare: { steps: [transfer, foreignKey, setHints], before: [ddl, bloom, multixact, prepare] },
+  /** An extension's index writes generic WAL records. */
+  bloom: { steps: [bloom] },
   checkpoint: { steps: [transfer], last: [checkpoint, transfer] },
 } satisfies Record<string, Load>;
 export type LoadName = keyof typeof LOADS;

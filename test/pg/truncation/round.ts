@@ -28,16 +28,18 @@ export async function runRound(rounds: RoundsCluster, seed: number, number: numb
   const { cluster, network } = rounds;
   const rng = new Rng(seed, `round ${number}`);
   const load = LOAD_NAMES.at((seed + number - 2) % LOAD_NAMES.length) ?? "mixed";
-  const ending = rng.pick<Ending>(["power_cut", "power_cut", "kill", "fencing"]);
-  const interruptAfterMs = rng.below(4) === 0 ? rng.below(rng.pick([10, 40, 1000])) : null;
+  const ending = rng.pick<Ending>(["power_cut", "power_cut", "power_cut", "kill", "fencing", "fencing"]);
+  const interruptAfterMs = rng.below(5) === 0 ? rng.below(rng.pick([10, 40, 1000])) : null;
   const since = new Date().toISOString();
 
   const { victim, branch, end } = await writeTail(rounds, LOADS[load], ending, rng);
   const outcome = () => rejoinOutcome(cluster.log(victim).filter(({ time }) => time >= since));
+  const untilStreaming = rounds.nextLogEvent([victim], "streaming");
   network.heal();
   if (ending !== "fencing") cluster.start(victim);
   const isInterrupted = interruptAfterMs !== null && end > branch.lsn;
   if (isInterrupted) await interruptRejoin(rounds, victim, interruptAfterMs, () => outcome().method !== "streamed");
+  await untilStreaming();
 
   const differences = await compareStandbys(rounds, victim);
   const round = { load, ending, isInterrupted, tailBytes: Number(end - branch.lsn), ...outcome() };

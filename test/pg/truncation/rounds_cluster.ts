@@ -1,3 +1,5 @@
+import { readFileSync, statSync } from "node:fs";
+import { logFile } from "../../../src/local_cluster/sidecars.js";
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { inspect } from "node:util";
@@ -46,11 +48,25 @@ export class RoundsCluster {
 
   async bootstrap(): Promise<void> {
     this.cluster.startAll();
-    await this.withSession(await this.healthyLeader(), (client) => client.query(SCHEMA));
+    await this.withSession(await this.healthyLeader(), async (client) => {
+      await client.query(SCHEMA);
+      // They would be more than half of every clone and comparison.
+      for (const name of ["template0", "template1"]) {
+        await client.query(`alter database ${name} is_template false`);
+        await client.query(`drop database ${name} with (force)`);
+      }
+    });
   }
 
   pgdata(id: string): string {
     return join(this.cluster.node(id).dataDir, "pgdata");
+  }
+
+  /** Returns a function that waits for an event logged after this call. Polling the status costs far more CPU time. */
+  nextLogEvent(ids: readonly string[], mark: string): () => Promise<void> {
+    const logs = ids.map((id) => logFile(this.cluster.home, id)).map((path) => ({ path, from: statSync(path).size }));
+    const isLogged = () => logs.some(({ path, from }) => readFileSync(path).includes(`"mark":"${mark}"`, from));
+    return () => waitFor(`the log event "${mark}" on ${ids.join(" or ")}`, HEAL_MS, isLogged, 100);
   }
 
   async healthyLeader(): Promise<string> {

@@ -19,12 +19,17 @@ export interface Tail {
 }
 
 const LOCAL = "set synchronous_commit = local";
-const LEDGER_EVERY_MS = 10;
+const LEDGER_EVERY_MS = 25;
+/** A new leader requests a checkpoint after one second. In the tail, it would cause a refusal under any load. */
+const OWN_CHECKPOINT_MS = 1500;
 
 /** Resolves when another node leads. The former primary is still isolated, and its sidecar runs only after fencing. */
 export async function writeTail(rounds: RoundsCluster, load: Load, ending: Ending, rng: Rng): Promise<Tail> {
   const { cluster, network } = rounds;
   const victim = await rounds.healthyLeader();
+  const established = cluster.logEvents(victim, "established").at(-1)?.time;
+  await delay(Math.max(0, new Date(established ?? 0).getTime() + OWN_CHECKPOINT_MS - Date.now()));
+  const untilReplaced = rounds.nextLogEvent(cluster.others(victim), "established");
   await rounds.withSession(victim, async (writer, clients) => {
     const sessions = { main: await clients.run(LOCAL), second: await clients.run(LOCAL) };
     const spanning = await clients.run(LOCAL);
@@ -59,6 +64,7 @@ export async function writeTail(rounds: RoundsCluster, load: Load, ending: Endin
     const fail = () => Promise.all([end(), run(some(1, 3)).catch(expectDisconnect)]);
     await Promise.all([writeLedger().catch(expectDisconnect), diverge().catch(expectDisconnect).then(fail)]);
   });
+  await untilReplaced();
   return locateTail(rounds, victim);
 }
 
