@@ -20,6 +20,7 @@ import { RoundsCluster } from "./truncation/rounds_cluster.js";
 import { writeTail } from "./truncation/tail.js";
 
 const ROUNDS = Number(process.env.QUORATE_TEST_ROUNDS ?? byDepth(2, Object.keys(LOADS).length));
+const EXTRA_ROUNDS = 4;
 const SEED = Number(process.env.QUORATE_NEMESIS_SEED ?? 1);
 const SKIP_REASON = await powerCutUnsupportedReason();
 const { major } = await clusterBinaries();
@@ -47,17 +48,25 @@ beforeEach(({ skip, onTestFailed }) => {
     await destroy();
   });
 });
-afterAll(destroy);
+afterAll(async () => {
+  if (shared === null) return;
+  const { cluster } = shared;
+  // The replay blocks this process, and with it the proxies.
+  await cluster.killNodes(cluster.ids);
+  await expectReplayed(cluster).finally(destroy);
+});
 
 test("a rejoined primary equals the other standby, and is intact after its promotion", {
   tags: ["gate", "gate-newest"],
-  timeout: (ROUNDS + 2) * HEAL_MS,
+  timeout: (ROUNDS + EXTRA_ROUNDS) * HEAL_MS,
 }, async () => {
   const rounds = await roundsCluster();
   const passed: Round[] = [];
   const run = `PostgreSQL ${major}, seed ${SEED}`;
   try {
-    for (let number = 1; number <= ROUNDS; number++) {
+    // Timing alone can make the check refuse, so a short run continues until it has seen a truncation.
+    const limit = () => (passed.some(({ method }) => method === "truncated") ? ROUNDS : ROUNDS + EXTRA_ROUNDS);
+    for (let number = 1; number <= limit(); number++) {
       const startMs = performance.now();
       const round = await runRound(rounds, SEED, number);
       passed.push(round);
@@ -74,7 +83,6 @@ test("a rejoined primary equals the other standby, and is intact after its promo
   }
   expect(passed.map(({ method }) => method)).toContain("truncated");
   rounds.cluster.expectOneLeaderPerTerm();
-  await expectReplayed(rounds.cluster);
 });
 
 // This test corrupts a node, so it must be the last.

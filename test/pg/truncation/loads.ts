@@ -103,6 +103,8 @@ const catalogChange = sql((rng) =>
     "analyze parents",
   ]),
 );
+/** More than the next leader uses, so that later transactions of the tail have no status in its history. */
+const consumeXids = sql(() => "begin; select pg_current_xact_id(); commit;".repeat(40));
 const checkpoint = sql(() => "checkpoint");
 /** The catalogs are larger than the shared buffers, and a buffer survives five passes of the clock sweep. */
 const evict = sql(() =>
@@ -156,7 +158,7 @@ export const LOADS = {
     last: [evict],
   },
   indexes: { steps: [reindexRows, reindexRows, cleanPendingList] },
-  evicted_pages: { steps: [transfer], last: [updateEveryPage, setHints, evict] },
+  evicted_pages: { steps: [transfer], last: [consumeXids, updateEveryPage, setHints, evict] },
   savepoints: { steps: [savepoints, setHints] },
   foreign_keys: { steps: [foreignKey, cascade] },
   two_phase: { steps: [prepare, finishPrepared, transfer] },

@@ -1,5 +1,4 @@
 import { readFileSync, statSync } from "node:fs";
-import { logFile } from "../../../src/local_cluster/sidecars.js";
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { inspect } from "node:util";
@@ -7,6 +6,7 @@ import type pg from "pg";
 import { parseDocument } from "yaml";
 import { isHealthy } from "../../../src/local_cluster/cluster_status.js";
 import { HOST } from "../../../src/local_cluster/plan.js";
+import { logFile } from "../../../src/local_cluster/sidecars.js";
 import { ADMIN_CALLS, sendAdminRequest } from "../../../src/transport/admin_request_client.js";
 import { HEAL_MS, TestCluster } from "../cluster/cluster.js";
 import { TestNetwork } from "../cluster/network.js";

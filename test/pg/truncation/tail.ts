@@ -1,14 +1,17 @@
 /** Makes the primary write WAL that no standby receives, and ends it. */
+import { open } from "node:fs/promises";
+import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import pg from "pg";
 import type { Lsn } from "../../../src/core/wal/lsn.js";
 import type { Position } from "../../../src/core/wal/position.js";
 import { voidsAcknowledgement } from "../../../src/local_cluster/client.js";
+import { ifExists } from "../../../src/platform/exists.js";
 import { readHistory } from "../../../src/postgres/data_directory/history_file.js";
 import { findRecoveryEnd } from "../../../src/postgres/data_directory/wal_end.js";
 import type { Rng } from "../../sim/world/prng.js";
 import { type Load, preamble, type Step } from "./loads.js";
-import type { RoundsCluster } from "./rounds_cluster.js";
+import { column, type RoundsCluster } from "./rounds_cluster.js";
 
 export type Ending = "power_cut" | "kill" | "fencing";
 
@@ -19,6 +22,7 @@ export interface Tail {
 }
 
 const LOCAL = "set synchronous_commit = local";
+const FILES = "select pg_relation_filepath(oid) from pg_class where oid >= 16384 and relfilenode <> 0";
 const LEDGER_EVERY_MS = 25;
 /** A new leader requests a checkpoint after one second. In the tail, it would cause a refusal under any load. */
 const OWN_CHECKPOINT_MS = 1500;
@@ -39,6 +43,10 @@ export async function writeTail(rounds: RoundsCluster, load: Load, ending: Endin
       for (const step of steps) await step(sessions, rng);
     };
     await run([...preamble(rng), ...(load.before ?? [])]);
+    const writtenBack = await column(
+      writer,
+      `${FILES} and (hashtext(relname || ${rng.below(1000)}) & 3) < ${rng.below(5)}`,
+    );
     // This transaction begins before the branch point, and may end in the tail.
     const outcome = rng.pick(["commit", "rollback", "select", null, null]);
     if (outcome !== null)
@@ -57,8 +65,10 @@ export async function writeTail(rounds: RoundsCluster, load: Load, ending: Endin
     const end = async () => {
       await delay(rng.below(10));
       network.isolate(victim);
-      if (ending === "power_cut") await rounds.cutPower([victim]);
-      if (ending === "kill") await cluster.killNode(victim);
+      if (ending !== "fencing") await cluster.killNode(victim);
+      if (ending !== "power_cut") return;
+      await writeBack(writtenBack.map((path) => join(rounds.pgdata(victim), path)));
+      await rounds.cutPower([victim]);
     };
     // The last statements race with the fault, so that some of their WAL is not flushed.
     const fail = () => Promise.all([end(), run(some(1, 3)).catch(expectDisconnect)]);
@@ -66,6 +76,14 @@ export async function writeTail(rounds: RoundsCluster, load: Load, ending: Endin
   });
   await untilReplaced();
   return locateTail(rounds, victim);
+}
+
+/** The kernel may write any file before a power failure. In so short a round, all evicted pages would otherwise be lost. */
+async function writeBack(paths: readonly string[]): Promise<void> {
+  for (const path of paths) {
+    const file = await ifExists(open(path));
+    await file?.datasync().finally(() => file.close());
+  }
 }
 
 async function insertLedgerRow({ ledger }: RoundsCluster, writer: pg.Client): Promise<void> {
