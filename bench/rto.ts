@@ -65,6 +65,7 @@ async function measureRejoin(bench: Bench) {
       .split(",")
       .map((text) => kilobytes(flags, "size", text)),
     fillfactor: integerFlag(flags, "fillfactor", 10),
+    analyze: choicesFlag(flags, "analyze", ["on", "off"]).includes("on"),
     seconds: integerFlag(flags, "seconds", 1),
     rate_kb: kilobytes(flags, "rate"),
     rounds: integerFlag(flags, "rounds", 1),
@@ -78,6 +79,7 @@ async function measureRejoin(bench: Bench) {
     rows: flag(flags, "rows") === ROW_NAMES.join(",") ? REJOIN_ROWS : choicesFlag(flags, "rows", REJOIN_ROWS),
     loads: choicesFlag(flags, "rejoin", REJOIN_LOADS),
     fillfactor: settings.fillfactor,
+    analyzesAfterPromotion: settings.analyze,
     loadMs: settings.seconds * 1000,
     megabytesPerSecond: settings.rate_kb / 1024,
     limitMs: integerFlag(flags, "timeout", 1) * 1000,
@@ -127,6 +129,7 @@ await runBench(
     rejoin: "",
     size: "512MB",
     fillfactor: "100",
+    analyze: "on",
     seconds: "5",
     beside: "",
     "beside-rounds": "",

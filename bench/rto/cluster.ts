@@ -52,6 +52,8 @@ export interface Node {
 }
 
 interface Overrides {
+  /** Further keys of the `postgres` section. */
+  readonly postgres?: Readonly<Record<string, unknown>>;
   readonly diskBytes?: number;
   readonly settings?: Readonly<Record<string, number>>;
   readonly timings?: { readonly detect: string };
@@ -200,7 +202,7 @@ export async function startThreeHosts(
     policy: "majority",
     insecure: true,
     nodes: Object.fromEntries(members),
-    postgres,
+    postgres: { ...postgres, ...overrides.postgres },
     timings: overrides.timings,
   };
   await writeFile(home.config, stringify(config));

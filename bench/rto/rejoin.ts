@@ -23,6 +23,7 @@ export interface RejoinOptions extends Omit<RoundOptions, "program"> {
   readonly rows: readonly RejoinCell["row"][];
   readonly loads: readonly RejoinCell["load"][];
   readonly fillfactor: number;
+  readonly analyzesAfterPromotion: boolean;
   readonly logs: string | null;
 }
 
@@ -64,7 +65,8 @@ export async function measureRejoins(bench: Bench, bytes: number, options: Rejoi
 
 /** @returns the size of the database. */
 async function loadCluster(cluster: NamespaceCluster, bytes: number, options: RejoinOptions): Promise<number> {
-  const overrides = { settings: SETTINGS, diskBytes: WAL_SPACE_BYTES + COPIES_PER_DISK * bytes };
+  const postgres = options.analyzesAfterPromotion ? {} : { analyze_after_promotion: false };
+  const overrides = { postgres, settings: SETTINGS, diskBytes: WAL_SPACE_BYTES + COPIES_PER_DISK * bytes };
   const leader = await startThreeHosts(cluster, options.builds[0].program, false, overrides);
   cluster.bench.log(`[${Math.round(process.uptime())} s] loading ${megabytes(bytes)}`);
   return cluster.withSession(leader, async (primary) => {
