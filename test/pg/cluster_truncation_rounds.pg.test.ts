@@ -21,6 +21,8 @@ import { writeTail } from "./truncation/tail.js";
 
 const ROUNDS = Number(process.env.QUORATE_TEST_ROUNDS ?? byDepth(2, Object.keys(LOADS).length));
 const EXTRA_ROUNDS = 4;
+/** Recording and replaying the sidecars costs about a second of CPU time per round. */
+const IS_RECORDED = ROUNDS <= Object.keys(LOADS).length;
 const SEED = Number(process.env.QUORATE_NEMESIS_SEED ?? 1);
 const SKIP_REASON = await powerCutUnsupportedReason();
 const { major } = await clusterBinaries();
@@ -32,6 +34,8 @@ let shared: RoundsCluster | null = null;
 async function roundsCluster(): Promise<RoundsCluster> {
   if (shared !== null) return shared;
   shared = await RoundsCluster.create();
+  const { cluster } = shared;
+  if (!IS_RECORDED) for (const id of cluster.ids) cluster.entryPoints.set(id, cluster.entryPointOf(id));
   await shared.bootstrap();
   return shared;
 }
@@ -49,7 +53,7 @@ beforeEach(({ skip, onTestFailed }) => {
   });
 });
 afterAll(async () => {
-  if (shared === null) return;
+  if (shared === null || !IS_RECORDED) return destroy();
   const { cluster } = shared;
   // The replay blocks this process, and with it the proxies.
   await cluster.killNodes(cluster.ids);

@@ -4,7 +4,8 @@ import type { Rng } from "../../sim/world/prng.js";
 import { HEAL_MS } from "../cluster/cluster.js";
 import { waitFor } from "../cluster/waiting.js";
 
-const ACCOUNTS = 4000;
+/** Below a quarter of the shared buffers. A scan of a larger table writes the pages on which it sets hint bits. */
+const ACCOUNTS = 2000;
 const INDEXED = 1000;
 const PARENTS = 200;
 
@@ -83,7 +84,7 @@ const cleanPendingList = sql(() => "select gin_clean_pending_list('indexed_gin')
 const copy = sql((rng) => `copy copied (n) from program 'seq ${rng.between(50, 800)}'`);
 const vacuum = sql(
   (rng) =>
-    `vacuum (freeze ${rng.pick(["on", "off"])}) ${rng.pick(["accounts", "indexed", "events", "documents", "parents"])}`,
+    `vacuum (freeze ${rng.pick(["on", "off"])}, truncate ${rng.below(5) === 0}) ${rng.pick(["accounts", "indexed", "events", "documents", "parents"])}`,
 );
 const ddl = sql((rng) =>
   rng.pick([
