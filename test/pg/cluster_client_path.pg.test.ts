@@ -13,10 +13,11 @@ import { waitFor } from "./cluster/waiting.js";
 
 const shared = sharedCluster({ settings: { allow_in_place_tablespaces: "on" } });
 
-async function expectRefused(cluster: TestCluster, id: string): Promise<void> {
+async function expectRefused(cluster: TestCluster, id: string, isFormerPrimary = false): Promise<void> {
   await waitFor(`${id} to stop listening`, HEAL_MS, async () => {
     const response = await probe({ host: HOST, port: cluster.node(id).pgPort }, HEAL_MS);
     const isRefused = response.kind === "unknown" && response.reason.includes("ECONNREFUSED");
+    if (isFormerPrimary) return isRefused && cluster.logEvents(id, "recovery_deferred").length > 0;
     return isRefused && cluster.logEvents(id, "listener_stopped").length > 0 && cluster.postgresOf(id).length > 2;
   });
 }
@@ -31,7 +32,7 @@ test("a node that is cut off or cannot stream refuses TCP connections, and can l
   const load = await loadOn(cluster);
   network.isolate(first);
   await cluster.untilLeader([first]);
-  await expectRefused(cluster, first);
+  await expectRefused(cluster, first, true);
   network.heal();
   const { leader: second } = await cluster.untilHealthy();
   const third = cluster.others(first).find((id) => id !== second) ?? "";
@@ -48,7 +49,9 @@ test("a node that is cut off or cannot stream refuses TCP connections, and can l
 });
 
 test("a cut-off leader is promoted without repeating its crash recovery, or follows with hot standby", async (context) => {
-  const created = await TestCluster.create(3, { settings: { max_wal_size: "2GB" } });
+  // Otherwise its recovery would be deferred.
+  const sections = { rejoin: { truncate: false } };
+  const created = await TestCluster.create(3, { sections, settings: { max_wal_size: "2GB" } });
   const network = await TestNetwork.create(created);
   onTestFinished(() => network.close());
   const cluster = await dedicatedCluster(context, created);

@@ -46,9 +46,14 @@ test("a node without a sidecar or quorum admits root and PostgreSQL's user, with
   const cluster = await dedicatedCluster(context, created);
   await editConfig(cluster, [["postgres.socket_dirs", [await publicSocketDir()]]]);
   cluster.startAll();
-  await cluster.untilHealthy();
+  const { leader } = await cluster.untilHealthy();
   await cluster.killNodes(cluster.ids);
   cluster.start("n1");
+  if (leader === "n1") {
+    await waitFor("the deferral", HEAL_MS, () => cluster.logEvents("n1", "recovery_deferred").length > 0);
+    const restart = await paste(cluster, "quorate restart n1 --force -o json");
+    expect(JSON.parse(restart.stdout), restart.stderr).toMatchObject({ refusal: null });
+  }
   // A node that is cut off restarts PostgreSQL once.
   const isSettled = async () => (await local(cluster, "n1", "", { input: "show listen_addresses" })).stdout === "\n";
   await waitFor("n1 to accept SQL without a TCP listener", HEAL_MS, isSettled);

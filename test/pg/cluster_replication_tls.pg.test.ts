@@ -1,3 +1,4 @@
+import { REMOVES_FILE } from "./cluster/diverge.js";
 import { existsSync } from "node:fs";
 import { chown, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -85,7 +86,7 @@ async function captureAllPaths(cluster: TestCluster): Promise<Record<string, boo
   const client = await connect({ host: HOST, port: cluster.node(first).pgPort }, HEAL_MS);
   await client.query("checkpoint");
   cluster.freezeNode(WITNESS);
-  await client.query(`set synchronous_commit = local; ${INSERT}`).finally(() => disconnect(client));
+  await client.query(`set synchronous_commit = local; ${REMOVES_FILE}; ${INSERT}`).finally(() => disconnect(client));
   await cluster.killNodes([first, WITNESS]);
   await record("from a witness", WITNESS, async () => {
     for (const id of [WITNESS, second]) cluster.start(id);

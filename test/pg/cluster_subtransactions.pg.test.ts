@@ -128,7 +128,7 @@ describe("a transaction with more than 64 subtransactions is open", () => {
     expect(cluster.logEvents(leader, CODE).length).toBeGreaterThan(before);
   });
 
-  test("a crashed leader that has diverged is cloned", async () => {
+  test("a crashed leader that has diverged rejoins", async () => {
     const cluster = shared();
     const { leader } = await openTransaction(cluster);
     const followers = cluster.others(leader);

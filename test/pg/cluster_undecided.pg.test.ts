@@ -10,7 +10,8 @@ const WAITING =
 
 describe("no client reads undecided rows after a leader dies with commits waiting for a quorum", () => {
   // The leader must keep its lease until the test has seen the waiting commits.
-  const shared = sharedCluster({ detect: "4s" });
+  // Without truncation, the old leader starts PostgreSQL and replays those rows.
+  const shared = sharedCluster({ detect: "4s", sections: { rejoin: { truncate: false } } });
 
   test("rows that only the old leader has are discarded unread when it reclones", async () => {
     const cluster = shared();

@@ -55,6 +55,11 @@ export function onRestart(ctx: StepContext, call: string, request: RestartReques
     untilMs: ctx.nowMs + deadlineMs,
     cause,
   };
+  // The standby manager begins the deferred recovery. Without a leader, there is no stream to wait for.
+  if (ctx.postgres.tail.deferral !== null) {
+    const untilMs = ctx.nowMs + Math.min(deadlineMs, 2 * ctx.config.timings.detectMs);
+    return ctx.set({ restart: { ...restartRequest, untilMs, stage: "returning", led: null, op: null } });
+  }
   if (leading === null || inPlace) {
     const op = ctx.background({ kind: "checkpoint" });
     return ctx.set({ restart: { ...restartRequest, stage: "flushing", led: leading?.term ?? null, op } });
@@ -94,7 +99,8 @@ function checkPreconditions(ctx: StepContext): AdminRefusal | null {
     return makeRefusal("restart_under_way", "a restart is already in progress", "check quorate status");
   if (leaderTransfer !== null) return transferInProgress(leaderTransfer);
   const serverState = postgresState(ctx.state());
-  if (leading !== null || serverState === "running") return refusalForProblem(ctx, "would_not_start");
+  if (leading !== null || serverState === "running" || ctx.postgres.tail.deferral !== null)
+    return refusalForProblem(ctx, "would_not_start");
   return makeRefusal(
     "not_running",
     `PostgreSQL on ${ctx.self} is not running (${serverState}); the sidecar will start it as soon as possible`,

@@ -16,7 +16,7 @@ import { applyDelayMsOf } from "../view/apply_delay.js";
 import { reachableMembers } from "../view/membership.js";
 import { mayStream } from "../view/restore.js";
 import { hasVote } from "../view/self.js";
-import { isBeforeTruncation, RECOVERY_DEFERRED, WITHOUT_SQL } from "../view/without_sql.js";
+import { isBeforeTruncation, recoveryDeferred, WITHOUT_SQL } from "../view/without_sql.js";
 import { contains, type History } from "../wal/history.js";
 import { comparePositions, formatPosition, TERM_NONE } from "../wal/position.js";
 import { advanceTruncation, endDeferral, updateTail } from "./truncation.js";
@@ -76,7 +76,7 @@ export function recordDeferral(ctx: StepContext, report: Extract<ServerReport, {
   updateTail(ctx, { deferral: { isRecoveryLong, servesWal, neededSinceMs: null, checked: null } });
   ctx.setPostgres({ process: "stopped", flushLsn: report.position.lsn, replayLsn: null, postmasterPid: null });
   if (before === null)
-    ctx.logEvent("info", "recovery_deferred", RECOVERY_DEFERRED.text, { position: formatPosition(report.position) });
+    ctx.logEvent("info", "recovery_deferred", recoveryDeferred(ctx.self).text, { position: formatPosition(report.position) });
 }
 
 /** Returns what the standby manager does next; null if recovery is not deferred, or no longer. */
@@ -105,6 +105,7 @@ export function beginRecovery(ctx: StepContext): void {
 }
 
 function awaitHistory(ctx: StepContext, deferral: Deferral): void {
+  if (ctx.volatile.restart?.force === true) return endDeferral(ctx, REPLAYED);
   if (ctx.volatile.notMember && ctx.volatile.following === null) return endDeferral(ctx, NOT_A_VOTER);
   const limitMs = deferralLimitMs(ctx.state());
   const neededSinceMs = limitMs === null ? null : (deferral.neededSinceMs ?? ctx.nowMs);

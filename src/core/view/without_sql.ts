@@ -31,17 +31,17 @@ export const WITHOUT_SQL = {
 } as const satisfies Record<string, Problem>;
 
 /** Sidecars before 0.4.0 rank a node by this code. */
-export const RECOVERY_DEFERRED: Problem = {
+export const recoveryDeferred = (node: string): Problem => ({
   code: WITHOUT_SQL.recovering.code,
   text:
     "this former primary defers its crash recovery until it has the next leader's timeline history, or until an " +
     "election needs it",
-  next: "restore the connection to the other nodes; to start PostgreSQL regardless, set rejoin.truncate to false",
-};
+  next: `bring the other nodes back online; to start PostgreSQL now, at the cost of a rewind or clone, run: quorate restart ${node} --force`,
+});
 
 export function withoutSqlProblems(state: State): readonly Problem[] {
   const { postgres } = state.volatile;
-  if (postgres.tail.deferral !== null) return [RECOVERY_DEFERRED];
+  if (postgres.tail.deferral !== null) return [recoveryDeferred(state.config.self)];
   if (postgres.sql === "accepted")
     return postgres.streaming && isBeforeTruncation(state) ? [WITHOUT_SQL.recovering] : [];
   // A server without hot standby is restarted with it when it begins to follow.

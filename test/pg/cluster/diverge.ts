@@ -4,7 +4,7 @@ import type { TestCluster } from "./cluster.js";
 import type { Load } from "./load.js";
 
 /** WAL that removes a file cannot be truncated, so the node is rewound or cloned. */
-const REMOVES_FILE = "create table diverged (); drop table diverged";
+export const REMOVES_FILE = "create table diverged (); drop table diverged";
 
 /** Commits a statement on the leader alone, and kills all nodes. Returns that leader. */
 export async function writeUnreplicated(cluster: TestCluster, statement: string): Promise<string> {
