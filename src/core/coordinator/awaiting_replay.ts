@@ -12,9 +12,11 @@ import { comparePositions } from "../wal/position.js";
 import { decideOnReplies } from "./election.js";
 
 /**
- * Whether the next reply of node `id` may be unreplayed. A forced removal reads the rulesets of every remaining member.
+ * Whether the next reply of node `id` may be unreplayed. A forced removal reads the rulesets of every remaining member,
+ * and a restore reads tables on this node.
  */
-export function acceptsUnreplayed(ctx: StepContext, { replies }: Recruiting, id: NodeId): boolean {
+export function acceptsUnreplayed(ctx: StepContext, { replies, restores }: Recruiting, id: NodeId): boolean {
+  if (restores && id === ctx.self) return false;
   return lookUp(replies, id) === undefined && ctx.volatile.leaderTransfer?.forceRemoval === undefined;
 }
 

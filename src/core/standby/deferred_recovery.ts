@@ -62,7 +62,8 @@ function whyNotDefer(ctx: StepContext): TailObstacle | null {
   if (!hadData || adopting != null || promotionStarted === TERM_NONE || applyDelayMsOf(state) > 0) return REPLAYED;
   // The data files of a node that has lost WAL may have changes that no remaining record names.
   if (!hasVote(state) || ctx.durable.lostWal !== undefined) return NOT_A_VOTER;
-  return mayBeReplaced(state) ? null : NEEDED;
+  const isRestoring = ctx.volatile.pending?.term === (ctx.durable.restoreTerm ?? TERM_NONE);
+  return mayBeReplaced(state) && !isRestoring ? null : NEEDED;
 }
 
 /** Called with each final position. */

@@ -243,7 +243,7 @@ export class WithoutSql {
     await this.tail?.requireUnstarted();
     await this.release();
     const server = this.start();
-    while ((await server.outlasts(QUICK_START_MS)) && server.pid === null);
+    while ((await server.outlasts(SPAWN_POLL_MS)) && server.pid === null);
     server.preventRetries();
     this.watch(server);
     return { server, stopped: { ...stopped, isReplayed: false } };
