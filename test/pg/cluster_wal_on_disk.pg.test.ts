@@ -6,7 +6,7 @@ import { effectiveRulesetsOf } from "../../src/core/ruleset/effective_rulesets.j
 import { readEntry, sendSignal } from "../../src/local_cluster/proc_files.js";
 import { until } from "../../src/local_cluster/waiting.js";
 import { findRecoveryEnd, WalFiles } from "../../src/postgres/data_directory/wal_end.js";
-import { readRulesetsInWal } from "../../src/postgres/rulesets/rulesets_in_wal.js";
+import { findRulesetMessageQuickly, readRulesetsInWal } from "../../src/postgres/rulesets/rulesets_in_wal.js";
 import { findStartupProcess } from "../../src/postgres/server/startup_process.js";
 import { HEAL_MS, type TestCluster } from "./cluster/cluster.js";
 import { sharedCluster } from "./cluster/scenarios.js";
@@ -25,6 +25,10 @@ async function termInWal(cluster: TestCluster, id: string): Promise<number | nul
   const files = end === null ? null : await WalFiles.of(dataDir, end);
   if (end === null || files === null) throw new Error("could not find the end of the WAL");
   const records = await readRulesetsInWal(files, end.lsn, major);
+  expect((await findRulesetMessageQuickly(files, end.lsn, major))?.rulesets ?? null).toEqual(records);
+  // Neither an old nor a wrong flush position may shorten the result.
+  for (const flushed of [end.lsn - 20_000n, end.lsn + SEGMENT])
+    expect((await findRecoveryEnd(dataDir, flushed))?.lsn).toBeGreaterThanOrEqual(end.lsn);
   return records === null ? null : Number(effectiveRulesetsOf(records)?.newestNumber.term);
 }
 

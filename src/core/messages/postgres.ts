@@ -52,6 +52,8 @@ export type PostgresAction =
       readonly acceptsUnreplayed?: true;
       /** Leave PostgreSQL stopped if it last ran as a primary, and its files show its position and rulesets. */
       readonly defersRecovery?: true;
+      /** With `defersRecovery`: the search for the end of the WAL may begin here. */
+      readonly flushed?: Position | null;
       /** If hot standby is blocked or recovery is deferred, send the WAL to a candidate, with PostgreSQL stopped. */
       readonly servesWal?: true;
       /** Run without a TCP listener. A server that was started otherwise is restarted. */

@@ -18,7 +18,7 @@ import { mayStream } from "../view/restore.js";
 import { hasVote } from "../view/self.js";
 import { isBeforeTruncation, recoveryDeferred, WITHOUT_SQL } from "../view/without_sql.js";
 import { contains, type History } from "../wal/history.js";
-import { comparePositions, formatPosition, TERM_NONE } from "../wal/position.js";
+import { comparePositions, formatPosition, type Position, TERM_NONE } from "../wal/position.js";
 import { advanceTruncation, endDeferral, updateTail } from "./truncation.js";
 
 const DISABLED: TailObstacle = { code: "disabled", detail: "rejoin.truncate is off" };
@@ -47,10 +47,10 @@ export function trackTail(ctx: StepContext): void {
 }
 
 /** Called when replication is stopped, which starts PostgreSQL unless its recovery is deferred. */
-export function deferralOption(ctx: StepContext): { defersRecovery?: true } {
+export function deferralOption(ctx: StepContext): { defersRecovery?: true; flushed?: Position | null } {
   if (ctx.config.truncatesWal === undefined || ctx.postgres.tail.replayed !== null) return {};
   const obstacle = whyNotDefer(ctx);
-  if (obstacle === null) return { defersRecovery: true };
+  if (obstacle === null) return { defersRecovery: true, flushed: ctx.postgres.known.flushed };
   updateTail(ctx, { replayed: obstacle, deferral: null });
   return {};
 }
@@ -77,7 +77,9 @@ export function recordDeferral(ctx: StepContext, report: Extract<ServerReport, {
   updateTail(ctx, { deferral: { isRecoveryLong, servesWal, neededSinceMs: null, checked: null } });
   ctx.setPostgres({ process: "stopped", flushLsn: report.position.lsn, replayLsn: null, postmasterPid: null });
   if (before === null)
-    ctx.logEvent("info", "recovery_deferred", recoveryDeferred(ctx.self).text, { position: formatPosition(report.position) });
+    ctx.logEvent("info", "recovery_deferred", recoveryDeferred(ctx.self).text, {
+      position: formatPosition(report.position),
+    });
 }
 
 /** Returns what the standby manager does next; null if recovery is not deferred, or no longer. */

@@ -28,6 +28,8 @@ export interface WalEndOptions {
    * its last pages are then read.
    */
   readonly isIntact?: boolean;
+  /** An LSN that was flushed, so that no power failure has torn the WAL before it. */
+  readonly flushedLsn?: Lsn | undefined;
 }
 
 /**
@@ -47,30 +49,35 @@ export async function findWalEnd(
   const last = await files.lastSegmentFrom(first);
   if (last < first + (options.segmentsAhead ?? 0n)) return null;
   const lsn =
-    (options.isIntact === true ? await endInLastPages(files, last) : null) ?? (await endInSegments(files, last));
+    (options.isIntact === true
+      ? await endInLastPages(files, last)
+      : await endAfterFlush(files, last, options.flushedLsn)) ?? (await endInSegments(files, last));
   return lsn === null ? null : { timeline: historyAt(files.history, lsn - 1n).timeline, lsn };
 }
 
 /** Returns the end of the WAL, or null unless it reaches the checkpoint and the minimum recovery point in pg_control. */
-export async function findRecoveryEnd(dataDir: string): Promise<Position | null> {
+export async function findRecoveryEnd(dataDir: string, flushedLsn?: Lsn): Promise<Position | null> {
   const control = await readControlData(dataDir);
   const replayed =
     control.minRecoveryLsn > control.checkpointLsn
       ? { timeline: control.minRecoveryTimeline, lsn: control.minRecoveryLsn - 1n }
       : { timeline: control.checkpointTimeline, lsn: control.checkpointLsn };
-  const end = await findWalEnd(dataDir, replayed);
+  const end = await findWalEnd(dataDir, replayed, { flushedLsn });
   return end === null || end.lsn <= replayed.lsn ? null : end;
 }
 
 async function endInLastPages(files: WalFiles, segment: bigint): Promise<Lsn | null> {
   const start = segment * files.segmentBytes;
   const last = await files.lastWritten(start, start + files.segmentBytes, PAGE);
-  for (let address = maxLsn(start, last - TAIL_PAGES * PAGE); address <= last; address += PAGE) {
-    const page = await files.header(address);
-    const offset = page === null ? PAGE_BYTES : firstRecordOffset(page.header);
-    if (offset < PAGE_BYTES) return files.walk(address + BigInt(offset), segment);
-  }
-  return null;
+  const from = await files.firstRecordIn(maxLsn(start, last - TAIL_PAGES * PAGE), last);
+  return from === null ? null : files.walk(from, segment);
+}
+
+async function endAfterFlush(files: WalFiles, last: bigint, flushed: Lsn | undefined): Promise<Lsn | null> {
+  if (flushed === undefined || flushed / files.segmentBytes < last - 1n) return null;
+  const from = await files.firstRecordIn(flushed - TAIL_PAGES * PAGE, flushed - PAGE);
+  const end = from === null ? null : await files.walk(from, last);
+  return end !== null && end >= flushed ? end : null;
 }
 
 async function endInSegments(files: WalFiles, last: bigint): Promise<Lsn | null> {
@@ -144,6 +151,16 @@ export class WalFiles {
     return join(this.directory, segmentName({ timeline, number }, this.segmentBytes));
   }
 
+  /** Returns the start of the first record on the pages of this range, or null if none starts there. */
+  async firstRecordIn(from: Lsn, to: Lsn): Promise<Lsn | null> {
+    for (let address = maxLsn(0n, from - (from % PAGE)); address <= to; address += PAGE) {
+      const page = await this.header(address);
+      const offset = page === null ? PAGE_BYTES : firstRecordOffset(page.header);
+      if (offset < PAGE_BYTES) return address + BigInt(offset);
+    }
+    return null;
+  }
+
   /** Returns the last segment up to this one in which a record starts, or null if that segment has been removed. */
   async withRecordStart(upTo: bigint): Promise<bigint | null> {
     for (let number = upTo; number > 0n; number--) {
@@ -157,8 +174,9 @@ export class WalFiles {
   /**
    * Returns the end of the last record with a valid checksum, or null if there is none.
    * @param from the start of a record or a segment.
+   * @param until ends the walk soon after this LSN.
    */
-  async walk(from: Lsn, lastSegment: bigint, options: Partial<WalkOptions> = {}): Promise<Lsn | null> {
+  async walk(from: Lsn, lastSegment: bigint, options: Partial<WalkOptions> = {}, until?: Lsn): Promise<Lsn | null> {
     const walk = new WalWalk({
       from,
       segmentBytes: Number(this.segmentBytes),
@@ -168,7 +186,7 @@ export class WalFiles {
       ...options,
     });
     const part = Buffer.allocUnsafeSlow(READ_BYTES);
-    for (let at = from; at / this.segmentBytes <= lastSegment; ) {
+    for (let at = from; at / this.segmentBytes <= lastSegment && at <= (until ?? at); ) {
       const bytes = await this.read(at, part);
       if (bytes.length === 0 || !walk.push(bytes)) break;
       at += BigInt(bytes.length);

@@ -131,9 +131,9 @@ export class StartingServer {
 }
 
 /** Returns null unless the WAL reaches the point at which PostgreSQL becomes consistent. */
-export async function readWalOnDisk(dataDir: string): Promise<WalOnDisk | null> {
+export async function readWalOnDisk(dataDir: string, flushedLsn?: Lsn): Promise<WalOnDisk | null> {
   if (((await checkpointDamage(dataDir)) ?? (await recoveryRangeDamage(dataDir))) !== null) return null;
-  const position = await findRecoveryEnd(dataDir);
+  const position = await findRecoveryEnd(dataDir, flushedLsn);
   const files = position === null ? null : await WalFiles.of(dataDir, position);
   return position === null || files === null ? null : { position, files };
 }

@@ -12,7 +12,7 @@ import { readControlData } from "../data_directory/control_data.js";
 import { isRewindIncomplete } from "../data_directory/data_dir.js";
 import { realHistoriesAbove } from "../data_directory/history_file.js";
 import { checkDisksMounted } from "../data_directory/missing_disks.js";
-import { findRulesetMessage, readRulesetsInWal } from "../rulesets/rulesets_in_wal.js";
+import { findRulesetMessageQuickly, readRulesetsInWal } from "../rulesets/rulesets_in_wal.js";
 import type { SafeStartOptions } from "../server/start_options.js";
 import { checkTail, controlObstacle } from "../truncation/check.js";
 import { truncateTail } from "../truncation/truncate.js";
@@ -34,11 +34,17 @@ export class UnreplayedTail {
   ) {}
 
   /** Returns null unless the stopped server last ran as a primary. The start reports an error with a better diagnosis. */
-  static read(start: SafeStartOptions): Promise<UnreplayedTail | TailObstacle | null> {
-    return UnreplayedTail.inspect(start).catch((error: unknown) => ({ code: UNREADABLE, detail: errorMessage(error) }));
+  static read(start: SafeStartOptions, flushed: Position | null): Promise<UnreplayedTail | TailObstacle | null> {
+    return UnreplayedTail.inspect(start, flushed).catch((error: unknown) => ({
+      code: UNREADABLE,
+      detail: errorMessage(error),
+    }));
   }
 
-  private static async inspect(start: SafeStartOptions): Promise<UnreplayedTail | TailObstacle | null> {
+  private static async inspect(
+    start: SafeStartOptions,
+    flushed: Position | null,
+  ): Promise<UnreplayedTail | TailObstacle | null> {
     const { dataDir, binaries } = start;
     const control = await readControlData(dataDir);
     const isCopy = (await exists(join(dataDir, "backup_label"))) || (await isRewindIncomplete(dataDir));
@@ -50,12 +56,12 @@ export class UnreplayedTail {
     // The interim receiver has already run.
     if ((await realHistoriesAbove(dataDir, timeline)).length > 0) return null;
     await checkDisksMounted(dataDir);
-    const wal = await readWalOnDisk(dataDir);
+    const wal = await readWalOnDisk(dataDir, flushed?.timeline === timeline ? flushed.lsn : undefined);
     if (wal?.position.timeline !== timeline) return { code: UNREADABLE, detail: "could not find the end of the WAL" };
     const { files, position } = wal;
     // A killed primary can leave WAL that was written but never flushed.
     const [message] = await Promise.all([
-      findRulesetMessage(files, position.lsn, binaries.major),
+      findRulesetMessageQuickly(files, position.lsn, binaries.major),
       files.sync(position.lsn),
     ]);
     if (message === null) return { code: "rulesets_unknown", detail: "the WAL does not show the cluster's members" };

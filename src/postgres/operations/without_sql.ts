@@ -71,12 +71,13 @@ export class WithoutSql {
   }
 
   /** Returns the facts from the files of a former primary, which stays stopped. Anything else means that it must start. */
-  async deferRecovery({ servesWal }: Revocation): Promise<RevokedFacts | TailObstacle | null> {
+  async deferRecovery({ servesWal, flushed = null }: Revocation): Promise<RevokedFacts | TailObstacle | null> {
     const { lifecycle, tail: before } = this;
     if (this.server !== null || (lifecycle.instance !== null && !lifecycle.maybePrimary)) return null;
     await lifecycle.fence();
     await lifecycle.prepareData();
-    const tail = before === null || (await before.hasRun()) ? await UnreplayedTail.read(this.options.start) : before;
+    const tail =
+      before === null || (await before.hasRun()) ? await UnreplayedTail.read(this.options.start, flushed) : before;
     if (!(tail instanceof UnreplayedTail)) return tail;
     const stopped = { ...tail.wal, isReplayed: false };
     const { lsn } = stopped.position;

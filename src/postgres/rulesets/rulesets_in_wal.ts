@@ -16,6 +16,8 @@ import { applyWalRecord, messageText, NO_RULESETS, parseStoredRulesets } from ".
 import { TABLE_PREFIX } from "./wal_message.js";
 
 const SEARCH_BYTES = 2 ** 22;
+/** The transaction of a message is rarely spread over more WAL. */
+const WINDOW_BYTES = 2n ** 18n;
 const SEARCH_LIMIT_BYTES = 2n ** 27n;
 
 /** Returns null unless the WAL proves them: it has a ruleset message, and the table has not changed since. */
@@ -27,14 +29,29 @@ export async function readRulesetsInWal(
   return (await findRulesetMessage(files, end, major))?.rulesets ?? null;
 }
 
+/**
+ * Verifies only the records around the last message if it can, and so may overlook damaged WAL. That suffices for an
+ * unreplayed vote, whose rulesets decide nothing.
+ */
+export async function findRulesetMessageQuickly(files: WalFiles, end: Lsn, major: number) {
+  const hint = await lastPrefix(files, end);
+  const from = hint === null ? null : await files.firstRecordIn(hint - WINDOW_BYTES, hint);
+  const until = (hint ?? end) + WINDOW_BYTES;
+  const { stored, table } = (from === null ? null : await walkMessages(files, from, end, until)) ?? {};
+  if (stored === undefined || table == null || (await mentions(files, table, BigInt(stored.at), end)))
+    return findRulesetMessage(files, end, major);
+  return { rulesets: parseStoredRulesets(stored), at: BigInt(stored.at) };
+}
+
 /** Like `readRulesetsInWal`. `at` is the end of the message's commit record. */
-export async function findRulesetMessage(
+async function findRulesetMessage(
   files: WalFiles,
   end: Lsn,
   major: number,
 ): Promise<{ readonly rulesets: readonly RulesetRecord[]; readonly at: Lsn } | null> {
   const last = (end - 1n) / files.segmentBytes;
-  for (let count = await segmentsToPrefix(files, last); ; count *= 4n) {
+  const hint = (await lastPrefix(files, end)) ?? end - 1n;
+  for (let count = last - hint / files.segmentBytes + 1n; ; count *= 4n) {
     const first = await files.firstOfLast(count, last);
     const message = await lastMessage(files, first, end);
     if (message === null) return null;
@@ -48,21 +65,27 @@ export async function findRulesetMessage(
 }
 
 /**
- * Guesses how many of the last segments include a message, by a text search, which is far cheaper than verifying
- * records. A wrong guess only costs time.
+ * Guesses the LSN of the last message, by a text search, which is far cheaper than verifying records. A wrong guess only
+ * costs time.
  */
-async function segmentsToPrefix(files: WalFiles, last: bigint): Promise<bigint> {
-  const part = Buffer.allocUnsafeSlow(SEARCH_BYTES);
-  for (let count = 1n; count <= last && count * files.segmentBytes <= SEARCH_LIMIT_BYTES; count++) {
-    const start = (last - count + 1n) * files.segmentBytes;
-    for (let at = start; at < start + files.segmentBytes; at += BigInt(SEARCH_BYTES))
-      if ((await files.read(at, part)).includes(TABLE_PREFIX)) return count;
+async function lastPrefix(files: WalFiles, end: Lsn): Promise<Lsn | null> {
+  const part = Buffer.allocUnsafeSlow(Math.min(SEARCH_BYTES, Number(files.segmentBytes)));
+  const step = BigInt(part.length);
+  for (let at = end - (end % step); at >= 0n && end - at <= SEARCH_LIMIT_BYTES; at -= step) {
+    const index = (await files.read(at, part)).subarray(0, Number(end - at)).lastIndexOf(TABLE_PREFIX);
+    if (index >= 0) return at + BigInt(index);
   }
-  return 1n;
+  return null;
 }
 
 /** Returns null if the WAL from this segment to `end` is damaged. */
 async function lastMessage(files: WalFiles, first: bigint, end: Lsn) {
+  const { reached, ...found } = await walkMessages(files, first * files.segmentBytes, end);
+  // No record is complete if the range begins within a very large one.
+  return reached === null ? { stored: NO_RULESETS, table: null } : reached < end ? null : found;
+}
+
+async function walkMessages(files: WalFiles, from: Lsn, end: Lsn, until?: Lsn) {
   const found = { stored: NO_RULESETS, table: null as string | null };
   const tables = new Map<number, string>();
   const onEvent = (event: WalEvent) => {
@@ -73,9 +96,8 @@ async function lastMessage(files: WalFiles, first: bigint, end: Lsn) {
     if (event.end <= end) found.stored = applyWalRecord(before, event);
     if (found.stored.at !== before.at) found.table = tables.get(event.xid) ?? null;
   };
-  const reached = await files.walk(first * files.segmentBytes, (end - 1n) / files.segmentBytes, { onEvent });
-  // No record is complete if the range begins within a very large one.
-  return reached === null ? { stored: NO_RULESETS, table: null } : reached < end ? null : found;
+  const reached = await files.walk(from, (end - 1n) / files.segmentBytes, { onEvent }, until);
+  return { ...found, reached };
 }
 
 /** A sidecar before 0.3.0 writes records without a message, and so would a user. */
