@@ -122,12 +122,13 @@ const MASKS: Partial<Record<PageKind, (page: Buffer, special: number, block: num
     if (page.readUInt16LE(flags) & bucketOrOverflow) maskDeadItems(page);
     clearBits(page, flags, hasDeadTuples);
   },
+  /** Replay sets F_TUPLES_DELETED for a pruned page, but `gistprunepage` on the primary does not. Nothing reads it. */
   gist(page, special) {
     const [nsnEnd, flags] = [special + 8, special + 12];
-    const [leaf, deleted, followRight, hasGarbage] = [0x1, 0x2, 0x8, 0x10];
+    const [leaf, deleted, tuplesDeleted, followRight, hasGarbage] = [0x1, 0x2, 0x4, 0x8, 0x10];
     page.fill(0, special, nsnEnd);
     if ((page.readUInt16LE(flags) & (leaf | deleted)) === leaf) maskDeadItems(page);
-    clearBits(page, flags, followRight | hasGarbage);
+    clearBits(page, flags, tuplesDeleted | followRight | hasGarbage);
   },
   gin(page, special) {
     const [flags, deleted] = [special + 6, 0x4];
