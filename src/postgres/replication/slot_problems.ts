@@ -9,6 +9,7 @@ import { ARCHIVE_SLOT } from "./slots.js";
  */
 const LOW_HEADROOM_FRACTION = 0.25;
 
+const BEGINS_LATE = "slot_copy_begins_late";
 const NOT_SYNCHRONIZED = "logical_slot_not_synchronized";
 
 /** Reports the leader's slots that the next failover or checkpoint would lose. */
@@ -98,7 +99,7 @@ export function followerSlotProblems(
   const consumers = late.filter((name) => name !== ARCHIVE_SLOT);
   if (consumers.length > 0)
     problems.push({
-      code: "slot_copy_begins_late",
+      code: BEGINS_LATE,
       text:
         `this follower is missing WAL that the consumer of slot ${consumers.join(", ")} still needs, and could ` +
         "not send that WAL if it were promoted",
@@ -110,13 +111,14 @@ export function followerSlotProblems(
 }
 
 /**
- * Selects the problems to report. A copied slot lags briefly all the time, so only persistent problems count. A slot
- * that is missing would be lost at once, so it is a warning until it is persistent.
+ * Selects the problems to report. The archiver is often briefly behind a new clone, so that counts only if it persists.
+ * A missing slot is a warning until then. WAL that is missing for a user's slot counts at once.
  */
 export function reportedSlotProblems(found: readonly Problem[], persistent: readonly Problem[]): readonly Problem[] {
   const recent = found.filter((problem) => problem.code === NOT_SYNCHRONIZED && !persistent.includes(problem));
   const next = "keep the subscriber running, and postpone a switchover to this node; this takes up to a minute";
-  return [...persistent, ...recent.map(({ text }) => ({ code: "logical_slot_synchronizing", text, next }))];
+  const lasting = found.filter((problem) => problem.code === BEGINS_LATE || persistent.includes(problem));
+  return [...lasting, ...recent.map(({ text }) => ({ code: "logical_slot_synchronizing", text, next }))];
 }
 
 function formatSlots(slots: readonly UserSlot[]): string {

@@ -99,6 +99,7 @@ describe("logical slots", () => {
     expect(followerSlotProblems(leader, [logical("sync", { synced: true })], [])).toEqual([]);
     const late = followerSlotProblems([], [], ["quorate_archive", "barman"]);
     expect(late.map(({ code }) => code)).toEqual(["archive_needs_leader", "slot_copy_begins_late"]);
+    expect(reportedSlotProblems(late, [])).toMatchObject([{ code: "slot_copy_begins_late" }]);
     expect(late[1]?.text).toContain("barman");
   });
 });
