@@ -1,4 +1,3 @@
-import { REMOVES_FILE } from "./cluster/diverge.js";
 import { existsSync } from "node:fs";
 import { chown, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -13,6 +12,7 @@ import { clusterBinaries } from "./cluster/binaries.js";
 import { capture, needsTcpdump } from "./cluster/capture.js";
 import { HEAL_MS, TestCluster } from "./cluster/cluster.js";
 import { quorate } from "./cluster/command.js";
+import { REMOVES_FILE } from "./cluster/diverge.js";
 import { buildReleased, needsReleasedSidecars } from "./cluster/released.js";
 import { dedicatedCluster, loadOn } from "./cluster/scenarios.js";
 import { TEST_TIMINGS } from "./cluster/timings.js";

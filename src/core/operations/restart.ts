@@ -104,7 +104,7 @@ function checkPreconditions(ctx: StepContext): AdminRefusal | null {
   return makeRefusal(
     "not_running",
     `PostgreSQL on ${ctx.self} is not running (${serverState}); the sidecar will start it as soon as possible`,
-    "check the node's why_not in quorate status",
+    "check the node's details in quorate status",
   );
 }
 
@@ -288,8 +288,10 @@ function awaitReturn(ctx: StepContext, restartRequest: RestartOperation): void {
 function replyIfTimedOut(ctx: StepContext, { call, untilMs }: RestartOperation): void {
   const { stopping } = ctx.volatile;
   if (!stopping && ctx.nowMs < untilMs) return;
-  const reason = stopping ? `${ctx.self} is shutting down` : `${ctx.self} is not streaming yet`;
-  replyToRestart(ctx, call, { kind: "unknown", reason, nextStep: "check the node's why_not in quorate status" });
+  const isAlone = ctx.postgres.process === "running" && knownLeader(ctx.state()) === null;
+  const waiting = isAlone ? "runs PostgreSQL, but has no leader to stream from" : "is not streaming yet";
+  const reason = `${ctx.self} ${stopping ? "is shutting down" : waiting}`;
+  replyToRestart(ctx, call, { kind: "unknown", reason, nextStep: "check the node's details in quorate status" });
 }
 
 /** The times at which the restart needs another step, in ms on the clock of `nowMs`. */

@@ -207,7 +207,8 @@ export class Following {
 
   async performOnTail(op: OpId, { kind, branch }: TailAction): Promise<PostgresReport> {
     const tail = this.withoutSql.requireTail();
-    if (kind === "truncate_tail") return { kind: "tail_truncated", op, branch, kept: await tail.truncate(branch) };
+    if (kind === "truncate_tail")
+      return { kind: "tail_truncated", op, branch, kept: await tail.truncate(branch, this.options.warn) };
     return { kind: "tail_checked", op, ...(await tail.check(branch, this.lifecycle.closing.signal)) };
   }
 

@@ -5,7 +5,7 @@ import type { RulesetRecord } from "../../core/ruleset/ruleset.js";
 import type { Lsn } from "../../core/wal/lsn.js";
 import { comparePositions, formatPosition, type Position } from "../../core/wal/position.js";
 import { errorMessage } from "../../platform/errors.js";
-import { exists } from "../../platform/exists.js";
+import { exists, listDirectory } from "../../platform/exists.js";
 import { abortAfter } from "../../platform/polling.js";
 import { listByDataDir } from "../../platform/proc_table.js";
 import { readControlData } from "../data_directory/control_data.js";
@@ -85,13 +85,18 @@ export class UnreplayedTail {
   }
 
   /** @returns the directory with the discarded WAL. */
-  async truncate(branch: Position): Promise<string> {
+  async truncate(branch: Position, warn: (text: string, cause: null) => void): Promise<string> {
     const { dataDir, user } = this.start;
     const { passed, wal } = this;
     if (passed === null || comparePositions(passed.branch, branch) !== 0)
       throw new Error(`the WAL after ${formatPosition(branch)} has not passed the check`);
     await this.requireUnstarted();
+    const slots = () => listDirectory(join(dataDir, "pg_replslot"));
+    const before = await slots();
     const kept = await truncateTail({ dataDir, user, branch, end: wal.position.lsn });
+    const after = await slots();
+    for (const slot of before.filter((name) => !after.includes(name) && !name.startsWith("quorate_")))
+      warn(`removed replication slot ${slot} from this node, because its position was in the truncated WAL`, null);
     if ((await wal.files.walk(branch.lsn, wal.position.lsn / wal.files.segmentBytes)) !== null)
       throw new Error(`a WAL record still follows ${formatPosition(branch)}`);
     this.wal = { files: wal.files, position: branch, rulesets: passed.rulesets };
