@@ -59,7 +59,7 @@ describe("a valid configuration", () => {
     const config = await loadValid(VALID_CONFIG);
     expect(config).toMatchObject({ cluster: "shop", policy: "majority", insecure: true, founded: false });
     expect(await loadValid(`${VALID_CONFIG}founded: true\n`)).toMatchObject({ founded: true });
-    const rejoin = { max_rate_kb_per_s: 102_400, at_once: 2, keep_wal_kb: 4_194_304 };
+    const rejoin = { max_rate_kb_per_s: 102_400, at_once: 2, keep_wal_kb: 4_194_304, truncate: true };
     expect(config.nodes.map((node) => node.rejoin)).toEqual([rejoin, rejoin, rejoin]);
     expect(config.timings).toEqual({
       detect_ms: 1500,
@@ -118,7 +118,12 @@ insecure: true
       log: { level: "debug", postgres_kb: 1048576 },
     });
     expect(config.timings.detect_ms).toBe(2000);
-    expect(config.nodes[0]?.rejoin).toEqual({ max_rate_kb_per_s: null, at_once: 2, keep_wal_kb: 67_108_864 });
+    expect(config.nodes[0]?.rejoin).toEqual({
+      max_rate_kb_per_s: null,
+      at_once: 2,
+      keep_wal_kb: 67_108_864,
+      truncate: true,
+    });
     expect(config.policy).toEqual({ at_least: 2 });
   });
 
