@@ -9,13 +9,17 @@ import { sameAttempt } from "../messages/nodes.js";
 import { candidateRule, candidateRuleEndsMs } from "../operations/failover.js";
 import type { NodeId } from "../ruleset/ruleset.js";
 import { hasPassed } from "../state/clock.js";
-import type { CatchingUp, Proposal, Recruiting } from "../state/election.js";
+import type { CatchingUp, FailedCatchUp, Idle, Proposal, Recruiting } from "../state/election.js";
 import type { StepContext } from "../state/step_context.js";
+import { electionsKeepFailing } from "../view/timeout_scaling.js";
 import { formatPosition } from "../wal/position.js";
 import { afterProvisionalCatchUp, awaitReplay, hasReplayed, hasRulesetsAtPosition } from "./awaiting_replay.js";
 import { abandonElection, decideOnReplies, isElectionSuperseded } from "./election.js";
 import { optionalCatchUpCause } from "./preferences.js";
 import { sendPromote } from "./promoting.js";
+
+/** Once elections keep failing, the delay of an election that needs a catch-up which has just failed. */
+const FAILED_CATCH_UP_PAUSE_MS = 120_000;
 
 /** Promotes the candidate, after it has replayed its WAL and caught up if necessary. */
 export function executeProposal(ctx: StepContext, recruiting: Recruiting, proposal: Proposal): void {
@@ -107,4 +111,16 @@ function retryAfterFailedCatchUp(
   if (decision.ok) return executeProposal(ctx, recruiting, decision.proposal);
   ctx.set({ blocked: decision.blocked });
   abandonElection(ctx, recruiting, "catch_up_failed", "no candidate could catch up to the newest WAL position", true);
+  const { election } = ctx.volatile;
+  if (election.stage === "idle")
+    ctx.set({ election: { ...election, lastCatchUps: { failed: failedCatchUps, atMs: ctx.nowMs } } });
+}
+
+/**
+ * The catch-ups that the pre-vote must not rely on. A status does not show that a data node has removed the required
+ * WAL, so the pre-vote would otherwise predict success for ever, and report no reason.
+ */
+export function futileCatchUps(ctx: StepContext, { lastCatchUps }: Idle): readonly FailedCatchUp[] {
+  if (lastCatchUps === undefined || !electionsKeepFailing(ctx.state())) return [];
+  return hasPassed(ctx, lastCatchUps.atMs, FAILED_CATCH_UP_PAUSE_MS) ? [] : lastCatchUps.failed;
 }

@@ -17,7 +17,7 @@ import { MISSING_MEMBER_CODES } from "../proposal/force_remove.js";
 import { predictReplies, rankOf } from "../proposal/pre_vote.js";
 import type { NodeId } from "../ruleset/ruleset.js";
 import { hasPassed, leaderlessSinceMs } from "../state/clock.js";
-import type { Election } from "../state/election.js";
+import type { Idle } from "../state/election.js";
 import type { Suspicion } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
 import { stepDown } from "../term/leadership.js";
@@ -36,7 +36,7 @@ import {
   timeoutFactor,
 } from "../view/timeout_scaling.js";
 import { TERM_NONE } from "../wal/position.js";
-import { advanceCatchingUp } from "./catching_up.js";
+import { advanceCatchingUp, futileCatchUps } from "./catching_up.js";
 import { abandonElection } from "./election.js";
 import { reasonToEndOwnTerm } from "./own_term.js";
 import { advancePromoting } from "./promoting.js";
@@ -78,7 +78,7 @@ function restartForRemoval(ctx: StepContext): void {
     abandonElection(ctx, election, "force_removal", "an operator requested a forced removal", false);
 }
 
-function considerElection(ctx: StepContext, idle: Extract<Election, { stage: "idle" }>): void {
+function considerElection(ctx: StepContext, idle: Idle): void {
   // A restore has its own time limits, and an election would end it.
   const restoring = restoringPeer(ctx.state());
   if (restoring !== null) return reportRestore(ctx, restoring);
@@ -95,9 +95,10 @@ function considerElection(ctx: StepContext, idle: Extract<Election, { stage: "id
   }
   if (ctx.volatile.stopping || !hasVote(ctx)) return;
   const adoptionBlocker = findAdoptionBlocker(ctx);
+  const futile = requested === null ? futileCatchUps(ctx, idle) : [];
   const decision =
     adoptionBlocker === null
-      ? decideCached(ctx.config, predictReplies(ctx.state(), reason), candidateRule(ctx))
+      ? decideCached(ctx.config, predictReplies(ctx.state(), reason), candidateRule(ctx), futile)
       : ({ ok: false, blocked: adoptionBlocker } as const);
   if (!decision.ok) {
     const blocked = refineBlocked(ctx.state(), decision.blocked, ctx.volatile.blocked);

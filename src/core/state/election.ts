@@ -15,11 +15,15 @@ import type { Lsn } from "../wal/lsn.js";
 import type { Position, Term } from "../wal/position.js";
 
 /** The election that this node is coordinating, or the delay before the next one. */
-export type Election =
-  | { readonly stage: "idle"; readonly notBeforeMs: number; readonly failedAttempts: number }
-  | Recruiting
-  | CatchingUp
-  | Promoting;
+export type Election = Idle | Recruiting | CatchingUp | Promoting;
+
+export interface Idle {
+  readonly stage: "idle";
+  readonly notBeforeMs: number;
+  readonly failedAttempts: number;
+  /** The catch-ups whose failure ended this node's last election. */
+  readonly lastCatchUps?: { readonly failed: readonly FailedCatchUp[]; readonly atMs: number };
+}
 
 export interface Recruiting {
   readonly stage: "recruiting";
