@@ -25,7 +25,12 @@ export class TailModel {
     this.servesWal = action.servesWal === true;
     const { position, rulesets, system, history } = postgres;
     return {
-      ...{ kind: "revoked", op, position, rulesets, systemIdentifier: system ?? "?", clientAccess: "closed" },
+      kind: "revoked",
+      op,
+      position,
+      rulesets,
+      systemIdentifier: system ?? "?",
+      clientAccess: "closed",
       ...(this.servesWal ? {} : { walFrom: position.lsn }),
       withoutSql: true,
       replayLsn: 0n,
