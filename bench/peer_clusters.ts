@@ -8,6 +8,7 @@ import { readEntry } from "../src/local_cluster/proc_files.js";
 import { LocalClusterError, until } from "../src/local_cluster/waiting.js";
 import type { Writer } from "../src/local_cluster/writer.js";
 import { chooseOsUser } from "../src/platform/os_user.js";
+import { abortAfter } from "../src/platform/polling.js";
 import { readPostmasterPid } from "../src/postgres/data_directory/postmaster_pid.js";
 import { type Bench, type ClusterOptions, leaderIn, startCluster } from "./bench.js";
 import { PatroniCluster } from "./patroni.js";
@@ -117,7 +118,7 @@ export async function patroniPeer(bench: Bench, peer: PatroniName): Promise<Peer
       if (manager === null || postmaster === null) throw new LocalClusterError(`${leader.id} exited before the fault`);
       const { atMs } = await kill(fault, { manager, postmaster, dir: leader.dataDir }, signal);
       if (fault === "node") killed.push(leader.id);
-      const deadline = AbortSignal.any([signal, AbortSignal.timeout(OUTAGE_MAX_MS)]);
+      const deadline = abortAfter(OUTAGE_MAX_MS, signal);
       const firstMs = await writer.firstAckSince(atMs, deadline).catch(() => {
         throw new LocalClusterError(`${scope} accepted no write for ${OUTAGE_MAX_MS / 1000} s`);
       });

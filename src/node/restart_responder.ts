@@ -15,7 +15,7 @@ import { isLoopback } from "../config/hosts.js";
 import type { HeldChecks } from "../http/listener.js";
 import { childEnvironment } from "../platform/child_environment.js";
 import { hasCode } from "../platform/errors.js";
-import { deadlineAfter, pollUntil } from "../platform/polling.js";
+import { abortAfter, deadlineAfter, pollUntil } from "../platform/polling.js";
 import type { ProcessId } from "../platform/proc_table.js";
 import { findPortConflict } from "../postgres/server/port_conflict.js";
 
@@ -77,7 +77,7 @@ export async function startResponder(
   try {
     await once(child, "spawn");
     child.send({ passing, body, marker, postmaster, untilS }, socket);
-    await once(child, "message", { signal: AbortSignal.timeout(START_MS) });
+    await once(child, "message", { signal: abortAfter(START_MS) });
   } catch (error) {
     child.kill("SIGKILL");
     throw error;

@@ -2,6 +2,7 @@
 
 import { errorMessage } from "../platform/errors.js";
 import type { OsUser } from "../platform/os_user.js";
+import { abortAfter } from "../platform/polling.js";
 import { checkBackrest } from "./pgbackrest/cli.js";
 import { checkSetup } from "./pgbackrest/setup.js";
 import { RepositoryError } from "./repository.js";
@@ -29,7 +30,7 @@ const DEADLINE_MS = 10_000;
 export async function checkHost(config: RepositoryConfig, host: Host): Promise<readonly HostProblem[]> {
   const { repository, passphrase_file } = config;
   if (repository.kind === "commands") return [];
-  const signal = AbortSignal.timeout(DEADLINE_MS);
+  const signal = abortAfter(DEADLINE_MS);
   const test = async (path: string, flags: readonly string[], requirement: string) => {
     const args = flags.flatMap((flag) => ["-a", flag, path]).slice(1);
     if ((await runTool({ program: "test", args, user: host.user, signal })).status === 0) return;

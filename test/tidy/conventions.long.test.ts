@@ -29,6 +29,12 @@ describe("coding conventions", () => {
     expect(findSqlAdvice(sources)).toEqual([]);
   }, 60_000);
 
+  // Any callee may pass a signal to AbortSignal.any, after which Node.js 20 can collect it. Use `abortAfter`.
+  test("only the web page's script, which runs in a browser, calls AbortSignal.timeout", () => {
+    const callers = [...sources, ...sourcesBelow("bench")].filter(({ text }) => /AbortSignal\s*\.timeout\(/.test(text));
+    expect(callers.map(({ path }) => path)).toEqual(["src/http/page.ts"]);
+  });
+
   test("there are no default exports", () => {
     expect(
       sources.filter(({ text }) => /^export default\b|\bas default\b/m.test(text)).map(({ path }) => path),

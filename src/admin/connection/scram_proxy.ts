@@ -5,6 +5,7 @@
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Server, type Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
+import { abortAfter } from "../../platform/polling.js";
 
 const LOOPBACK = "127.0.0.1";
 const CONNECT_TIMEOUT_MS = 5_000;
@@ -119,7 +120,7 @@ async function readStartupPacket(psql: Socket): Promise<Buffer | null> {
  * Connects with TLS if the server supports it, without verifying the certificate, like psql's default sslmode=prefer.
  */
 async function dial(host: string, port: number): Promise<Socket> {
-  const signal = AbortSignal.timeout(CONNECT_TIMEOUT_MS);
+  const signal = abortAfter(CONNECT_TIMEOUT_MS);
   const socket = connect({ host, port });
   try {
     await once(socket, "connect", { signal });

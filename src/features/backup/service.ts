@@ -8,6 +8,7 @@ import { ledTermOf, nodeViewOf } from "../../node/node_view.js";
 import { repositoriesOf } from "../../node/repositories.js";
 import { handleRpc, type NodeContext, type Service } from "../../node/service.js";
 import { Periodic } from "../../platform/periodic.js";
+import { abortAfter } from "../../platform/polling.js";
 import { historyFileName } from "../../postgres/data_directory/history_file.js";
 import { changeStatus, filesWithStatus } from "../../postgres/server/archive_status.js";
 import type { Instance } from "../../postgres/server/instance.js";
@@ -166,7 +167,7 @@ export class BackupService implements Service {
 
   private async highestTimeline(): Promise<BackupResponse> {
     const { repository } = repositoriesOf(this.context.node, this.context.environment.user);
-    const listed = await repository?.timelines(AbortSignal.timeout(TIMELINES_DEADLINE_MS));
+    const listed = await repository?.timelines(abortAfter(TIMELINES_DEADLINE_MS));
     return {
       kind: "timelines",
       highest: Math.max(Number(listed?.withHistory.at(-1) ?? 0), Number(listed?.withWal.at(-1) ?? 0)),

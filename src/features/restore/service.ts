@@ -6,6 +6,7 @@ import { ledTermOf, nodeViewOf } from "../../node/node_view.js";
 import { repositoriesOf } from "../../node/repositories.js";
 import { type DataNodeContext, handleRpc, type Service } from "../../node/service.js";
 import { CodedError, errorMessage } from "../../platform/errors.js";
+import { abortAfter } from "../../platform/polling.js";
 import type { LocalPostgresOptions, RestoreHost } from "../../postgres/local_options.js";
 import { readRestores } from "../../postgres/rulesets/restore_table.js";
 import { chooseSource } from "../../repository/source.js";
@@ -107,7 +108,7 @@ export class RestoreService implements Service {
     const { copy, context } = this;
     if (request.kind === "open") return { kind: "socket", socket: await copy.open() };
     if (request.kind === "plan") {
-      const signal = AbortSignal.timeout(PLAN_DEADLINE_MS);
+      const signal = abortAfter(PLAN_DEADLINE_MS);
       const leader = leaderOf(context, this.dependencies, request.dry_run, signal);
       const { isCopy } = await chooseSource(repositoriesOf(context.node, context.environment.user), signal);
       const source = sourceOf(context, isCopy ? "restore_from" : "backup");

@@ -4,6 +4,7 @@ import { once } from "node:events";
 import { connect } from "node:net";
 import { connect as connectTls, type DetailedPeerCertificate, type TLSSocket } from "node:tls";
 import type { TlsOffer } from "../../core/messages/replication_tls.js";
+import { abortAfter } from "../../platform/polling.js";
 import { channelBindingData } from "../../tls/channel_binding.js";
 
 const SSL_REQUEST = Buffer.from("0000000804d2162f", "hex");
@@ -19,7 +20,7 @@ export async function probeTls(address: { readonly host: string; readonly port: 
   const socket = connect(address);
   // The first step that waits reports an error. A later one must not terminate the sidecar.
   socket.on("error", () => undefined);
-  const signal = AbortSignal.timeout(TIMEOUT_MS);
+  const signal = abortAfter(TIMEOUT_MS);
   // Also closes the connection to a server that never closes its end.
   signal.addEventListener("abort", () => socket.destroy(), { once: true });
   await once(socket, "connect", { signal });

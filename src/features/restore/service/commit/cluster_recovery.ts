@@ -11,6 +11,7 @@ import { repositoriesOf } from "../../../../node/repositories.js";
 import type { NodeContext } from "../../../../node/service.js";
 import { CodedError, errorMessage } from "../../../../platform/errors.js";
 import { formatDuration } from "../../../../platform/format.js";
+import { abortAfter } from "../../../../platform/polling.js";
 import { readControlData } from "../../../../postgres/data_directory/control_data.js";
 import { readRestores } from "../../../../postgres/rulesets/restore_table.js";
 import { readNewestSettings } from "../../../../postgres/rulesets/settings_table.js";
@@ -65,7 +66,7 @@ export class ClusterRecovery {
   /** What the operator must know before the copy is committed, or why it must not be. Never rejects. */
   async review(copy: Copy, isEmpty: boolean): Promise<RecoveryReview> {
     try {
-      if (isEmpty) return await this.reviewBootstrap(copy, AbortSignal.timeout(LIST_DEADLINE_MS));
+      if (isEmpty) return await this.reviewBootstrap(copy, abortAfter(LIST_DEADLINE_MS));
       return copy.isForeign
         ? { notes: this.copyNotes(), refusal: await this.checkRefresh(copy) }
         : { notes: [], refusal: null };
@@ -83,7 +84,7 @@ export class ClusterRecovery {
   /** The lowest term that is above every timeline of the copy's source. */
   async minTerm({ isForeign, position }: Copy, isEmpty: boolean): Promise<Term> {
     if (!isForeign || !isEmpty) return position.timeline + 1n;
-    const { withHistory, withWal } = await this.sourceOf(true).timelines(AbortSignal.timeout(LIST_DEADLINE_MS));
+    const { withHistory, withWal } = await this.sourceOf(true).timelines(abortAfter(LIST_DEADLINE_MS));
     const highest = [...withHistory, ...withWal].reduce((a, b) => (a > b ? a : b), position.timeline);
     // A copy with its own archive is never refreshed, and would archive a history file for each skipped number.
     return highest + 1n + (this.repositories.repository === undefined ? RESERVED_TIMELINES : 0n);
@@ -97,7 +98,7 @@ export class ClusterRecovery {
     if (!restore.bootstrap) return;
     const term = Number(restore.term);
     const { newest } = await readNewestSettings(session, term);
-    const signal = AbortSignal.timeout(LIST_DEADLINE_MS);
+    const signal = abortAfter(LIST_DEADLINE_MS);
     const { recovered, version } = await this.recover(restore.isForeign, newest && storedVersionOf(newest), signal);
     if (recovered.kind === "refused") throw new Error(`${recovered.reason}. Hint: ${recovered.nextStep}`);
     for (const { code, text } of recovered.notes) log.logger.info({ mark: "restore_note", code }, text);

@@ -6,7 +6,7 @@ import { formatLsn } from "../../../../core/wal/lsn.js";
 import type { Term } from "../../../../core/wal/position.js";
 import type { CoreAccess } from "../../../../node/core_access.js";
 import { errorMessage } from "../../../../platform/errors.js";
-import { deadlineAfter, pollUntil } from "../../../../platform/polling.js";
+import { abortAfter, deadlineAfter, pollUntil } from "../../../../platform/polling.js";
 import { checkpoint } from "../../../../postgres/replication/promote.js";
 import type { Instance } from "../../../../postgres/server/instance.js";
 import { positionJson, restoreJson } from "../../../../runtime/history_json.js";
@@ -84,7 +84,7 @@ export class CommitRequests {
   }
 
   private async highestArchivedTimeline(): Promise<Term> {
-    const listed = await this.committer.options.start.repository?.timelines(AbortSignal.timeout(LIST_DEADLINE_MS));
+    const listed = await this.committer.options.start.repository?.timelines(abortAfter(LIST_DEADLINE_MS));
     const [history = 0n, wal = 0n] = [listed?.withHistory.at(-1), listed?.withWal.at(-1)];
     return history > wal ? history : wal;
   }
