@@ -155,6 +155,7 @@ const CORE_LAYERS = [
     "assert",
     "limits",
     "bigint_json",
+    "rename_keys",
     "shallow_equal",
     "snake_case",
     "lookup",

@@ -22,7 +22,7 @@ export function forcedRemovalJson({ rulesets, branchPoint }: NodeStatus) {
 /** Whether the node has left the history of `reference`, so that their terms and LSNs cannot be compared. */
 export function isOutsideHistory(status: NodeStatus | null, reference: NodeStatus | null): boolean {
   if (status === null || reference === null || status === reference) return false;
-  if (!status.voter && status.troubles?.some(isForkProblem) === true) return true;
+  if (!status.voter && status.problems?.some(isForkProblem) === true) return true;
   const removal = removalIn(reference.rulesets, reference.branchPoint ?? null);
   if (removal === null) return false;
   const identity = { id: status.node, incarnation: status.incarnation };

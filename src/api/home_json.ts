@@ -14,7 +14,7 @@ export const regionsShape = z.looseObject({
   outside_home: z.array(z.string()),
 });
 
-export function homeJson({ home, manualFailover, previousHome, cohort: members }: Ruleset): {
+export function homeJson({ home, manualFailover, previousHome, members }: Ruleset): {
   regions?: z.infer<typeof regionsShape>;
 } {
   if (home === undefined) return {};

@@ -206,12 +206,12 @@ function rulesetJson(effective: EffectiveRulesets) {
 }
 
 function contentJson(ruleset: Ruleset) {
-  const { policy, cohort } = ruleset;
+  const { policy, members } = ruleset;
   return {
     policy,
     ...homeJson(ruleset),
-    cohort: cohort.map((m) => m.id),
-    members: cohort.map((m) => ({
+    cohort: members.map((m) => m.id),
+    members: members.map((m) => ({
       id: m.id,
       labels: { ...m.labels },
       lead: m.eligible,
@@ -222,7 +222,7 @@ function contentJson(ruleset: Ruleset) {
 
 /** The members that are reachable and can vote. */
 function reachableVoters(effective: EffectiveRulesets, observed: Map<NodeId, PeerObservation>): NodeId[] {
-  const members = effective.newest.cohort.filter((m) => {
+  const members = effective.newest.members.filter((m) => {
     const entry = observed.get(m.id);
     return entry?.reachable === true && entry.status?.voter === true && entry.status.incarnation === m.incarnation;
   });

@@ -22,12 +22,12 @@ const ANCESTORS_MAX = 100;
 /** The ruleset change in progress, or null if there is none. */
 export function changeJson(leader: NodeStatus | null) {
   if (leader?.change == null) return null;
-  const { stage, number, cause, cohort, waitsFor } = leader.change;
+  const { stage, number, cause, members, waitsFor } = leader.change;
   return {
     stage,
     number: number === null ? null : [Number(number.term), number.subterm],
     cause,
-    cohort: [...cohort],
+    cohort: [...members],
     waits_for: waitsFor === "" ? null : waitsFor,
   };
 }
@@ -96,7 +96,7 @@ export function settingsJson(status: NodeStatus | null) {
 export function problemsJson(status: NodeStatus | null, reachable: readonly NodeStatus[], leader: NodeStatus | null) {
   if (status === null) return { troubles: null, data_suspect: null };
   const problems = [
-    ...(status.troubles ?? []),
+    ...(status.problems ?? []),
     ...pathProblems(status.node, reachable),
     ...ruleDriftProblems(status, reachable, leader?.node ?? null),
   ];

@@ -16,12 +16,12 @@ export function dependsOnZones(policy: Policy): boolean {
  * zone, so the result then has the policy `all`, under which such a cluster is bootstrapped.
  */
 export function withAssumedZones(ruleset: Ruleset): Ruleset {
-  const { policy, cohort: members } = ruleset;
+  const { policy, members } = ruleset;
   if (!dependsOnZones(policy) || members.every(({ labels }) => Object.hasOwn(labels, ZONE_LABEL))) return ruleset;
   if (/"of":\{("zone":|"same":"zone")/.test(JSON.stringify(policy))) return { ...ruleset, policy: "all" };
-  const cohort = members.map((member) => ({
+  const withZones = members.map((member) => ({
     ...member,
     labels: { [ZONE_LABEL]: `zone of ${member.id}`, ...member.labels },
   }));
-  return { ...ruleset, cohort };
+  return { ...ruleset, members: withZones };
 }

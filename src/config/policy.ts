@@ -46,7 +46,7 @@ export function checkPolicy(input: CheckInput): PolicyCheckResult {
   const assumesZones = !namesUnknownNode && (file.automatic?.zone === true || isRejected(input, ["automatic"]));
   const ruleset = expectedRuleset({ policy, nodes, regions: resolveRegions(file.regions) }, assumesZones);
   // `checkRegions` reports a home region without an eligible node, and an invalid failover mode is reported too.
-  const isHomeInvalid = file.regions !== undefined && !ruleset.cohort.some(({ eligible }) => eligible);
+  const isHomeInvalid = file.regions !== undefined && !ruleset.members.some(({ eligible }) => eligible);
   if (isHomeInvalid || isRejected(input, ["regions"])) return { ok: false, problem: null };
   const fault = validateRuleset(ruleset);
   return fault === null ? { ok: true, policy } : refuse(fault.path, `${fault.reason}; ${fault.nextStep}`);
@@ -57,7 +57,7 @@ type RulesetConfig = Pick<ClusterConfig, "policy" | "nodes" | "regions">;
 /** The ruleset of a new cluster, in the core's representation. */
 export function bootstrapRuleset({ policy, nodes, regions }: RulesetConfig): Ruleset {
   const members = membersOf(nodes).map(({ id, labels, lead }) => ({ id, incarnation: "", labels, eligible: lead }));
-  return withDesiredHome({ policy, cohort: members.sort((a, b) => (a.id < b.id ? -1 : 1)) }, {}, { regions });
+  return withDesiredHome({ policy, members: members.sort((a, b) => (a.id < b.id ? -1 : 1)) }, {}, { regions });
 }
 
 /** The ruleset by which a file is judged. @param automaticZone the nodes will report the zones that it omits. */
@@ -71,7 +71,7 @@ export function policyWarnings({ source, file, nodes }: CheckInput, policy: Poli
   const ruleset = expectedRuleset({ policy, nodes, regions: resolveRegions(file.regions) }, file.automatic?.zone);
   // Nothing is known about this policy until the zones are.
   if (ruleset.policy !== policy || file.single_node === true) return [];
-  const { cohort: members } = ruleset;
+  const { members } = ruleset;
   const warn = (message: string) => source.problem(["policy"], message);
   const policies = typeof policy === "object" && "leaders" in policy ? Object.values(policy.leaders) : [policy];
   const unlabelled = [...new Set(policies.flatMap(failureDomainLabels))].flatMap((label) => {

@@ -60,7 +60,7 @@ export function storedConfigurationOf(
   ruleset: Ruleset,
   version: SettingsVersion | null,
 ): StoredConfiguration {
-  const ids = new Set([...ruleset.cohort, ...config.nodes.filter(({ observer }) => observer)].map(({ id }) => id));
+  const ids = new Set([...ruleset.members, ...config.nodes.filter(({ observer }) => observer)].map(({ id }) => id));
   return {
     format: 1,
     cluster: config.cluster,
@@ -79,9 +79,9 @@ export function storedVersionOf({ term, version, document, previous }: SettingsV
   return { term, version, ...blockOf(previous ?? document) };
 }
 
-function storedNodeOf(id: string, { nodes }: ClusterConfig, { cohort }: Ruleset): StoredNode {
+function storedNodeOf(id: string, { nodes }: ClusterConfig, { members }: Ruleset): StoredNode {
   const node = nodes.find((each) => each.id === id);
-  const member = cohort.find((each) => each.id === id);
+  const member = members.find((each) => each.id === id);
   return {
     id,
     address: node === undefined ? null : { host: node.host, port: node.port, postgres_port: node.postgres.port },

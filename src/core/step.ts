@@ -11,7 +11,7 @@ import { abandonStaleCatchUp, advanceCatchUp, onCatchUp, replyToCatchUp } from "
 import { checkOwnWal, onFollowAfterRemoval, onReportedRemoval } from "./acceptor/forks.js";
 import { trackRestart } from "./acceptor/region_evidence.js";
 import { completeRelocation } from "./acceptor/relocation.js";
-import { onPeerReportedPromise, regainVote } from "./acceptor/restored.js";
+import { onPeerReportedPromise, regainVote } from "./acceptor/reverted_snapshot.js";
 import { expireBackoffs, receiveActionRecords, resetBackoffs } from "./automation/backoff.js";
 import { onCatchUpResult } from "./coordinator/catching_up.js";
 import { coordinate } from "./coordinator/coordinator.js";
@@ -234,7 +234,7 @@ function dispatch(ctx: StepContext, event: Event): void {
       stepDown(ctx, "stopping", "the sidecar is shutting down");
       ctx.logEvent("info", "stopping", "sidecar is shutting down: fencing PostgreSQL", {});
       return;
-    case "leave":
+    case "detach":
       return onDetach(ctx, event.backWithinMs);
   }
 }
@@ -340,7 +340,7 @@ function updateReplayedRulesets(ctx: StepContext, replayed: readonly RulesetReco
   if (effectiveRulesetsOf(replayed) === undefined) return;
   ctx.setPostgres({ rulesets: compact(replayed) });
   // An adopted standby has received the first ruleset, which completes its adoption.
-  if (ctx.durable.adopting != null) ctx.promise({ adopting: null });
+  if (ctx.durable.adopting != null) ctx.persist({ adopting: null });
 }
 
 /** Records how long this follower took from `Follow` to streaming, and by which method. */

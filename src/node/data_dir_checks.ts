@@ -129,7 +129,7 @@ export async function containsUnknownData({ durable, dataDir, user }: DataDirCon
     );
   const present = (await hasDataOrIsEmpty(dataDir)) || existsSync(swapMarkerPath(dataDir));
   if (!present) return false;
-  const { hadData, founding: bootstrapping, joining, systemIdentifier } = durable;
+  const { hadData, bootstrapping, joining, systemIdentifier } = durable;
   if (!hadData && bootstrapping === 0n && joining === 0n) {
     const problem = await readControlData(dataDir).then(
       () => (existsSync(swapMarkerPath(dataDir)) ? "a clone was about to replace it" : null),

@@ -58,7 +58,7 @@ export async function openEnvironment(
         knownBinaries ?? (await selectBinariesFor(options, readDataMajorVersion(dataDir))),
         reportProblems,
       );
-  const { durable: stored, persist, place: location, close } = await openState(config, node, stateDir, reserve);
+  const { durable: stored, persist, location, close } = await openState(config, node, stateDir, reserve);
   const durable = await completeRenewal({ node, stateDir, dataDir, user, persist }, stored);
   const lock = {
     release: async () => {
@@ -69,11 +69,11 @@ export async function openEnvironment(
     },
   };
   // An interrupted bootstrap leaves a data directory, and is repeated.
-  const mayBootstrap = readDataMajorVersion(dataDir) === null || durable.founding > 0n || !durable.hadData;
+  const mayBootstrap = readDataMajorVersion(dataDir) === null || durable.bootstrapping > 0n || !durable.hadData;
   const locale = programs !== null && mayBootstrap ? await availableLocale(node, user, programs) : {};
   const credentials = await reserve.retryOnDiskFull(() => CredentialFile.open(stateDir, configuredPasswords(node)));
   const otherName = await findDataUnderOtherName(config, node, durable);
-  const nodeState = { durable, persist, credentials, otherName, place: location, locale, sidecarStart: newIdentity() };
+  const nodeState = { durable, persist, credentials, otherName, location, locale, sidecarStart: newIdentity() };
   return { reserve, stateDir, dataDir, lock, user, programs, ...nodeState };
 }
 

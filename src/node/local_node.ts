@@ -15,7 +15,7 @@ import type { PostgresPort } from "../runtime/ports.js";
 export type ShutdownMode =
   | "fence"
   | "hand_over"
-  | "leave"
+  | "detach"
   /** Like `leave`, but this process continues with a new sidecar. */
   | "reload";
 
@@ -66,5 +66,5 @@ export interface LocalNode {
    * Called before the core is notified of the shutdown. @returns whether the server may keep running without a sidecar.
    */
   mayKeepRunning(mode: ShutdownMode): Promise<boolean>;
-  end(how: "fence" | "leave", cleanly: boolean): Promise<void>;
+  end(how: "fence" | "detach", cleanly: boolean): Promise<void>;
 }

@@ -43,7 +43,7 @@ export function nodeViewOf(state: State): NodeView | null {
       flushLsn,
       quorumLsn,
       expiry: backupExpiryOf(state, leading),
-      members: leading.ruleset.cohort,
+      members: leading.ruleset.members,
     };
   }
   if (following?.ready == null) return null;

@@ -69,7 +69,7 @@ async function renew({ node, dataDir, user, persist }: RenewedNode, old: Durable
   }
   // Without `sawCluster`, the empty nodes of a region could bootstrap a second cluster.
   const initial = initialDurable(old.cluster, old.node, newIdentity());
-  const durable = { ...initial, sawCluster: true, place: old.place };
+  const durable = { ...initial, sawCluster: true, location: old.location };
   await promisify(persist)(durable);
   return durable;
 }

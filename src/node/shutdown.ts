@@ -36,7 +36,7 @@ interface RestartContext {
  */
 export async function prepareRestart({ loop, clock, watchdog, environment, warn }: RestartContext): Promise<boolean> {
   const { backWithinMs, detectMs, leaseFenceMs } = loop.state.config.timings;
-  loop.deliver({ kind: "leave", backWithinMs });
+  loop.deliver({ kind: "detach", backWithinMs });
   const timeoutAtMs = clock.nowMs() + detectMs + EXTENDED_LEASE_TIMEOUT_MS;
   while (!loop.settled || detachStageOf(loop.state) === "waits") {
     if (clock.nowMs() > timeoutAtMs) return false;

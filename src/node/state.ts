@@ -55,12 +55,12 @@ export async function openState(config: ClusterConfig, node: NodeConfig, directo
   if (read.kind === "refused") throw new StartRefused(read.refusal.message, read.refusal.code);
   const location = await directoryIdentity(directory);
   const stored = read.kind === "ok" ? read.value : initialDurable(cluster, node.id, newIdentity());
-  const acceptsLocation = existsSync(onlyCopyMarker) || stored.place === undefined || !stored.hadData;
-  const durable = { ...stored, cluster, ...(acceptsLocation && location !== undefined ? { place: location } : {}) };
+  const acceptsLocation = existsSync(onlyCopyMarker) || stored.location === undefined || !stored.hadData;
+  const durable = { ...stored, cluster, ...(acceptsLocation && location !== undefined ? { location } : {}) };
   const lostWalMarker = join(directory, ACCEPT_LOST_WAL);
   const acceptsLoss = existsSync(lostWalMarker) && stored.lostWal !== undefined;
   if (acceptsLoss) durable.nonVoter = false;
-  if (read.kind !== "ok" || acceptsLoss || durable.place !== stored.place || stored.cluster !== cluster)
+  if (read.kind !== "ok" || acceptsLoss || durable.location !== stored.location || stored.cluster !== cluster)
     await write(durable);
   // An operator's marker file applies only once.
   for (const marker of [onlyCopyMarker, lostWalMarker, join(directory, RENAMED_MARKER)].filter((path) =>
@@ -75,7 +75,7 @@ export async function openState(config: ClusterConfig, node: NodeConfig, directo
       (error: unknown) => done(error instanceof Error ? error : new Error(String(error))),
     );
   };
-  return { durable, persist, place: location, close: () => file.close() };
+  return { durable, persist, location, close: () => file.close() };
 }
 
 /** Resolves the PostgreSQL data directory of this node. */

@@ -72,7 +72,7 @@ export class LocalPostgres implements PostgresPort {
   readonly restoreHost: RestoreHost;
   readonly times: ServerTimesReader;
   private readonly queue = new SerialQueue<() => Promise<void>>((execute) =>
-    Promise.all([this.fencing, this.lifecycle.adopting]).then(execute),
+    Promise.all([this.fencing, this.lifecycle.reattaching]).then(execute),
   );
   /**
    * Turns fencing into a clean stop. The core always fences at shutdown, because it cannot determine how much time is
@@ -211,15 +211,15 @@ export class LocalPostgres implements PostgresPort {
     );
 
   /** Reattaches to the running server, as decided by the core. */
-  private adopt(followers: readonly NodeIdentity[]): void {
+  private reattach(followers: readonly NodeIdentity[]): void {
     const { runningInstance } = this;
     this.runningInstance = null;
     if (runningInstance !== null) {
       const { instance, facts } = runningInstance;
-      this.clientAccess.adopt(facts.clientAccess);
-      this.leading.adopt(facts, followers);
-      this.following.adopt(facts.as);
-      this.lifecycle.adopt(runningInstance);
+      this.clientAccess.reattach(facts.clientAccess);
+      this.leading.reattach(facts, followers);
+      this.following.reattach(facts.as);
+      this.lifecycle.reattach(runningInstance);
       this.syncStandbyNames.selfAck.update(instance, facts.as.kind === "primary" ? facts.as.syncStandbyNames : null);
       this.refreshHba();
     }
@@ -266,8 +266,8 @@ export class LocalPostgres implements PostgresPort {
     const enqueueOperation = (run: () => Promise<PostgresReport>) =>
       this.queue.push(() => this.execute(op, action.kind, run));
     switch (action.kind) {
-      case "adopt":
-        return this.adopt(action.followers);
+      case "reattach":
+        return this.reattach(action.followers);
       case "fence":
       case "stop": {
         const kind = action.kind === "stop" ? "stopped" : "fenced";

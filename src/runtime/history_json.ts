@@ -66,7 +66,7 @@ function termJson(leadership: Leadership) {
     established: leadership.established,
     cause: leadership.cause,
     chosen: evidence?.chosen ?? null,
-    founding: evidence?.founding ?? null,
+    founding: evidence?.bootstrapping ?? null,
     ...(evidence?.adopted === true ? { adopted: true } : {}),
     coordinator: evidence?.coordinator ?? null,
     recruited: evidence === null ? null : [...evidence.recruited],

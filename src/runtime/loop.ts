@@ -37,7 +37,7 @@ const EVENT_ORIGIN: Readonly<Record<Event["kind"], "outside" | "here">> = {
   postgres: "here",
   peer_lost: "here",
   shutdown: "here",
-  leave: "here",
+  detach: "here",
   poolers: "here",
   peer_status: "outside",
   recruit: "outside",

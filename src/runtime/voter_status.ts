@@ -44,7 +44,7 @@ export function voteJson(
   const counts = !isOtherIncarnation && !isRestored && (rulesets === undefined || member !== undefined);
   const nonVoterReason = (): string | null => {
     // A node that has found unmanaged data reports its own hint.
-    if (isOtherIncarnation && status?.unadopted === undefined) return appendNodeReason(WIPED_REASON, entry);
+    if (isOtherIncarnation && status?.unmanaged === undefined) return appendNodeReason(WIPED_REASON, entry);
     if (isRestored) return appendNodeReason(RESTORED_REASON, entry);
     if (entry?.reachable !== true) return status?.whyNot ?? describeUnreachable(state, id, entry, rulesets);
     return describeAwaitingJoin(state, status, rulesets, member) ?? status?.whyNot ?? null;
@@ -88,7 +88,7 @@ function describeUnreachable(
   const removalRuleset = rulesets?.forceRemovedBy;
   const reportedIncarnation = entry?.status?.incarnation;
   if (
-    removalRuleset?.givenUp?.some(
+    removalRuleset?.forceRemoved?.some(
       (node) => node.id === id && (reportedIncarnation === undefined || node.incarnation === reportedIncarnation),
     ) === true
   )

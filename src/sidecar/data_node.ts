@@ -62,7 +62,7 @@ export async function createDataNode(
     begin: async (loop) => {
       void postgres.diskSpace.start();
       postgres.reachability.start();
-      if (!hasAdopted(loop)) await postgres.fenceUnlessReattached();
+      if (!hasReattached(loop)) await postgres.fenceUnlessReattached();
       // An unmanaged server must keep running whatever happens to this sidecar.
       if (!adopted.isUnmanaged) await armWatchdog();
       adopted.start();
@@ -71,7 +71,7 @@ export async function createDataNode(
     mayKeepRunning: async (mode) => {
       await adopted.close();
       if (adopted.isUnmanaged) return true;
-      const keepsPostgres = mode === "leave" || mode === "reload";
+      const keepsPostgres = mode === "detach" || mode === "reload";
       if (!keepsPostgres || watchdog === null) return false;
       return prepareRestart({
         loop: core.loop,
@@ -91,7 +91,7 @@ export async function createDataNode(
 }
 
 /** Whether the first step took over the server that was already running. */
-function hasAdopted({ state: { volatile } }: Loop): boolean {
+function hasReattached({ state: { volatile } }: Loop): boolean {
   return volatile.leading !== null || volatile.following !== null;
 }
 

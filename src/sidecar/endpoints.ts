@@ -146,12 +146,12 @@ export class Endpoints {
    * @param isReload true if this process continues with a new sidecar. systemd would kill a process that reports
    * STOPPING.
    */
-  async stopping(how: "fence" | "leave", isReload = false): Promise<void> {
+  async stopping(how: "fence" | "detach", isReload = false): Promise<void> {
     this.watchdog.stop();
     if (how === "fence") [this.postgresState, this.options.http.held] = ["stopping", null];
     const responding = isReload ? null : this.startResponder();
     for (const callback of this.callbacks) {
-      if (how === "leave") callback.detach();
+      if (how === "detach") callback.detach();
       else callback.start();
     }
     const withdrawn = this.options.kubernetes?.stop(how === "fence" && !isReload);

@@ -243,7 +243,7 @@ async function stopAll(running: Running, mode: ShutdownMode): Promise<void> {
   if (mode === "hand_over") await switchOverBeforeShutdown({ loop, clock, kubernetes });
   else if (keepsPostgresRunning(mode)) endpoints.prepareRestart();
   const stopped = stopServices(all, "after_switchover", mode);
-  const how = (await local.mayKeepRunning(mode)) ? "leave" : "fence";
+  const how = (await local.mayKeepRunning(mode)) ? "detach" : "fence";
   // Notify the peers that this node is no longer leader, so that they hold an election while PostgreSQL is being
   // fenced.
   if (how === "fence") loop.deliver({ kind: "shutdown" });
@@ -283,7 +283,7 @@ function createRecentHistory(context: NodeContext, services: NodeServices): Rece
 }
 
 function keepsPostgresRunning(mode: ShutdownMode): boolean {
-  return mode === "leave" || mode === "reload";
+  return mode === "detach" || mode === "reload";
 }
 
 async function historyOf({ config, core }: NodeContext, { local, outages }: NodeServices) {
@@ -314,7 +314,7 @@ function coreConfig(
     unixOffsetMs: Date.now() - clock.nowMs(),
     admitObservers: true,
     ...(environment.otherName === null ? {} : { dataUnder: environment.otherName }),
-    ...(environment.place === undefined ? {} : { place: environment.place }),
+    ...(environment.location === undefined ? {} : { location: environment.location }),
     ...(node.witness ? { witness: true } : {}),
     observers: config.nodes.filter(({ observer }) => observer).map(({ id }) => id),
     applyDelayMs: applyDelayOf(node),

@@ -1,7 +1,8 @@
 import { decodeBigintJson, encodeBigintJson } from "../core/bigint_json.js";
 import { DIVERGENCE_KINDS } from "../core/messages/forks.js";
-import { NEVER_PAUSED } from "../core/messages/nodes.js";
-import type { Durable } from "../core/state/durable.js";
+import { NEVER_PAUSED, type Relocation } from "../core/messages/nodes.js";
+import { type Renamed, renameKeys } from "../core/rename_keys.js";
+import type { Durable, PeerRelocation } from "../core/state/durable.js";
 import type { Position, Term } from "../core/wal/position.js";
 import type { StateCodec } from "./state_format.js";
 
@@ -15,11 +16,18 @@ export const durableCodec: StateCodec<Durable> = {
   },
 };
 
+const TO_FILE = Object.freeze({ bootstrapping: "founding", forceRemoved: "givenUp", location: "place" });
+const FROM_FILE = Object.freeze({ founding: "bootstrapping", givenUp: "forceRemoved", place: "location" });
+
+type Stored<T> = Renamed<T, typeof TO_FILE>;
+
 /**
  * The durable state with the keys used in the file. These keys never change, because older and newer sidecars read
  * them.
  */
-type FileState = Omit<Durable, "hadData" | "promises" | "rewindsFrom"> & {
+type FileState = Stored<Omit<Durable, "hadData" | "promises" | "rewindsFrom" | "moved" | "moves">> & {
+  readonly moved?: Stored<Relocation>;
+  readonly moves?: readonly Stored<PeerRelocation>[];
   readonly held: boolean;
   readonly promises: readonly { readonly term: Term; readonly boot: string; readonly rewindsFrom?: Position }[];
 };
@@ -32,13 +40,23 @@ function toFile({ hadData, promises, rewindsFrom, ...rest }: Durable): FileState
   const stored = promises.map(({ term, sidecarStart: boot }, i) =>
     rewindsFrom !== undefined && i === promises.length - 1 ? { term, boot, rewindsFrom } : { term, boot },
   );
-  return { ...rest, held: hadData, promises: stored };
+  const renamed: Omit<Stored<typeof rest>, "moved" | "moves"> = renameKeys(rest, TO_FILE);
+  return {
+    ...renamed,
+    ...(rest.moved && { moved: renameKeys(rest.moved, TO_FILE) }),
+    ...(rest.moves && { moves: rest.moves.map((move) => renameKeys(move, TO_FILE)) }),
+    held: hadData,
+    promises: stored,
+  };
 }
 
 function fromFile({ held, promises, ...rest }: FileState): Durable {
   const rewindsFrom = promises.at(-1)?.rewindsFrom;
+  const renamed: Omit<Durable, "hadData" | "promises" | "moved" | "moves"> = renameKeys(rest, FROM_FILE);
   return {
-    ...rest,
+    ...renamed,
+    ...(rest.moved && { moved: renameKeys(rest.moved, FROM_FILE) }),
+    ...(rest.moves && { moves: rest.moves.map((move) => renameKeys(move, FROM_FILE)) }),
     hadData: held,
     promises: promises.map(({ term, boot }) => ({ term, sidecarStart: boot })),
     ...(rewindsFrom === undefined ? {} : { rewindsFrom }),

@@ -124,7 +124,7 @@ export class Witness implements PostgresPort {
       case "cancel_promote_copy":
       case "write_wal_heartbeat":
       case "checkpoint":
-      case "adopt":
+      case "reattach":
         return;
       default:
         action satisfies never;

@@ -99,7 +99,7 @@ test("a configured observer is not reported as waiting for a join, and shows its
     {
       number: { term: 2n, subterm: 0 },
       state: "proposed",
-      ruleset: { policy: "majority", cohort: [{ id: "n1", incarnation: "n1-a", labels: {}, eligible: true }] },
+      ruleset: { policy: "majority", members: [{ id: "n1", incarnation: "n1-a", labels: {}, eligible: true }] },
       writtenBy: "n1",
     },
   ] as const;
@@ -112,7 +112,7 @@ test("a member that returns without its state reports the wipe, or the old data 
   tags: ["wording"],
 }, () => {
   const members = ["n1", "n2"].map((id) => ({ id, incarnation: `${id}-a`, labels: {}, eligible: true }));
-  const ruleset = { policy: "majority", cohort: members } as const;
+  const ruleset = { policy: "majority", members } as const;
   const rulesets = [{ number: { term: 2n, subterm: 0 }, state: "proposed", ruleset, writtenBy: "n1" }] as const;
   const wiped = { incarnation: "n2-b", whyNot: "it holds a Postgres that its state file does not know" };
   expect(whyNot({ ...wiped, whyNot: null }, 0, rulesets)).toMatch(/^node was wiped .* automatically readmitted it$/);
@@ -122,7 +122,7 @@ test("a member that returns without its state reports the wipe, or the old data 
   );
   const inspected = { systemIdentifier: "1", position: { timeline: 2n, lsn: 3n }, highestTimeline: 2n };
   const unmanaged = { ...inspected, running: false, primary: false, sample: null, compared: [], objections: [] };
-  expect(whyNot({ ...wiped, unadopted: unmanaged }, 0, rulesets)).toBe(wiped.whyNot);
+  expect(whyNot({ ...wiped, unmanaged }, 0, rulesets)).toBe(wiped.whyNot);
 });
 
 test("losing the leader is not tolerated while the standby is behind the WAL that the witness retains", () => {
@@ -131,7 +131,7 @@ test("losing the leader is not tolerated while the standby is behind the WAL tha
   const record: RulesetRecord = {
     number: { term: 2n, subterm: 0 },
     state: "proposed",
-    ruleset: { policy: "majority", cohort: members },
+    ruleset: { policy: "majority", members },
     writtenBy: "n2",
   };
   const reported = (id: string, flushLsn: bigint) => ({
@@ -155,7 +155,7 @@ test("losing the leader is not tolerated while the standby is behind the WAL tha
 
 test("a witness that was never reachable is identified from the ruleset", () => {
   const members = ["n1", "n2", "n3"].map((id) => ({ id, incarnation: `${id}-a`, labels: {}, eligible: id !== "n3" }));
-  const ruleset = { policy: "majority", cohort: members.map((m) => (m.id === "n3" ? { ...m, witness: true } : m)) };
+  const ruleset = { policy: "majority", members: members.map((m) => (m.id === "n3" ? { ...m, witness: true } : m)) };
   const rulesets = [{ number: { term: 2n, subterm: 0 }, state: "proposed", ruleset, writtenBy: "n1" }];
   const { nodes } = snapshotWith({ n2: {}, n3: null }, { rulesets: rulesets as readonly RulesetRecord[] });
   expect(nodes.map((node) => ["wal_from" in node, node.wal_from])).toEqual([
@@ -180,7 +180,7 @@ describe("replay lag and the expected failover time", () => {
       labels: {},
       eligible: id !== notEligible,
     }));
-    const ruleset = { policy: "majority", cohort: members } as const;
+    const ruleset = { policy: "majority", members } as const;
     const rulesets = [{ number: { term: 2n, subterm: 0 }, state: "proposed", ruleset, writtenBy: "n2" }] as const;
     const reported = members.map(({ id, incarnation }) => {
       const role = id === "n2" ? {} : { role: "follower", established: false, streaming: true };

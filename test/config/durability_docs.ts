@@ -18,7 +18,7 @@ export const HEAD = [
 /** The first letter of a node's name is its zone. */
 export function rulesetOver(policy: Policy, nodes: string) {
   const members = nodes.split(" ").map((id) => ({ ...member(id), labels: { zone: id.charAt(0) } }));
-  return { policy, cohort: members };
+  return { policy, members };
 }
 
 export function survivalRow(policy: Policy, nodes: string): string[] {

@@ -5,7 +5,7 @@ import { member } from "../core/rulesets.js";
 
 const rulesetOf = (policy: Policy, nodes: number) => ({
   policy,
-  cohort: Array.from({ length: nodes }, (_, i) => member(`n${i}`)),
+  members: Array.from({ length: nodes }, (_, i) => member(`n${i}`)),
 });
 
 /**

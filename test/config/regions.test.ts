@@ -29,9 +29,9 @@ describe("the section regions", () => {
     expect(paths).toEqual([]);
     if (config === null) throw new Error("refused");
     const bootstrapped = bootstrapRuleset(config);
-    expect(bootstrapped.cohort.filter(({ eligible }) => eligible).map(({ id }) => id)).toEqual(["a1", "a2", "a3"]);
-    const cohort = bootstrapped.cohort.map((member) => ({ ...member, incarnation: "x" }));
-    const ruleset = { ...bootstrapped, cohort, previousHome: "west" };
+    expect(bootstrapped.members.filter(({ eligible }) => eligible).map(({ id }) => id)).toEqual(["a1", "a2", "a3"]);
+    const cohort = bootstrapped.members.map((member) => ({ ...member, incarnation: "x" }));
+    const ruleset = { ...bootstrapped, members: cohort, previousHome: "west" };
     expect(parseRuleset(formatRuleset(ruleset))).toEqual({ ruleset });
   });
 

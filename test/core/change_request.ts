@@ -25,7 +25,7 @@ export function buildChangeRequest(
   current: Ruleset | undefined,
   { policy, targetMembers: cohort }: RulesetTarget,
 ): Omit<RulesetChangeRequest, "waitMs" | "cause"> {
-  const present = current?.cohort.map(({ id }) => id) ?? [];
+  const present = current?.members.map(({ id }) => id) ?? [];
   const targetMembers = cohort ?? [];
   const ids = targetMembers.map(({ id }) => id);
   return {

@@ -4,7 +4,7 @@ import type { Ruleset } from "../../src/core/ruleset/ruleset.js";
 
 function ruleset(policy: Ruleset["policy"], regions: readonly string[]): Ruleset {
   const cohort = regions.map((region, i) => ({ id: `n${i}`, incarnation: "a", eligible: true, labels: { region } }));
-  return { policy, cohort };
+  return { policy, members: cohort };
 }
 
 test.each([

@@ -8,7 +8,7 @@ export function everyRuleset(size: number, eligibilities: "all" | "mixed" = "mix
   const policies: Policy[] = ["majority"];
   for (let copies = 1; copies <= size; copies++) policies.push({ at_least: copies });
   const masks = eligibilities === "all" ? [2 ** size - 1] : Array.from({ length: 2 ** size }, (_, mask) => mask);
-  return policies.flatMap((policy) => masks.map((mask) => ({ policy, cohort: members(size, mask, first) })));
+  return policies.flatMap((policy) => masks.map((mask) => ({ policy, members: members(size, mask, first) })));
 }
 
 function members(size: number, eligible: number, first: number): Member[] {
@@ -23,7 +23,7 @@ export function everySubset<T>(items: readonly T[]): T[][] {
   return Array.from({ length: 2 ** items.length }, (_, mask) => items.filter((_, i) => (mask & (1 << i)) !== 0));
 }
 
-export const ids = (ruleset: Ruleset) => ruleset.cohort.map((m) => m.id);
+export const ids = (ruleset: Ruleset) => ruleset.members.map((m) => m.id);
 
 /** A ruleset over a subset of n0 to n6, with an arbitrary policy. */
 export const anyRuleset: fc.Arbitrary<Ruleset> = fc
@@ -35,7 +35,7 @@ export const anyRuleset: fc.Arbitrary<Ruleset> = fc
   )
   .map(([members, copies, eligible, draws]) => ({
     policy: policyOver(members.map((n) => `n${n}`).sort(), copies, draws),
-    cohort: [...members].sort().map((n, i) => member(`n${n}`, (eligible & (1 << i)) !== 0 || i === 0)),
+    members: [...members].sort().map((n, i) => member(`n${n}`, (eligible & (1 << i)) !== 0 || i === 0)),
   }));
 
 function policyOver(members: readonly string[], copies: number, draws: Iterator<number>): Policy {
@@ -51,11 +51,7 @@ function policyOver(members: readonly string[], copies: number, draws: Iterator<
 }
 
 /** Oracle: whether the acks of these nodes satisfy the policy. */
-export function hasEnoughAcks(
-  { policy, cohort: members }: Ruleset,
-  holders: readonly string[],
-  leader: string,
-): boolean {
+export function hasEnoughAcks({ policy, members }: Ruleset, holders: readonly string[], leader: string): boolean {
   const leaderMember = members.find((m) => m.id === leader);
   const held = members.filter((m) => holders.includes(m.id));
   return leaderMember !== undefined && satisfiesPolicy(policy, leaderMember, held, members);
@@ -63,7 +59,7 @@ export function hasEnoughAcks(
 
 /** Oracle: whether the acks of these nodes satisfy the ruleset for this leader. */
 export function satisfiesRuleset(ruleset: Ruleset, leader: string, holders: readonly string[]): boolean {
-  const eligible = ruleset.cohort.filter((m) => m.eligible).map((m) => m.id);
+  const eligible = ruleset.members.filter((m) => m.eligible).map((m) => m.id);
   if (eligible.includes(leader)) return holders.includes(leader) && hasEnoughAcks(ruleset, holders, leader);
   const others = holders.filter((id) => id !== leader);
   return eligible.some((id) => others.includes(id) && hasEnoughAcks(ruleset, others, id));

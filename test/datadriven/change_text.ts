@@ -104,7 +104,7 @@ export function changeText(result: ChangeResult): string {
   }
 }
 
-function rulesText({ policy, cohort, home }: Ruleset): string {
+function rulesText({ policy, members: cohort, home }: Ruleset): string {
   const members = cohort.map(({ id, labels, eligible, priority }) => {
     const labelTexts = Object.entries(labels).map(([key, value]) => `/${key}:${value}`);
     return `${id}${eligible ? "" : "!"}${labelTexts.join("")}${priority === undefined ? "" : `^${priority}`}`;

@@ -107,5 +107,5 @@ function rulesetFrom(text: string): Ruleset {
       eligible: w[2] !== "!" && w[2] !== "*",
     }))
     .map((member) => (words.includes(`${member.id}*`) ? { ...member, witness: true as const } : member));
-  return { policy: parsePolicy(words), cohort };
+  return { policy: parsePolicy(words), members: cohort };
 }

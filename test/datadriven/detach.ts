@@ -11,7 +11,7 @@ import type { World } from "./world.js";
 export function detachSidecar(world: World, machine: Machine, backWithinMs: number): void {
   const { loop, clockRate } = machine;
   if (loop === null) throw new Error(`${machine.id} is down`);
-  loop.deliver({ kind: "leave", backWithinMs });
+  loop.deliver({ kind: "detach", backWithinMs });
   world.settle();
   while (detachStageOf(loop.state) === "waits") world.advance(100);
   const nowMs = world.clock.nowMs * clockRate;

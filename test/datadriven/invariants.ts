@@ -41,9 +41,10 @@ export function establishedLeaders(world: World): Machine[] {
 }
 
 /** Exempts from I1 the commits that existed only on the force-removed nodes, or on witnesses named in the request. */
-export function exemptForceRemovedWrites(world: World, { givenUp, writtenBy }: RulesetRecord): void {
-  if (givenUp === undefined) return;
-  const isLeft = (machine: Machine) => !givenUp.some((n) => n.incarnation === world.durableOf(machine).incarnation);
+export function exemptForceRemovedWrites(world: World, { forceRemoved, writtenBy }: RulesetRecord): void {
+  if (forceRemoved === undefined) return;
+  const isLeft = (machine: Machine) =>
+    !forceRemoved.some((n) => n.incarnation === world.durableOf(machine).incarnation);
   // An observer may be on the side of the removed nodes.
   const isReachable = ({ id }: Machine) => !world.cuts.has(`${writtenBy}->${id}`);
   const stranded = world.machines.get(writtenBy)?.loop?.state.volatile.leaderTransfer?.forceRemoval?.stranded ?? [];

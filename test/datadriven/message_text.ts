@@ -17,8 +17,8 @@ export function requestText(kind: string, request: Request): string {
   const what = `${kind} ${request.term} by ${request.attempt.nonce}`;
   if ("source" in request) return `${what} from ${request.source} to ${formatPosition(request.position)}`;
   if ("position" in request) {
-    const policies = request.rulesInForce.map((r) => r.cohort.map((m) => m.id).join(" ")).join(" | ");
-    return `${what} at ${formatPosition(request.position)}${request.founding ? ", bootstrap" : ""}, for {${policies}}`;
+    const policies = request.rulesInForce.map((r) => r.members.map((m) => m.id).join(" ")).join(" | ");
+    return `${what} at ${formatPosition(request.position)}${request.bootstrapping ? ", bootstrap" : ""}, for {${policies}}`;
   }
   if ("leader" in request) return `${what}: ${request.leader}${request.ready === null ? "" : " is ready"}`;
   return what;
@@ -73,6 +73,8 @@ export function actionText(action: PostgresAction): string {
       return `names ${action.syncStandbyNames}`;
     case "set_followers":
       return `serve ${action.followers.map((f) => `${f.id} (${f.incarnation})`).join(", ")}`;
+    case "reattach":
+      return "adopt";
     default:
       return action.kind.replace("_", " ");
   }

@@ -20,7 +20,7 @@ export function nodeLine({ id, loop, postgres }: Machine): string {
     election.stage === "idle" ? "" : `, ${election.stage} ${election.term}`,
     blocked === null ? "" : `, blocked: ${blocked.code}`,
     durable.rewindsFrom !== undefined ? ", position only" : durable.nonVoter ? ", non-voter" : "",
-    durable.givenUp === true ? ", force-removed" : "",
+    durable.forceRemoved === true ? ", force-removed" : "",
     durable.pause.paused ? ", PAUSED" : "",
     volatile.leaderTransfer === null ? "" : `, ${volatile.leaderTransfer.kind} ${volatile.leaderTransfer.stage}`,
     volatile.postgres.clientAccess === "open" ? ", accepts clients" : "",
@@ -69,6 +69,6 @@ export function rejoinLine({ id, loop }: Machine): string {
 }
 
 export function problemsLine({ id, loop }: Machine): string {
-  const codes = loop === null ? [] : (statusOf(loop.state).troubles ?? []).map(({ code }) => code);
+  const codes = loop === null ? [] : (statusOf(loop.state).problems ?? []).map(({ code }) => code);
   return `${id} reports ${codes.join(" ") || "no problem"}`;
 }

@@ -26,6 +26,6 @@ export function configOf(
     admitObservers: observers !== null,
     observers: observers ?? [],
     ...(postgres.tail.isEnabled === undefined ? {} : { truncatesWal: postgres.tail.isEnabled }),
-    ...(place === UNKNOWN_LOCATION ? {} : { place }),
+    ...(place === UNKNOWN_LOCATION ? {} : { location: place }),
   };
 }

@@ -19,7 +19,7 @@ export function assess(world: World, words: readonly string[]): void {
 export function printTakeover(world: World): void {
   for (const [id, { loop }] of world.machines) {
     if (loop === null) continue;
-    const codes = (statusOf(loop.state).troubles ?? []).map(({ code }) => code);
+    const codes = (statusOf(loop.state).problems ?? []).map(({ code }) => code);
     world.print(`${id}: ${codes.join(", ") || "no problem"}`);
   }
 }

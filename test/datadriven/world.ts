@@ -120,7 +120,7 @@ export class World {
       this.admitObservers === null ? null : this.admitObservers === "spares" ? spares : [],
     );
     const onDisk = this.durableOf(machine);
-    if (onDisk.place === undefined || !onDisk.hadData) machine.disk = { ...onDisk, place: machine.place };
+    if (onDisk.location === undefined || !onDisk.hadData) machine.disk = { ...onDisk, location: machine.place };
     const state = initialState(config, this.durableOf(machine), data, this.clock.nowMs * machine.clockRate);
     machine.loop = new Loop(state, portsOf(this, machine), this.recorderOf(state));
     machine.loop.start(found);

@@ -49,7 +49,7 @@ export const STATUS: NodeStatus = {
       writtenBy: "n1",
       ruleset: {
         policy: "majority",
-        cohort: ["n1", "n2", "n3"].map((id) => ({ id, incarnation: `${id}-a`, labels: {}, eligible: true })),
+        members: ["n1", "n2", "n3"].map((id) => ({ id, incarnation: `${id}-a`, labels: {}, eligible: true })),
       },
     },
   ],

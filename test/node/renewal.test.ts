@@ -10,7 +10,7 @@ import { completeRenewal, RENEWAL_MARKER, requestRenewal } from "../../src/node/
 import type { OsUser } from "../../src/platform/os_user.js";
 import { hasDataOrIsEmpty } from "../../src/postgres/data_directory/data_dir.js";
 
-const OLD: Durable = { ...initialDurable("shop", "a1", "0123456789abcdef"), hadData: true, givenUp: true };
+const OLD: Durable = { ...initialDurable("shop", "a1", "0123456789abcdef"), hadData: true, forceRemoved: true };
 const SEGMENT = "000000020000000000000001";
 const TABLE = "PG_15_202209061/5/16384";
 
@@ -55,7 +55,7 @@ test.each(Object.entries(INTERRUPTIONS))("a renewal that was interrupted %s keep
   const durable = await completeRenewal(node, OLD);
   expect(node.stored).toEqual([durable]);
   expect(durable).toMatchObject({ hadData: false, sawCluster: true, promise: { term: 0n } });
-  expect([durable.incarnation === OLD.incarnation, durable.givenUp]).toEqual([false, undefined]);
+  expect([durable.incarnation === OLD.incarnation, durable.forceRemoved]).toEqual([false, undefined]);
   expect(await readFile(join(node.oldDir, "pg_wal", SEGMENT), "utf8")).toBe(`wal/${SEGMENT}`);
   expect(await readFile(join(node.oldDir, "pg_tblspc/16400", TABLE), "utf8")).toBe(`space/${TABLE}`);
   expect(await hasDataOrIsEmpty(node.dataDir)).toBe(false);

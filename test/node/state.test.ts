@@ -24,17 +24,17 @@ async function withData(): Promise<string> {
 
 test("detects a copied state directory until the only-copy file is created", async () => {
   const first = await withData();
-  const { durable, place: location } = await open(first);
-  expect([durable.place, typeof location]).toEqual([location, "string"]);
+  const { durable, location } = await open(first);
+  expect([durable.location, typeof location]).toEqual([location, "string"]);
   const copy = `${first}-copy`;
   await cp(first, copy, { recursive: true, preserveTimestamps: true });
   const copied = await open(copy);
-  expect(copied.durable.place).toBe(location);
-  expect(copied.place).not.toBe(location);
+  expect(copied.durable.location).toBe(location);
+  expect(copied.location).not.toBe(location);
   await writeFile(join(copy, "only-copy"), "");
-  expect((await open(copy)).durable.place).toBe(copied.place);
+  expect((await open(copy)).durable.location).toBe(copied.location);
   expect(await readdir(copy)).toEqual(["quorate.state"]);
-  expect((await open(copy)).durable.place).toBe(copied.place);
+  expect((await open(copy)).durable.location).toBe(copied.location);
 });
 
 test("accepts a new cluster name only with the renamed file, and keeps the rest of the state", async () => {

@@ -67,7 +67,7 @@ describe("fencing by the adapter", () => {
       number: { term, subterm: 0 },
       state: "proposed",
       writtenBy: "n1",
-      ruleset: { policy: "majority", cohort: members },
+      ruleset: { policy: "majority", members },
     };
     postgres.perform(1, {
       kind: "promote",

@@ -175,7 +175,7 @@ describe("objects of other roles on PostgreSQL", () => {
     const row: RulesetRow = {
       number: { term: 2n, subterm: 0 },
       state: "proposed",
-      ruleset: { policy: "majority", cohort: [{ id: "n1", incarnation: "i-n1", labels: {}, eligible: true }] },
+      ruleset: { policy: "majority", members: [{ id: "n1", incarnation: "i-n1", labels: {}, eligible: true }] },
       writtenBy: "n1",
       cause: "test",
     };

@@ -20,7 +20,7 @@ import { type Node, until } from "./replication_node.js";
 
 const RULESET: Ruleset = {
   policy: { at_least: 2 },
-  cohort: ["n1", "n2", "n3"].map((id) => ({
+  members: ["n1", "n2", "n3"].map((id) => ({
     id,
     incarnation: `i-${id}`,
     labels: { zone: 'it\'s "a"' },
@@ -55,7 +55,7 @@ const EVIDENCE: TermEvidence = {
   coordinator: "n2",
   cause: 'it\'s "gone"',
   recruited: ["n1", "n2"],
-  founding: false,
+  bootstrapping: false,
   startedUnixMs: 1_700_000_000_000,
   detectMs: null,
   recruitMs: 2,
@@ -195,10 +195,13 @@ describe("rulesets in the WAL", () => {
     const decided = { ...FIRST, state: "decided", ruleset: null } as const;
     const effective = [FIRST, decided];
     const cause = REWRITTEN;
-    const elsewhere = { ...RULESET, cohort: RULESET.cohort.map((member) => ({ ...member, incarnation: "elsewhere" })) };
+    const elsewhere = {
+      ...RULESET,
+      members: RULESET.members.map((member) => ({ ...member, incarnation: "elsewhere" })),
+    };
     const same = { ...FIRST, ruleset: elsewhere };
     const later = { ...same, number: { term: 7n, subterm: 0 } };
-    const forceRemoved = { ...later, givenUp: [{ id: "n2", incarnation: "i-n2" }] };
+    const forceRemoved = { ...later, forceRemoved: [{ id: "n2", incarnation: "i-n2" }] };
     await bootstrapCluster(leader.session, BOOTSTRAP);
     for (const foreign of [[same], [same, later], [FIRST, decided, later], [forceRemoved]]) {
       await leader.write("drop schema quorate cascade");
@@ -220,7 +223,7 @@ describe("rulesets in the WAL", () => {
 
   it("list force-removed nodes in a separate table that earlier releases do not read", async () => {
     const forceRemoved = ["n2", "n3"].map((id) => ({ id, incarnation: `i-${id}` }));
-    const without: RulesetRow = { ...FIRST, number: { term: 3n, subterm: 0 }, givenUp: forceRemoved };
+    const without: RulesetRow = { ...FIRST, number: { term: 3n, subterm: 0 }, forceRemoved };
     await bootstrapCluster(leader.session, BOOTSTRAP);
     await writeRuleset(leader.session, without);
     await writeRuleset(leader.session, SECOND);

@@ -28,14 +28,14 @@ const CURRENT_USER: OsUser = { name: "tester", uid: 0, gid: 0, drop: false };
 const MEMBERS = ["n1", "n2", "n3"].map((id) => ({ id, incarnation: `i-${id}`, labels: {}, eligible: id !== "n3" }));
 const RULESET: Ruleset = {
   policy: "majority",
-  cohort: MEMBERS.map((member) => (member.id === "n3" ? { ...member, witness: true } : member)),
+  members: MEMBERS.map((member) => (member.id === "n3" ? { ...member, witness: true } : member)),
 };
 const FIRST: RulesetRow = {
   number: { term: 2n, subterm: 0 },
   state: "proposed",
   ruleset: RULESET,
   writtenBy: "n1",
-  cause: "founding",
+  cause: "bootstrapping",
 };
 const SECOND: RulesetRow = {
   ...FIRST,
@@ -48,7 +48,7 @@ const BOOTSTRAP = {
   ruleset: RULESET,
   term: 2n,
   writtenBy: "n1",
-  cause: "founding",
+  cause: "bootstrapping",
 };
 
 describe("the WAL of a witness", () => {
@@ -134,7 +134,7 @@ describe("the WAL of a witness", () => {
 
   it("ignores messages from an ordinary role and from rolled back transactions", async () => {
     const { session } = leader;
-    const other = { ...SECOND, ruleset: { ...RULESET, cohort: RULESET.cohort.slice(0, 1) } };
+    const other = { ...SECOND, ruleset: { ...RULESET, members: RULESET.members.slice(0, 1) } };
     await session.query("create role guest login; set role guest");
     await session.query("select pg_logical_emit_message(true, 'quorate', '[]')");
     await expect(session.query("select pg_create_restore_point('quorate rules')")).rejects.toThrow("permission denied");

@@ -19,7 +19,7 @@ function rulesOf(policies: readonly Policy[], size: number): EffectiveRulesets {
     number: { term: 2n, subterm },
     state: "proposed" as const,
     writtenBy: "n1",
-    ruleset: { policy, cohort: members },
+    ruleset: { policy, members },
   }));
   const rules = effectiveRulesetsOf(records);
   if (rules === undefined) throw new Error("expected an effective ruleset");

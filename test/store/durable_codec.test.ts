@@ -38,21 +38,21 @@ describe("durable state codec", () => {
   });
 
   /** The keys in the file, which sidecars of every version read. */
-  const FILE_KEYS = { held: true, promises: [{ term: 7n, boot: "b" }] };
+  const FILE_KEYS = { founding: 0n, held: true, promises: [{ term: 7n, boot: "b" }] };
 
   test("keeps the keys that every version writes", () => {
     const text = durableCodec.encode({ ...STATE, hadData: true });
     const { hadData, promises, ...same } = STATE;
     expect([hadData, promises.length]).toEqual([false, 1]);
-    expect(JSON.parse(text)).toEqual(JSON.parse(encodeBigintJson({ ...same, ...FILE_KEYS })));
+    expect(JSON.parse(text)).toEqual(JSON.parse(encodeBigintJson({ ...same, bootstrapping: undefined, ...FILE_KEYS })));
     expect(durableCodec.decode(text, 3)).toEqual({ ...STATE, hadData: true });
   });
 
   test("stores the directory identity and the relocations of nodes", () => {
-    const last = { number: 2, place: "12.34", term: 7n, sidecarStart: "c" };
+    const last = { number: 2, location: "12.34", term: 7n, sidecarStart: "c" };
     const moved: Durable = {
       ...STATE,
-      place: "12.34",
+      location: "12.34",
       moved: last,
       moves: [{ node: "n2", incarnation: "i-2", ...last }],
     };
@@ -65,14 +65,20 @@ describe("durable state codec", () => {
     const { pause, hadData, ...fields } = STATE;
     expect([pause.paused, hadData]).toEqual([true, false]);
     const upgraded = { ...fields, hadData: true, pause: NEVER_PAUSED };
-    expect(parseLegacy(2, { ...fields, ...FILE_KEYS })).toMatchObject({ kind: "ok", value: upgraded });
+    expect(parseLegacy(2, { ...fields, bootstrapping: undefined, ...FILE_KEYS })).toMatchObject({
+      kind: "ok",
+      value: upgraded,
+    });
   });
 
   test("reads format 1, which also lacks earlier promises", () => {
     const { pause, promises, nonVoter, hadData, ...fields } = STATE;
     expect([pause.paused, promises.length, nonVoter, hadData]).toEqual([true, 1, true, false]);
     const upgraded = { ...fields, hadData: true, promises: [], nonVoter: false, pause: NEVER_PAUSED };
-    expect(parseLegacy(1, { ...fields, held: true })).toMatchObject({ kind: "ok", value: upgraded });
+    expect(parseLegacy(1, { ...fields, bootstrapping: undefined, founding: 0n, held: true })).toMatchObject({
+      kind: "ok",
+      value: upgraded,
+    });
   });
 
   test("rejects a file that lacks a field of its format", () => {

@@ -7,20 +7,20 @@ import { stateWrites } from "./state_writes.js";
  * reason, because usually it can call the owner instead, or the field belongs to the other module.
  */
 const OWNERS: Readonly<Record<string, string>> = {
-  acceptor: `durable.divergence volatile.reportedRemoval durable.givenUp durable.moved durable.place durable.promise durable.promises durable.promotionStarted durable.restoreTerm volatile.catchUp volatile.following
+  acceptor: `durable.divergence volatile.reportedRemoval durable.forceRemoved durable.moved durable.location durable.promise durable.promises durable.promotionStarted durable.restoreTerm volatile.catchUp volatile.following
     volatile.pending volatile.lastLoggedUnknownNode durable.removal volatile.restarted`,
   automation: "volatile.automaticActions",
   coordinator:
     "volatile.blocked volatile.lastLoggedBlock volatile.election volatile.phases volatile.possibleSinceMs volatile.nextOp",
   detector:
     "durable.moves durable.sawCluster volatile.suspendDetectionUntilMs volatile.leaderSeenMs volatile.forkProblems volatile.notMember volatile.peers volatile.suspicion",
-  standby: `durable.founding durable.hadData durable.joining durable.nonVoter durable.systemIdentifier volatile.rejoin
+  standby: `durable.bootstrapping durable.hadData durable.joining durable.nonVoter durable.systemIdentifier volatile.rejoin
     postgres.NOT_STREAMING postgres.STOPPED postgres.restartFirst postgres.clone postgres.clonesFailed postgres.data postgres.clientAccess
     postgres.failures postgres.fault postgres.finalPosition postgres.postmasterPid postgres.previousDataKept
     postgres.primaryGone postgres.process postgres.receiver postgres.rejoinOptions postgres.restartAtMs
-    postgres.retryAtMs postgres.rewindTerm postgres.delay postgres.settings postgres.slotLostInTerm postgres.troubles
+    postgres.retryAtMs postgres.rewindTerm postgres.delay postgres.settings postgres.slotLostInTerm postgres.problems
     postgres.archiveTerm postgres.relay postgres.interlocks
-    postgres.unadopted postgres.findings postgres.room postgres.unreached postgres.tlsOffer postgres.walDamage
+    postgres.unmanaged postgres.findings postgres.room postgres.unreached postgres.tlsOffer postgres.walDamage
     postgres.sql postgres.listener postgres.diskFullSinceMs postgres.listenerRetries postgres.rejectsSinceMs
     postgres.clientPaths postgres.withoutHotStandby postgres.takeover postgres.tail durable.truncatedAt
     postgres.repository postgres.cloneWait postgres.known durable.lostWal durable.discardedCommits
@@ -50,11 +50,11 @@ const OWNERS: Readonly<Record<string, string>> = {
  */
 const ALSO_WRITTEN_BY: Readonly<Record<string, string>> = {
   // The bootstrap node has data once its first record is written, which only the leader module knows.
-  "durable.founding": "acceptor leader",
+  "durable.bootstrapping": "acceptor leader",
   // The recruitment that takes over an adopted server makes its data this node's own.
   "durable.hadData": "acceptor leader",
   "durable.systemIdentifier": "acceptor leader",
-  "postgres.unadopted": "acceptor",
+  "postgres.unmanaged": "acceptor",
   // Adoption ends with the first ruleset, which each node observes in a different way.
   "durable.adopting": "acceptor standby leader step",
   "durable.nonVoter": "acceptor",

@@ -5,7 +5,7 @@ import type { Source } from "./sources.js";
 const WRITERS: readonly { readonly call: RegExp; readonly part: string; readonly argument: number }[] = [
   { call: /^(ctx|this)\.set$/, part: "volatile", argument: 0 },
   { call: /^(ctx|this)\.setPostgres$/, part: "postgres", argument: 0 },
-  { call: /^ctx\.promise$/, part: "durable", argument: 0 },
+  { call: /^ctx\.persist$/, part: "durable", argument: 0 },
   { call: /^updateLeading$/, part: "leading", argument: 1 },
 ];
 

@@ -83,20 +83,20 @@ const member: fc.Arbitrary<Member> = fc.record(
 export const ruleset: fc.Arbitrary<Ruleset> = fc.record(
   {
     policy,
-    cohort: fc
+    members: fc
       .uniqueArray(member, { minLength: 1, maxLength: 7, selector: (m) => m.id })
       .map((members) => members.sort((a, b) => (a.id < b.id ? -1 : 1))),
     home: id,
     manualFailover: fc.constant(true as const),
     previousHome: id,
   },
-  { requiredKeys: ["policy", "cohort"] },
+  { requiredKeys: ["policy", "members"] },
 );
 
 const number = fc.record({ term: anyTerm, subterm: fc.integer({ min: 0, max: 2 ** 31 }) });
 const forceRemoved = fc.array(fc.record({ id, incarnation: token }), { minLength: 1, maxLength: 3 });
 const record: fc.Arbitrary<RulesetRecord> = fc.oneof(
-  fc.record({ number, state: fc.constant("proposed" as const), ruleset, writtenBy: id, givenUp: forceRemoved }),
+  fc.record({ number, state: fc.constant("proposed" as const), ruleset, writtenBy: id, forceRemoved }),
   fc.record({ number, state: fc.constant("proposed" as const), ruleset, writtenBy: id }),
   fc.record({ number, state: fc.constantFrom("decided", "void"), ruleset: fc.constant(null), writtenBy: id }),
 );
@@ -147,7 +147,7 @@ export const envelope: fc.Arbitrary<Envelope> = fc.record({
 
 const promiseFields = { term: anyTerm, sidecarStart: token };
 const promises = fc.array(fc.record(promiseFields), { maxLength: 8 });
-const moved = fc.record({ number: fc.integer({ min: 1, max: 9 }), place: token, ...promiseFields });
+const moved = fc.record({ number: fc.integer({ min: 1, max: 9 }), location: token, ...promiseFields });
 const observationOf = (node: fc.Arbitrary<string>) =>
   fc.record(
     { node, incarnation: token, ...promiseFields, end: orNull(fc.record({ sidecarStart: token, lsn })), moved },
@@ -205,14 +205,14 @@ const promoteFields = {
   rulesInForce: fc.array(ruleset, { maxLength: 3 }),
   ruleset,
   voids: orNull(number),
-  founding: fc.boolean(),
+  bootstrapping: fc.boolean(),
   recruited: fc.array(id, { maxLength: 7 }),
   cause: text(100),
   leases,
 };
 export const promote: fc.Arbitrary<PromoteRequest> = fc.oneof(
   fc.record(promoteFields),
-  fc.record({ ...promoteFields, givenUp: forceRemoved, chosen: text(80), partialRecord: fc.constant(true) }),
+  fc.record({ ...promoteFields, forceRemoved, chosen: text(80), partialRecord: fc.constant(true) }),
 );
 export const promoted: fc.Arbitrary<PromoteResult> = fc.oneof(fc.constant({ ok: true as const }), refused);
 
@@ -507,7 +507,7 @@ const withoutSettings: fc.Arbitrary<NodeStatus> = fc.record({
       stage: text(20),
       number: orNull(number),
       cause: text(80),
-      cohort: fc.array(id, { maxLength: 5 }),
+      members: fc.array(id, { maxLength: 5 }),
       waitsFor: text(80),
     }),
   ),
@@ -547,9 +547,9 @@ const settingsStatus = fc.record({
 
 export const nodeStatus: fc.Arbitrary<NodeStatus> = fc.oneof(
   withoutSettings,
-  fc.tuple(withoutSettings, unmanaged).map(([status, unmanaged]) => ({ ...status, unadopted: unmanaged })),
+  fc.tuple(withoutSettings, unmanaged).map(([status, unmanaged]) => ({ ...status, unmanaged })),
   fc.tuple(withoutSettings, settings).map(([status, waiting]) => ({ ...status, settings: waiting })),
-  fc.tuple(withoutSettings, problems).map(([status, problems]) => ({ ...status, troubles: problems })),
+  fc.tuple(withoutSettings, problems).map(([status, problems]) => ({ ...status, problems })),
   fc.tuple(withoutSettings, diskSpace).map(([status, left]) => ({
     ...status,
     room: left,

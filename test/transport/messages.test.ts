@@ -23,7 +23,7 @@ const ENVELOPE: Envelope = {
 };
 const ATTEMPT = { node: "n1", nonce: "x1" };
 const MEMBER = { id: "n1", incarnation: "i1", labels: {}, eligible: true };
-const RULESET: Ruleset = { policy: "majority", cohort: [MEMBER] };
+const RULESET: Ruleset = { policy: "majority", members: [MEMBER] };
 
 const updateOf = (status: NodeStatus): codecs.StatusUpdate => ({ status, others: [] });
 
@@ -202,7 +202,7 @@ describe("malformed messages are rejected with a reason", () => {
     ["a duplicate member", [MEMBER, MEMBER], refusal("invalid", "ruleset", /n1.*n1/)],
     ["members out of order", [{ ...MEMBER, id: "n2" }, MEMBER], refusal("invalid", "ruleset", "n2")],
   ])("a ruleset with %s", (_, members, expected) => {
-    const ruleset: Ruleset = { ...RULESET, cohort: members };
+    const ruleset: Ruleset = { ...RULESET, members };
     const request = {
       term: 2n,
       attempt: ATTEMPT,
@@ -210,7 +210,7 @@ describe("malformed messages are rejected with a reason", () => {
       rulesInForce: [],
       recruited: [],
     };
-    const rest = { founding: true, cause: "", voids: null, leases: [] };
+    const rest = { bootstrapping: true, cause: "", voids: null, leases: [] };
     expect(refusalOf(codecs.promoteRequest, { ...request, ruleset, ...rest })).toEqual(expected);
   });
 
@@ -299,9 +299,9 @@ describe("malformed messages are rejected with a reason", () => {
       compared: [],
       objections: many,
     };
-    const status = { ...sampleStatus("n1"), unadopted: unmanaged };
+    const status = { ...sampleStatus("n1"), unmanaged };
     const decoded = codecs.watchUpdate.decode(codecs.watchUpdate.encode(ENVELOPE, updateOf(status)));
-    expect(decoded.ok && decoded.value.body.status.unadopted?.objections).toEqual(
+    expect(decoded.ok && decoded.value.body.status.unmanaged?.objections).toEqual(
       many.slice(1).map((item) => ({ ...item, code: "c".repeat(WIRE_LIMITS.nameChars) })),
     );
     const forceRemoved = Array.from({ length: WIRE_LIMITS.forceRemoved + 1 }, (_, i) => ({
@@ -309,7 +309,7 @@ describe("malformed messages are rejected with a reason", () => {
       incarnation: "a",
     }));
     const record = { number: { term: 2n, subterm: 0 }, state: "proposed" as const, ruleset: RULESET, writtenBy: "n1" };
-    const withElectionData = { ...sampleStatus("n1"), rulesets: [{ ...record, givenUp: forceRemoved }] };
+    const withElectionData = { ...sampleStatus("n1"), rulesets: [{ ...record, forceRemoved }] };
     expect(refusalOf(codecs.watchUpdate, updateOf(withElectionData))).toEqual(
       refusal("too_large", "status.rulesets[0].given_up", "1025"),
     );

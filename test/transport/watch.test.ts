@@ -71,7 +71,7 @@ describe("a node whose address is forwarded by another node", () => {
       {
         number: { term: 2n, subterm: 1 },
         state: "proposed" as const,
-        ruleset: { policy: "majority" as const, cohort: members.filter(({ id }) => ids.includes(id)) },
+        ruleset: { policy: "majority" as const, members: members.filter(({ id }) => ids.includes(id)) },
         writtenBy: "n1",
       },
     ],

@@ -2,6 +2,7 @@ import { readFileSync } from "node:fs";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { decodeBigintJson } from "../../src/core/bigint_json.js";
+import { swapRecordedNames } from "../../src/runtime/recorded_names.js";
 import {
   ADMIN_CALLS,
   ADMIN_QUERIES,
@@ -122,7 +123,7 @@ describe("messages recorded from released versions", () => {
     .filter((line) => line !== "")
     .map((line) => {
       const [first, last] = [line.indexOf(" "), line.lastIndexOf(" ")];
-      const decoded = decodeBigintJson(line.slice(first, last)) as {
+      const decoded = swapRecordedNames(decodeBigintJson(line.slice(first, last))) as {
         readonly envelope: Envelope;
         readonly body: unknown;
       };

@@ -26,7 +26,7 @@ export function whatIf(status: StatusJson, lost: readonly NodeSelector[]): WhatI
       ok: false,
       reason: "could not determine the members and durability policy: no responding node has stored them yet",
     };
-  const members = rulesets.flatMap(({ cohort: members }) => members);
+  const members = rulesets.flatMap(({ members }) => members);
   const ids = [...new Set(members.map(({ id }) => id))];
   const without = new Set<NodeId>();
   for (const entry of lost) {
@@ -85,7 +85,7 @@ function response(forecast: Forecast, summary: string): WhatIf {
 function electable(status: StatusJson, rulesets: readonly Ruleset[], remaining: ReadonlySet<NodeId>): NodeId[] {
   const [newest] = rulesets;
   if (newest === undefined) return [];
-  return newest.cohort
+  return newest.members
     .filter(({ id, eligible }) => eligible && allowsLeader(newest.policy, id))
     .filter(({ id }) => remaining.has(id) && suffices(rulesets, remaining, id))
     .sort(
@@ -151,7 +151,7 @@ function parseRuleset(json: RulesetJson, nodes: StatusJson["nodes"]): Ruleset | 
     const isWitness = node !== undefined && !hasPostgres(node);
     return { id, incarnation: "", labels, eligible: lead, priority, ...(isWitness ? { witness: true } : {}) };
   });
-  return { policy: read.policy, cohort: members };
+  return { policy: read.policy, members };
 }
 
 /** Formats sets of nodes: `n1 or n2`, `any 2 of n1, n2, n3`, `n1 and n2, or n3`. */

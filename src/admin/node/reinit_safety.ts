@@ -59,5 +59,5 @@ function defectOf({ leader, term }: StatusJson, node: NodeJson): string | false 
 
 function isSuspect({ data_suspect, troubles }: NodeJson): boolean | null {
   if (data_suspect !== undefined) return data_suspect;
-  return troubles === null ? null : (interlocksOf({ troubles }).isDataSuspect ?? null);
+  return troubles === null ? null : (interlocksOf({ problems: troubles }).isDataSuspect ?? null);
 }

@@ -213,7 +213,7 @@ function regionFields({ regions }: ClusterConfig): [string, string][] {
 function renderConfig(config: ClusterConfig, warnings: readonly Problem[], details: boolean): string {
   const ruleset = expectedRuleset(config, config.automatic?.zone);
   const { copies } = faultToleranceOf(ruleset);
-  const members = ruleset.cohort.length;
+  const members = ruleset.members.length;
   const failoverText = `starts ${config.timings.detect_ms} ms after contact with the leader is lost (all timeouts: --details)`;
   const failover: [string, string] = ["failover", failoverText];
   const fields: [string, string][] = [

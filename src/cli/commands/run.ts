@@ -9,7 +9,7 @@ import type { CliContext } from "../context.js";
 
 /** The part of the sidecar that `run` uses; main.ts injects it. */
 export interface RunningSidecar {
-  stop(postgres: "fence" | "hand_over" | "leave"): Promise<void>;
+  stop(postgres: "fence" | "hand_over" | "detach"): Promise<void>;
   readonly failed: Promise<string>;
 }
 
@@ -67,7 +67,7 @@ export function registerRun(
       const start = await prepare(config, node, runOptions).catch(throwStartFailed);
       const problem = await prepareDataDir(node, config.file);
       if (problem !== null) throw new CommandFailed(EXIT.failed, "data_dir_unusable", problem);
-      const onSigterm = options.stopPostgres === true || isContainerMainProcess() ? "hand_over" : "leave";
+      const onSigterm = options.stopPostgres === true || isContainerMainProcess() ? "hand_over" : "detach";
       await runUntilStopped(context, onSigterm, start);
     });
   };
@@ -79,7 +79,7 @@ function throwStartFailed(error: unknown): never {
 
 async function runUntilStopped(
   context: CliContext,
-  onSigterm: "hand_over" | "leave",
+  onSigterm: "hand_over" | "detach",
   start: () => Promise<RunningSidecar>,
 ): Promise<void> {
   const stopped = untilSignal();

@@ -94,7 +94,7 @@ export function onRecruit(ctx: StepContext, call: string, from: Sender, request:
   if (ctx.volatile.stopping) return reply("stopping", `${ctx.self} is shutting down`);
   const other = systemIdMismatch(ctx, from);
   if (other !== null) return reply("foreign_cluster", other);
-  // The coordinator was restored from a snapshot and has not detected that yet. It would count its own reply although
+  // The coordinator was reverted to a snapshot and has not detected that yet. It would count its own reply although
   // it has lost promises (docs/development/protocol.md#restored-and-foreign-data).
   if (lookUp(ctx.volatile.peers, from.node)?.lostPromise === true)
     return reply(
@@ -120,8 +120,8 @@ export function onRecruit(ctx: StepContext, call: string, from: Sender, request:
   const adoptionBlocker = takeoverBlocker(ctx.state(), from.node, request.adopts);
   if (adoptionBlocker !== null) return reply("not_ready", adoptionBlocker);
   failPendingRecruits(ctx, "stale_term", `${ctx.self} has since promised term ${request.term}`);
-  ctx.promise({ promise: { term: request.term, attempt: request.attempt } });
-  if (request.restores === true) ctx.promise({ restoreTerm: request.term });
+  ctx.persist({ promise: { term: request.term, attempt: request.attempt } });
+  if (request.restores === true) ctx.persist({ restoreTerm: request.term });
   recordRemoval(ctx, request);
   stepDown(ctx, "higher_promise", `promised term ${request.term} to coordinator ${request.attempt.node}`);
   takeOverAdoptedData(ctx);
@@ -240,7 +240,7 @@ export function onPromote(ctx: StepContext, call: string, from: Sender, request:
     );
   if (following !== null && following.term >= request.term)
     return reply("already_follows", `${ctx.self} is following ${following.leader} in term ${following.term}`);
-  if (ctx.durable.givenUp === true) return reply("non_voter", `${ctx.self} was force-removed`);
+  if (ctx.durable.forceRemoved === true) return reply("non_voter", `${ctx.self} was force-removed`);
   if (hasLostData(ctx.state())) return reply("non_voter", `${ctx.self} has lost its data`);
   if (ctx.durable.nonVoter) return reply("non_voter", `${ctx.self} cannot vote until it has caught up`);
   if (isRelocating(ctx)) return reply("non_voter", DUPLICATE_INSTANCE_REASON);
@@ -255,16 +255,16 @@ export function onPromote(ctx: StepContext, call: string, from: Sender, request:
   }
   // Bootstrap discards a data directory that has no ruleset. That is allowed only if the state file shows that this
   // node created the directory.
-  const runsInitdb = request.founding && isEmptyPosition(request.position);
-  if (runsInitdb && ctx.postgres.data === "present" && ctx.durable.founding === TERM_NONE) {
+  const runsInitdb = request.bootstrapping && isEmptyPosition(request.position);
+  if (runsInitdb && ctx.postgres.data === "present" && ctx.durable.bootstrapping === TERM_NONE) {
     return reply("foreign_cluster", `${ctx.self} has a data directory that it did not create`);
   }
-  if (request.founding && !runsInitdb && ctx.durable.adopting == null)
+  if (request.bootstrapping && !runsInitdb && ctx.durable.adopting == null)
     return reply("cannot_lead", `${ctx.self} cannot bootstrap a cluster from existing data that has not been adopted`);
-  if (request.founding && isBootstrapDisabled(ctx))
+  if (request.bootstrapping && isBootstrapDisabled(ctx))
     return reply("cannot_lead", `${ctx.self} cannot bootstrap a cluster because the cluster already exists`);
   failPendingRecruits(ctx, "already_follows", `${ctx.self} is being promoted in term ${request.term}`);
-  ctx.promise({ promotionStarted: request.term, founding: runsInitdb ? request.term : ctx.durable.founding });
+  ctx.persist({ promotionStarted: request.term, bootstrapping: runsInitdb ? request.term : ctx.durable.bootstrapping });
   beginLease(ctx, request.leases);
   becomeLeader(ctx, request);
   ctx.emit({ kind: "answer_promote", call, result: { ok: true } });
@@ -306,7 +306,7 @@ export function onFollow(ctx: StepContext, call: string, from: Sender, request: 
         "that the node joins as a new node.",
     );
   }
-  if (ctx.durable.givenUp === true)
+  if (ctx.durable.forceRemoved === true)
     return reply("non_voter", `${ctx.self} was force-removed, and its data may be the only copy of lost commits`);
   const isKnown = mayLeadTerm(ctx.state(), from, request.term);
   if (refuseIfUntrusted(ctx, from, request.term, isKnown, reply)) return;
@@ -316,9 +316,9 @@ export function onFollow(ctx: StepContext, call: string, from: Sender, request: 
     startRelocation(ctx);
     return reply("not_ready", DUPLICATE_INSTANCE_REASON);
   }
-  if (request.term > promise.term) ctx.promise({ promise: { term: request.term, attempt: request.attempt } });
+  if (request.term > promise.term) ctx.persist({ promise: { term: request.term, attempt: request.attempt } });
   const { restoreTerm = TERM_NONE } = request;
-  if (restoreTerm > (ctx.durable.restoreTerm ?? TERM_NONE) && restoreTerm <= request.term) ctx.promise({ restoreTerm });
+  if (restoreTerm > (ctx.durable.restoreTerm ?? TERM_NONE) && restoreTerm <= request.term) ctx.persist({ restoreTerm });
   acceptLeader(ctx, request);
   ctx.emit({ kind: "answer_follow", call, result: { ok: true, contained: containedIn(ctx, request) } });
 }
@@ -373,11 +373,11 @@ export function cancelClone(ctx: StepContext): void {
  * it as a standby.
  */
 function takeOverAdoptedData(ctx: StepContext): void {
-  const { unadopted: unmanaged } = ctx.postgres;
+  const { unmanaged } = ctx.postgres;
   if (unmanaged === null) return;
   const { systemIdentifier } = unmanaged;
-  ctx.promise({ hadData: true, systemIdentifier, adopting: { systemIdentifier } });
-  ctx.setPostgres({ data: "present", unadopted: null });
+  ctx.persist({ hadData: true, systemIdentifier, adopting: { systemIdentifier } });
+  ctx.setPostgres({ data: "present", unmanaged: null });
   ctx.logEvent(
     "warn",
     "taken_over",
@@ -396,14 +396,14 @@ function takeOverAdoptedData(ctx: StepContext): void {
  */
 export function handleForceRemoval(ctx: StepContext, status: NodeStatus): void {
   const { durable, self } = ctx;
-  if (durable.givenUp === true) return;
+  if (durable.forceRemoved === true) return;
   if (!isForceRemovedIn(effectiveRulesetsOf(status.rulesets), { id: self, incarnation: durable.incarnation })) return;
   const reason = `${status.node} reports that this node was force-removed`;
   failPendingRecruits(ctx, "non_voter", reason);
   cancelClone(ctx);
   stepDown(ctx, "force_removed", reason);
   ctx.set({ following: null });
-  ctx.promise({ givenUp: true });
+  ctx.persist({ forceRemoved: true });
   ctx.logEvent(
     "error",
     "given_up",

@@ -29,7 +29,7 @@ export function onFollowAfterRemoval(ctx: StepContext, call: string, from: Sende
   if (removal === undefined || systemIdMismatch(ctx, from) !== null) return onFollow(ctx, call, from, request);
   // `onFollow` refuses any other sender.
   if (mayLeadTerm(ctx.state(), from, request.term)) receiveRemoval(ctx, removal);
-  const isUnchecked = ctx.durable.givenUp !== true && needsCheck(ctx, removal);
+  const isUnchecked = ctx.durable.forceRemoved !== true && needsCheck(ctx, removal);
   const isUnread = ctx.durable.hadData && ctx.postgres.data === "present" && isEmptyPosition(ctx.postgres.position);
   if (isUnchecked && isUnread) {
     const reason = `${ctx.self} has not compared its WAL with the forced promotion in term ${removal.term} yet`;
@@ -39,11 +39,12 @@ export function onFollowAfterRemoval(ctx: StepContext, call: string, from: Sende
   const { following } = ctx.volatile;
   // From here on, this node's timelines are those of the surviving history, however late it replays their rulesets.
   if (isUnchecked && following?.leader === request.leader && following.term === request.term)
-    ctx.promise({ divergence: { kind: "contained", term: removal.term, branchPoint: removal.branchPoint } });
+    ctx.persist({ divergence: { kind: "contained", term: removal.term, branchPoint: removal.branchPoint } });
 }
 
 function needsCheck({ durable, postgres, self }: StepContext, { term, removed, remaining }: Removal): boolean {
-  if (durable.givenUp !== true && durable.divergence !== undefined && durable.divergence.term >= term) return false;
+  if (durable.forceRemoved !== true && durable.divergence !== undefined && durable.divergence.term >= term)
+    return false;
   const rules = effectiveRulesetsOf(postgres.rulesets);
   return !includesNode(remaining, self, durable.incarnation) && lacksRemoval(rules, removed);
 }
@@ -61,12 +62,12 @@ export function checkOwnWal(ctx: StepContext): void {
   const divergence = divergenceFromRemoval(ctx) ?? divergenceFromLeader(ctx);
   if (divergence === null) return;
   const { durable } = ctx;
-  const isRemoved = durable.givenUp === true;
+  const isRemoved = durable.forceRemoved === true;
   if (divergence.kind === "contained" && !isRemoved) return;
   const before = isRemoved ? durable.divergence : undefined;
   if (before !== undefined && !addsEvidence(divergence, before)) return;
   const position = currentPosition(ctx.state());
-  ctx.promise({ divergence });
+  ctx.persist({ divergence });
   const problem = divergenceProblem("this node", position, divergence);
   if (problem === null) return;
   const data = { code: divergence.kind, term: Number(divergence.term), position: formatPosition(position) };
@@ -77,7 +78,7 @@ export function checkOwnWal(ctx: StepContext): void {
   cancelClone(ctx);
   stepDown(ctx, "force_removed", problem.text);
   ctx.set({ following: null });
-  ctx.promise({ givenUp: true });
+  ctx.persist({ forceRemoved: true });
   const text = "this node will not lead, vote or follow again, and its data is left unchanged";
   ctx.logEvent("error", "given_up", text, {});
 }

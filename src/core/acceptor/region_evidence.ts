@@ -11,7 +11,7 @@ import { pendingRemoval } from "../view/region_evidence.js";
 export function recordRemoval(ctx: StepContext, { term, removes }: RecruitRequest): void {
   if (removes === undefined) return;
   const nodes = [...new Set([...removes, ...(pendingRemoval(ctx.state()) ?? [])])].slice(0, 2 * MEMBERS_MAX);
-  ctx.promise({ removal: { term, nodes } });
+  ctx.persist({ removal: { term, nodes } });
 }
 
 /** A confirmation outlasts its request, so any coordinator can complete the election, in any number of terms. */

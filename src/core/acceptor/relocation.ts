@@ -20,8 +20,8 @@ import { isRelocating, isRelocationConfirmed } from "../view/relocation.js";
 export function completeRelocation(ctx: StepContext): void {
   if (!isRelocating(ctx)) return;
   const { config, durable } = ctx;
-  const { moved, place: location } = durable;
-  if (moved?.place !== config.place) {
+  const { moved, location } = durable;
+  if (moved?.location !== config.location) {
     // A superseded instance relocates back only on a leader's `Follow`, which shows that the other instance is
     // unreachable.
     if (location !== LOCATION_SUPERSEDED) startRelocation(ctx);
@@ -32,7 +32,10 @@ export function completeRelocation(ctx: StepContext): void {
   if (!isRelocationConfirmed(ctx.state())) return;
   // PostgreSQL may have kept running in the old location after the copy was made. If there is a leader, catch up before
   // voting.
-  ctx.promise({ place: config.place, nonVoter: durable.nonVoter || (durable.hadData && peersHaveLeader(ctx.state())) });
+  ctx.persist({
+    location: config.location,
+    nonVoter: durable.nonVoter || (durable.hadData && peersHaveLeader(ctx.state())),
+  });
   ctx.logEvent(
     "info",
     "settled",
@@ -44,14 +47,14 @@ export function completeRelocation(ctx: StepContext): void {
 /** Starts to relocate the node to this instance. */
 export function startRelocation(ctx: StepContext): void {
   const { config, durable } = ctx;
-  if (config.place === undefined || durable.moved?.place === config.place) return;
+  if (config.location === undefined || durable.moved?.location === config.location) return;
   const number = (durable.moved?.number ?? 0) + 1;
   const { term } = durable.promise;
   const promiseMade = { term, sidecarStart: `${config.sidecarStart}-${number}` };
-  const moved: Relocation = { number, place: config.place, ...promiseMade };
+  const moved: Relocation = { number, location: config.location, ...promiseMade };
   // The other instance may have completed a rewind, and acknowledged commits since.
   dropPositionOnlyVote(ctx);
-  ctx.promise({ moved, promises: withPromise(durable.promises, promiseMade) });
+  ctx.persist({ moved, promises: withPromise(durable.promises, promiseMade) });
   const text =
     "data_dir was copied from another location: this node cannot vote until the other members have recorded the " +
     "relocation and reject all other copies";

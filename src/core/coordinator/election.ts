@@ -71,7 +71,7 @@ export function electorate(ctx: StepContext, election: Recruiting): NodeId[] {
   const ids = new Set(ctx.config.initial.nodes.map((n) => n.id));
   for (const id of ctx.volatile.leaderTransfer?.forceRemoval?.observers ?? []) ids.add(id);
   for (const records of rulesetHistories)
-    for (const record of records) for (const member of record.ruleset?.cohort ?? []) ids.add(member.id);
+    for (const record of records) for (const member of record.ruleset?.members ?? []) ids.add(member.id);
   return [...ids].sort();
 }
 

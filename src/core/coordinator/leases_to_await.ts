@@ -50,7 +50,7 @@ function possibleHolder(
   for (const { rulesets } of answers) {
     const decided = effectiveRulesetsOf(rulesets)?.base;
     // The ruleset of a forced removal counts as decided before its leader is established, so it proves nothing.
-    if (decided === undefined || decided.givenUp !== undefined || decided.number.term < term) continue;
+    if (decided === undefined || decided.forceRemoved !== undefined || decided.number.term < term) continue;
     if (decided.number.term > term) return "none";
     holder = decided.writtenBy;
   }

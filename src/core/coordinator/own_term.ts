@@ -45,7 +45,7 @@ function refusedByAMember(ctx: StepContext, leading: Leading): Suspicion | null 
 function neverEstablished(ctx: StepContext, leading: Leading): Suspicion | null {
   if (leading.stage === "established" || awaitsRepair(leading)) return null;
   const { timings } = ctx.config;
-  const withinMs = leading.request.founding ? timings.bootstrapMs : establishWithinMs(timings, leaseWaitMs(ctx));
+  const withinMs = leading.request.bootstrapping ? timings.bootstrapMs : establishWithinMs(timings, leaseWaitMs(ctx));
   // After a slow promotion, the followers still get the full timeout.
   const sinceMs = Math.max(leading.startedMs, leading.promotedMs) + withinMs * timeoutFactor(ctx.state());
   if (!hasPassed(ctx, sinceMs) || hasFollowerInState(ctx, leading, "cloning")) return null;

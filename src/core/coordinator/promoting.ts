@@ -30,12 +30,12 @@ export function sendPromote(ctx: StepContext, election: Recruiting, proposal: Pr
     rulesInForce: proposal.rulesInForce,
     ruleset: proposal.ruleset,
     voids: proposal.voids,
-    founding: proposal.founding,
+    bootstrapping: proposal.bootstrapping,
     recruited: proposal.recruited,
     cause: election.cause,
     chosen: describeChoice(ctx, election, proposal) + reportConsequence(ctx, election, proposal),
     leases: leasesToAwait(election, ctx.nowMs),
-    ...(proposal.givenUp === undefined ? {} : { givenUp: proposal.givenUp }),
+    ...(proposal.forceRemoved === undefined ? {} : { forceRemoved: proposal.forceRemoved }),
     // Any reply at this position counts, because the candidate may have received the partial record during a catch-up.
     ...(Object.values(election.replies).some(isPartial) ? { partialRecord: true } : {}),
   };
@@ -86,10 +86,7 @@ export function sendPromote(ctx: StepContext, election: Recruiting, proposal: Pr
 /**
  * The candidate's time limit. It includes the leases in the request, which must expire before it can be established.
  */
-function promotionTimeoutMs(
-  { config: { timings } }: StepContext,
-  { founding: bootstrapping, leases }: PromoteRequest,
-): number {
+function promotionTimeoutMs({ config: { timings } }: StepContext, { bootstrapping, leases }: PromoteRequest): number {
   return bootstrapping ? timings.bootstrapMs : establishWithinMs(timings, Math.max(0, ...leases.map(({ ms }) => ms)));
 }
 
@@ -190,7 +187,7 @@ function reportConsequence(ctx: StepContext, { term }: Recruiting, { candidate }
 
 /** Explains the choice of candidate for the leadership history. For display only. */
 function describeChoice(ctx: StepContext, { replies }: Recruiting, proposal: Proposal): string {
-  const { candidate, position, catchUpFrom, founding: bootstrapping, ruleset } = proposal;
+  const { candidate, position, catchUpFrom, bootstrapping, ruleset } = proposal;
   const { leaderTransfer } = ctx.volatile;
   if (leaderTransfer?.stage === "electing" && leaderTransfer.to === candidate) return "an operator requested this node";
   const at = `${position.timeline}:${formatLsn(position.lsn)}`;

@@ -176,7 +176,7 @@ function concludeRecruitment(ctx: StepContext, election: Recruiting): void {
   if (!decision.ok) {
     // Without any reply, the decision would wrongly report that no cluster exists.
     if (Object.keys(election.replies).length > 0) ctx.set({ blocked: decision.blocked });
-    else if (ctx.postgres.unadopted !== null) ctx.set({ blocked: findAdoptionBlocker(ctx) });
+    else if (ctx.postgres.unmanaged !== null) ctx.set({ blocked: findAdoptionBlocker(ctx) });
     const isOutbid = Object.entries(election.refusals).some(([id, refusal]) => isOutbidBy(ctx, election, id, refusal));
     if (isOutbid) abandonElection(ctx, election, "outbid", "superseded by another election attempt", true);
     return;
@@ -201,7 +201,7 @@ function concludeRecruitment(ctx: StepContext, election: Recruiting): void {
  * is recruited last, when no missing reply can prolong the downtime. If another node has more WAL, it is never stopped.
  */
 function mustKeepServing(ctx: StepContext, election: Recruiting, electorate: readonly NodeId[]): boolean {
-  const { unadopted: unmanaged } = ctx.postgres;
+  const { unmanaged } = ctx.postgres;
   if (unmanaged === null) return false;
   return electorate.some((id) => {
     if (id === ctx.self) return false;

@@ -13,7 +13,7 @@ export function trackForkedPeers(ctx: StepContext): void {
   const { lastContactMs, following, forkProblems: known } = ctx.volatile;
   if (known.length === 0 && ctx.before.lastContactMs === lastContactMs) return;
   // One report for each side is enough.
-  const isReporting = following === null && ctx.durable.givenUp !== true;
+  const isReporting = following === null && ctx.durable.forceRemoved !== true;
   const found = isReporting ? findForks(ctx) : [];
   if (found.length === known.length && found.every(({ text }, i) => text === known[i]?.text)) return;
   ctx.set({ forkProblems: found.map(({ code, text, next }) => ({ code, text, next })) });

@@ -1,6 +1,6 @@
 /**
  * Tracks what peers report in their statuses: the last contact, the last promise, and whether the cluster exists. The
- * recorded promises reveal a peer that was restored from a snapshot.
+ * recorded promises reveal a peer that was reverted to a snapshot.
  */
 
 import { TERM_REAL_MAX } from "../limits.js";
@@ -30,7 +30,7 @@ export function trackMembership(ctx: StepContext): void {
   const notMember = !mayCoordinate(ctx.state(), ctx.self, ctx.durable.incarnation);
   if (notMember === ctx.volatile.notMember) return;
   ctx.set({ notMember });
-  if (notMember && ctx.durable.givenUp !== true) {
+  if (notMember && ctx.durable.forceRemoved !== true) {
     const named =
       newestTrustedRulesets(ctx.state())?.all.some((ruleset) => memberOf(ruleset, ctx.self) !== undefined) ?? true;
     const consequence =
@@ -51,7 +51,7 @@ export function recordClusterExists(ctx: StepContext, status: NodeStatus): void 
   // Adopted data has no ruleset yet, and must not bootstrap a second cluster either.
   if ((hadData && adopting == null) || sawCluster === true) return;
   if (!status.established && !status.rulesets.some((record) => record.state === "decided")) return;
-  ctx.promise({ sawCluster: true });
+  ctx.persist({ sawCluster: true });
   ctx.logEvent(
     "info",
     "saw_cluster",
@@ -186,7 +186,7 @@ function recordRelocation(ctx: StepContext, node: NodeId, incarnation: Incarnati
   const kept = ctx.durable.moves ?? [];
   const before = kept.find((entry) => entry.node === node);
   if (before?.incarnation === incarnation && !isNewerRelocation(move, before)) return;
-  ctx.promise({
+  ctx.persist({
     moves: [...kept.filter((entry) => entry.node !== node), { node, incarnation, ...relocationOf(move) }],
   });
 }

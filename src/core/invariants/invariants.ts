@@ -22,7 +22,7 @@ export function checkInvariants(before: State, after: State): void {
   // I4: a node has one role at a time, and none in a term below its promise.
   assert(leading === null || following === null, "a node is both leader and follower");
   assert(
-    durable.givenUp !== true || (leading === null && following === null),
+    durable.forceRemoved !== true || (leading === null && following === null),
     "I18: a node is leader or follower although it has recorded its forced removal",
   );
   if (leading !== null) {

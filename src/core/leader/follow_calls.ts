@@ -23,7 +23,7 @@ export function sendFollow(ctx: StepContext, urgently: boolean): void {
   const { leading, peers } = ctx.volatile;
   if (leading === null) return;
   // Followers log in with a role that the bootstrap record creates, so they cannot connect earlier.
-  if (leading.history !== null && leading.request.founding && leading.firstRecord === null) return;
+  if (leading.history !== null && leading.request.bootstrapping && leading.firstRecord === null) return;
   let sent = leading.followSentMs;
   for (const id of followersToServe(ctx, leading)) {
     const peer = lookUp(peers, id);

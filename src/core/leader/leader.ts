@@ -54,7 +54,7 @@ export function onPromoted(ctx: StepContext, history: NonNullable<Leading["histo
     `promoted to timeline ${history.timeline}; rejecting client connections until this node is established as leader`,
     { term: Number(leading.term) },
   );
-  if (!leading.request.founding) sendFollow(ctx, true);
+  if (!leading.request.bootstrapping) sendFollow(ctx, true);
 }
 
 /** A ruleset record is in the local WAL, ending at `lsn`. */
@@ -85,13 +85,13 @@ export function onRecordWritten(ctx: StepContext, lsn: Lsn): void {
     const promotedMs = leading.recordFailure === null ? leading.promotedMs : ctx.nowMs;
     updateLeading(ctx, { stage: "establishing", firstRecord: lsn, promotedMs });
     // From here on this node's data counts: if the node loses it, it cannot vote.
-    const { hadData, founding: bootstrapping, systemIdentifier } = ctx.durable;
+    const { hadData, bootstrapping, systemIdentifier } = ctx.durable;
     if (!hadData || bootstrapping !== TERM_NONE || systemIdentifier !== leading.systemIdentifier) {
-      ctx.promise({ hadData: true, founding: TERM_NONE, systemIdentifier: leading.systemIdentifier });
+      ctx.persist({ hadData: true, bootstrapping: TERM_NONE, systemIdentifier: leading.systemIdentifier });
     }
-    if (ctx.durable.adopting != null) ctx.promise({ adopting: null });
+    if (ctx.durable.adopting != null) ctx.persist({ adopting: null });
     // Followers of a new cluster can log in only now.
-    if (leading.request.founding) sendFollow(ctx, true);
+    if (leading.request.bootstrapping) sendFollow(ctx, true);
   } else if (leading.decidedMarker === "writing") {
     updateLeading(ctx, { decidedMarker: lsn });
   } else if (leading.decidedMarker === "lost") {
@@ -276,7 +276,7 @@ function applySyncStandbyNames(ctx: StepContext): void {
 }
 
 function writeRecord(ctx: StepContext, leading: Leading): void {
-  const { founding: bootstrapping, position, cause } = leading.request;
+  const { bootstrapping, position, cause } = leading.request;
   const first = leading.stage === "writing";
   const record = nextRecord(ctx, leading);
   const before = effectiveRecordsOf(ctx.postgres.rulesets);
@@ -318,9 +318,9 @@ function isVoidDue(leading: Leading): boolean {
 
 function proposalRecord(ctx: StepContext, leading: Leading): RulesetRecord {
   const { number, ruleset, request } = leading;
-  const { givenUp: forceRemoved } = request;
+  const { forceRemoved } = request;
   const record: RulesetRecord = { number, state: "proposed", ruleset, writtenBy: ctx.self };
-  return number.subterm > 0 || forceRemoved === undefined ? record : { ...record, givenUp: forceRemoved };
+  return number.subterm > 0 || forceRemoved === undefined ? record : { ...record, forceRemoved };
 }
 
 function mark(ctx: StepContext, leading: Leading): RulesetRecord {
@@ -332,7 +332,7 @@ export function watchMembers(ctx: StepContext): void {
   const { leading, peers } = ctx.volatile;
   if (leading === null) return;
   const state = ctx.state();
-  const refusing = leading.ruleset.cohort.some((member) => {
+  const refusing = leading.ruleset.members.some((member) => {
     const peer = lookUp(peers, member.id);
     if (member.id === ctx.self || !isFresh(state, peer)) return false;
     const { status } = peer;

@@ -212,7 +212,7 @@ function successorWithout(ctx: StepContext, leading: Leading, isUnhealthy: boole
   let waitsForDisks = false;
   const elected = (answers: readonly NodeReply[]): NodeId | null => {
     const decision = decide(answers, ctx.config.initial, byRank(ctx.state()));
-    if (!decision.ok || decision.proposal.founding) return null;
+    if (!decision.ok || decision.proposal.bootstrapping) return null;
     const { candidate } = decision.proposal;
     if (statusOf(candidate)?.cannotConnect === true) {
       waitsForDisks = true;

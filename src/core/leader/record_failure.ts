@@ -19,7 +19,8 @@ export function onRecordFailed(ctx: StepContext, report: Extract<PostgresReport,
   const { leading } = ctx.volatile;
   const { op } = ctx.before.postgres;
   if (leading === null || op?.id !== report.op || op.what !== "write_record") return false;
-  if (leading.decidedMarker === "durable" || (leading.stage === "writing" && leading.request.founding)) return false;
+  if (leading.decidedMarker === "durable" || (leading.stage === "writing" && leading.request.bootstrapping))
+    return false;
   const { reason, replicatedFault } = report;
   const count = (leading.recordFailure?.count ?? 0) + 1;
   if (reason !== leading.recordFailure?.reason)

@@ -23,7 +23,7 @@ export function replaceWiped(ctx: StepContext): void {
   )
     return;
   if (!hasPassed(ctx, leading.replaceAtMs) || ctx.volatile.leaderTransfer !== null) return;
-  const { cohort: members } = leading.ruleset;
+  const { members } = leading.ruleset;
   const returned = members.filter((m) => isWipedAndCaughtUp(ctx, leading, m)).map((m) => m.id);
   if (returned.length === 0) return;
   // Limits the retry rate if the change fails.

@@ -56,7 +56,7 @@ export function admitNewIncarnations(ctx: StepContext): void {
 function mayTakeName(ctx: StepContext, leading: Leading, id: NodeId, reported: Incarnation): boolean {
   if (lookUp(leading.senders, id) !== undefined) return false;
   if (ctx.config.admitObservers) return true;
-  const isNamed = leading.ruleset.cohort.some((m) => m.id === id && m.incarnation === reported);
+  const isNamed = leading.ruleset.members.some((m) => m.id === id && m.incarnation === reported);
   return isNamed || leading.change?.request.targetMembers?.some((m) => m.id === id && m.readmit) === true;
 }
 

@@ -95,4 +95,4 @@ export type Event =
   /** The sidecar shuts down, and fences PostgreSQL first. */
   | { readonly kind: "shutdown" }
   /** The sidecar exits for a planned restart. PostgreSQL keeps running, and the peers are notified how long to wait. */
-  | { readonly kind: "leave"; readonly backWithinMs: number };
+  | { readonly kind: "detach"; readonly backWithinMs: number };

@@ -42,7 +42,7 @@ export interface ChangeSummary {
   readonly number: RulesetNumber | null;
   readonly cause: string;
   /** The requested members. */
-  readonly cohort: readonly NodeId[];
+  readonly members: readonly NodeId[];
   /** What the change is waiting for; empty if it is not waiting. */
   readonly waitsFor: string;
 }

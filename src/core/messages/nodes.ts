@@ -92,8 +92,8 @@ export interface PeerRecord extends PromiseRecord {
  */
 export interface Relocation extends PromiseRecord {
   readonly number: number;
-  /** The location of the state directory. See `NodeConfig.place`. */
-  readonly place: string;
+  /** The location of the state directory. See `NodeConfig.location`. */
+  readonly location: string;
 }
 
 /** The leader's flush LSN, read after the leader learned of this start of the non-voter's sidecar. */
@@ -202,7 +202,7 @@ export interface PromoteRequest {
    * This election bootstraps the cluster. The candidate runs initdb if `position` is empty, and is adopted with its
    * data otherwise.
    */
-  readonly founding: boolean;
+  readonly bootstrapping: boolean;
   readonly recruited: readonly NodeId[];
   /** Why the election was started. Recorded in the history. */
   readonly cause: string;
@@ -211,7 +211,7 @@ export interface PromoteRequest {
   /** Leases that earlier leaders may still hold. The new leader is not established until they expire. */
   readonly leases: readonly RemainingLease[];
   /** Set if this election force-removes nodes: all nodes ever force-removed. The leader's first record lists them. */
-  readonly givenUp?: readonly NodeIdentity[];
+  readonly forceRemoved?: readonly NodeIdentity[];
   /** The candidate may have a partial record after its position. */
   readonly partialRecord?: boolean;
 }
@@ -346,9 +346,9 @@ export interface NodeStatus extends Findings, RelayStatus, RegionEvidence, WalEv
   /** Set if this node is a witness. */
   readonly witness?: WitnessWal;
   /** An unmanaged PostgreSQL server, which is waiting to be adopted. */
-  readonly unadopted?: UnmanagedPostgres;
+  readonly unmanaged?: UnmanagedPostgres;
   /** Detected problems. Absent if there are none. */
-  readonly troubles?: readonly Problem[];
+  readonly problems?: readonly Problem[];
   /** Absent before 0.3.0. Read it with `interlocksOf`. */
   readonly interlocks?: Interlocks | undefined;
   /** Absent for a witness, and before 0.4.0. */

@@ -173,7 +173,7 @@ export type PostgresAction =
   /** Standby only: shut down PostgreSQL cleanly, and fence it if that times out. */
   | { readonly kind: "stop" }
   /** Reattach to the server that was running when the sidecar started. Produces no report. */
-  | { readonly kind: "adopt"; readonly followers: readonly NodeIdentity[] }
+  | { readonly kind: "reattach"; readonly followers: readonly NodeIdentity[] }
   /** Fence immediately with SIGKILL, which makes running operations fail. Reports only `gone`. */
   | { readonly kind: "emergency_fence" }
   /** With `closely`, also poll as soon as a follower disconnects, because commits may depend on that follower. */

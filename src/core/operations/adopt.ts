@@ -31,7 +31,7 @@ export function onAdopt(ctx: StepContext, call: string, request: AdoptRequest): 
   if (leaderTransfer?.call === call) return;
   if (leaderTransfer !== null) return refuseLeaderTransfer(ctx, call, transferInProgress(leaderTransfer));
   const blockers = stopping ? [shuttingDown(ctx.self)] : findBlockers(ctx.state(), request);
-  const local = ctx.postgres.unadopted;
+  const local = ctx.postgres.unmanaged;
   const first = blockers[0];
   if (first !== undefined || local === null) {
     const plan = local !== null && request.dryRun ? planAfterFixes(ctx, local, blockers) : null;
@@ -42,7 +42,7 @@ export function onAdopt(ctx: StepContext, call: string, request: AdoptRequest): 
     const plan = planOf(ctx, systemIdentifier);
     return ctx.emit({ kind: "answer_handover", call, result: { kind: "planned", plan } });
   }
-  ctx.promise({ adopting: { systemIdentifier } });
+  ctx.persist({ adopting: { systemIdentifier } });
   ctx.set({
     leaderTransfer: {
       kind: "failover",
@@ -75,7 +75,7 @@ export function onAdopt(ctx: StepContext, call: string, request: AdoptRequest): 
  */
 export function findAdoptionBlocker(ctx: StepContext): Blocked | null {
   if (ctx.durable.adopting == null) return null;
-  if (ctx.postgres.unadopted === null) {
+  if (ctx.postgres.unmanaged === null) {
     const next = unmanagedNodes(ctx.state());
     if (next.length === 0) return null;
     const names = next.join(" and ");
@@ -145,10 +145,10 @@ function findBlockers(
   const ids = config.initial.nodes.map(({ id }) => id);
   const nodesWithData = ids.flatMap((id) => {
     const unmanaged = unmanagedPostgresOf(state, id);
-    return unmanaged === null ? [] : [{ id, unadopted: unmanaged }];
+    return unmanaged === null ? [] : [{ id, unmanaged }];
   });
-  const primaries = nodesWithData.filter(({ unadopted: unmanaged }) => unmanaged.primary).map(({ id }) => id);
-  const local = volatile.postgres.unadopted;
+  const primaries = nodesWithData.filter(({ unmanaged }) => unmanaged.primary).map(({ id }) => id);
+  const local = volatile.postgres.unmanaged;
   const exists = existingCluster(state);
   if (exists !== null) return [exists];
   if (local?.primary !== true) return [noLocalPrimary(primaries)];
@@ -158,14 +158,14 @@ function findBlockers(
     ...configurationMismatches(state, ids),
     ...primaryCannotLead(state),
     ...(primaries.length > 1 ? [severalPrimaries(primaries)] : []),
-    ...others.flatMap(({ id, unadopted: unmanaged }) => compareWithPrimary(local, id, unmanaged)),
+    ...others.flatMap(({ id, unmanaged }) => compareWithPrimary(local, id, unmanaged)),
     ...(waitForClones
       ? []
       : tooFewStandbys(
           state,
           nodesWithData.map(({ id }) => id),
         )),
-    ...nodesWithData.flatMap(({ id, unadopted: unmanaged }) =>
+    ...nodesWithData.flatMap(({ id, unmanaged }) =>
       unmanaged.objections
         .filter(({ code }) => code !== UNLOGGED || !emptyUnlogged)
         .map(({ reason, nextStep }) => ({

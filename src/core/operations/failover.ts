@@ -101,7 +101,7 @@ function checkFailover(ctx: StepContext, requested: LeaderTransfer): AdminRefusa
   const rank = byRank(ctx.state());
   if (requested.forceRemoval !== undefined) return checkForceRemoval(ctx, requested.forceRemoval, answers);
   const decision = decide(answers, ctx.config.initial, rank, [], (id) => isRequestedLeader(requested, id));
-  if (decision.ok && !decision.proposal.founding)
+  if (decision.ok && !decision.proposal.bootstrapping)
     return checkRegion(ctx.self, decision.proposal, answers, requested.confirmRegion);
   if (decision.ok)
     return refusal(

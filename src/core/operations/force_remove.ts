@@ -98,7 +98,7 @@ export function resolveForceRemoval(ctx: StepContext, request: ForceRemoveReques
 /** Avoids the timeline numbers of the removed side (docs/development/protocol.md#forks). */
 function minTermOf(ctx: StepContext, { nodes, archivedTimeline = TERM_NONE }: ForceRemoveRequest): Term {
   const next = nextTerm(ctx);
-  const members = effectiveRulesetsOf(ctx.postgres.rulesets)?.newest.cohort ?? [];
+  const members = effectiveRulesetsOf(ctx.postgres.rulesets)?.newest.members ?? [];
   const hasRegion = members.some((member) => nodes.includes(member.id) && regionOf(member) !== null);
   // The other members would refuse a term that far ahead.
   const isUsable = archivedTimeline >= next && archivedTimeline < next + TERM_LEAP_MAX / 2n;

@@ -22,7 +22,7 @@ export function receivePause(ctx: StepContext, { node, incarnation, systemIdenti
 
 function applyPause(ctx: StepContext, pause: Pause): void {
   const before = ctx.durable.pause;
-  ctx.promise({ pause });
+  ctx.persist({ pause });
   if (pause.paused === before.paused) return;
   if (pause.paused)
     ctx.logEvent(

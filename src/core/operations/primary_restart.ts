@@ -41,7 +41,7 @@ export function checkPrimaryRestart(ctx: StepContext, leading: Leading): AdminRe
 
 /** After a crash, an older sidecar could start its standby with lower values than the WAL still to be replayed needs. */
 function checkMemberVersions({ self, volatile }: StepContext, { ruleset }: Leading): AdminRefusal | null {
-  const older = ruleset.cohort
+  const older = ruleset.members
     .filter(({ id, witness }) => id !== self && witness !== true)
     .map(({ id }) => id)
     .filter((id) => lookUp(volatile.peers, id)?.status?.lowersParameters !== true);

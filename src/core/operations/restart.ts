@@ -41,7 +41,7 @@ export function onRestart(ctx: StepContext, call: string, request: RestartReques
   }
   const { force, deadlineMs, cause } = request;
   const unchecked = request.pendingOnly && !areSettingsChecked ? settingsNotChecked() : null;
-  const inPlace = leading !== null && (leading.ruleset.cohort.length === 1 || pending.some(requiresPrimaryFirst));
+  const inPlace = leading !== null && (leading.ruleset.members.length === 1 || pending.some(requiresPrimaryFirst));
   const refusal =
     checkPreconditions(ctx) ??
     unchecked ??
@@ -80,7 +80,7 @@ function makeRefusal(
 
 /** The refusal for a detected problem that the restart would run into. */
 function refusalForProblem(ctx: StepContext, code: "setting_refused" | "would_not_start"): AdminRefusal | null {
-  const problem = ctx.postgres.troubles.find((each) => each.code === code);
+  const problem = ctx.postgres.problems.find((each) => each.code === code);
   return problem === undefined ? null : makeRefusal(code, problem.text, problem.next);
 }
 
@@ -155,7 +155,7 @@ function checkSuccessorQuorum(ctx: StepContext, { effectiveRulesets, term }: Lea
 }
 
 function commitsWouldBlock(ctx: StepContext, rules: readonly Ruleset[], replicas: ReadonlySet<NodeId>): AdminRefusal {
-  const members = new Set(rules.flatMap(({ cohort: members }) => members.map(({ id }) => id)));
+  const members = new Set(rules.flatMap(({ members }) => members.map(({ id }) => id)));
   const missing = [...members].filter((id) => id !== ctx.self && !replicas.has(id));
   const who =
     missing.length === 0
@@ -182,7 +182,7 @@ function otherStreamingVoters(state: State, rulesets: readonly Ruleset[], term: 
 /** The next leader writes its settings to the WAL, and a follower with a lower value stops replay at that record. */
 function checkFollowersRestarted(ctx: StepContext): AdminRefusal | null {
   const { leading, peers } = ctx.volatile;
-  const waiting = (leading?.ruleset.cohort ?? []).filter(({ id }) => {
+  const waiting = (leading?.ruleset.members ?? []).filter(({ id }) => {
     const peer = lookUp(peers, id);
     return isFresh(ctx.state(), peer) && (peer.status.settings?.pending ?? []).some(requiresStandbysFirst);
   });

@@ -260,7 +260,7 @@ function findTargetBlocker(ctx: StepContext, leading: Leading, to: NodeId): Bloc
   const unreplayed = (status.flushLsn ?? 0n) - (status.replayLsn ?? status.flushLsn ?? 0n);
   const behind = unflushed > unreplayed ? unflushed : unreplayed;
   if (behind <= LAG_CAUGHT_UP_BYTES) return null;
-  const paused = status.troubles?.find(({ code }) => code === "replay_paused");
+  const paused = status.problems?.find(({ code }) => code === "replay_paused");
   return blocker(true, {
     code: "target_lags",
     reason: `${to} has a replication lag of ${behind} bytes, which would prolong the write downtime`,

@@ -14,7 +14,7 @@ import { formatPosition } from "../wal/position.js";
 export function missingCommits(proposal: Proposal, answers: readonly NodeReply[]): Blocked | null {
   const { position, recruited, ruleset, candidate } = proposal;
   // A single member has no node to wait for.
-  if (ruleset.cohort.length === 1 || answers.some((a) => a.isEstimate === true && recruited.includes(a.id)))
+  if (ruleset.members.length === 1 || answers.some((a) => a.isEstimate === true && recruited.includes(a.id)))
     return null;
   const system = answers.find(({ id }) => id === candidate)?.systemIdentifier;
   const reporter = answers.find(
@@ -25,7 +25,7 @@ export function missingCommits(proposal: Proposal, answers: readonly NodeReply[]
   // A delayed status may predate these commits, unless its sender had already promised a later term.
   if (answers.some((a) => a.statusPromise !== undefined && a.statusPromise <= timeline && recruited.includes(a.id)))
     return null;
-  const missing = ruleset.cohort.map(({ id }) => id).filter((id) => !recruited.includes(id));
+  const missing = ruleset.members.map(({ id }) => id).filter((id) => !recruited.includes(id));
   return {
     code: "commits_missing",
     reason:

@@ -168,7 +168,7 @@ export function chooseCandidate(
       rulesInForce: rules.effectiveRulesets,
       ruleset: rules.newest,
       voids,
-      founding: false,
+      bootstrapping: false,
       recruited: ids,
     };
   }
@@ -326,7 +326,7 @@ function decideBootstrap(
     );
   }
   const ruleset = buildInitialRuleset(initial, voters);
-  const { cohort: members } = ruleset;
+  const { members } = ruleset;
   const ids = members.map((m) => m.id);
   const position = newestOf(voters);
   const held = isEmptyPosition(position) ? heldByRepository(voters) : null;
@@ -346,7 +346,7 @@ function decideBootstrap(
       rulesInForce: [ruleset],
       ruleset,
       voids: null,
-      founding: true,
+      bootstrapping: true,
       recruited: ids,
     },
   };
@@ -399,5 +399,5 @@ export function buildInitialRuleset(
       incarnation: nodes.find((a) => a.id === n.id)?.incarnation ?? "",
     }))
     .sort((a, b) => (a.id < b.id ? -1 : 1));
-  return withDesiredHome({ policy: initial.policy, cohort: members }, {}, initial);
+  return withDesiredHome({ policy: initial.policy, members }, {}, initial);
 }

@@ -79,8 +79,8 @@ function proposalAmong(replies: readonly NodeReply[], removal: ForceRemoval, cho
     const usable = replies.map((a) => (stranded.includes(a.id) ? { ...a, position: POSITION_EMPTY } : a));
     return stranded.length === 0 ? null : proposalAmong(usable, removal, choice);
   }
-  const before = (rules.forceRemovedBy?.givenUp ?? []).filter((node) => !isAmong(members, node));
-  return { ok: true, proposal: { ...proposal, givenUp: [...before, ...members] } };
+  const before = (rules.forceRemovedBy?.forceRemoved ?? []).filter((node) => !isAmong(members, node));
+  return { ok: true, proposal: { ...proposal, forceRemoved: [...before, ...members] } };
 }
 
 function remainingMembersMissing(missing: readonly NodeId[]): Blocked {
@@ -101,9 +101,7 @@ function newestOf(answers: readonly NodeReply[]): Position {
 
 /** The members of all rulesets in effect that are not being force-removed. */
 function remainingOf(rules: EffectiveRulesets, removed: readonly NodeIdentity[]): Member[] {
-  return rules.effectiveRulesets
-    .flatMap(({ cohort: members }) => members)
-    .filter((member) => !isAmong(removed, member));
+  return rules.effectiveRulesets.flatMap(({ members }) => members).filter((member) => !isAmong(removed, member));
 }
 
 export function isAmong(nodes: readonly NodeIdentity[], { id, incarnation }: NodeIdentity): boolean {
@@ -123,13 +121,13 @@ export function buildRemainingRuleset(
   removed: readonly NodeIdentity[],
   policy: Policy | null,
 ): RemainingRuleset {
-  const remaining = newest.cohort.filter((member) => !isAmong(removed, member));
+  const remaining = newest.members.filter((member) => !isAmong(removed, member));
   const isWitness = ({ witness }: Member) => witness === true;
   if (remaining.length > 0 && remaining.every(isWitness)) return { ok: false, fault: noDataLeft(remaining) };
   const members = remaining.some(hasOwnEligibility)
     ? remaining
     : remaining.map((member) => ({ ...member, eligible: !isWitness(member) }));
-  const requested = withSurvivingHome({ policy: policy ?? newest.policy, cohort: members }, newest);
+  const requested = withSurvivingHome({ policy: policy ?? newest.policy, members }, newest);
   const fault = validateRuleset(requested);
   if (fault === null) return { ok: true, ruleset: requested };
   const ruleset: Ruleset = { ...requested, policy: "majority" };

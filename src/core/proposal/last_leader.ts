@@ -89,7 +89,7 @@ export function checkLastLeader(facts: LastLeaderFacts): LeaveRefusal | null {
     );
   const known = new Set([self, ...reachable.filter(({ member }) => member).map(({ id }) => id)]);
   if (rules.effectiveRulesets.every((ruleset) => revokes(ruleset, known))) return null;
-  const members = new Set(rules.effectiveRulesets.flatMap(({ cohort: members }) => members.map(({ id }) => id)));
+  const members = new Set(rules.effectiveRulesets.flatMap(({ members }) => members.map(({ id }) => id)));
   const unreachable = [...members].filter((id) => !known.has(id)).sort();
   return makeRefusal(
     "silent",

@@ -35,11 +35,11 @@ import { TERM_NONE } from "../wal/position.js";
 export function predictReplies(state: State, reason: Suspicion): NodeReply[] {
   const { volatile, durable, config } = state;
   const answers: NodeReply[] = [];
-  const { unadopted: unmanaged, walFrom, finalPosition } = volatile.postgres;
+  const { unmanaged, walFrom, finalPosition } = volatile.postgres;
   if (
     volatile.postgres.data === "absent" ||
     volatile.postgres.position.timeline !== TERM_NONE ||
-    durable.founding > TERM_NONE ||
+    durable.bootstrapping > TERM_NONE ||
     (unmanaged !== null && isAdopting(state, unmanaged.systemIdentifier))
   ) {
     answers.push({
@@ -63,7 +63,7 @@ export function predictReplies(state: State, reason: Suspicion): NodeReply[] {
   for (const [id, peer] of Object.entries(volatile.peers)) {
     if (!isFresh(state, peer)) continue;
     const { status } = peer;
-    const { unadopted: peerData } = status;
+    const { unmanaged: peerData } = status;
     // Until an operator adopts it, existing data counts neither as a replica nor as empty.
     if (peerData === undefined ? status.postgres === "starting" : !isAdopting(state, peerData.systemIdentifier))
       continue;
@@ -127,7 +127,7 @@ export const byRank = memoizeByState((state: State): ((a: NodeId, b: NodeId) => 
     }
   const ready = (id: NodeId) => readiness.get(id) ?? 0;
   const newest = effectiveRulesetsOf(volatile.postgres.rulesets)?.newest;
-  const rules = newest?.cohort ?? config.initial.nodes;
+  const rules = newest?.members ?? config.initial.nodes;
   const home = newest === undefined ? config.initial.regions?.home : newest.home;
   const atHome = (id: NodeId) => Number(home !== undefined && regionOf(rules.find((node) => node.id === id)) === home);
   const priority = (id: NodeId) => priorityOf(rules.find((node) => node.id === id) ?? {});
@@ -181,7 +181,7 @@ function readinessOf(status: Pick<NodeStatus, "postgres" | "systemIdentifier">):
  * late.
  */
 export function isUp(status: NodeStatus): boolean {
-  return readinessOf(status) > 0 || status.unadopted !== undefined;
+  return readinessOf(status) > 0 || status.unmanaged !== undefined;
 }
 
 /**

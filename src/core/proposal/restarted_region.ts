@@ -31,8 +31,8 @@ export function guardRestartedRegion(decision: Decision, replies: readonly NodeR
 
 export function findUnconfirmedRegion(proposal: Proposal, replies: readonly NodeReply[]): UnconfirmedRegion | null {
   // A forced removal is itself an operator's attestation that the missing nodes lead no cluster.
-  if (proposal.givenUp !== undefined) return null;
-  const members = [proposal.ruleset, ...proposal.rulesInForce].flatMap(({ cohort }) => cohort);
+  if (proposal.forceRemoved !== undefined) return null;
+  const members = [proposal.ruleset, ...proposal.rulesInForce].flatMap(({ members }) => members);
   const recruited = replies.filter((reply) => proposal.recruited.includes(reply.id) && isAmong(members, reply));
   const regionOfNode = (id: NodeId) => regionOf(members.find((member) => member.id === id));
   const impartial = recruited.filter((reply) => !mayHaveRemoved(reply, recruited));
@@ -58,7 +58,7 @@ function mayHaveRemoved(reply: NodeReply, nodes: readonly NodeReply[]): boolean 
 
 /** The removal may have a lower term than the region's last own election, so its WAL need not be the newest. */
 function hasRemoved({ rulesets }: NodeReply, nodes: readonly NodeReply[]): boolean {
-  const removed = effectiveRulesetsOf(rulesets)?.forceRemovedBy?.givenUp ?? [];
+  const removed = effectiveRulesetsOf(rulesets)?.forceRemovedBy?.forceRemoved ?? [];
   return nodes.some((node) => isAmong(removed, node));
 }
 

@@ -119,7 +119,7 @@ function hasOtherConfiguration({ initial: text }: NodeReply, initial: InitialRul
  */
 function checkMembers(ruleset: Ruleset, replies: readonly RestoreReply[], self: NodeId): Refused | null {
   const members = replies.filter(({ id, incarnation }) => memberOf(ruleset, id)?.incarnation === incarnation);
-  const missing = idsOf(ruleset.cohort).filter((id) => !idsOf(members).includes(id));
+  const missing = idsOf(ruleset.members).filter((id) => !idsOf(members).includes(id));
   if (missing.length > 0)
     return pending(
       "others_away",

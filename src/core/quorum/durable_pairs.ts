@@ -6,7 +6,7 @@ import { satisfied } from "./policy.js";
  * (docs/development/protocol.md#reads-on-standbys).
  */
 export function durableStandbyReads(ruleset: Ruleset): "all" | "some" | "none" {
-  const dataNodes = ruleset.cohort.filter(({ witness }) => witness !== true);
+  const dataNodes = ruleset.members.filter(({ witness }) => witness !== true);
   const pairs = dataNodes
     .filter(({ eligible }) => eligible)
     .flatMap((leader) =>

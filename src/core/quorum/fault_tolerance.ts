@@ -32,7 +32,7 @@ export interface FailureScenario {
 }
 
 export function faultToleranceOf(ruleset: Ruleset): FaultTolerance {
-  const ids = ruleset.cohort.map(({ id }) => id);
+  const ids = ruleset.members.map(({ id }) => id);
   const followersOf = (leader: NodeId) => ids.filter((id) => id !== leader);
   const leaders = equivalenceClasses(
     [ruleset],
@@ -79,7 +79,7 @@ export function jointToleratedFailures(rulesets: readonly Ruleset[], available: 
 function minBlockingFailures(rulesets: readonly Ruleset[], available: readonly NodeId[]): number {
   const without = available.length - requiredAcksForAnyLeader(rulesets, available).always + 1;
   const against = rulesets.map((ruleset) => {
-    const unavailable = ruleset.cohort.map(({ id }) => id).filter((id) => !available.includes(id));
+    const unavailable = ruleset.members.map(({ id }) => id).filter((id) => !available.includes(id));
     return requiredAcksForAnyLeader([ruleset], available, unavailable).least;
   });
   return Math.min(without, ...against);
@@ -90,7 +90,7 @@ function minBlockingFailures(rulesets: readonly Ruleset[], available: readonly N
  * not.
  */
 export function largestToleratedFailure(ruleset: Ruleset): number {
-  const ids = ruleset.cohort.map(({ id }) => id);
+  const ids = ruleset.members.map(({ id }) => id);
   const sets = findExtremalSets("largest", equivalenceClasses([ruleset], ids), (lost) =>
     canElect(ruleset, others(ids, lost)),
   );
@@ -99,7 +99,7 @@ export function largestToleratedFailure(ruleset: Ruleset): number {
 
 /** The failures of every single node, every multi-node failure domain, and every pair of nodes. */
 export function failureScenarios(ruleset: Ruleset): FailureScenario[] {
-  const ids = ruleset.cohort.map(({ id }) => id);
+  const ids = ruleset.members.map(({ id }) => id);
   const scenarioFor = (lost: readonly NodeId[]): FailureScenario => {
     const remaining = others(ids, lost);
     const leaders = leadersOf(ruleset, [...remaining]);
@@ -111,14 +111,14 @@ export function failureScenarios(ruleset: Ruleset): FailureScenario[] {
   };
   return [
     ...ids.map((id) => scenarioFor([id])),
-    ...failureDomains(ruleset.cohort).map(({ lost, label }) => ({ ...scenarioFor(lost), label })),
+    ...failureDomains(ruleset.members).map(({ lost, label }) => ({ ...scenarioFor(lost), label })),
     ...ids.flatMap((id, i) => ids.slice(i + 1).map((other) => scenarioFor([id, other]))),
   ];
 }
 
 /** The nodes that every election requires. */
 export function indispensableNodes(ruleset: Ruleset): NodeId[] {
-  const ids = ruleset.cohort.map(({ id }) => id);
+  const ids = ruleset.members.map(({ id }) => id);
   return ids.filter((id) => !canElect(ruleset, others(ids, [id])));
 }
 
@@ -135,7 +135,7 @@ function failureDomains(members: readonly Member[]) {
   });
 }
 
-function leadersOf({ cohort: members, policy }: Ruleset, ids: readonly NodeId[]): Member[] {
+function leadersOf({ members, policy }: Ruleset, ids: readonly NodeId[]): Member[] {
   return members.filter(({ id, eligible }) => eligible && allowsLeader(policy, id) && ids.includes(id));
 }
 

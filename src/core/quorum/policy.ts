@@ -16,7 +16,7 @@ export function satisfied(ruleset: Ruleset, leader: NodeId, holders: ReadonlySet
   // of some eligible member, and its own copy does not count (docs/development/protocol.md#h5). Otherwise n1, outside
   // {n2, n3, n4}, could commit with n2 while n3 and n4 elect a successor.
   const others = new Set([...holders].filter((id) => id !== leader));
-  return ruleset.cohort.some((m) => m.eligible && others.has(m.id) && hasQuorum(ruleset, m, others));
+  return ruleset.members.some((m) => m.eligible && others.has(m.id) && hasQuorum(ruleset, m, others));
 }
 
 /**
@@ -29,7 +29,7 @@ export function satisfiedAll(rulesets: readonly Ruleset[], leader: NodeId, holde
   return rulesets.every((ruleset) => satisfied(ruleset, leader, holders));
 }
 
-function hasQuorum({ policy, cohort: members }: Ruleset, leader: Member, holders: ReadonlySet<NodeId>): boolean {
+function hasQuorum({ policy, members }: Ruleset, leader: Member, holders: ReadonlySet<NodeId>): boolean {
   const rule = ruleFor(policy, leader.id);
   return rule !== null && evaluateRule(rule, { members, leader, holders });
 }

@@ -114,7 +114,7 @@ function findPart(
 ) {
   const [key, parts] = "all" in rule ? ["all", rule.all] : "any" in rule ? ["any", rule.any] : [null, []];
   const held = new Set(holders.map(({ id }) => id));
-  const i = parts.findIndex((policy) => satisfied({ policy, cohort: members }, leader.id, held) === satisfies);
+  const i = parts.findIndex((policy) => satisfied({ policy, members }, leader.id, held) === satisfies);
   const part = parts[i];
   return part === undefined || key === null ? null : { rule: part, path: [key, i] };
 }

@@ -80,7 +80,7 @@ function boundsForAnyLeader(
 }
 
 function rulesetBounds(
-  { policy, cohort: members }: Ruleset,
+  { policy, members }: Ruleset,
   leader: Member,
   remaining: readonly NodeId[],
   acked: readonly NodeId[],

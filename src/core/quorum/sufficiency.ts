@@ -12,7 +12,7 @@ import { satisfied } from "./policy.js";
  */
 export function revokes(ruleset: Ruleset, recruited: ReadonlySet<NodeId>): boolean {
   const unrecruited = new Set<NodeId>();
-  for (const { id } of ruleset.cohort) if (!recruited.has(id)) unrecruited.add(id);
+  for (const { id } of ruleset.members) if (!recruited.has(id)) unrecruited.add(id);
   return !leaderClasses(ruleset).some((nodeClass) => {
     const leader = nodeClass.find((id) => unrecruited.has(id));
     return leader !== undefined && satisfied(ruleset, leader, unrecruited);
@@ -25,7 +25,7 @@ const leaderClassCache = new WeakMap<Ruleset, readonly (readonly NodeId[])[]>();
 function leaderClasses(ruleset: Ruleset): readonly (readonly NodeId[])[] {
   const cached = leaderClassCache.get(ruleset);
   if (cached !== undefined) return cached;
-  const eligible = ruleset.cohort.filter((m) => m.eligible).map((m) => m.id);
+  const eligible = ruleset.members.filter((m) => m.eligible).map((m) => m.id);
   const classes = equivalenceClasses([ruleset], eligible);
   leaderClassCache.set(ruleset, classes);
   return classes;
@@ -55,7 +55,7 @@ export function sufficesForAny(rulesets: readonly Ruleset[], recruited: Readonly
  * there is no such set.
  */
 export function missingFor(rulesets: readonly Ruleset[], recruited: ReadonlySet<NodeId>): NodeId[][] {
-  const members = [...new Set(rulesets.flatMap((r) => r.cohort.map((m) => m.id)))].sort();
+  const members = [...new Set(rulesets.flatMap((r) => r.members.map((m) => m.id)))].sort();
   const absent = members.filter((id) => !recruited.has(id));
   return findExtremalSets("smallest", equivalenceClasses(rulesets, absent), (addition) =>
     sufficesForAny(rulesets, new Set([...recruited, ...addition])),
@@ -67,6 +67,6 @@ export function missingFor(rulesets: readonly Ruleset[], recruited: ReadonlySet<
  * all other members together.
  */
 export function blocks(ruleset: Ruleset, refusing: ReadonlySet<NodeId>): boolean {
-  const others = new Set(ruleset.cohort.map((m) => m.id).filter((id) => !refusing.has(id)));
+  const others = new Set(ruleset.members.map((m) => m.id).filter((id) => !refusing.has(id)));
   return !sufficesForAny([ruleset], others);
 }

@@ -14,9 +14,9 @@ export interface RulesetViolation extends PolicyDiagnostic {
 }
 
 export function validateRuleset(ruleset: Ruleset): RulesetViolation | null {
-  const { policy, cohort } = ruleset;
-  const members = cohort.map(({ id }) => id);
-  const nonMembers = nodeReferences(policy).filter(({ id }) => !members.includes(id));
+  const { policy, members } = ruleset;
+  const ids = members.map(({ id }) => id);
+  const nonMembers = nodeReferences(policy).filter(({ id }) => !ids.includes(id));
   const [first] = nonMembers;
   if (first !== undefined)
     return {
@@ -25,9 +25,9 @@ export function validateRuleset(ruleset: Ruleset): RulesetViolation | null {
       reason:
         "the policy refers to nodes that are not members: " +
         `${[...new Set(nonMembers.map(({ id }) => id))].sort().join(", ")}`,
-      nextStep: `use only these nodes in the policy: ${members.join(", ")}`,
+      nextStep: `use only these nodes in the policy: ${ids.join(", ")}`,
     };
-  const leaders = cohort.filter(({ id, eligible }) => eligible && allowsLeader(policy, id));
+  const leaders = members.filter(({ id, eligible }) => eligible && allowsLeader(policy, id));
   if (leaders.length === 0)
     return {
       code: "invalid_ruleset",
@@ -35,15 +35,15 @@ export function validateRuleset(ruleset: Ruleset): RulesetViolation | null {
       reason: "no member is eligible to be leader, so this configuration is not allowed",
       nextStep: `make at least one node${ruleset.manualFailover ? ` of home region ${ruleset.home}` : ""} eligible`,
     };
-  const all = new Set(members);
+  const all = new Set(ids);
   for (const leader of leaders) {
     const { id } = leader;
     const rule = ruleFor(policy, id) ?? "all";
     const path = typeof policy === "object" && "leaders" in policy ? ["leaders", id] : [];
     if (!satisfied(ruleset, id, all))
-      return { code: "invalid_ruleset", ...describeUnsatisfiable({ members: cohort, leader }, rule, path) };
+      return { code: "invalid_ruleset", ...describeUnsatisfiable({ members, leader }, rule, path) };
     if (members.length > 1 && satisfied(ruleset, id, new Set([id])))
-      return { code: "not_enforceable", ...describeLeaderOnlyQuorum({ members: cohort, leader }, rule, path) };
+      return { code: "not_enforceable", ...describeLeaderOnlyQuorum({ members, leader }, rule, path) };
   }
   return null;
 }

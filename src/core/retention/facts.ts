@@ -129,7 +129,7 @@ export function storedFactsOf(durable: Durable, known: KnownPositions | null): S
   if (systemIdentifier === null) return null;
   return {
     systemIdentifier,
-    isForceRemoved: durable.givenUp === true,
+    isForceRemoved: durable.forceRemoved === true,
     hasDiscardedCommits: durable.discardedCommits !== undefined,
     committed: known && (known.committed ?? POSITION_EMPTY),
     restoreTerm,
@@ -141,7 +141,7 @@ export function storedFactsOf(durable: Durable, known: KnownPositions | null): S
 const NO_NODES: readonly NodeId[] = [];
 
 export function removedNodesIn(rules: EffectiveRulesets | undefined): readonly NodeId[] {
-  return rules?.forceRemovedBy?.givenUp?.map(({ id }) => id) ?? NO_NODES;
+  return rules?.forceRemovedBy?.forceRemoved?.map(({ id }) => id) ?? NO_NODES;
 }
 
 /** Persists which restore and forced removals this node's data has passed. It writes once after each of them. */
@@ -149,10 +149,10 @@ export function recordDataHistory(ctx: StepContext): void {
   const rules = ctx.postgres.data === "present" ? effectiveRulesetsOf(ctx.postgres.rulesets) : undefined;
   if (rules === undefined) return;
   const removedNodes = removedNodesIn(rules);
-  if (!sameItems(removedNodes, ctx.durable.removedNodes ?? NO_NODES)) ctx.promise({ removedNodes });
+  if (!sameItems(removedNodes, ctx.durable.removedNodes ?? NO_NODES)) ctx.persist({ removedNodes });
   const { restoreTerm, settledRestore } = ctx.durable;
   if (restoreTerm === undefined || restoreTerm === settledRestore || ctx.config.witness === true) return;
-  if (isRestoreSettled(ctx.state())) ctx.promise({ settledRestore: restoreTerm });
+  if (isRestoreSettled(ctx.state())) ctx.persist({ settledRestore: restoreTerm });
 }
 
 /** @param state null while the sidecar is starting. */
@@ -164,7 +164,7 @@ export function previousDataDeletionOf(state: State | null): PreviousDataDeletio
 
 /** The last status of an unreachable member counts, because only another restore can give it previous data. */
 export function backupExpiryOf({ config, durable, volatile }: State, { ruleset }: Leading): BackupExpiry {
-  const members = ruleset.cohort
+  const members = ruleset.members
     .filter(({ witness }) => witness !== true)
     .map(({ id }) => {
       const reported = id === config.self ? volatile.postgres : lookUp(volatile.peers, id)?.status;
@@ -173,7 +173,7 @@ export function backupExpiryOf({ config, durable, volatile }: State, { ruleset }
       return { id, decidedTerm, keepsPreviousData: interlocksOf(reported).keepsPreviousData ?? null };
     });
   // The leader may have missed an attempt that was abandoned.
-  const restoreTerm = ruleset.cohort
+  const restoreTerm = ruleset.members
     .map(({ id }) => lookUp(volatile.peers, id)?.status?.restoreTerm ?? TERM_NONE)
     .reduce((a, b) => (a > b ? a : b), durable.restoreTerm ?? TERM_NONE);
   return { kind: "backups", restoreTerm, members };

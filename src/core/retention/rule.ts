@@ -64,7 +64,7 @@ function whyClusterNeedsNode({ node, cluster }: NodeDataDeletion): Blocked | nul
       "wait until the change is complete (see quorate status), then try again",
     );
   if (cluster.isPaused) return keep("paused", "automatic failover is paused", "run quorate resume, then try again");
-  const others = ruleset.cohort.filter(({ id }) => id !== node);
+  const others = ruleset.members.filter(({ id }) => id !== node);
   for (const { id, witness } of others) {
     const peer = cluster.nodes.find((each) => each.id === id) ?? { defect: "is unreachable", isDataSuspect: null };
     const needed = `so the data on ${node} may be needed`;

@@ -37,7 +37,7 @@ export interface RulesetProposal {
   readonly ruleset: Ruleset;
   readonly writtenBy: NodeId;
   /** The force-removed nodes. */
-  readonly givenUp?: readonly NodeIdentity[];
+  readonly forceRemoved?: readonly NodeIdentity[];
 }
 
 /** Cached per array: the result is needed on every event, and the records rarely change. */
@@ -70,12 +70,12 @@ function readRecords(records: readonly RulesetRecord[]): EffectiveRulesets | und
         // A leader that received no result for a write repeats the same record.
         const known = [...(decided === undefined ? [] : [decided]), ...pending];
         if (known.some((k) => compareNumbers(k.number, record.number) === 0)) break;
-        const { number, ruleset, writtenBy, givenUp: forceRemoved } = record;
+        const { number, ruleset, writtenBy, forceRemoved } = record;
         const proposal = {
           number,
           ruleset,
           writtenBy,
-          ...(forceRemoved === undefined ? {} : { givenUp: forceRemoved }),
+          ...(forceRemoved === undefined ? {} : { forceRemoved }),
         };
         if (forceRemoved !== undefined) forceRemovedBy = proposal;
         // A leader rewrites deleted records, possibly after newer ones. In that case the following marker determines
@@ -152,13 +152,13 @@ function computeCompact(records: readonly RulesetRecord[]): readonly RulesetReco
 }
 
 function asProposed(proposal: RulesetProposal): RulesetRecord {
-  const { number, ruleset, writtenBy, givenUp: forceRemoved } = proposal;
+  const { number, ruleset, writtenBy, forceRemoved } = proposal;
   return {
     number,
     state: "proposed",
     ruleset,
     writtenBy,
-    ...(forceRemoved === undefined ? {} : { givenUp: forceRemoved }),
+    ...(forceRemoved === undefined ? {} : { forceRemoved }),
   };
 }
 

@@ -31,7 +31,7 @@ export function withOwnEligibility({ outsideHome: _, ...member }: Member, eligib
   return { ...member, eligible };
 }
 
-export function dataMembersIn({ cohort: members }: Pick<Ruleset, "cohort">, region: string): readonly Member[] {
+export function dataMembersIn({ members }: Pick<Ruleset, "members">, region: string): readonly Member[] {
   return members.filter((member) => member.witness !== true && regionOf(member) === region);
 }
 
@@ -41,20 +41,20 @@ export function isAwayFromHome(ruleset: Ruleset, id: string): boolean {
 }
 
 /** The policy and members of the first argument, with the home region of the second. */
-export function withHome({ policy, cohort }: Ruleset, { home, manualFailover, previousHome }: Home): Ruleset {
+export function withHome({ policy, members }: Ruleset, { home, manualFailover, previousHome }: Home): Ruleset {
   const isManual = home !== undefined && manualFailover === true;
   const isSwitching =
     isManual &&
     previousHome !== undefined &&
     previousHome !== home &&
-    dataMembersIn({ cohort }, previousHome).length > 0;
+    dataMembersIn({ members }, previousHome).length > 0;
   const leading: readonly (string | null)[] = isManual ? [home, ...(isSwitching ? [previousHome] : [])] : [];
-  const members = cohort.map((member): Member => {
+  const updated = members.map((member): Member => {
     const isExcluded = isManual && hasOwnEligibility(member) && !leading.includes(regionOf(member));
     if (isExcluded === (member.outsideHome === true)) return member;
     return isExcluded ? { ...member, eligible: false, outsideHome: true } : withOwnEligibility(member, true);
   });
-  const ruleset: { -readonly [K in keyof Ruleset]: Ruleset[K] } = { policy, cohort: members };
+  const ruleset: { -readonly [K in keyof Ruleset]: Ruleset[K] } = { policy, members: updated };
   if (home !== undefined) ruleset.home = home;
   if (isManual) ruleset.manualFailover = true;
   if (isSwitching) ruleset.previousHome = previousHome;
@@ -85,7 +85,7 @@ export function regionSettingsOf({ home, manualFailover }: Home): RegionSettings
  * becomes the home. There is none if no such node has a region.
  */
 export function withSurvivingHome(remaining: Ruleset, before: Home): Ruleset {
-  const regions = remaining.cohort.filter(hasOwnEligibility).flatMap((member) => regionOf(member) ?? []);
+  const regions = remaining.members.filter(hasOwnEligibility).flatMap((member) => regionOf(member) ?? []);
   if (before.home === undefined || regions.includes(before.home)) return withHome(remaining, before);
   const size = (region: string) => regions.filter((other) => other === region).length;
   const [home] = [...regions].sort((a, b) => size(b) - size(a) || (a < b ? -1 : 1));

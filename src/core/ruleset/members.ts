@@ -32,11 +32,11 @@ export function withLiveIncarnations(
   const isLive = (id: NodeId, incarnation: Incarnation) =>
     liveIncarnation(rulesets, liveIncarnations, id) === incarnation;
   return rulesets.map((ruleset) =>
-    ruleset.cohort.every((m) => isLive(m.id, m.incarnation))
+    ruleset.members.every((m) => isLive(m.id, m.incarnation))
       ? ruleset
       : {
           ...ruleset,
-          cohort: ruleset.cohort.map((m) =>
+          members: ruleset.members.map((m) =>
             isLive(m.id, m.incarnation) ? m : { ...m, id: `${m.id}${SUPERSEDED_SEPARATOR}${m.incarnation}` },
           ),
         },
@@ -54,15 +54,14 @@ function isSuperseded(id: NodeId): boolean {
 /** All members except the leader and superseded incarnations, sorted. */
 export function followersOf(rulesets: readonly Ruleset[], leader: NodeId): NodeId[] {
   const ids = new Set<NodeId>();
-  for (const { cohort: members } of rulesets)
-    for (const { id } of members) if (id !== leader && !isSuperseded(id)) ids.add(id);
+  for (const { members } of rulesets) for (const { id } of members) if (id !== leader && !isSuperseded(id)) ids.add(id);
   return [...ids].sort();
 }
 
 /** Like `followersOf`, with incarnations. Each of these followers gets a replication slot. */
 export function followerIdentities(rulesets: readonly Ruleset[], leader: NodeId): NodeIdentity[] {
   const incarnations = new Map(
-    rulesets.flatMap(({ cohort: members }) => members).map(({ id, incarnation }) => [id, incarnation]),
+    rulesets.flatMap(({ members }) => members).map(({ id, incarnation }) => [id, incarnation]),
   );
   return followersOf(rulesets, leader).map((id) => ({ id, incarnation: incarnations.get(id) ?? "" }));
 }

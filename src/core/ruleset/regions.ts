@@ -12,5 +12,5 @@ export function regionOf(node: Pick<Member, "labels"> | undefined): string | nul
 
 /** Whether any member of these rulesets has a region. */
 export function hasRegions(rulesets: readonly Ruleset[] = []): boolean {
-  return rulesets.some(({ cohort }) => cohort.some((member) => regionOf(member) !== null));
+  return rulesets.some(({ members }) => members.some((member) => regionOf(member) !== null));
 }

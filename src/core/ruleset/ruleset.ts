@@ -32,7 +32,7 @@ export interface Member {
 export interface Ruleset {
   readonly policy: Policy;
   /** The members, sorted by id. */
-  readonly cohort: readonly Member[];
+  readonly members: readonly Member[];
   /** The region that elections prefer. Earlier versions reject a record with this field, or with the following ones. */
   readonly home?: string;
   /** Only members of the home region are eligible. */
@@ -69,7 +69,7 @@ export interface RulesetRecord {
    * Set only on a proposal that force-removes members, and lists all nodes ever force-removed. Such a proposal counts
    * as decided and supersedes all earlier rulesets (docs/development/protocol.md#force-removing-lost-nodes).
    */
-  readonly givenUp?: readonly NodeIdentity[];
+  readonly forceRemoved?: readonly NodeIdentity[];
 }
 
 export interface InitialNode {
@@ -101,7 +101,7 @@ export function compareNumbers(a: RulesetNumber, b: RulesetNumber): number {
 }
 
 export function memberOf(ruleset: Ruleset, id: NodeId): Member | undefined {
-  return ruleset.cohort.find((member) => member.id === id);
+  return ruleset.members.find((member) => member.id === id);
 }
 
 /** The member with this name in the first ruleset that has one. */
@@ -121,8 +121,8 @@ export function sameRuleset(a: Ruleset, b: Ruleset): boolean {
     a.home === b.home &&
     a.manualFailover === b.manualFailover &&
     a.previousHome === b.previousHome &&
-    a.cohort.length === b.cohort.length &&
-    a.cohort.every((m, i) => sameMember(m, b.cohort[i]))
+    a.members.length === b.members.length &&
+    a.members.every((m, i) => sameMember(m, b.members[i]))
   );
 }
 

@@ -45,7 +45,7 @@ export function onRunningServer(ctx: StepContext, server: RunningPostgres): void
     `reattached to the running PostgreSQL server as ${role} term ${server.history.timeline}`,
     data,
   );
-  ctx.background({ kind: "adopt", followers: ctx.volatile.leading?.serving ?? [] });
+  ctx.background({ kind: "reattach", followers: ctx.volatile.leading?.serving ?? [] });
   if (as.kind !== "primary") return;
   const { flushLsn } = server;
   const { syncStandbyNames, senders } = as;
@@ -64,7 +64,7 @@ export function onRunningServer(ctx: StepContext, server: RunningPostgres): void
 /** The checks that apply to both leaders and followers. Returns the reason not to reattach, or null. */
 function findReattachBlocker(ctx: StepContext, server: RunningPostgres): ReattachBlocker | null {
   const { durable, config } = ctx;
-  const { promise, hadData, founding: bootstrapping, joining, nonVoter, systemIdentifier } = durable;
+  const { promise, hadData, bootstrapping, joining, nonVoter, systemIdentifier } = durable;
   if (config.witness === true) return reattachBlocker("witness", "a witness does not run PostgreSQL");
   if (!hadData || bootstrapping !== TERM_NONE || joining !== TERM_NONE)
     return reattachBlocker("data_incomplete", "initdb or the first clone did not finish");
@@ -161,7 +161,7 @@ function rebuildLeaderState(
     rulesInForce: [ruleset],
     ruleset,
     voids: null,
-    founding: false,
+    bootstrapping: false,
     recruited: [],
     leases: [],
     position: { timeline: term, lsn: timelineStart },

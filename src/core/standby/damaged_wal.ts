@@ -23,14 +23,14 @@ import { POSITION_EMPTY } from "../wal/position.js";
 export function recordWalDamage(ctx: StepContext, failed: string | null, damage: WalDamage | undefined): void {
   if (failed !== "revoke" && failed !== "swap") return;
   if (damage === undefined || !isReplaceable(ctx, damage)) return clearWalDamage(ctx);
-  const isRestored = damage.restored === true;
+  const isRestoredInPlace = damage.restored === true;
   // Unlike repaired WAL, a backup whose recovery is completed by hand still lacks acknowledged WAL.
-  if (isRestored && !ctx.durable.nonVoter) ctx.promise({ nonVoter: true });
+  if (isRestoredInPlace && !ctx.durable.nonVoter) ctx.persist({ nonVoter: true });
   if (ctx.postgres.walDamage === null)
     ctx.logEvent(
       "error",
-      isRestored ? "restored_in_place" : "wal_damaged",
-      `WAL is ${isRestored ? "missing" : "damaged"}, so this node cannot vote in leader elections: ${damage.detail}`,
+      isRestoredInPlace ? "restored_in_place" : "wal_damaged",
+      `WAL is ${isRestoredInPlace ? "missing" : "damaged"}, so this node cannot vote in leader elections: ${damage.detail}`,
       {},
     );
   ctx.setPostgres({
@@ -80,6 +80,6 @@ export function hasQuorumWithoutSelf(state: State, { leader, term }: Following):
  * acknowledged WAL.
  */
 export function swapDamaged(ctx: StepContext, { term }: Following): void {
-  ctx.promise({ nonVoter: true });
+  ctx.persist({ nonVoter: true });
   ctx.operate({ kind: "swap", term, keepDamaged: true }, term);
 }

@@ -43,7 +43,7 @@ export function trackTail(ctx: StepContext): void {
   const { truncatedAt } = ctx.durable;
   const flushedTimeline = postgres.known.flushed?.timeline ?? TERM_NONE;
   if (truncatedAt !== undefined && flushedTimeline > truncatedAt.timeline && !isBeforeTruncation(ctx))
-    ctx.promise({ truncatedAt: undefined });
+    ctx.persist({ truncatedAt: undefined });
 }
 
 /** Called when replication is stopped, which starts PostgreSQL unless its recovery is deferred. */

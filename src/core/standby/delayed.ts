@@ -39,7 +39,8 @@ export function keepDelayedData(ctx: StepContext, { term }: Following, cause: "d
     ctx.setPostgres({ delay: cause });
     ctx.logEvent("error", "delayed_data_kept", describeStoppedDelay(cause), { code: cause });
   }
-  if (ctx.postgres.clientAccess === "open" || ctx.durable.givenUp === true || lacksLeadersSettings(ctx)) return false;
+  if (ctx.postgres.clientAccess === "open" || ctx.durable.forceRemoved === true || lacksLeadersSettings(ctx))
+    return false;
   ctx.operate({ kind: "set_client_access", open: true }, term);
   return true;
 }

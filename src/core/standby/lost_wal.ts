@@ -33,8 +33,8 @@ function advance(ctx: StepContext, term: Term, flushLsn: Lsn | null, quorumLsn: 
   if (flushed !== known.flushed || committed !== known.committed) ctx.setPostgres({ known: { flushed, committed } });
   if (flushLsn === null) return;
   const { lostWal, nonVoter, discardedCommits } = ctx.durable;
-  if (lostWal !== undefined && !nonVoter) ctx.promise({ lostWal: undefined });
-  if (discardedCommits !== undefined) ctx.promise({ discardedCommits: undefined });
+  if (lostWal !== undefined && !nonVoter) ctx.persist({ lostWal: undefined });
+  if (discardedCommits !== undefined) ctx.persist({ discardedCommits: undefined });
 }
 
 /**
@@ -52,7 +52,7 @@ function checkLeadersHistory(ctx: StepContext, following: Following, history: Hi
   if (restoreTerm > committed.timeline || (following.removalTerm ?? TERM_NONE) > committed.timeline) return true;
   if (finalPosition === null) return data !== "present" || receiver?.term === following.term;
   if (contains(history, finalPosition.position)) return true;
-  ctx.promise({ discardedCommits: committed });
+  ctx.persist({ discardedCommits: committed });
   const { text, next } = discardedCommitsProblem(committed);
   ctx.logEvent("error", "commits_discarded", `${text}. Hint: ${next}.`, {
     leader: following.leader,
@@ -79,7 +79,7 @@ export function checkFlushedWal(
   const flushed = known.flushed?.timeline === truncatedAt?.timeline ? truncatedAt : known.flushed;
   const lostWal = [flushed, received].find((bound) => isBelow(position, bound));
   if (lostWal == null) return;
-  ctx.promise({ nonVoter: true, lostWal });
+  ctx.persist({ nonVoter: true, lostWal });
   ctx.setPostgres({ known: { ...known, flushed: null } });
   const { text, next } = lostWalProblem(lostWal);
   ctx.logEvent("error", "wal_lost", `${text}. Hint: ${next}.`, {

@@ -16,7 +16,7 @@ export function swapPromotedCopy(ctx: StepContext): void {
   const { data, position } = ctx.postgres;
   const keepPrevious = data === "absent" ? null : { term, position };
   // After a crash between the swap and its report, the state file must account for the new data.
-  if (!ctx.durable.hadData) ctx.promise({ joining: term });
+  if (!ctx.durable.hadData) ctx.persist({ joining: term });
   ctx.operate({ kind: "swap_copy", source: request.source, term, keepPrevious }, term);
   enterStage(ctx, restore, { stage: "swapping", swapStarted: true });
 }

@@ -54,9 +54,9 @@ function remoteRegion(ctx: StepContext, { leader: id, term }: Leader): Region | 
   return { leader, nodes, failures: failed.filter((each) => each.term === term).length };
 }
 
-function hasUsableData({ witness, facts, cannotConnect, troubles = [] }: NodeStatus): boolean {
-  const isHealthy = cannotConnect !== true && !troubles.some(({ code }) => code === "corrupt_pages");
-  return isHealthy && !reportsNoSql({ troubles }) && witness === undefined && facts.applyDelayMs === undefined;
+function hasUsableData({ witness, facts, cannotConnect, problems = [] }: NodeStatus): boolean {
+  const isHealthy = cannotConnect !== true && !problems.some(({ code }) => code === "corrupt_pages");
+  return isHealthy && !reportsNoSql({ problems }) && witness === undefined && facts.applyDelayMs === undefined;
 }
 
 function lagOf({ replayLsn }: NodeStatus, leader: NodeStatus): bigint {

@@ -72,7 +72,7 @@ export function onReport(ctx: StepContext, report: ServerReport): void {
     case "repository_observed":
       return ctx.setPostgres({ repository: report.repository });
     case "problems_observed":
-      return ctx.setPostgres({ troubles: report.problems, interlocks: report.interlocks });
+      return ctx.setPostgres({ problems: report.problems, interlocks: report.interlocks });
     case "disk_space_observed":
       return onDiskSpace(ctx, report);
     case "reachability_observed":
@@ -83,7 +83,7 @@ export function onReport(ctx: StepContext, report: ServerReport): void {
       return ctx.setPostgres({ tlsOffer: report.offer });
     case "unmanaged_observed":
       // The last inspection may be reported after the recruitment that took over the server.
-      if (ctx.postgres.data === "unmanaged") ctx.setPostgres({ unadopted: report.unmanaged });
+      if (ctx.postgres.data === "unmanaged") ctx.setPostgres({ unmanaged: report.unmanaged });
       return;
     case "findings":
       ctx.setPostgres({ findings: { ...ctx.postgres.findings, ...report.findings } });
@@ -208,9 +208,14 @@ function onRevoked(ctx: StepContext, report: Extract<ServerReport, { position: u
   // The bootstrap record may be on disk although the sidecar died before receiving the report. A superseded operation
   // may also have swapped in a clone.
   if (hasRuleset && (!hadData || systemIdentifier === null)) {
-    ctx.promise({ hadData: true, founding: TERM_NONE, joining: TERM_NONE, systemIdentifier: report.systemIdentifier });
+    ctx.persist({
+      hadData: true,
+      bootstrapping: TERM_NONE,
+      joining: TERM_NONE,
+      systemIdentifier: report.systemIdentifier,
+    });
   }
-  if (hasRuleset && adopting != null) ctx.promise({ adopting: null });
+  if (hasRuleset && adopting != null) ctx.persist({ adopting: null });
   recordDeferral(ctx, report);
   checkFlushedWal(ctx, report);
 }
@@ -244,7 +249,7 @@ function onSwapped(ctx: StepContext): void {
     ctx.durable.discardedCommits !== undefined ||
     previousDataToKeep(ctx.state()) !== null;
   const until = isKept ? "an operator removes it" : "streaming starts";
-  const isRestored = ctx.postgres.walDamage?.restored === true;
+  const isRestoredInPlace = ctx.postgres.walDamage?.restored === true;
   // The backoff begins when the clone ends, which may be hours after its start.
   if (ctx.postgres.slotLostInTerm === ctx.postgres.clone?.term) recordAction(ctx, "wal_unavailable");
   clearWalDamage(ctx);
@@ -260,16 +265,16 @@ function onSwapped(ctx: StepContext): void {
   // The leader served a complete clone, so it was alive until now. It may need this node in order to become
   // established.
   ctx.set({ leaderSeenMs: ctx.nowMs });
-  ctx.promise({
+  ctx.persist({
     hadData: true,
-    founding: TERM_NONE,
+    bootstrapping: TERM_NONE,
     joining: TERM_NONE,
     ...(ready != null ? { systemIdentifier: ready.systemIdentifier } : {}),
   });
   ctx.logEvent(
     "info",
     "swapped",
-    isRestored
+    isRestoredInPlace
       ? "the data directory is now on the leader's timeline"
       : `replaced the data directory with the clone; the old data is kept until ${until}`,
     {},
@@ -289,7 +294,7 @@ function onFailed(ctx: StepContext, report: Extract<ServerReport, { kind: "faile
   const previousOp = ctx.before.postgres.op;
   const what = previousOp?.id === op ? previousOp.what : null;
   const { leading } = volatile;
-  const isBootstrapping = leading?.stage === "writing" && leading.request.founding;
+  const isBootstrapping = leading?.stage === "writing" && leading.request.bootstrapping;
   if (cloneFailed)
     ctx.logEvent("error", "clone_failed", `could not clone the data directory to this node: ${reason}`, {
       reason,

@@ -182,7 +182,7 @@ function reportRewindWait(ctx: StepContext, { leader, term }: Following): void {
 function beginRewind(ctx: StepContext, { leader, term }: Following): void {
   const old = ctx.postgres.finalPosition?.position ?? POSITION_EMPTY;
   keepPositionOnlyVote(ctx, old);
-  ctx.promise({ nonVoter: true });
+  ctx.persist({ nonVoter: true });
   ctx.operate({ kind: "rewind", leader, term }, term);
   ctx.setPostgres({
     data: "rewind_incomplete",
@@ -217,7 +217,7 @@ export function endPositionOnlyVote(ctx: StepContext, position: Position): void 
   const { rewindsFrom } = ctx.durable;
   if (rewindsFrom === undefined) return;
   dropPositionOnlyVote(ctx);
-  ctx.promise({ nonVoter: comparePositions(position, rewindsFrom) < 0 });
+  ctx.persist({ nonVoter: comparePositions(position, rewindsFrom) < 0 });
 }
 
 /** The state of the data after a failed operation. Data from a failed rewind stays unusable, whatever fails later. */

@@ -106,7 +106,7 @@ function manageReplication(ctx: StepContext): void {
   const restartReason = restartReasonForRecruitment(ctx);
   if (restartReason !== null) return restartFromLastRecord(ctx, restartReason);
   if (mustServeWal(ctx.state())) return serveWal(ctx);
-  if (ctx.durable.givenUp === true && postgres.clientAccess === "open") {
+  if (ctx.durable.forceRemoved === true && postgres.clientAccess === "open") {
     ctx.operate({ kind: "set_client_access", open: false }, ctx.durable.promise.term);
     return;
   }
@@ -388,7 +388,7 @@ function cloneOrSwap(ctx: StepContext, following: Following): void {
   }
   if (postgres.data === "wal_damaged") return swapDamaged(ctx, following);
   // After a crash between the swap and its report, the state file must account for the new data.
-  if (postgres.data === "absent") ctx.promise({ joining: following.term });
+  if (postgres.data === "absent") ctx.persist({ joining: following.term });
   const reasonToKeep = whyKeep({
     kind: "replaced_data",
     isInLeadersHistory: contains(following.ready.history, old),

@@ -40,7 +40,7 @@ export function trackRejection(ctx: StepContext): void {
   const mayBeRestarting = postgres.op?.what === "revoke";
   const rejectsSinceMs = rejects ? (postgres.rejectsSinceMs ?? (mayBeRestarting ? null : ctx.nowMs)) : null;
   if (rejectsSinceMs !== postgres.rejectsSinceMs) ctx.setPostgres({ rejectsSinceMs });
-  if (leading === null || rejectsSinceMs === null || leading.request.founding || awaitsRepair(leading)) return;
+  if (leading === null || rejectsSinceMs === null || leading.request.bootstrapping || awaitsRepair(leading)) return;
   if (hasPassed(ctx, rejectsSinceMs, config.timings.rejectMs * timeoutFactor(ctx.state())))
     stepDown(ctx, "cut_off", "this leader is not established, and the other nodes may have elected another");
 }
@@ -106,7 +106,7 @@ function reasonToStopListening(ctx: StepContext): LocalPostgres["listener"] {
   if (rejectsSinceMs === null || isReadyToOpen(ctx, 0)) return "on";
   const state = ctx.state();
   const { rejectMs } = ctx.config.timings;
-  const isDue = (ms: number) => ctx.durable.givenUp === true || hasPassed(ctx, rejectsSinceMs, ms);
+  const isDue = (ms: number) => ctx.durable.forceRemoved === true || hasPassed(ctx, rejectsSinceMs, ms);
   // An election is also blocked until its last reply has arrived.
   if (!reachesLeader(state) && isCutOff(state)) return isDue(rejectMs) || electionOf(state) === null ? "cut_off" : "on";
   // A server that always needs longer to stream after a start would otherwise restart forever.
@@ -118,13 +118,13 @@ function startsCutOff(ctx: StepContext): boolean {
   if (ctx.postgres.process === "running" || ctx.config.timings.rejectMs === 0 || ctx.config.witness === true)
     return false;
   const state = ctx.state();
-  return ctx.durable.givenUp !== true && !reachesLeader(state) && isCutOff(state) && electionOf(state) === null;
+  return ctx.durable.forceRemoved !== true && !reachesLeader(state) && isCutOff(state) && electionOf(state) === null;
 }
 
 function reasonToStayClosed(ctx: StepContext): LocalPostgres["listener"] {
   const { listener } = ctx.postgres;
   if (needsListener(ctx)) return "on";
-  return listener === "cut_off" && ctx.durable.givenUp === true ? "not_streaming" : listener;
+  return listener === "cut_off" && ctx.durable.forceRemoved === true ? "not_streaming" : listener;
 }
 
 function needsListener(ctx: StepContext): boolean {
@@ -156,12 +156,14 @@ function servesKeptData(ctx: StepContext): boolean {
   const { delay } = ctx.postgres;
   if (delay !== "diverged" && delay !== "unserved") return false;
   const hasLeader = ctx.volatile.following?.ready != null && reachesLeader(ctx.state());
-  return hasLeader && ctx.durable.givenUp !== true && !lacksLeadersSettings(ctx);
+  return hasLeader && ctx.durable.forceRemoved !== true && !lacksLeadersSettings(ctx);
 }
 
 function mayBeServedElsewhere(state: State): boolean {
   return (
-    state.durable.givenUp === true || reachesLeader(state) || (isCutOff(state) && electionOf(state) !== "advancing")
+    state.durable.forceRemoved === true ||
+    reachesLeader(state) ||
+    (isCutOff(state) && electionOf(state) !== "advancing")
   );
 }
 

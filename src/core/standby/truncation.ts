@@ -51,7 +51,7 @@ export function advanceTruncation(ctx: StepContext, { checked }: Deferral, histo
   const branch = { timeline: position.timeline, lsn };
   const isChecked = checked !== null && comparePositions(checked, branch) === 0;
   // After a power failure, the missing WAL must not count as lost.
-  if (isChecked) ctx.promise({ truncatedAt: branch });
+  if (isChecked) ctx.persist({ truncatedAt: branch });
   ctx.operate({ kind: isChecked ? "truncate_tail" : "check_tail", branch }, ctx.durable.promise.term);
 }
 

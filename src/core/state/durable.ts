@@ -21,7 +21,7 @@ export interface Durable {
    */
   readonly promises: readonly PromiseRecord[];
   /**
-   * This node was rewound or restored from a snapshot, and may lack WAL that it acknowledged. It does not vote until it
+   * This node was rewound or reverted to a snapshot, and may lack WAL that it acknowledged. It does not vote until it
    * has caught up.
    */
   readonly nonVoter: boolean;
@@ -39,7 +39,7 @@ export interface Durable {
   /** The highest term in which this node started a promotion. It starts at most one per term. */
   readonly promotionStarted: Term;
   /** The term in which this node ran initdb, until the data has a ruleset record; otherwise 0. */
-  readonly founding: Term;
+  readonly bootstrapping: Term;
   /** The term in which this node's first clone was about to be swapped in; otherwise 0. */
   readonly joining: Term;
   /** This node once had data that may have counted toward a quorum. If that data is lost, the node does not vote. */
@@ -58,14 +58,14 @@ export interface Durable {
    */
   readonly adopting?: Adopting | null;
   /** A member reported that this node was force-removed, so it no longer participates. Absent in older files. */
-  readonly givenUp?: boolean;
-  /** The comparison of this node's WAL with a forced promotion. Unless it is `contained`, `givenUp` is set too. */
+  readonly forceRemoved?: boolean;
+  /** The comparison of this node's WAL with a forced promotion. Unless it is `contained`, `forceRemoved` is set too. */
   readonly divergence?: Divergence;
   /**
    * The location of this file, recorded once no duplicate of it can count. A duplicate has a different location.
    * `LOCATION_SUPERSEDED` means that another instance has become the node. Absent in older files.
    */
-  readonly place?: string | undefined;
+  readonly location?: string | undefined;
   /** The last known relocation of this node, if any. */
   readonly moved?: Relocation;
   /** The last relocation of each other node, if any. */
@@ -85,7 +85,7 @@ export interface Durable {
   readonly pause: Pause;
 }
 
-/** The `place` of an instance that has been superseded by a relocation. */
+/** The `location` of an instance that has been superseded by a relocation. */
 export const LOCATION_SUPERSEDED = "";
 
 export interface PeerRelocation extends Relocation {
@@ -114,7 +114,7 @@ export function initialDurable(cluster: string, node: NodeId, incarnation: Incar
     promises: [{ term: TERM_NONE, sidecarStart: SIDECAR_START_UNKNOWN }],
     nonVoter: false,
     promotionStarted: TERM_NONE,
-    founding: TERM_NONE,
+    bootstrapping: TERM_NONE,
     joining: TERM_NONE,
     hadData: false,
     pause: NEVER_PAUSED,

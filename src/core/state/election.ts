@@ -125,10 +125,10 @@ export interface Proposal {
   /** The newest proposal that this recruitment proved void, or null. */
   readonly voids: RulesetNumber | null;
   /** This proposal bootstraps the cluster. */
-  readonly founding: boolean;
+  readonly bootstrapping: boolean;
   readonly recruited: readonly NodeId[];
   /** Set if this proposal force-removes nodes: all nodes ever force-removed. */
-  readonly givenUp?: readonly NodeIdentity[];
+  readonly forceRemoved?: readonly NodeIdentity[];
 }
 
 /** The members that an operator is force-removing. */

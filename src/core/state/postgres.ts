@@ -49,7 +49,7 @@ export interface LocalPostgres {
   readonly walDamage: WalDamage | null;
   readonly known: KnownPositions;
   /** The unmanaged server. Set while `data` is `unmanaged`. */
-  readonly unadopted: UnmanagedPostgres | null;
+  readonly unmanaged: UnmanagedPostgres | null;
   readonly process: "stopped" | "running";
   /**
    * Whether the running server accepts SQL (`view/without_sql.ts`). `blocked`: it does not, although it has replayed its
@@ -131,7 +131,7 @@ export interface LocalPostgres {
   /** Null on a witness. */
   readonly clusterSettings: SettingsStatus | null;
   /** Detected problems. */
-  readonly troubles: readonly Problem[];
+  readonly problems: readonly Problem[];
   readonly interlocks: Interlocks;
   /** Null on a witness. */
   readonly takeover: TakeoverState | null;
@@ -203,7 +203,7 @@ export function initialPostgresState(data: StartupData): LocalPostgres {
     data: initialDataState(data),
     walDamage: null,
     known: data.known ?? NO_KNOWN_POSITIONS,
-    unadopted: data.unmanaged ?? null,
+    unmanaged: data.unmanaged ?? null,
     process: "stopped",
     sql: "accepted",
     withoutHotStandby: false,
@@ -243,7 +243,7 @@ export function initialPostgresState(data: StartupData): LocalPostgres {
     observing: null,
     settings: null,
     clusterSettings: data.clusterSettings ?? null,
-    troubles: [],
+    problems: [],
     interlocks: {},
     takeover: data.isAssessed === true ? INITIAL_TAKEOVER : null,
     room: null,

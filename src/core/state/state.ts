@@ -60,7 +60,7 @@ export interface NodeConfig {
   /** Set if this node has data only under another cluster or node name. It then takes part in no bootstrap. */
   readonly dataUnder?: OtherName;
   /** The location that distinguishes this node's state directory from a copy of it; absent if unknown. */
-  readonly place?: string;
+  readonly location?: string;
 }
 
 export interface OtherName {
@@ -190,7 +190,7 @@ export interface Peer {
   readonly electingSinceMs: number;
   /** The last promise that this incarnation reported, and the sidecar start that reported it. */
   readonly seen: (PeerRecord & { readonly under: string }) | null;
-  /** The peer has lost that promise: it was restored from a snapshot, and has not detected that yet. */
+  /** The peer has lost that promise: it was reverted to a snapshot, and has not detected that yet. */
   readonly lostPromise: boolean;
 }
 

@@ -61,7 +61,7 @@ export class StepContext {
   }
 
   /** Updates the durable state. The effects of this step wait until it is on disk. */
-  promise(change: Partial<Durable>): void {
+  persist(change: Partial<Durable>): void {
     const { promise, promises } = this.durable;
     const term = change.promise?.term ?? promise.term;
     const history =

@@ -111,7 +111,7 @@ function detectDrift(config: State["config"], rules: Ruleset): readonly Problem[
   const regions = describeRegionsDifference(initial.regions, regionSettingsOf(rules));
   if (regions !== null)
     problems.push({ code: "policy_ignored", text: `the configuration file ${regions}`, next: APPLY_HINT });
-  const members = rules.cohort.map((m) => ({ ...m, lead: hasOwnEligibility(m), priority: priorityOf(m) }));
+  const members = rules.members.map((m) => ({ ...m, lead: hasOwnEligibility(m), priority: priorityOf(m) }));
   const configured = initial.nodes.map((node) => ({
     ...node,
     lead: node.lead !== false && node.witness !== true,
@@ -163,7 +163,7 @@ export function logConfigDrift(ctx: StepContext): void {
     ctx.logEvent("warn", code, `${text}. Hint: ${next}`);
   if (ctx.config.automatic?.membership === true) return;
   const named = ctx.config.initial.nodes.map(({ id }) => id);
-  const omitted = now.cohort.map(({ id }) => id).filter((id) => !named.includes(id));
+  const omitted = now.members.map(({ id }) => id).filter((id) => !named.includes(id));
   const extra = named.filter((id) => memberOf(now, id) === undefined);
   const differences = [
     ...(omitted.length === 0 ? [] : [`omits ${omitted.join(", ")}`]),

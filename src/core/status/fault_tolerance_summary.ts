@@ -36,11 +36,11 @@ export function rulesetFromStatus({ ruleset, nodes }: RulesetOutput, without?: s
       const labels = member?.labels ?? node?.labels ?? {};
       return { id, incarnation: "", labels, eligible: member?.lead ?? node?.eligible ?? true };
     });
-  return { policy: parsed.policy, cohort: members };
+  return { policy: parsed.policy, members };
 }
 
 export function describeFaultTolerance(rules: Ruleset): string {
-  const members = rules.cohort.length;
+  const members = rules.members.length;
   if (members === 1) return "the cluster has a single node and tolerates no failure";
   const { copies, nodes } = faultToleranceOf(rules);
   if (nodes > 0) return `the cluster tolerates the loss of any ${nodes === 1 ? "node" : `${nodes} nodes`}`;

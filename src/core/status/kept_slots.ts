@@ -27,8 +27,8 @@ export function keptSlots(state: State): readonly KeptSlot[] | null {
   const rules = effectiveRulesetsOf(postgres.rulesets);
   if (following === null || !postgres.streaming || rules === undefined) return null;
   const members = new Map<string, NodeIdentity>();
-  for (const { cohort } of rules.all)
-    for (const { id, incarnation } of cohort)
+  for (const ruleset of rules.all)
+    for (const { id, incarnation } of ruleset.members)
       if (id !== config.self) members.set(`${id}/${incarnation}`, { id, incarnation });
   return [...members.values()].map((node) => ({ node, has: confirmedLsn(state, node, following.term) }));
 }

@@ -32,6 +32,8 @@ export interface CertificateValidity {
 /** The time since this node became leader. Null after a bootstrap, a requested leader change or a sidecar restart. */
 export function failoverAgeMs({ volatile: { leading } }: State, nowMs: number): number | null {
   if (leading?.establishedMs == null) return null;
-  const { founding, recruited, cause } = leading.request;
-  return founding || recruited.length === 0 || operatorReason(cause) !== null ? null : nowMs - leading.establishedMs;
+  const { bootstrapping, recruited, cause } = leading.request;
+  return bootstrapping || recruited.length === 0 || operatorReason(cause) !== null
+    ? null
+    : nowMs - leading.establishedMs;
 }

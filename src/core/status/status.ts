@@ -33,7 +33,7 @@ import { currentPosition, pendingSettingsOf, postgresState } from "../view/postg
 import { regionEvidence } from "../view/region_evidence.js";
 import { relayStatusOf } from "../view/relays.js";
 import { isRelocating, missingConfirmations, ONLY_COPY } from "../view/relocation.js";
-import { restoredDataProblems } from "../view/restored_data.js";
+import { restoredInPlaceProblems } from "../view/restored_in_place.js";
 import { recordProblems } from "../view/ruleset_record.js";
 import {
   bootstrapText,
@@ -51,12 +51,12 @@ import { configDriftProblems } from "./config_drift.js";
 export function summarizeChange({ change, ruleset }: Leading): ChangeSummary | null {
   if (change === null) return null;
   const { stage, request } = change;
-  const requested = request.targetMembers ?? ruleset.cohort;
+  const requested = request.targetMembers ?? ruleset.members;
   return {
     stage,
     number: change.stage === "waiting" ? null : change.number,
     cause: request.cause,
-    cohort: requested.map(({ id }) => id),
+    members: requested.map(({ id }) => id),
     waitsFor: change.stage === "waiting" ? change.waitReason : "",
   };
 }
@@ -145,8 +145,8 @@ export function buildStatus(state: State, before?: NodeStatus): NodeStatus {
   if (branchPoint !== null) status.branchPoint = branchPoint;
   if (settings !== undefined) status.settings = settings;
   if (postgres.clusterSettings !== null) status.clusterSettings = postgres.clusterSettings;
-  if (postgres.unadopted !== null) status.unadopted = postgres.unadopted;
-  if (problems.length > 0) status.troubles = problems;
+  if (postgres.unmanaged !== null) status.unmanaged = postgres.unmanaged;
+  if (problems.length > 0) status.problems = problems;
   if (config.witness === true) status.witness = { from: postgres.walFrom };
   if (config.tls === true) status.replicationTls = postgres.tlsOffer;
   if (postgres.durableReads) status.durableReads = true;
@@ -227,13 +227,13 @@ function collectProblems(state: State): readonly Problem[] {
     ...recordProblems(state),
     ...configDriftProblems(state),
     ...applyDelayProblems(state),
-    ...restoredDataProblems(state),
+    ...restoredInPlaceProblems(state),
     ...lostWalProblems(state),
     ...withoutSqlProblems(state),
     ...listenerProblems(state),
     ...(state.volatile.postgres.takeover?.problems ?? []),
   ];
-  const { troubles: problems } = state.volatile.postgres;
+  const { problems } = state.volatile.postgres;
   return own.length === 0 ? problems : [...own, ...problems];
 }
 
@@ -242,13 +242,13 @@ export const DATA_DIRECTORY_LOST =
   "new node";
 
 function whyNot(state: State): string | null {
-  if (state.durable.givenUp === true)
+  if (state.durable.forceRemoved === true)
     return `this node, or the leader that it followed, was force-removed. It no longer participates in the cluster. Hint: ${FORCE_REMOVED_HINT}`;
   if (state.volatile.postgres.data === "wrong_system_id") return state.volatile.postgres.fault;
   if (state.volatile.postgres.data === "rewind_incomplete") return describeIncompleteRewind(state);
-  const [problem] = restoredDataProblems(state);
+  const [problem] = restoredInPlaceProblems(state);
   if (problem !== undefined) return `${problem.text}. Hint: ${problem.next}`;
-  const { data, unadopted: unmanaged, walDamage } = state.volatile.postgres;
+  const { data, unmanaged, walDamage } = state.volatile.postgres;
   if (data === "wal_damaged" && walDamage !== null) return describeWalDamage(state, walDamage);
   if (unmanaged !== null) return describeUnmanaged(unmanaged, isBootstrapDisabled(state));
   if (hasLostData(state)) return DATA_DIRECTORY_LOST;
@@ -318,7 +318,7 @@ function describeRelocation(state: State): string {
   const overrideHint =
     `Only if no other copy will ever run: create the file ${config.dataDir}/state/${ONLY_COPY} and restart the ` +
     "sidecar";
-  if (durable.place === LOCATION_SUPERSEDED && durable.moved?.place !== config.place)
+  if (durable.location === LOCATION_SUPERSEDED && durable.moved?.location !== config.location)
     return (
       "stale data_dir: this node has since started from another location, and returns to this one only when a " +
       `leader can reach no other instance. Hint: stop one of the two instances permanently. ${overrideHint}`

@@ -71,9 +71,9 @@ const FIELDS: { readonly [K in Exclude<keyof NodeStatus, keyof Findings>]-?: Fie
   pause: { acted: ({ number }) => number },
   seen: {
     shown: textOf(({ node, term, sidecarStart, end }) => `${node} ${term} ${sidecarStart} ${end?.lsn}`),
-    acted: (seen) => seen.flatMap(({ moved }) => (moved === undefined ? [] : [`${moved.number} ${moved.place}`])),
+    acted: (seen) => seen.flatMap(({ moved }) => (moved === undefined ? [] : [`${moved.number} ${moved.location}`])),
   },
-  moved: { acted: (moved) => moved && `${moved.number} ${moved.place}` },
+  moved: { acted: (moved) => moved && `${moved.number} ${moved.location}` },
   change: { shown: (change) => change && `${change.stage} ${change.waitsFor}` },
   enforced: { shown: (enforced) => enforced?.names },
   settings: {
@@ -97,8 +97,8 @@ const FIELDS: { readonly [K in Exclude<keyof NodeStatus, keyof Findings>]-?: Fie
   },
   removes: IMMEDIATE,
   witness: { shown: (witness) => witness?.from },
-  unadopted: { acted: (unmanaged) => unmanaged && unmanagedKey(unmanaged), paced: (seen) => seen?.position.lsn },
-  troubles: { shown: textOf(({ text }) => text) },
+  unmanaged: { acted: (unmanaged) => unmanaged && unmanagedKey(unmanaged), paced: (seen) => seen?.position.lsn },
+  problems: { shown: textOf(({ text }) => text) },
   interlocks: { shown: (facts) => JSON.stringify(facts) },
   takeover: { acted: (takeover) => takeover && JSON.stringify(takeover) },
   room: { acted: (room) => room?.lacking, shown: (room) => room?.freeBytes },

@@ -18,7 +18,7 @@ export interface TermEvidence {
   /** The nodes that had promised the term when the leader was chosen. */
   readonly recruited: readonly NodeId[];
   /** This term bootstrapped the cluster. */
-  readonly founding: boolean;
+  readonly bootstrapping: boolean;
   /** The cluster was bootstrapped from existing data. */
   readonly adopted?: true;
   /** The start of the election, as Unix time in ms on the coordinator's clock; null if not reported. */
@@ -53,8 +53,8 @@ export function termEvidence(state: State): TermEvidence | null {
     cause: request.cause,
     ...(request.chosen === undefined ? {} : { chosen: request.chosen }),
     recruited: request.recruited,
-    founding: request.founding,
-    ...(request.founding && !isEmptyPosition(request.position) ? { adopted: true } : {}),
+    bootstrapping: request.bootstrapping,
+    ...(request.bootstrapping && !isEmptyPosition(request.position) ? { adopted: true } : {}),
     startedUnixMs: coordinatorPhases?.startedUnixMs ?? null,
     detectMs: coordinatorPhases?.detectMs ?? null,
     recruitMs: coordinatorPhases?.recruitMs ?? null,

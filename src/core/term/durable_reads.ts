@@ -63,7 +63,7 @@ export function closeBeforeContestedWal(ctx: StepContext, following: Following):
 export function closeBeforeCatchUp(ctx: StepContext): boolean {
   const { clientAccess, rulesets } = ctx.postgres;
   if (clientAccess === "closed") return false;
-  const members = effectiveRulesetsOf(rulesets)?.newest.cohort ?? [];
+  const members = effectiveRulesetsOf(rulesets)?.newest.members ?? [];
   if (!members.some(({ id }) => id !== ctx.self && isQuorumWith(ctx, id, rulesets))) return false;
   closeClientAccess(ctx, "this node catches up in order to be promoted");
   return true;

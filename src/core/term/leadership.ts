@@ -21,7 +21,7 @@ export function becomeLeader(ctx: StepContext, request: PromoteRequest): void {
   assert(ctx.durable.promotionStarted === request.term, "a promotion started before it was persisted");
   const effectiveRulesets = [...request.rulesInForce];
   // The recruited nodes are known to be reachable, whereas the old leader may be down.
-  const counted = request.founding ? null : request.recruited.filter((id) => id !== ctx.self);
+  const counted = request.bootstrapping ? null : request.recruited.filter((id) => id !== ctx.self);
   const compiled = enforcementFor(effectiveRulesets, ctx.self, undefined, counted);
   if (!compiled.ok) {
     // The coordinator checked this before sending `Promote`, so only a coordinator of another version can cause it.
@@ -40,7 +40,7 @@ export function becomeLeader(ctx: StepContext, request: PromoteRequest): void {
       position: request.position,
       syncStandbyNames: names,
       followers: leading.served,
-      bootstrapping: request.founding,
+      bootstrapping: request.bootstrapping,
     },
     request.term,
   );
@@ -59,7 +59,7 @@ export function initialLeaderState(
   names: string,
 ): Leading {
   const rulesets = [...effectiveRulesets, request.ruleset];
-  const members = rulesets.flatMap((ruleset) => ruleset.cohort);
+  const members = rulesets.flatMap((ruleset) => ruleset.members);
   const liveIncarnations = Object.fromEntries(members.map((m) => [m.id, m.incarnation]));
   const served = followerIdentities(rulesets, ctx.self);
   return {
@@ -131,10 +131,6 @@ export function stepDownAfterFailures(ctx: StepContext, failures: number, reason
  * in with roles that the first record creates. A candidate with a partial record would forward it, and followers would
  * then report WAL that its timeline does not contain.
  */
-export function earlyConnectPosition({
-  founding: bootstrapping,
-  partialRecord,
-  position,
-}: PromoteRequest): Position | null {
+export function earlyConnectPosition({ bootstrapping, partialRecord, position }: PromoteRequest): Position | null {
   return bootstrapping || partialRecord === true ? null : position;
 }

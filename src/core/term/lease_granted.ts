@@ -54,7 +54,7 @@ function persistLongestLease(ctx: StepContext, grantedMs: number): void {
   const coveredUntilMs = ctx.nowMs + holdMs(ordinaryMs);
   const mayHaveLongerGrant =
     ctx.nowMs < lease.restartedUntilMs || Object.values(lease.granted).some(({ untilMs }) => untilMs > coveredUntilMs);
-  if (leaseMs > before || (leaseMs < before && !mayHaveLongerGrant)) ctx.promise({ leaseMs });
+  if (leaseMs > before || (leaseMs < before && !mayHaveLongerGrant)) ctx.persist({ leaseMs });
 }
 
 /**

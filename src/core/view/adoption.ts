@@ -12,9 +12,9 @@ import { isFresh } from "./peers.js";
 
 /** A node's unmanaged server; null if it has none or is unreachable. */
 export function unmanagedPostgresOf(state: State, id: NodeId): UnmanagedPostgres | null {
-  if (id === state.config.self) return state.volatile.postgres.unadopted;
+  if (id === state.config.self) return state.volatile.postgres.unmanaged;
   const peer = lookUp(state.volatile.peers, id);
-  return isFresh(state, peer) ? (peer.status.unadopted ?? null) : null;
+  return isFresh(state, peer) ? (peer.status.unmanaged ?? null) : null;
 }
 
 /** The reachable nodes that have an unmanaged server. */
@@ -34,7 +34,7 @@ export function takeoverBlocker(
   coordinator: NodeId,
   adopts: string | undefined,
 ): string | null {
-  const { unadopted: unmanaged } = volatile.postgres;
+  const { unmanaged } = volatile.postgres;
   if (unmanaged === null) return null;
   const { systemIdentifier, primary, objections } = unmanaged;
   if (adopts !== systemIdentifier)

@@ -33,9 +33,9 @@ export function listenerProblems({ volatile: { postgres } }: State): readonly Pr
 
 /** False if the node itself reports why a connection would fail. */
 export function shouldAcceptConnections(status: NodeStatus): boolean {
-  const { postgres, cannotConnect, troubles } = status;
+  const { postgres, cannotConnect, problems } = status;
   if (reportsNoSql(status)) return false;
-  return postgres === "running" && cannotConnect !== true && !troubles?.some(({ code }) => code === NO_TCP_LISTENER);
+  return postgres === "running" && cannotConnect !== true && !problems?.some(({ code }) => code === NO_TCP_LISTENER);
 }
 
 function failuresIn(reporters: readonly Reporter[]): readonly PathFailure[] {

@@ -36,7 +36,7 @@ export function isVoteUnsafe(state: State): boolean {
   // Without a voter from every quorum, newer rulesets cannot be ruled out.
   const isCurrentMember = rules.some((ruleset) => memberOf(ruleset, config.self)?.incarnation === durable.incarnation);
   if (!isCurrentMember || !intersectsAllQuorums(voters)) return true;
-  const others = new Set(rules.flatMap(({ cohort: members }) => members.map(({ id }) => id)));
+  const others = new Set(rules.flatMap(({ members }) => members.map(({ id }) => id)));
   others.delete(config.self);
   return anySubset(
     equivalenceClasses(rules, [...others]),

@@ -26,7 +26,7 @@ export function includesNode(nodes: readonly NodeIdentity[], id: NodeId, incarna
 
 /** Whether these rulesets lack the removal of one of these nodes. They are then obsolete, whatever their numbers. */
 export function lacksRemoval(rules: EffectiveRulesets | undefined, removed: readonly NodeIdentity[] = []): boolean {
-  const recorded = rules?.forceRemovedBy?.givenUp ?? [];
+  const recorded = rules?.forceRemovedBy?.forceRemoved ?? [];
   return removed.some(({ id, incarnation }) => !includesNode(recorded, id, incarnation));
 }
 
@@ -34,9 +34,9 @@ const identitiesOf = (members: readonly NodeIdentity[]) => members.map(({ id, in
 
 export function removalIn(records: readonly RulesetRecord[], branchPoint: Position | null): Removal | null {
   const proposal = effectiveRulesetsOf(records)?.forceRemovedBy;
-  if (proposal?.givenUp === undefined) return null;
-  const { number, givenUp: removed, ruleset } = proposal;
-  return { term: number.term, removed, remaining: identitiesOf(ruleset.cohort), branchPoint };
+  if (proposal?.forceRemoved === undefined) return null;
+  const { number, forceRemoved: removed, ruleset } = proposal;
+  return { term: number.term, removed, remaining: identitiesOf(ruleset.members), branchPoint };
 }
 
 /** The latest forced removal in this history. */
@@ -48,10 +48,10 @@ export function removalAlong(records: readonly RulesetRecord[], history: History
 
 /** The latest forced removal in this node's WAL, or the one for which this node is being promoted. */
 export function ownRemoval({ volatile: { leading, following, postgres } }: State): Removal | null {
-  if (leading?.request.givenUp === undefined)
+  if (leading?.request.forceRemoved === undefined)
     return removalAlong(postgres.rulesets, leading?.history ?? following?.ready?.history ?? null);
-  const { term, givenUp: removed, ruleset, position } = leading.request;
-  return { term, removed, remaining: identitiesOf(ruleset.cohort), branchPoint: position };
+  const { term, forceRemoved: removed, ruleset, position } = leading.request;
+  return { term, removed, remaining: identitiesOf(ruleset.members), branchPoint: position };
 }
 
 type NodeWal = Pick<NodeStatus, "node" | "incarnation" | "position" | "rulesets">;
@@ -89,7 +89,7 @@ export function classifyPeer(status: NodeStatus, removal: Removal): DivergenceKi
   if (kind === "forked" || !lacksRemoval(effectiveRulesetsOf(status.rulesets), removal.removed)) return kind;
   const isLeader = status.established && includesNode(removal.removed, status.node, status.incarnation);
   if (isLeader) return "served";
-  const reportsFork = !status.voter && status.troubles?.some(({ code }) => code === HISTORY_FORKED) === true;
+  const reportsFork = !status.voter && status.problems?.some(({ code }) => code === HISTORY_FORKED) === true;
   return reportsFork ? (kind === null ? "forked" : "served") : kind;
 }
 

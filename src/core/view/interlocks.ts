@@ -5,11 +5,11 @@ const OLDER_PROBLEMS_MAX = 32;
 
 interface Reported {
   readonly interlocks?: Interlocks | undefined;
-  readonly troubles?: readonly { readonly code: string }[] | undefined;
+  readonly problems?: readonly { readonly code: string }[] | undefined;
 }
 
 /** A sidecar before 0.3.0 reports only its problems, which are evidence unless they may have been truncated. */
-export function interlocksOf({ interlocks, troubles: problems = [] }: Reported): Interlocks {
+export function interlocksOf({ interlocks, problems = [] }: Reported): Interlocks {
   if (interlocks !== undefined) return interlocks;
   const reports = (...codes: string[]) =>
     problems.some(({ code }) => codes.includes(code)) || (problems.length < OLDER_PROBLEMS_MAX ? false : undefined);

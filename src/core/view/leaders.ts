@@ -54,14 +54,14 @@ const computeReportedTerms = memoizeByState(
             status.ledUntil,
             status.position.timeline,
             ledTerm(status),
-            highestUnmanagedTimeline(status.unadopted),
+            highestUnmanagedTimeline(status.unmanaged),
           ].filter((t) => t <= TERM_REAL_MAX),
         ),
       )
       .sort((a, b) => (a < b ? 1 : a > b ? -1 : 0));
     const localTerms = [
       ...[durable.promise.term, durable.promotionStarted, postgres.position.timeline],
-      highestUnmanagedTimeline(postgres.unadopted),
+      highestUnmanagedTimeline(postgres.unmanaged),
     ];
     const activeTerms = [volatile.leading?.term ?? TERM_NONE, volatile.following?.term ?? TERM_NONE];
     return { settled: max([...localTerms, ...activeTerms, shown[1] ?? TERM_NONE]), shown };

@@ -124,7 +124,7 @@ function trustedRulesets(
       if (!isTrusted(id) && !listsMember(rules, id, status.incarnation)) return true;
       const reported = effectiveRulesetsOf(status.rulesets);
       // The removed side may have continued with higher terms (docs/development/protocol.md#forks).
-      if (lacksRemoval(reported, local?.forceRemovedBy?.givenUp)) return false;
+      if (lacksRemoval(reported, local?.forceRemovedBy?.forceRemoved)) return false;
       if (
         reported !== undefined &&
         (local === undefined || compareNumbers(reported.newestNumber, local.newestNumber) > 0)
@@ -232,7 +232,7 @@ export function newestTrustedRulesets(state: State): EffectiveRulesets | undefin
 /** All members of the rulesets in effect in this node's WAL, and of newer trusted rulesets. */
 export function knownMembers(state: State): readonly NodeIdentity[] {
   const members = trustedMembership(state).rules.flatMap(({ effectiveRulesets }) =>
-    effectiveRulesets.flatMap(({ cohort: members }) => members),
+    effectiveRulesets.flatMap(({ members }) => members),
   );
   const byIdentity = new Map(members.map(({ id, incarnation }) => [`${id} ${incarnation}`, { id, incarnation }]));
   return [...byIdentity.values()];
@@ -250,7 +250,7 @@ export function mayCoordinate(
 
 /** Whether these rulesets list this incarnation as force-removed. */
 export function isForceRemovedIn(rules: EffectiveRulesets | undefined, { id, incarnation }: NodeIdentity): boolean {
-  const forceRemoved = rules?.forceRemovedBy?.givenUp ?? [];
+  const forceRemoved = rules?.forceRemovedBy?.forceRemoved ?? [];
   return forceRemoved.some((node) => node.id === id && node.incarnation === incarnation);
 }
 

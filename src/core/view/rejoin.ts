@@ -13,7 +13,7 @@ export function reasonToRenew(state: State): "force_removed" | "followed_removed
   );
   const self = { id: state.config.self, incarnation: state.durable.incarnation };
   const hasRemovedSelf = ({ rulesets }: NodeStatus) => isForceRemovedIn(effectiveRulesetsOf(rulesets), self);
-  if (state.durable.givenUp === true && leaders.some(hasRemovedSelf)) return "force_removed";
+  if (state.durable.forceRemoved === true && leaders.some(hasRemovedSelf)) return "force_removed";
   return leaders.some((leader) => followedRemovedNode(state, leader)) ? "followed_removed_node" : null;
 }
 
@@ -22,9 +22,9 @@ function followedRemovedNode({ config, durable, volatile: { following } }: State
   const rules = effectiveRulesetsOf(leader.rulesets);
   // Its own WAL may list it as a member, if it joined on the removed side.
   if (rules === undefined || listsMember([rules], config.self, durable.incarnation)) return false;
-  const removed = rules.forceRemovedBy?.givenUp ?? [];
+  const removed = rules.forceRemovedBy?.forceRemoved ?? [];
   // Such a node stops by itself if it has WAL that the forced removal discarded.
-  if (durable.givenUp === true) return removed.length > 0;
+  if (durable.forceRemoved === true) return removed.length > 0;
   if (durable.promise.term < leader.term || (following?.leader === leader.node && following.term === leader.term))
     return false;
   return removed.some(({ id }) => id === durable.promise.attempt?.node);

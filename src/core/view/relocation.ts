@@ -20,7 +20,7 @@ export const ONLY_COPY = "only-copy";
  * follows.
  */
 export function isRelocating({ config, durable }: Pick<State, "config" | "durable">): boolean {
-  return config.place !== undefined && durable.place !== undefined && durable.place !== config.place;
+  return config.location !== undefined && durable.location !== undefined && durable.location !== config.location;
 }
 
 /**
@@ -49,8 +49,7 @@ function confirmingMembers(state: State): ReadonlySet<NodeId> {
 
 function otherMembers(state: State): readonly NodeId[] {
   const { self, initial } = state.config;
-  const named =
-    newestTrustedRulesets(state)?.effectiveRulesets.flatMap(({ cohort: members }) => members) ?? initial.nodes;
+  const named = newestTrustedRulesets(state)?.effectiveRulesets.flatMap(({ members }) => members) ?? initial.nodes;
   return [...new Set(named.map(({ id }) => id))].filter((id) => id !== self).sort();
 }
 
@@ -80,16 +79,16 @@ function hasRecordedRelocation(state: State, id: NodeId): boolean {
  */
 export function isNewerRelocation(relocation: Relocation, than: Relocation | undefined): boolean {
   if (than === undefined || relocation.number !== than.number) return relocation.number > (than?.number ?? 0);
-  return relocation.place > than.place;
+  return relocation.location > than.location;
 }
 
 function sameRelocation(a: Relocation | undefined, b: Relocation | undefined): boolean {
-  return a?.number === b?.number && a?.place === b?.place;
+  return a?.number === b?.number && a?.location === b?.location;
 }
 
 /** Extracts only the relocation fields of a record. */
-export function relocationOf({ number, place: location, term, sidecarStart }: Relocation): Relocation {
-  return { number, place: location, term, sidecarStart };
+export function relocationOf({ number, location, term, sidecarStart }: Relocation): Relocation {
+  return { number, location, term, sidecarStart };
 }
 
 /**

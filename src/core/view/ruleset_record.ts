@@ -6,7 +6,7 @@ import type { State } from "../state/state.js";
 
 /** The proposal of a bootstrap or a forced removal is indispensable, because no earlier WAL has that ruleset. */
 export function mayDeferProposal({ stage, recordFailure, request }: Leading): boolean {
-  return stage === "writing" && recordFailure !== null && !request.founding && request.givenUp === undefined;
+  return stage === "writing" && recordFailure !== null && !request.bootstrapping && request.forceRemoved === undefined;
 }
 
 /** A ruleset is decided only once a quorum has its proposal (docs/development/protocol.md#i7). */

@@ -16,19 +16,19 @@ export function hasLostData(state: Pick<State, "durable" | "volatile">): boolean
 
 /** Whether this node's reply counts in a recruitment. */
 export function hasVote(state: State): boolean {
-  const { nonVoter, givenUp: forceRemoved } = state.durable;
+  const { nonVoter, forceRemoved } = state.durable;
   return !nonVoter && forceRemoved !== true && !isRelocating(state) && !hasLostData(state) && !hasLostRulesets(state);
 }
 
 export function walEvidence(state: State): WalEvidence {
   const { committed } = state.volatile.postgres.known;
   const own = ownWalEvidence(state);
-  return committed === null || state.durable.givenUp === true ? own : { ...own, committed };
+  return committed === null || state.durable.forceRemoved === true ? own : { ...own, committed };
 }
 
 function ownWalEvidence(state: State): WalEvidence {
-  const { rewindsFrom, nonVoter, givenUp } = state.durable;
-  const isExcluded = givenUp === true || isRelocating(state);
+  const { rewindsFrom, nonVoter, forceRemoved } = state.durable;
+  const isExcluded = forceRemoved === true || isRelocating(state);
   if (rewindsFrom !== undefined && nonVoter && !isExcluded) return { rewindsFrom };
   const { finalPosition, rejoinOptions } = state.volatile.postgres;
   const history = rejoinOptions?.history;

@@ -39,7 +39,7 @@ export function switchoverRisks(state: View, to: NodeId): readonly TakeoverRisk[
 /** The node's own description of these risks. */
 export function describeRisks({ config, volatile }: View, id: NodeId, risks: readonly TakeoverRisk[]): string {
   const problems =
-    id === config.self ? volatile.postgres.takeover?.problems : lookUp(volatile.peers, id)?.status?.troubles;
+    id === config.self ? volatile.postgres.takeover?.problems : lookUp(volatile.peers, id)?.status?.problems;
   const codes = [...new Set(risks.map(({ code }) => code))];
   return codes.map((code) => problems?.find((problem) => problem.code === code)?.text ?? code).join("; ");
 }

@@ -10,7 +10,7 @@ import type { Term } from "../wal/position.js";
 /** With one of these problems a running server is not stopped, because it would not start again. */
 const CANNOT_START: ReadonlySet<string> = new Set(["would_not_start", "postgres_not_installed"]);
 
-function finalPositionIfRestartable({ finalPosition, troubles: problems }: LocalPostgres): FinalPosition | null {
+function finalPositionIfRestartable({ finalPosition, problems }: LocalPostgres): FinalPosition | null {
   return problems.some(({ code }) => CANNOT_START.has(code)) ? null : finalPosition;
 }
 

@@ -58,12 +58,12 @@ export function whyBlocked(withoutHotStandby: boolean): Problem {
   };
 }
 
-export function reportsNoSql({ troubles = [] }: Pick<NodeStatus, "troubles">): boolean {
-  return troubles.some(({ code }) => code === WITHOUT_SQL.recovering.code || code === WITHOUT_SQL.blocked.code);
+export function reportsNoSql({ problems = [] }: Pick<NodeStatus, "problems">): boolean {
+  return problems.some(({ code }) => code === WITHOUT_SQL.recovering.code || code === WITHOUT_SQL.blocked.code);
 }
 
-export function reportsRecovery({ troubles = [] }: Pick<NodeStatus, "troubles">): boolean {
-  return troubles.some(({ code }) => code === WITHOUT_SQL.recovering.code);
+export function reportsRecovery({ problems = [] }: Pick<NodeStatus, "problems">): boolean {
+  return problems.some(({ code }) => code === WITHOUT_SQL.recovering.code);
 }
 
 /**

@@ -13,7 +13,7 @@ export function lowestDataNodeLsn({ config, volatile }: State): Lsn | null {
   const history = volatile.following?.ready?.history;
   if (history === undefined || volatile.postgres.receiver === null) return null;
   let lowest: Lsn | null = null;
-  for (const { cohort: members } of rules?.all ?? [])
+  for (const { members } of rules?.all ?? [])
     for (const { id, incarnation, witness } of members) {
       if (witness === true || id === config.self) continue;
       const status = lookUp(volatile.peers, id)?.status ?? null;
@@ -32,7 +32,7 @@ export function lowestDataNodeLsn({ config, volatile }: State): Lsn | null {
 /** The flush LSNs of the reachable, streaming data nodes. A witness never removes WAL that one of them lacks. */
 export function streamingDataNodeLsns(state: State): readonly Lsn[] {
   const { postgres, peers } = state.volatile;
-  const members = effectiveRulesetsOf(postgres.rulesets)?.all.flatMap(({ cohort: members }) => members) ?? [];
+  const members = effectiveRulesetsOf(postgres.rulesets)?.all.flatMap(({ members }) => members) ?? [];
   return members.flatMap(({ id, incarnation, witness }) => {
     const peer = lookUp(peers, id);
     if (witness === true || !isFresh(state, peer)) return [];

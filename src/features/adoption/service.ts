@@ -37,7 +37,7 @@ export async function createAdoptedPostgres(wiring: Wiring, isUnknownData: boole
         ),
       samples: () =>
         peers().flatMap(([id, { status }]) => {
-          const sample = status?.unadopted?.sample ?? null;
+          const sample = status?.unmanaged?.sample ?? null;
           return sample === null ? [] : [{ node: id, sample }];
         }),
       report: core.report,

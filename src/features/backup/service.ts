@@ -82,7 +82,7 @@ export class BackupService implements Service {
             wakeArchiver: () => this.wakeArchiver(instance()),
             recordPresence: () => recordPresence(repository.config, environment),
             leaderStatus: () => this.leaderStatus(),
-            leaderProblem: () => this.leader()?.troubles?.find(({ code }) => code === "backup_failed"),
+            leaderProblem: () => this.leader()?.problems?.find(({ code }) => code === "backup_failed"),
             isSwitchingOver: () => core.read(isSwitchingOver) === true,
             failureFile,
             duty: context.duties.add("repository"),
@@ -116,7 +116,7 @@ export class BackupService implements Service {
     this.ended.abort();
     const closed = this.backups?.close();
     // The next sidecar must not meet this one's tools. Fencing and a switchover must not wait for them.
-    if (mode === "leave" || mode === "reload") await closed;
+    if (mode === "detach" || mode === "reload") await closed;
   }
 
   status() {

@@ -41,7 +41,7 @@ function postpone(code: Blocker["code"], nodes: readonly NodeId[], reason: strin
 
 function decideUnhindered(seen: Observation): Decision {
   const { desired, published, ruleset } = seen;
-  const members = ruleset.cohort.map(({ id }) => id);
+  const members = ruleset.members.map(({ id }) => id);
   // Kubernetes stops surplus pods before it updates any file, so only the ConfigMap shows that they will not return.
   const departing = members.filter((id) => published !== null && !lists(published, id) && !isRunning(nodeOf(seen, id)));
   if (published !== null && departing.length > 0) return converge(seen, published, departing, "config_map");
@@ -97,7 +97,7 @@ function converge(
   source: "files" | "config_map",
 ): Decision {
   const isSingle = desired.members.length === 1;
-  if (isSingle && seen.ruleset.cohort.length > 1 && desired.mayShrinkToOne !== true) {
+  if (isSingle && seen.ruleset.members.length > 1 && desired.mayShrinkToOne !== true) {
     const next = "list the other members again, or set automatic.shrink_to_single_node";
     return postpone(
       "single_node_not_allowed",
@@ -127,7 +127,7 @@ function converge(
   let first: Blocker | null = null;
   for (const step of steps) {
     const target = targetOf(seen, desired, step);
-    if (sameRuleset(target, seen.ruleset) || (target.cohort.length === 1 && !isSingle)) continue;
+    if (sameRuleset(target, seen.ruleset) || (target.members.length === 1 && !isSingle)) continue;
     const unconfirmed = source === "files" ? findTooFew(target, agreeing) : null;
     const blocker = findHazard(seen, step, target, isComplete && step.settings) ?? unconfirmed;
     if (blocker === null) return { kind: "change", step, target };
@@ -147,7 +147,7 @@ function isJoinable({ caughtUp, rejectsLeader }: ObservedNode): boolean {
 function findTooFew(target: Ruleset, agreeing: readonly ObservedNode[]): Blocker | null {
   const ids = agreeing.map(({ id }) => id).filter((id) => memberOf(target, id) !== undefined);
   if (sufficesForAny([target], new Set(ids))) return null;
-  const nodes = target.cohort.map(({ id }) => id).filter((id) => !ids.includes(id));
+  const nodes = target.members.map(({ id }) => id).filter((id) => !ids.includes(id));
   const reason = `too few nodes confirm the configuration; missing: ${listNodes(nodes)}`;
   return { code: "too_few_agree", nodes, reason, next: "start the missing nodes with the same configuration file" };
 }

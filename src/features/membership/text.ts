@@ -30,7 +30,7 @@ export function planJson({ before, after, enforced }: RulesetChangePlan): PlanJs
 }
 
 function membersOf(...rulesets: readonly Ruleset[]): NodeId[] {
-  return [...new Set(rulesets.flatMap(({ cohort }) => cohort.map(({ id }) => id)))];
+  return [...new Set(rulesets.flatMap(({ members }) => members.map(({ id }) => id)))];
 }
 
 function rulesetJson(ruleset: Ruleset, setting: EnforcedSetting | null): PlanJson["before"] {
@@ -38,7 +38,7 @@ function rulesetJson(ruleset: Ruleset, setting: EnforcedSetting | null): PlanJso
   return {
     policy: typeof ruleset.policy === "string" ? ruleset.policy : { ...ruleset.policy },
     ...homeJson(ruleset),
-    members: ruleset.cohort.map(memberJson),
+    members: ruleset.members.map(memberJson),
     copies,
     commits_survive: followers,
     failover_survives: nodes,
@@ -86,7 +86,7 @@ export function planText(plan: RulesetChangePlan): string {
     ...[failuresText(joint.failover_survives), settingText(joint.setting)],
   ];
   const rows = [row("current", before), transition, row("new", after)];
-  const losses = lossLines(failureScenarios(plan.after), plan.after.cohort.length);
+  const losses = lossLines(failureScenarios(plan.after), plan.after.members.length);
   return [renderTable(head, rows), ...homeChanged(plan), ...membersChanged(plan), "", renderFields(losses)].join("\n");
 }
 
@@ -104,8 +104,8 @@ function homeChanged({ before, after }: RulesetChangePlan): string[] {
 }
 
 function membersChanged({ before, after }: RulesetChangePlan): string[] {
-  const was = new Map(before.cohort.map((member) => [member.id, formatMemberSettings(memberJson(member))]));
-  const is = new Map(after.cohort.map((member) => [member.id, formatMemberSettings(memberJson(member))]));
+  const was = new Map(before.members.map((member) => [member.id, formatMemberSettings(memberJson(member))]));
+  const is = new Map(after.members.map((member) => [member.id, formatMemberSettings(memberJson(member))]));
   return [...new Set([...was.keys(), ...is.keys()])].sort().flatMap((id) => {
     const [old, now] = [was.get(id), is.get(id)];
     if (old === now) return [];

@@ -26,11 +26,11 @@ export async function startWalHold({ node, environment, log }: NodeContext): Pro
         log.logger.warn({ err }, `could not ${hold ? "create" : "remove"} links to WAL segments: ${errorMessage(err)}`),
       );
   };
-  if (durable.givenUp === true || regionOf(node) !== null) set(true);
+  if (durable.forceRemoved === true || regionOf(node) !== null) set(true);
   await last;
   return {
-    afterStep: ({ durable: { givenUp }, volatile: { following, leading } }) => {
-      if (givenUp === true) set(true);
+    afterStep: ({ durable: { forceRemoved }, volatile: { following, leading } }) => {
+      if (forceRemoved === true) set(true);
       else if (following !== null || leading !== null) set(false);
     },
   };

@@ -9,7 +9,7 @@ import { findUnreadableFiles, resolveNodeUser } from "../../node/privileges/node
 import { buildStartOptions } from "../../node/start_options.js";
 import type { OsUser } from "../../platform/os_user.js";
 import { InvalidBinDir, NoBinaries } from "../../postgres/binaries/binaries.js";
-import { findAdoptablePostmaster } from "../../postgres/server/postmaster_record.js";
+import { findReattachablePostmaster } from "../../postgres/server/postmaster_record.js";
 import { type Refusal, validateConfiguration } from "../../postgres/validation/validate_configuration.js";
 import { SUPPORTED_MAJORS } from "../../postgres/versions.js";
 import { checkHost } from "../../repository/host_check.js";
@@ -111,7 +111,7 @@ export async function postgresRestartReason(node: NodeConfig): Promise<string | 
   if (node.witness) return null;
   const { user, binaries } = await resolveUserAndBinaries(node);
   const directories = { dataDir: postgresDirOf(node), stateDir: join(node.data_dir, "state") };
-  const postmaster = await findAdoptablePostmaster(
+  const postmaster = await findReattachablePostmaster(
     buildStartOptions(node, { binaries: () => binaries, user, ...directories }),
   );
   return typeof postmaster === "string" ? postmaster : null;

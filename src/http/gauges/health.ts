@@ -28,12 +28,12 @@ export function healthSamples({ id, leads, status }: LocalNodeView, snapshot: Sn
       leads ? failuresTolerated(snapshot) : null,
     ],
     // The row adds what other nodes have detected about this one.
-    ...problemSamples(own?.troubles ?? status.troubles ?? []),
+    ...problemSamples(own?.troubles ?? status.problems ?? []),
     ...takeoverSamples(own?.takeover ?? null),
   ];
 }
 
-function problemSamples(problems: NonNullable<LocalNodeView["status"]["troubles"]>): readonly Sample[] {
+function problemSamples(problems: NonNullable<LocalNodeView["status"]["problems"]>): readonly Sample[] {
   return [
     [
       "quorate_troubles",

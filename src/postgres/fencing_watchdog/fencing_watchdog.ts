@@ -114,7 +114,7 @@ export class FencingWatchdog {
     this.send(`role ${role}`);
   }
 
-  /** Returns whether a different postmaster has been started or adopted. */
+  /** Returns whether a different postmaster has been started or reattached. */
   private updatePostmaster(): boolean {
     const before = this.postmaster;
     const known = knownPostmaster(this.options.dataDir);

@@ -91,7 +91,7 @@ export class ArchiveForkCheck {
     return {
       history,
       isFirst,
-      members: records.flatMap(({ number, ruleset }) => (number.term === history.timeline && ruleset?.cohort) || []),
+      members: records.flatMap(({ number, ruleset }) => (number.term === history.timeline && ruleset?.members) || []),
       // PostgreSQL archives a history file before any segment.
       hasArchivedNothing: ready.includes(historyFileName(history.timeline)),
       removal: removalAlong(records, history),

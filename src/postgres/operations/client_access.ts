@@ -51,7 +51,7 @@ export class ClientAccessManager {
   }
 
   /** Sets the state of a server that the sidecar has reattached to. */
-  adopt(currentState: "open" | "closed"): void {
+  reattach(currentState: "open" | "closed"): void {
     this.currentState = currentState;
   }
 

@@ -22,7 +22,7 @@ import {
 } from "../replication/revoke.js";
 import type { StoppedReplication } from "../replication/stop_replication.js";
 import { Instance } from "../server/instance.js";
-import { findAdoptablePostmaster } from "../server/postmaster_record.js";
+import { findReattachablePostmaster } from "../server/postmaster_record.js";
 import { readStartParameters } from "../server/settings_file.js";
 import { oneRow } from "../session/runner.js";
 import type { ClientAccessManager } from "./client_access.js";
@@ -52,7 +52,7 @@ export class DelayedStandby {
   async reattach(): Promise<boolean> {
     const { start, warn } = this.options;
     if (start.applyDelayMs === undefined || (await this.runningDelayMs()) === 0) return false;
-    const postmaster = await findAdoptablePostmaster(start);
+    const postmaster = await findReattachablePostmaster(start);
     if (postmaster === null || typeof postmaster === "string") return false;
     const inspect = async () => {
       const instance = await Instance.attach({ start, superuser: start.hba.superuser, warn }, postmaster);
@@ -66,8 +66,8 @@ export class DelayedStandby {
       warn(`could not reattach to the delayed PostgreSQL server, so it will be restarted: ${found}`, found);
       return false;
     }
-    this.clientAccess.adopt(found.kind);
-    this.lifecycle.adopt({ instance: found.instance, facts: { as: { kind: "standby" } } });
+    this.clientAccess.reattach(found.kind);
+    this.lifecycle.reattach({ instance: found.instance, facts: { as: { kind: "standby" } } });
     return true;
   }
 

@@ -23,7 +23,7 @@ import type { Identity } from "../replication/revoke.js";
 import { readRulesets, untilNoOtherWriter } from "../rulesets/ruleset_table.js";
 import { archiveCommandOf } from "../server/archiving.js";
 import { Instance } from "../server/instance.js";
-import { findAdoptablePostmaster } from "../server/postmaster_record.js";
+import { findReattachablePostmaster } from "../server/postmaster_record.js";
 import { conninfoValue } from "../session/conninfo.js";
 import { oneRow } from "../session/runner.js";
 import { firstHost } from "../session/server_address.js";
@@ -54,7 +54,7 @@ export async function findRunning(options: FindOptions): Promise<RunningInstance
 }
 
 async function findWithTimeout(options: FindOptions): Promise<RunningInstance | string | null> {
-  const postmaster = await findAdoptablePostmaster(options.start);
+  const postmaster = await findReattachablePostmaster(options.start);
   if (postmaster === null || typeof postmaster === "string") return postmaster;
   const { start } = options;
   let timedOut = false;

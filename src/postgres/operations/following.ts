@@ -77,7 +77,7 @@ export class Following {
     });
   }
 
-  adopt(as: RunningPostgres["as"]): void {
+  reattach(as: RunningPostgres["as"]): void {
     this.configuredAddress = null;
     this.followed = as.kind === "standby" ? { ...as, begins: null } : null;
   }

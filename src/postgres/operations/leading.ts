@@ -76,7 +76,7 @@ export class Leading {
     return this.clientAccess.state === "open" ? this.history : null;
   }
 
-  adopt({ as, history }: RunningPostgres, followers: readonly NodeIdentity[]): void {
+  reattach({ as, history }: RunningPostgres, followers: readonly NodeIdentity[]): void {
     this.servedFollowers = followers;
     this.history = as.kind === "primary" ? history : null;
   }

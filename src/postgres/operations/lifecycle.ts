@@ -83,12 +83,12 @@ export class ServerLifecycle extends EventEmitter<{ gone: [string]; over: []; re
    * Settles once a reattached server admits this sidecar. Operations wait for it, so that they do not mistake this
    * reload for their own.
    */
-  get adopting(): Promise<void> {
+  get reattaching(): Promise<void> {
     return this.hbaUpdate;
   }
 
   /** Reattaches to a server that an earlier sidecar started, as decided by the core. */
-  adopt({ instance, facts }: { instance: Instance; facts: { as: { kind: "primary" | "standby" } } }): void {
+  reattach({ instance, facts }: { instance: Instance; facts: { as: { kind: "primary" | "standby" } } }): void {
     this.promoted = facts.as.kind === "primary";
     this.watch(instance);
     this.hbaUpdate = allowSidecarRole(instance).catch((error: unknown) =>

@@ -50,7 +50,7 @@ export async function withForceRemoved<Row extends RulesetRecord>(
     const forceRemoved = removals
       .filter((removal) => BigInt(removal.term) === term && removal.subterm === subterm)
       .map(({ node, incarnation }) => ({ id: node, incarnation }));
-    return row.state === "proposed" && forceRemoved.length > 0 ? { ...row, givenUp: forceRemoved } : row;
+    return row.state === "proposed" && forceRemoved.length > 0 ? { ...row, forceRemoved } : row;
   });
 }
 

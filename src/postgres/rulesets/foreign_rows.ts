@@ -19,7 +19,7 @@ function isSame(a: RulesetRecord, b: RulesetRecord | undefined): boolean {
   return a.ruleset === null || b.ruleset === null ? a.ruleset === b.ruleset : sameRuleset(a.ruleset, b.ruleset);
 }
 
-function formatForceRemoved({ givenUp: forceRemoved = [] }: RulesetRecord): string {
+function formatForceRemoved({ forceRemoved = [] }: RulesetRecord): string {
   return forceRemoved
     .map(({ id, incarnation }) => `${id} ${incarnation}`)
     .sort()

@@ -91,7 +91,7 @@ export async function writeEvidence(session: SqlRunner, evidence: TermEvidence):
     cause: evidence.cause,
     ...(evidence.chosen === undefined ? {} : { chosen: evidence.chosen }),
     recruited: [...evidence.recruited],
-    founding: evidence.founding,
+    founding: evidence.bootstrapping,
     ...(evidence.adopted === undefined ? {} : { adopted: true }),
     started_unix_ms: evidence.startedUnixMs,
     detect_ms: evidence.detectMs,
@@ -228,7 +228,7 @@ function parseRecord({ term, subterm, state, written_by, cause, at }: RulesetLog
 function parseEvidence({ term, leader, evidence }: LeadershipSelectRow): TermEvidence[] {
   const parsed = EVIDENCE.safeParse(JSON.parse(evidence));
   if (!parsed.success) return [];
-  const { started_unix_ms, detect_ms, recruit_ms, promote_ms, establish_ms, ...rest } = parsed.data;
+  const { started_unix_ms, detect_ms, recruit_ms, promote_ms, establish_ms, founding, ...rest } = parsed.data;
   const phases = { detectMs: detect_ms, recruitMs: recruit_ms, promoteMs: promote_ms, establishMs: establish_ms };
-  return [{ ...rest, ...phases, term: BigInt(term), leader, startedUnixMs: started_unix_ms }];
+  return [{ ...rest, ...phases, bootstrapping: founding, term: BigInt(term), leader, startedUnixMs: started_unix_ms }];
 }

@@ -1,4 +1,5 @@
 import * as z from "zod";
+import { renameKeys } from "../../core/rename_keys.js";
 import { type Policy, plainCopyCount } from "../../core/ruleset/policy.js";
 import { readPolicy } from "../../core/ruleset/read_policy.js";
 import type { Ruleset } from "../../core/ruleset/ruleset.js";
@@ -41,7 +42,7 @@ const RULESET = z
 
 /** @throws if `parseRuleset` would reject the result, so that a leader never writes an unreadable ruleset. */
 export function formatRuleset({ policy, ...rest }: Ruleset): string {
-  const record = { policy: policyRecord(policy), ...rest };
+  const record = { policy: policyRecord(policy), ...renameKeys(rest, { members: "cohort" }) };
   RULESET.parse(record);
   return JSON.stringify(record);
 }
@@ -57,7 +58,7 @@ export function parseRuleset(text: string): { readonly ruleset: Ruleset } | { re
   const parsed = RULESET.safeParse(JSON.parse(text));
   if (!parsed.success) return { fault: z.prettifyError(parsed.error) };
   const { policy, ...rest } = parsed.data;
-  return { ruleset: { policy: parsePolicyRecord(policy), ...rest } };
+  return { ruleset: { policy: parsePolicyRecord(policy), ...renameKeys(rest, { cohort: "members" }) } };
 }
 
 function parsePolicyRecord(record: z.output<typeof POLICY>): Policy {

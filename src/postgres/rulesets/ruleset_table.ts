@@ -187,7 +187,7 @@ const RULESET_INSERT = `
   select coalesce(max(seq), 0) + 1, $1::bigint, $2::integer, $3, $4::jsonb, $5, $6 from quorate.ruleset_history`;
 
 export async function insertRow(session: SqlRunner, row: RulesetRow): Promise<void> {
-  const { number, state, ruleset, writtenBy, cause, givenUp: forceRemoved } = row;
+  const { number, state, ruleset, writtenBy, cause, forceRemoved } = row;
   const json = ruleset === null ? null : formatRuleset(ruleset);
   await session.query(RULESET_INSERT, [String(number.term), number.subterm, state, json, writtenBy, cause]);
   if (forceRemoved !== undefined) await insertForceRemoved(session, number, forceRemoved);

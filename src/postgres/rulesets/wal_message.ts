@@ -51,7 +51,7 @@ const RECORDS = z.array(
 );
 
 export function formatRulesetMessage(records: readonly RulesetRecord[]): string {
-  const rows: z.input<typeof RECORDS> = records.map(({ number, state, ruleset, writtenBy, givenUp: forceRemoved }) => ({
+  const rows: z.input<typeof RECORDS> = records.map(({ number, state, ruleset, writtenBy, forceRemoved }) => ({
     term: String(number.term),
     subterm: number.subterm,
     state,
@@ -72,6 +72,6 @@ export function parseRulesetMessage(text: string): readonly RulesetRecord[] {
       throw new Error("invalid ruleset message in the WAL: proposed record contains no ruleset");
     const parsed = parseRuleset(row.ruleset);
     if ("fault" in parsed) throw new Error(parsed.fault);
-    return { ...shared, ruleset: parsed.ruleset, ...(forceRemoved === undefined ? {} : { givenUp: forceRemoved }) };
+    return { ...shared, ruleset: parsed.ruleset, ...(forceRemoved === undefined ? {} : { forceRemoved }) };
   });
 }

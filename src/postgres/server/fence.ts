@@ -40,7 +40,7 @@ export interface FenceOptions {
   readonly deadlineMs?: number;
   /**
    * Terminated first, with its children, before any disk access. Defaults to the postmaster that this process last
-   * started or adopted.
+   * started or reattached.
    */
   readonly postmaster?: ProcessId | undefined;
 }

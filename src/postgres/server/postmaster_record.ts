@@ -1,5 +1,5 @@
 /**
- * Records the postmaster that this node's sidecar last started, and its configuration. A later sidecar adopts only this
+ * Records the postmaster that this node's sidecar last started, and its configuration. A later sidecar reattaches to only this
  * process. The file need not survive a power failure, since the process does not.
  */
 import { createHash } from "node:crypto";
@@ -42,7 +42,7 @@ export async function recordPostmaster(
   { pid, startTicks }: ProcessId,
   { publicSockets, hasIdentFile }: StartedAccess,
 ): Promise<void> {
-  // Without /proc, PID reuse cannot be detected, so no server is ever adopted.
+  // Without /proc, PID reuse cannot be detected, so no server is ever reattached.
   if (startTicks === null) return;
   rememberPostmaster(options.dataDir, { pid, startTicks });
   const record: PostmasterRecord = {
@@ -60,9 +60,9 @@ export async function recordPostmaster(
 
 /**
  * Returns the running postmaster if it is the recorded one, is ready, and no orphans of an earlier one exist. Otherwise
- * returns the reason why it cannot be adopted, or null if no process is running.
+ * returns the reason why it cannot be reattached, or null if no process is running.
  */
-export async function findAdoptablePostmaster(options: SafeStartOptions): Promise<ProcessId | string | null> {
+export async function findReattachablePostmaster(options: SafeStartOptions): Promise<ProcessId | string | null> {
   const running = listByDataDir(options.dataDir);
   if (running.length === 0) return null;
   const postmaster = await findPostmaster(options.dataDir);
@@ -85,7 +85,7 @@ export async function findAdoptablePostmaster(options: SafeStartOptions): Promis
   return file?.status === "ready" ? postmaster : "the server is not ready";
 }
 
-/** For a server that `findAdoptablePostmaster` has returned. */
+/** For a server that `findReattachablePostmaster` has returned. */
 export async function readStartedWith(
   stateDir: string,
 ): Promise<StartedAccess & { readonly commitGuard: string | undefined }> {
@@ -152,7 +152,7 @@ function hash(value: object): string {
 }
 
 /**
- * The postmaster that this process last started or adopted, by data directory. Fencing starts with it and its children,
+ * The postmaster that this process last started or reattached, by data directory. Fencing starts with it and its children,
  * which can be found through /proc alone, whereas access to the data directory can fail or hang.
  */
 const postmasters = new Map<string, ProcessId>();

@@ -53,7 +53,7 @@ export function sameDocument(a: SettingsDocument, b: SettingsDocument | undefine
 export function dataNodes(state: State): NodeId[] {
   const { config } = state;
   const { leading, peers } = state.volatile;
-  const members = leading?.effectiveRulesets.flatMap(({ cohort }) => cohort) ?? [];
+  const members = leading?.effectiveRulesets.flatMap(({ members }) => members) ?? [];
   const followers = Object.values(peers).filter((peer) => isFresh(state, peer) && peer.status.leader === config.self);
   const ids = new Set([config.self, ...[...members, ...followers].map(({ id }) => id), ...(config.observers ?? [])]);
   const isWitness = (id: NodeId) =>

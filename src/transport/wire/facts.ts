@@ -90,7 +90,7 @@ export const change = message<ChangeSummary, pb.ChangeShown>({
   stage: word,
   number: orNull(rulesetNumber),
   cause: text,
-  cohort: listOf(nodeId, WIRE_LIMITS.members),
+  members: named("cohort", listOf(nodeId, WIRE_LIMITS.members)),
   waitsFor: text,
 });
 

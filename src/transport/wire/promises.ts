@@ -23,12 +23,12 @@ export const promises = listOf(promise, PROMISES_KEPT);
 const catchUpEnd = message<NonNullable<PeerRecord["end"]>, pb.CatchUpEnd>({ sidecarStart: named("boot", token), lsn });
 
 export const move = arranged(
-  message<Pick<Relocation, "number" | "place"> & { readonly promise: PromiseRecord }, pb.Move>({
+  message<Pick<Relocation, "number" | "location"> & { readonly promise: PromiseRecord }, pb.Move>({
     number: count,
-    place: token,
+    location: named("place", token),
     promise,
   }),
-  (value: Relocation) => ({ number: value.number, place: value.place, promise: value }),
+  (value: Relocation) => ({ number: value.number, location: value.location, promise: value }),
   ({ promise: made, ...where }) => ({ ...where, ...made }),
 );
 

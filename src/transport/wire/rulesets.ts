@@ -9,7 +9,7 @@ import * as pb from "../gen/quorate/v1/cluster.js";
 import { checked, count, enumOf, exact, flag, leaderTerm, lsn, name, nodeId, position, term, token } from "./kinds.js";
 import { WIRE_LIMITS } from "./limits.js";
 import { Malformed } from "./malformed.js";
-import { type Kind, listOf, message, oneOf, orAbsent, orEmpty, orNull, when } from "./table.js";
+import { type Kind, listOf, message, named, oneOf, orAbsent, orEmpty, orNull, when } from "./table.js";
 
 type Labels = Readonly<Record<string, string>>;
 
@@ -83,12 +83,12 @@ const member = message<Member, pb.Member>({
 export const ruleset = message<Ruleset, pb.Ruleset>(
   {
     policy,
-    cohort: listOf(member, WIRE_LIMITS.members),
+    members: named("cohort", listOf(member, WIRE_LIMITS.members)),
     home: orAbsent(name),
     manualFailover: present,
     previousHome: orAbsent(name),
   },
-  ({ cohort: members }) => {
+  ({ members }) => {
     if (members.length === 0) return ".cohort is empty";
     // Rulesets are compared member by member, so a different order would be a different ruleset.
     const unsorted = members.findIndex(({ id }, i) => i > 0 && (members[i - 1]?.id ?? "") >= id);
@@ -118,7 +118,7 @@ const record = message<RulesetRecord, pb.RulesetRecord>(
     state: enumOf(pb.RulesetState),
     ruleset: orNull(ruleset),
     writtenBy: nodeId,
-    givenUp: forceRemoved,
+    forceRemoved: named("givenUp", forceRemoved),
   },
   (read) => (read.state === "proposed" && read.ruleset === null ? ".ruleset of a proposal is missing" : undefined),
 );

@@ -140,7 +140,7 @@ export const status = message<NodeStatus, pb.NodeStatus>({
   enforced: orNull(enforced),
   checkpointed: flag,
   settings,
-  troubles: problems,
+  problems: named("troubles", problems),
   interlocks: orAbsent(interlocks),
   unloggedTables: count,
   takeover: orAbsent(takeover),
@@ -172,6 +172,6 @@ export const status = message<NodeStatus, pb.NodeStatus>({
   cannotFlush: trueOrAbsent,
   rejectsClients: trueOrAbsent,
   durableReads: trueOrAbsent,
-  unadopted: orAbsent(unmanaged),
+  unmanaged: named("unadopted", orAbsent(unmanaged)),
   replicationTls: orAbsent(tlsOffer),
 });

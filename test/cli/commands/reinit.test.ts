@@ -202,7 +202,7 @@ const removalOf = (...nodes: string[]) => ({
 });
 
 test.each<[string, string | null, "always" | "by default", Partial<Durable>, Partial<StatusJson>]>([
-  ["a notified force-removed node", "force_removed", "always", { givenUp: true }, WITHOUT_N2],
+  ["a notified force-removed node", "force_removed", "always", { forceRemoved: true }, WITHOUT_N2],
   ["a node that missed its removal", "force_removed", "always", {}, { ...WITHOUT_N2, ...removalOf("n2") }],
   ["its next incarnation", null, "always", { removedNodes: ["n2"] }, { ...WITHOUT_N2, ...removalOf("n2") }],
   ["a node that missed another's removal", "predates_removal", "by default", {}, removalOf("n4")],

@@ -25,8 +25,8 @@ describe("a witness", () => {
       unknownNode: false,
     }));
     const decision = decide(answers, INITIAL, (a, b) => (a < b ? -1 : 1));
-    expect(decision).toMatchObject({ ok: true, proposal: { candidate: "n2", founding: true } });
-    expect(decision.ok && decision.proposal.ruleset.cohort.map((m) => m.eligible)).toEqual([false, true, true]);
+    expect(decision).toMatchObject({ ok: true, proposal: { candidate: "n2", bootstrapping: true } });
+    expect(decision.ok && decision.proposal.ruleset.members.map((m) => m.eligible)).toEqual([false, true, true]);
     const witnesses = { ...INITIAL, nodes: NODES.map((n) => ({ ...n, witness: true })) };
     const alone = answers.map((a) => ({ ...a, initial: initialRulesetText(witnesses) }));
     expect(decide(alone, witnesses, (a, b) => (a < b ? -1 : 1))).toMatchObject({ ok: false });
@@ -55,14 +55,14 @@ describe("a witness", () => {
     const attempt = { node: "n2", nonce: "x" };
     const durable = { ...initialDurable("shop", "n1", "n1-a"), promise: { term: 2n, attempt } };
     const state = initialState(config, durable, { present: false, previousDataKept: false }, 0);
-    const ruleset = { policy: INITIAL.policy, cohort: [] };
+    const ruleset = { policy: INITIAL.policy, members: [] };
     const request = {
       term: 2n,
       attempt,
       position: POSITION_EMPTY,
       rulesInForce: [],
       ruleset,
-      founding: true,
+      bootstrapping: true,
       recruited: [],
       cause: "a test",
       voids: null,
@@ -87,7 +87,7 @@ describe("a witness", () => {
       eligible: witness !== true,
       ...(witness === true ? { witness } : {}),
     }));
-    const ruleset = { policy: INITIAL.policy, cohort: members };
+    const ruleset = { policy: INITIAL.policy, members };
     const record = { number: { term: 2n, subterm: 0 }, state: "proposed" as const, ruleset, writtenBy: "n2" };
     const answer = (id: string, lsn: bigint) => ({
       id,

@@ -4,7 +4,7 @@ import type { RecruitReply, RemainingLease } from "../../../src/core/messages/no
 import type { RulesetRecord } from "../../../src/core/ruleset/ruleset.js";
 import type { Recruiting } from "../../../src/core/state/election.js";
 
-const RULESET = { policy: "majority", cohort: [] } as const;
+const RULESET = { policy: "majority", members: [] } as const;
 const NOW_MS = 1000;
 
 /** Ruleset records as nodes report them. The first record counts as decided. */
@@ -42,7 +42,10 @@ test("waits for the whole lease if no marker identifies the leader or an older v
 });
 
 test("ignores a force-removal ruleset, which takes effect before its leader is established", () => {
-  const rules = decidedUnder(8n, "n2").map((record) => ({ ...record, givenUp: [{ id: "n1", incarnation: "n1-a" }] }));
+  const rules = decidedUnder(8n, "n2").map((record) => ({
+    ...record,
+    forceRemoved: [{ id: "n1", incarnation: "n1-a" }],
+  }));
   expect(awaited({ n2: answer([leaseWithoutLeader(7n)], rules) })).toEqual([{ leader: null, term: 7n, ms: 400 }]);
 });
 

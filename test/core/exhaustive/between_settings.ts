@@ -39,7 +39,7 @@ function everyTransition(nodesMax: number): Transition[] {
   return everyMembership(nodesMax).flatMap((members) =>
     [...everyPolicy(members.length), ...ZONE_POLICIES].flatMap((policy) =>
       members.flatMap((member, leader) => {
-        const ruleset = { policy, cohort: members };
+        const ruleset = { policy, members };
         if (!member.eligible) return [];
         const settings = subsets(2 ** members.length - 1 - (1 << leader)).flatMap((available) => {
           const result = enforcementFor([ruleset], member.id, {}, idsOf(available));

@@ -89,7 +89,7 @@ export function everyRulesetOver(universe: number, eligibilities: "all" | "mixed
     const mixes = eligibilities === "all" ? [2 ** universe - 1] : [...Array(2 ** ids.length).keys()];
     for (const mix of mixes) {
       const members = ids.map((id, i) => memberNamed(id, "a", (mix & (1 << i)) !== 0));
-      for (const policy of everyPolicy(ids.length)) rulesets.push({ policy, cohort: members });
+      for (const policy of everyPolicy(ids.length)) rulesets.push({ policy, members });
     }
   }
   return rulesets;

@@ -14,14 +14,14 @@ export class Oracle {
 
   constructor(ruleset: Ruleset) {
     this.ruleset = ruleset;
-    this.members = bitsOf(ruleset.cohort.map((m) => m.id));
-    this.eligible = ruleset.cohort.filter((m) => m.eligible).map((m) => Number(m.id.slice(1)));
+    this.members = bitsOf(ruleset.members.map((m) => m.id));
+    this.eligible = ruleset.members.filter((m) => m.eligible).map((m) => Number(m.id.slice(1)));
   }
 
   /** A quorum: a set of members that contains this eligible leader and satisfies the policy for it. */
   readonly isQuorum = cached((leader, set) => {
     if (!this.eligible.includes(leader) || !has(set, leader)) return false;
-    const { policy, cohort: members } = this.ruleset;
+    const { policy, members } = this.ruleset;
     const held = members.filter((m) => has(set, Number(m.id.slice(1))));
     const own = held.find((m) => m.id === `n${leader}`);
     return own !== undefined && satisfiesPolicy(policy, own, held, members);

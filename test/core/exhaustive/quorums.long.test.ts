@@ -17,21 +17,21 @@ import { has, Oracle, subsets } from "./oracle.js";
 
 const NODES_MAX = byDepth(5, 6);
 const counting: Ruleset[] = everyMembership(NODES_MAX).flatMap((members) =>
-  [...everyPolicy(members.length), ...ZONE_POLICIES].map((policy) => ({ policy, cohort: members })),
+  [...everyPolicy(members.length), ...ZONE_POLICIES].map((policy) => ({ policy, members })),
 );
 /** These policies ignore zones and name order. Either all members are eligible, or all but the last. */
 const perLeader: Ruleset[] = Array.from({ length: NODES_MAX }, (_, i) => i + 1).flatMap((size) =>
   everyPerLeader(size).flatMap((policy) =>
     [size, size - 1].map((eligible) => ({
       policy,
-      cohort: Array.from({ length: size }, (_, n) => memberNamed(`n${n}`, "a", n < eligible)),
+      members: Array.from({ length: size }, (_, n) => memberNamed(`n${n}`, "a", n < eligible)),
     })),
   ),
 );
 const rulesets = [...counting, ...perLeader];
 
 /** All members plus one other node, because the leader may not be a member. */
-const nodesOf = (ruleset: Ruleset) => 2 ** (ruleset.cohort.length + 1) - 1;
+const nodesOf = (ruleset: Ruleset) => 2 ** (ruleset.members.length + 1) - 1;
 const SETS = Array.from({ length: 2 ** (NODES_MAX + 1) }, (_, bits) => new Set(idsOf(bits)));
 const setOf = (bits: number) => SETS[bits] ?? new Set<string>();
 
@@ -56,11 +56,11 @@ describe(`every policy for every membership of up to ${NODES_MAX} nodes in up to
     "a set satisfies a leader's policy if and only if it contains a quorum, and so does every superset",
     (ruleset, oracle) => {
       let compared = 0;
-      for (let leader = 0; leader <= ruleset.cohort.length; leader++) {
+      for (let leader = 0; leader <= ruleset.members.length; leader++) {
         const holds = subsets(nodesOf(ruleset)).map((set) => oracle.holds(leader, set));
         for (const set of subsets(nodesOf(ruleset))) {
           if (satisfied(ruleset, `n${leader}`, setOf(set)) !== holds[set]) throwMismatch(ruleset, leader, idsOf(set));
-          for (let more = 0; more <= ruleset.cohort.length; more++)
+          for (let more = 0; more <= ruleset.members.length; more++)
             if (holds[set] && !holds[set | (1 << more)]) throwMismatch(ruleset, leader, idsOf(set), "and", more);
           compared++;
         }
@@ -76,7 +76,7 @@ describe(`every policy for every membership of up to ${NODES_MAX} nodes in up to
       for (const recruited of subsets(nodesOf(ruleset))) {
         const revoked = oracle.revokes(recruited);
         if (revokes(ruleset, setOf(recruited)) !== revoked) throwMismatch(ruleset, "revokes", idsOf(recruited));
-        for (let candidate = 0; candidate <= ruleset.cohort.length; candidate++) {
+        for (let candidate = 0; candidate <= ruleset.members.length; candidate++) {
           const carried = oracle.carries(recruited, candidate);
           const answer = [
             meetsCandidacy(ruleset, setOf(recruited), `n${candidate}`),
@@ -94,12 +94,12 @@ describe(`every policy for every membership of up to ${NODES_MAX} nodes in up to
   itForEveryRuleset(
     "any two sufficient recruitments intersect, and a revoking recruitment intersects every quorum",
     (ruleset) => {
-      const members = subsets(2 ** ruleset.cohort.length - 1);
-      const candidates = ruleset.cohort.filter((m) => m.eligible).map((m) => m.id);
+      const members = subsets(2 ** ruleset.members.length - 1);
+      const candidates = ruleset.members.filter((m) => m.eligible).map((m) => m.id);
       const sufficient = members.filter((set) => candidates.some((c) => suffices([ruleset], setOf(set), c)));
       const revoking = members.filter((set) => revokes(ruleset, setOf(set)));
       // Include the quorums of a non-member, because the leader may have been removed.
-      const leaders = [...ruleset.cohort.map((m) => m.id), `n${ruleset.cohort.length}`];
+      const leaders = [...ruleset.members.map((m) => m.id), `n${ruleset.members.length}`];
       const quorums = members.filter((set) => leaders.some((l) => satisfied(ruleset, l, setOf(set))));
       for (const one of sufficient)
         for (const other of sufficient) if ((one & other) === 0) throwMismatch(ruleset, idsOf(one), idsOf(other));
@@ -128,8 +128,8 @@ describe(`every policy for every membership of up to ${NODES_MAX} nodes in up to
 
   itForEveryRuleset("the quorum LSN is the highest LSN that a quorum has flushed", (ruleset, oracle) => {
     // Zones are covered above, so one zone is enough here.
-    if (ruleset.cohort.some((m) => m.labels.zone !== "a")) return 0;
-    const size = ruleset.cohort.length;
+    if (ruleset.members.some((m) => m.labels.zone !== "a")) return 0;
+    const size = ruleset.members.length;
     const levels = size < NODES_MAX ? 4 : 3;
     let compared = 0;
     for (let leader = 0; leader <= size; leader++) {

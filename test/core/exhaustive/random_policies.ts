@@ -28,7 +28,7 @@ export function drawRuleset(seed: number, nodesMax: number): Ruleset {
     const member = memberNamed(`n${i}`, rng.pick(["a", "a", "b", "c"]), rng.below(5) !== 0);
     return rng.below(8) === 0 ? { ...member, labels: {} } : member;
   });
-  return { policy: drawPolicy(rng, members), cohort: members };
+  return { policy: drawPolicy(rng, members), members };
 }
 
 /** @throws Error that names the ruleset and the violated property. */
@@ -45,12 +45,12 @@ function check(ruleset: Ruleset, coverage: Coverage): void {
   };
   const refused = validateRuleset(ruleset) !== null;
   verify(
-    refused !== isEnforceable(ruleset.policy, ruleset.cohort),
+    refused !== isEnforceable(ruleset.policy, ruleset.members),
     "must be rejected if and only if a leader cannot enforce it",
   );
   if (refused) coverage.refused++;
   const sets = subsets(oracle.members);
-  for (const leader of ruleset.cohort.keys()) {
+  for (const leader of ruleset.members.keys()) {
     const own = 1 << leader;
     const holds = new Map(sets.map((set) => [set, oracle.holds(leader, set)]));
     for (const set of sets)
@@ -74,7 +74,7 @@ function check(ruleset: Ruleset, coverage: Coverage): void {
     }
   }
   const sufficient = sets.filter((set) =>
-    ruleset.cohort.some((_, candidate) => {
+    ruleset.members.some((_, candidate) => {
       const can = suffices([ruleset], new Set(idsOf(set)), `n${candidate}`);
       verify(can === oracle.suffices(set, candidate), `${idsOf(set)} elect n${candidate}`);
       return can;

@@ -125,7 +125,7 @@ function possiblePromotions(
         [0, 1, 2, 3]
           // A candidate that is behind the highest position catches up first.
           .filter((c) => has(set, c))
-          .filter((c) => newest.cohort.some((m) => m.id === `n${c}` && m.eligible))
+          .filter((c) => newest.members.some((m) => m.id === `n${c}` && m.eligible))
           .filter((c) => rules.every((r) => oracleOf(r).suffices(set, c)) && enforcementFor(rules, `n${c}`).ok)
           .map((candidate) => ({ point, candidate, set, effective, holdsIt: nodePoints[candidate] === point }))
       );
@@ -145,11 +145,11 @@ function voided(
   const [decided, undecided] = effective;
   if (decided === undefined || undecided === undefined || !has(set, 0) || nodePoints[0]?.effective.length !== 2)
     return [];
-  if (!effective.some(({ cohort: members }) => members.some((m) => m.id === "n0"))) return [];
+  if (!effective.some(({ members }) => members.some((m) => m.id === "n0"))) return [];
   return [{ effective: [decided], newest: decided }];
 }
 
-const RULESETS = everyRulesetOver(4, "all").filter(({ cohort: members, policy }) => {
+const RULESETS = everyRulesetOver(4, "all").filter(({ members, policy }) => {
   // The pairs cover grown, shrunk, disjoint and overlapping memberships, with policies of two acks, all and a majority.
   const names = members.map((m) => m.id).join("");
   return (

@@ -71,7 +71,7 @@ describe("synchronous_standby_names compared with the policy for every set of ac
     const counts = tally();
     for (const members of everyMembership(6))
       for (const policy of [...everyPolicy(members.length), ...ZONE_POLICIES])
-        for (let leader = 0; leader <= members.length; leader++) counts[check([{ policy, cohort: members }], leader)]++;
+        for (let leader = 0; leader <= members.length; leader++) counts[check([{ policy, members }], leader)]++;
     process.stdout.write(`exhaustive: settings for one ruleset: ${JSON.stringify(counts)}\n`);
     expect(counts.exact).toBeGreaterThan(1000);
     expect(counts.none).toBeGreaterThan(0);
@@ -82,7 +82,7 @@ describe("synchronous_standby_names compared with the policy for every set of ac
     for (const size of [2, 3, 4, 5, 6])
       for (const policy of everyPerLeader(size)) {
         const members = Array.from({ length: size }, (_, n) => memberNamed(`n${n}`, "a", true));
-        for (let leader = 0; leader <= size; leader++) counts[check([{ policy, cohort: members }], leader)]++;
+        for (let leader = 0; leader <= size; leader++) counts[check([{ policy, members }], leader)]++;
       }
     process.stdout.write(`exhaustive: settings for quorums per leader: ${JSON.stringify(counts)}\n`);
     expect(Math.min(counts.exact, counts.stricter, counts.none)).toBeGreaterThan(0);
@@ -104,6 +104,6 @@ describe("synchronous_standby_names compared with the policy for every set of ac
   });
 
   it("finds no setting for a ruleset without members", () => {
-    expect(check([{ policy: { at_least: 1 }, cohort: [] }], 0)).toBe("none");
+    expect(check([{ policy: { at_least: 1 }, members: [] }], 0)).toBe("none");
   });
 });

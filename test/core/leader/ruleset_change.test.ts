@@ -17,7 +17,9 @@ import { anyRuleset, everySubset, member } from "../rulesets.js";
 const wipedSome = fc.tuple(anyRuleset, fc.nat(63)).map(
   ([ruleset, wiped]): Ruleset => ({
     ...ruleset,
-    cohort: ruleset.cohort.map((m) => ((wiped >> Number(m.id.slice(1))) & 1 ? { ...m, incarnation: `${m.id}-b` } : m)),
+    members: ruleset.members.map((m) =>
+      (wiped >> Number(m.id.slice(1))) & 1 ? { ...m, incarnation: `${m.id}-b` } : m,
+    ),
   }),
 );
 const several = fc.array(wipedSome, { minLength: 1, maxLength: 3 });
@@ -31,10 +33,10 @@ const anyIncarnations = fc
 /** Oracle: whether these nodes satisfy the ruleset for this leader. A node is identified by name and incarnation. */
 function holds(ruleset: Ruleset, leader: string, nodes: readonly string[]): boolean {
   const node = (m: { id: string; incarnation: string }) => `${m.id} ${m.incarnation}`;
-  const leads = ruleset.cohort.some((m) => m.eligible && node(m) === leader);
-  const counting = ruleset.cohort.filter((m) => nodes.includes(node(m)) && (leads || node(m) !== leader));
-  const may = ruleset.cohort.filter((m) => m.eligible && counting.includes(m) && (!leads || node(m) === leader));
-  return may.some((m) => satisfiesPolicy(ruleset.policy, m, counting, ruleset.cohort));
+  const leads = ruleset.members.some((m) => m.eligible && node(m) === leader);
+  const counting = ruleset.members.filter((m) => nodes.includes(node(m)) && (leads || node(m) !== leader));
+  const may = ruleset.members.filter((m) => m.eligible && counting.includes(m) && (!leads || node(m) === leader));
+  return may.some((m) => satisfiesPolicy(ruleset.policy, m, counting, ruleset.members));
 }
 
 describe("rulesets that contain two incarnations of a node", () => {
@@ -96,7 +98,7 @@ describe("rulesets that contain two incarnations of a node", () => {
       fc.property(several, anyIncarnations, (rulesets, liveIncarnations) => {
         const once = withLiveIncarnations(rulesets, liveIncarnations);
         expect(withLiveIncarnations(once, liveIncarnations)).toEqual(once);
-        const plain = rulesets.map((r) => ({ ...r, cohort: r.cohort.map((m) => member(m.id, m.eligible)) }));
+        const plain = rulesets.map((r) => ({ ...r, members: r.members.map((m) => member(m.id, m.eligible)) }));
         expect(withLiveIncarnations(plain)).toEqual(plain);
       }),
     );
@@ -139,13 +141,13 @@ describe("the ruleset that an operator requests", () => {
         const { ruleset } = wanted;
         if (sameRuleset(ruleset, current)) return;
         const { targetMembers: members } = change;
-        const leaders = ruleset.cohort.filter((m) => m.eligible && allowsLeader(ruleset.policy, m.id));
+        const leaders = ruleset.members.filter((m) => m.eligible && allowsLeader(ruleset.policy, m.id));
         for (const m of leaders) expect(enforcementFor([ruleset], m.id).ok).toBe(true);
         expect(leaders).not.toEqual([]);
-        const ids = ruleset.cohort.map((m) => m.id);
+        const ids = ruleset.members.map((m) => m.id);
         expect(ids).toEqual([...new Set(ids)].sort());
-        for (const m of ruleset.cohort) {
-          const old = current.cohort.find((o) => o.id === m.id);
+        for (const m of ruleset.members) {
+          const old = current.members.find((o) => o.id === m.id);
           const requestedMember = members?.find(({ id }) => id === m.id);
           expect(m.incarnation).toBe(
             requestedMember?.readmit === true
@@ -164,7 +166,7 @@ describe("the ruleset that an operator requests", () => {
       fc.property(anyRuleset, (current) => {
         const nothing: Pick<RequestedRuleset, "policy" | "targetMembers"> = { policy: null, targetMembers: null };
         expect(buildTargetRuleset(current, nothing, reportedIncarnation)).toEqual({ ok: true, ruleset: current });
-        const same = current.cohort.map(({ id }) => ({ ...UNCHANGED, id }));
+        const same = current.members.map(({ id }) => ({ ...UNCHANGED, id }));
         expect(buildTargetRuleset(current, { policy: null, targetMembers: same.reverse() }, () => undefined)).toEqual({
           ok: true,
           ruleset: current,
@@ -174,7 +176,7 @@ describe("the ruleset that an operator requests", () => {
   });
 
   it("is retried only for transient blockers", () => {
-    const current: Ruleset = { policy: "majority", cohort: [member("n1"), member("n2"), member("n3")] };
+    const current: Ruleset = { policy: "majority", members: [member("n1"), member("n2"), member("n3")] };
     const members = (...ids: string[]) => ids.map((id) => ({ ...UNCHANGED, id }));
     const requestChange = (change: Partial<Pick<RequestedRuleset, "policy" | "targetMembers">>) =>
       buildTargetRuleset(current, { policy: null, targetMembers: null, ...change }, reportedIncarnation);

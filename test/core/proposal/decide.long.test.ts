@@ -85,16 +85,16 @@ function candidatesOf(set: readonly NodeReply[], voidChange: boolean): string[] 
   const rules = voidChange ? { newest: matches.decided, effectiveRulesets: [matches.decided] } : matches;
   return set
     .filter((a) => !isEmptyPosition(a.position))
-    .filter((a) => rules.newest.cohort.some((m) => m.id === a.id && m.incarnation === a.incarnation && m.eligible))
+    .filter((a) => rules.newest.members.some((m) => m.id === a.id && m.incarnation === a.incarnation && m.eligible))
     .filter((a) => enforcementFor(rules.effectiveRulesets, a.id).ok)
     .map((a) => a.id)
     .filter((candidate) =>
       rules.effectiveRulesets.every((ruleset) => {
         const known = set
-          .filter((a) => ruleset.cohort.some((m) => m.id === a.id && m.incarnation === a.incarnation))
+          .filter((a) => ruleset.members.some((m) => m.id === a.id && m.incarnation === a.incarnation))
           .map((a) => a.id);
         const left = ids(ruleset).filter((id) => !known.includes(id));
-        const rogue = ruleset.cohort.some(
+        const rogue = ruleset.members.some(
           (m) => m.eligible && left.includes(m.id) && satisfiesRuleset(ruleset, m.id, left),
         );
         const member = ids(ruleset).includes(candidate);
@@ -124,7 +124,7 @@ function provenVoid(log: readonly RulesetRecord[], set: readonly NodeReply[]): b
   const at = marked(log);
   const decided = log[at]?.ruleset ?? null;
   const open = log.slice(at + 1).filter((r) => r.state === "proposed" && text(r.ruleset) !== text(decided));
-  const named = [decided, ...open.map((r) => r.ruleset)].flatMap((r) => r?.cohort ?? []);
+  const named = [decided, ...open.map((r) => r.ruleset)].flatMap((r) => r?.members ?? []);
   return (
     open.length > 0 &&
     open.every((p) =>
@@ -167,7 +167,7 @@ describe("decide", () => {
           recruited,
           rulesInForce: effectiveRulesets,
           ruleset,
-          founding: bootstrapping,
+          bootstrapping,
           voids,
         } = decision.proposal;
         const set = voters.filter((a) => recruited.includes(a.id));

@@ -41,9 +41,9 @@ describe("bootstrap", () => {
       INITIAL,
       byName,
     );
-    expect(decision).toMatchObject({ ok: true, proposal: { founding: true, candidate: "n0", recruited: all } });
+    expect(decision).toMatchObject({ ok: true, proposal: { bootstrapping: true, candidate: "n0", recruited: all } });
     if (decision.ok)
-      expect(decision.proposal.ruleset.cohort.map((m) => m.incarnation)).toEqual(["n0-a", "n1-a", "n2-a"]);
+      expect(decision.proposal.ruleset.members.map((m) => m.incarnation)).toEqual(["n0-a", "n1-a", "n2-a"]);
   });
 
   it("is rejected for every proper subset, and reports the missing nodes (H9)", () => {
@@ -65,7 +65,7 @@ describe("bootstrap", () => {
       {
         number: { term: 2n, subterm: 0 },
         state: "proposed",
-        ruleset: { policy: "majority", cohort: [] },
+        ruleset: { policy: "majority", members: [] },
         writtenBy: "n2",
       },
     ];
@@ -129,7 +129,7 @@ describe("an unknown node", () => {
 describe("a wiped node", () => {
   const ruleset: Ruleset = {
     policy: "majority",
-    cohort: ["n0", "n1", "n2"].map((id) => ({ id, incarnation: `${id}-a`, labels: {}, eligible: true })),
+    members: ["n0", "n1", "n2"].map((id) => ({ id, incarnation: `${id}-a`, labels: {}, eligible: true })),
   };
   const rulesets: RulesetRecord[] = [{ number: { term: 2n, subterm: 0 }, state: "proposed", ruleset, writtenBy: "n0" }];
   const withData = (id: string, change: Partial<NodeReply> = {}) =>

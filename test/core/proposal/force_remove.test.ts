@@ -9,8 +9,8 @@ import { everySubset, ids, member } from "../rulesets.js";
 const INITIAL: InitialRuleset = { policy: "majority", nodes: [] };
 const byName = (a: string, b: string) => (a < b ? -1 : 1);
 const NODES = ["n0", "n1", "n2", "n3", "n4"];
-const OLD: Ruleset = { policy: "majority", cohort: ["n0", "n1", "n2"].map((id) => member(id)) };
-const NEW: Ruleset = { policy: { at_least: 2 }, cohort: ["n2", "n3", "n4"].map((id) => member(id)) };
+const OLD: Ruleset = { policy: "majority", members: ["n0", "n1", "n2"].map((id) => member(id)) };
+const NEW: Ruleset = { policy: { at_least: 2 }, members: ["n2", "n3", "n4"].map((id) => member(id)) };
 const proposed = (subterm: number, ruleset: Ruleset): RulesetRecord => ({
   number: { term: 2n, subterm },
   state: "proposed",
@@ -56,7 +56,7 @@ describe("a force-removal proposal", () => {
             answering.map((id, i) => answer(id, records, BigInt(i))),
             gone,
           );
-          if (!decision.ok || decision.proposal.givenUp === undefined) continue;
+          if (!decision.ok || decision.proposal.forceRemoved === undefined) continue;
           expect([...answering, ...gone].sort()).toEqual(members);
           expect(decision.proposal).toMatchObject({ candidate: answering.at(-1), voids: null });
           expect(ids(decision.proposal.ruleset).some((id) => gone.includes(id))).toBe(false);
@@ -74,12 +74,12 @@ describe("a force-removal proposal", () => {
   it("also lists members that were force-removed earlier", () => {
     const before = [{ id: "n9", incarnation: "n9-a" }];
     const records = [
-      { ...proposed(0, { policy: "majority", cohort: NODES.map((id) => member(id)) }), givenUp: before },
+      { ...proposed(0, { policy: "majority", members: NODES.map((id) => member(id)) }), forceRemoved: before },
     ];
     const decision = forceRemoved([answer("n3", records, 1n), answer("n4", records, 1n)], ["n0", "n1", "n2"]);
     expect(decision).toMatchObject({
       ok: true,
-      proposal: { givenUp: [...before, { id: "n0" }, { id: "n1" }, { id: "n2" }] },
+      proposal: { forceRemoved: [...before, { id: "n0" }, { id: "n1" }, { id: "n2" }] },
     });
   });
 });
@@ -93,7 +93,7 @@ describe("the ruleset of the remaining members", () => {
     );
 
   it("keeps the policy if they can satisfy it, and otherwise uses a majority", () => {
-    const five: Ruleset = { policy: { at_least: 3 }, cohort: NODES.map((id) => member(id)) };
+    const five: Ruleset = { policy: { at_least: 3 }, members: NODES.map((id) => member(id)) };
     expect(without(five, ["n0", "n1"])).toMatchObject({ ok: true, ruleset: { policy: { at_least: 3 } } });
     expect(without(five, ["n0", "n1", "n2"])).toMatchObject({ ok: true, ruleset: { policy: "majority" } });
     expect(without(five, ["n0", "n1", "n2"], { at_least: 3 })).toMatchObject({ ok: false });
@@ -101,10 +101,10 @@ describe("the ruleset of the remaining members", () => {
 
   it("makes every member eligible if none was", () => {
     const members = [member("n0"), member("n1", false), member("n2", false)];
-    expect(without({ policy: "majority", cohort: members }, ["n0"])).toMatchObject({
+    expect(without({ policy: "majority", members }, ["n0"])).toMatchObject({
       ok: true,
       ruleset: {
-        cohort: [
+        members: [
           { id: "n1", eligible: true },
           { id: "n2", eligible: true },
         ],

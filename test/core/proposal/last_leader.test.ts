@@ -6,7 +6,7 @@ const ids = ["n1", "n2", "n3"];
 const members = ids.map((id) => ({ id, incarnation: id, labels: {}, eligible: true }));
 
 function record(policy: "majority" | "all", term = 4n): RulesetRecord {
-  return { number: { term, subterm: 0 }, state: "proposed", ruleset: { policy, cohort: members }, writtenBy: "n1" };
+  return { number: { term, subterm: 0 }, state: "proposed", ruleset: { policy, members }, writtenBy: "n1" };
 }
 
 const reachableNode = (id: string, change: Partial<ReachableNode> = {}): ReachableNode => ({

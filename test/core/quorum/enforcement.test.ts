@@ -89,7 +89,7 @@ describe("the synchronous_standby_names setting for a list of rulesets", () => {
 
   it("is exact for every counting policy and each eligible leader", () => {
     for (const ruleset of [2, 3, 4, 5, 6].flatMap((n) => everyRuleset(n, n < 5 ? "mixed" : "all")))
-      for (const { id, eligible } of ruleset.cohort) {
+      for (const { id, eligible } of ruleset.members) {
         const enforcement = enforcementFor([ruleset], id);
         if (!eligible || holdAll([ruleset], id, [])) continue;
         expect(enforcement).toMatchObject({ ok: true, rule: { exact: true } });
@@ -117,7 +117,7 @@ describe("the synchronous_standby_names setting for a list of rulesets", () => {
 });
 
 /** Two or three nodes in each zone: a1 a2 b1 b2 … */
-function zones(...sizes: number[]): Ruleset["cohort"] {
+function zones(...sizes: number[]): Ruleset["members"] {
   return sizes.flatMap((size, z) =>
     Array.from({ length: size }, (_, i) => {
       const zone = "abc"[z] ?? "";
@@ -126,13 +126,13 @@ function zones(...sizes: number[]): Ruleset["cohort"] {
   );
 }
 
-const named = (...names: string[]): Ruleset["cohort"] => names.map((id) => member(id));
+const named = (...names: string[]): Ruleset["members"] => names.map((id) => member(id));
 const three = { spread: "zone", at_least: 3 };
 const weights: Policy = { weight: { n1: 3, n2: 1, n3: 1, n4: 1 }, at_least: 4 };
 const four = named("n1", "n2", "n3", "n4");
 const n2AndTwo: Policy = { all: [{ at_least: 1, of: ["n2"] }, "majority"] };
 
-it.each<[string, Policy, Ruleset["cohort"], string, string, string[] | null]>([
+it.each<[string, Policy, Ruleset["members"], string, string, string[] | null]>([
   ["acks from three zones of two nodes", three, zones(2, 2, 2), "a1", "ANY 3 b1 b2 c1 c2", null],
   [
     "acks from three zones of two nodes, with b1 down",
@@ -149,7 +149,7 @@ it.each<[string, Policy, Ruleset["cohort"], string, string, string[] | null]>([
   ["n2 and a majority, led by n1", n2AndTwo, four, "n1", "ANY 2 n2 n3", null],
   ["n2 and a majority, led by n2", n2AndTwo, four, "n2", "ANY 2 n1 n3 n4 exactly", null],
 ])("%s", (_, policy, members, leader, expected, connected) => {
-  const enforcement = enforcementFor([{ policy, cohort: members }], leader, {}, connected);
+  const enforcement = enforcementFor([{ policy, members }], leader, {}, connected);
   if (!enforcement.ok) return expect.unreachable(enforcement.reason);
   const { need, followers, exact } = enforcement.rule;
   expect(`ANY ${need} ${followers.join(" ")}${exact ? " exactly" : ""}`).toBe(expected);
@@ -157,10 +157,10 @@ it.each<[string, Policy, Ruleset["cohort"], string, string, string[] | null]>([
 
 it("25 nodes get a setting that tolerates failures, even if no two are equivalent", () => {
   const members = zones(9, 8, 8);
-  const enforcement = enforcementFor([{ policy: three, cohort: members }], "a1");
+  const enforcement = enforcementFor([{ policy: three, members }], "a1");
   expect(enforcement).toMatchObject({ ok: true, rule: { need: 9, exact: false } });
   const weight = Object.fromEntries(members.map(({ id }, i) => [id, i + 1]));
-  const heavy = { policy: { weight, at_least: 100 }, cohort: members };
+  const heavy = { policy: { weight, at_least: 100 }, members };
   const set = enforcementFor([heavy], "a1");
   if (!set.ok) return expect.unreachable(set.reason);
   const { need, followers } = set.rule;

@@ -23,15 +23,15 @@ function membersIn(zones: string) {
 
 /** Revocation and candidacy by definition: no leader among the lost nodes can commit, and a remaining one can. */
 function canElect(rules: Ruleset, left: readonly string[]): boolean {
-  const out = rules.cohort.map(({ id }) => id).filter((id) => !left.includes(id));
+  const out = rules.members.map(({ id }) => id).filter((id) => !left.includes(id));
   const leads = (among: readonly string[]) =>
-    rules.cohort.some(({ id, eligible }) => eligible && among.includes(id) && satisfiesRuleset(rules, id, among));
+    rules.members.some(({ id, eligible }) => eligible && among.includes(id) && satisfiesRuleset(rules, id, among));
   return leads(left) && !leads(out);
 }
 
 const zoned = fc
   .tuple(fc.constantFrom(...ZONE_POLICIES), fc.constantFrom("a2 b2 c1", "a2 b1 c1", "a3 b1 c1", "a2 b2", "a1 b1 c1"))
-  .map(([policy, zones]): Ruleset => ({ policy, cohort: membersIn(zones) }));
+  .map(([policy, zones]): Ruleset => ({ policy, members: membersIn(zones) }));
 
 describe("the fault tolerance of a ruleset", () => {
   it("matches a brute-force check of every set of lost nodes", () => {
@@ -40,14 +40,14 @@ describe("the fault tolerance of a ruleset", () => {
       fc.property(fc.oneof(anyRuleset, zoned), (rules) => {
         if (validateRuleset(rules) !== null) return;
         evaluated++;
-        const ids = rules.cohort.map(({ id }) => id);
+        const ids = rules.members.map(({ id }) => id);
         const without = (lost: readonly string[]) => ids.filter((id) => !lost.includes(id));
         const stalling = everySubset(ids).filter((lost) => !canElect(rules, without(lost)));
         const survival = faultToleranceOf(rules);
         expect(survival.nodes).toBe(Math.min(...stalling.map(({ length }) => length)) - 1);
         const losable = everySubset(ids).filter((lost) => canElect(rules, without(lost)));
         expect(largestToleratedFailure(rules)).toBe(Math.max(0, ...losable.map(({ length }) => length)));
-        const leaders = rules.cohort.filter(({ id, eligible }) => eligible && satisfiesRuleset(rules, id, ids));
+        const leaders = rules.members.filter(({ id, eligible }) => eligible && satisfiesRuleset(rules, id, ids));
         const quorums = leaders.flatMap(({ id }) => everySubset(ids).filter((set) => satisfiesRuleset(rules, id, set)));
         expect(survival.copies).toBe(Math.min(...quorums.map(({ length }) => length)));
         const fatal = leaders.flatMap(({ id }) =>
@@ -67,7 +67,7 @@ describe("the fault tolerance of a ruleset", () => {
 
   it("lists the loss of each zone, and omits labels that are unique or common to all nodes", () => {
     const members = membersIn("a2 b2 c1").map((m) => ({ ...m, labels: { ...m.labels, host: m.id, dc: "x" } }));
-    const domains = failureScenarios({ policy: { spread: "zone", at_least: 2 }, cohort: members }).flatMap(
+    const domains = failureScenarios({ policy: { spread: "zone", at_least: 2 }, members }).flatMap(
       ({ lost, label, elections }) =>
         label === undefined ? [] : [[`${label.key}=${label.value}`, lost.join(" "), elections]],
     );
@@ -82,7 +82,7 @@ describe("the fault tolerance of a ruleset", () => {
     const members = membersIn("a9 b8 c8");
     const weight = Object.fromEntries(members.map(({ id }, i) => [id, 10 + i]));
     const policies: Policy[] = ["majority", { spread: "zone", at_least: 2 }, { weight, at_least: 280 }];
-    const tolerances = policies.map((policy) => faultToleranceOf({ policy, cohort: members }));
+    const tolerances = policies.map((policy) => faultToleranceOf({ policy, members }));
     expect(tolerances.slice(0, 2)).toEqual([
       { copies: 13, followers: 12, nodes: 12 },
       { copies: 2, followers: 15, nodes: 1 },

@@ -16,7 +16,7 @@ test.each<[Policy, string[]]>([
   [{ any: [SAME_REGION, { all: [{ at_least: 2, of: ["a1", "b2"] }] }] }, ["a2", "b2"]],
   [{ leaders: { a1: SAME_REGION, b1: "all" } }, ["a2"]],
 ])("under %j, a node that may not count changes no quorum of any leader", (policy, counting) => {
-  const ruleset = { policy, cohort };
+  const ruleset = { policy, members: cohort };
   expect(["a2", "b1", "b2", "observer"].filter((id) => mayCount(ruleset, "a1", id))).toEqual(counting);
   const sets = [1, 2, 3, 4].flatMap((size) => subsetsOfSize(IDS, size));
   for (const leader of IDS)

@@ -68,7 +68,7 @@ describe("the quorum LSN", () => {
 function revokesByBruteForce(ruleset: Parameters<typeof revokes>[0], recruited: readonly string[]): boolean {
   const left = ids(ruleset).filter((id) => !recruited.includes(id));
   for (const quorum of everySubset(left))
-    for (const member of ruleset.cohort)
+    for (const member of ruleset.members)
       if (member.eligible && quorum.includes(member.id) && satisfiesRuleset(ruleset, member.id, quorum)) return false;
   return true;
 }
@@ -119,7 +119,7 @@ describe("a recruitment, for every membership of up to six nodes, policy and mix
     for (const ruleset of SIZES.slice(0, 5).flatMap((n) => everyRuleset(n)))
       for (const set of everySubset(ids(ruleset))) {
         if (!revokes(ruleset, new Set(set))) continue;
-        for (const { id, eligible } of ruleset.cohort) {
+        for (const { id, eligible } of ruleset.members) {
           if (!eligible) continue;
           for (const quorum of everySubset(ids(ruleset)))
             if (satisfiesRuleset(ruleset, id, quorum) && !quorum.some((q) => set.includes(q)))

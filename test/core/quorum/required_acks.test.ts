@@ -91,7 +91,7 @@ const threeRacks: Policy = { all: ["majority", { spread: "rack", at_least: 3 }] 
 const weights: Policy = { weight: Object.fromEntries(racks(14).map(({ id }, i) => [id, i + 10])), at_least: 120 };
 
 /** Members that are each in their own rack, so that no two are equivalent under the policy. */
-function racks(nodes: number): Ruleset["cohort"] {
+function racks(nodes: number): Ruleset["members"] {
   return Array.from({ length: nodes }, (_, i) => ({ ...member(`n${i + 10}`), labels: { rack: `r${i}` } }));
 }
 
@@ -109,7 +109,7 @@ it.each<[string, number, Policy, string, ReturnType<typeof faultToleranceOf>]>([
   // The leader n10 has weight 10. The eight lightest followers have weights 11 to 18, which add 116.
   ["14 nodes with distinct weights", 14, weights, "ANY 8 of 13", { copies: 6, followers: 5, nodes: 5 }],
 ])("%s", (_, nodes, policy, setting, survival) => {
-  const rules = { policy, cohort: racks(nodes) };
+  const rules = { policy, members: racks(nodes) };
   const enforcement = enforcementFor([rules], "n10");
   if (!enforcement.ok) return expect.unreachable(enforcement.reason);
   const { need, followers, exact } = enforcement.rule;

@@ -5,7 +5,7 @@ import type { Ruleset, RulesetRecord } from "../../../src/core/ruleset/ruleset.j
 
 function ruleset(copies: number): Ruleset {
   const members = ["n1", "n2", "n3"].map((id) => ({ id, incarnation: `${id}-1`, labels: {}, eligible: true }));
-  return { policy: { at_least: copies }, cohort: members };
+  return { policy: { at_least: copies }, members };
 }
 
 /** Histories as leaders write them: numbers increase, and markers refer to an earlier proposal. */
@@ -35,7 +35,7 @@ const histories = fc
           state: "proposed",
           ruleset: ruleset(step.copies),
           writtenBy: "n1",
-          givenUp: forceRemoved,
+          forceRemoved,
         });
       } else if (records.length > 0) {
         records.push({ number, state: step.what === "decide" ? "decided" : "void", ruleset: null, writtenBy: "n1" });

@@ -5,7 +5,7 @@ import type { Ruleset, RulesetRecord } from "../../../src/core/ruleset/ruleset.j
 import { compareNumbers, initialRulesetText, sameRuleset } from "../../../src/core/ruleset/ruleset.js";
 import { anyRuleset, member } from "../rulesets.js";
 
-const ruleset = (...ids: string[]): Ruleset => ({ policy: "majority", cohort: ids.map((id) => member(id)) });
+const ruleset = (...ids: string[]): Ruleset => ({ policy: "majority", members: ids.map((id) => member(id)) });
 const A = ruleset("n1", "n2", "n3");
 const B = ruleset("n2", "n3", "n4");
 const C = ruleset("n3", "n4", "n5");
@@ -47,12 +47,7 @@ describe("the effective rulesets", () => {
 
   it("treat a force-removal ruleset as decided, superseding all earlier ones", () => {
     const forceRemoved = [{ id: "n1", incarnation: "n1-a" }];
-    const records = [
-      proposed(2n, 0, A),
-      decided(2n, 0),
-      proposed(2n, 1, B),
-      { ...proposed(3n, 0, C), givenUp: forceRemoved },
-    ];
+    const records = [proposed(2n, 0, A), decided(2n, 0), proposed(2n, 1, B), { ...proposed(3n, 0, C), forceRemoved }];
     expect(effectiveRulesetsOf(records)).toMatchObject({
       decided: C,
       newestDecided: true,
@@ -62,19 +57,14 @@ describe("the effective rulesets", () => {
     const later = [...records, proposed(4n, 0, C), decided(4n, 0)];
     expect(effectiveRulesetsOf(later)).toMatchObject({
       decidedNumber: { term: 4n },
-      forceRemovedBy: { givenUp: forceRemoved, number: { term: 3n } },
+      forceRemovedBy: { forceRemoved, number: { term: 3n } },
     });
     // When rewritten after a newer ruleset, it supersedes nothing.
-    const again = [
-      proposed(4n, 0, B),
-      { ...proposed(3n, 0, C), givenUp: forceRemoved },
-      proposed(4n, 0, B),
-      decided(4n, 0),
-    ];
+    const again = [proposed(4n, 0, B), { ...proposed(3n, 0, C), forceRemoved }, proposed(4n, 0, B), decided(4n, 0)];
     expect(effectiveRulesetsOf(again)).toMatchObject({
       decided: B,
       effectiveRulesets: [B],
-      forceRemovedBy: { givenUp: forceRemoved },
+      forceRemovedBy: { forceRemoved },
     });
   });
 
@@ -194,13 +184,13 @@ describe("ruleset equality", () => {
         expect(sameRuleset(a, b)).toBe(JSON.stringify(a) === JSON.stringify(b));
       }),
     );
-    const [first = member("n1")] = A.cohort;
+    const [first = member("n1")] = A.members;
     for (const other of [
       { ...first, incarnation: "n1-b" },
       { ...first, eligible: false },
       { ...first, labels: { zone: "a" } },
     ])
-      expect(sameRuleset(A, { ...A, cohort: [other, ...A.cohort.slice(1)] })).toBe(false);
+      expect(sameRuleset(A, { ...A, members: [other, ...A.members.slice(1)] })).toBe(false);
     expect(sameRuleset(A, { ...A, policy: { at_least: 2 } })).toBe(false);
   });
 

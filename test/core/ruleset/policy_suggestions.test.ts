@@ -50,7 +50,7 @@ it.each(SUGGESTIONS)("%s is rejected, and four nodes can satisfy the suggested %
   expect(refused).toMatchObject({ ok: false, message: expect.stringContaining(suggested) });
   const read = readPolicy(parse(suggested));
   if (!read.ok) return expect.unreachable(read.message);
-  expect(validateRuleset({ policy: read.policy, cohort: members })).toBeNull();
+  expect(validateRuleset({ policy: read.policy, members })).toBeNull();
 });
 
 it("lists all valid forms for an unrecognized value", { tags: ["wording"] }, () => {

@@ -50,7 +50,7 @@ test("prefers the labels in the ruleset to those in a node's configuration file"
   const { ruleset, nodes } = buildStatus({ spread: "zone", at_least: 2 }, 3);
   const members = nodes.map(({ id }) => ({ id, labels: { zone: id }, lead: id !== "n3" }));
   const rules = rulesetFromStatus({ ruleset: { ...ruleset, members }, nodes });
-  expect(rules?.cohort.map(({ labels, eligible }) => [labels.zone, eligible])).toEqual([
+  expect(rules?.members.map(({ labels, eligible }) => [labels.zone, eligible])).toEqual([
     ["n1", true],
     ["n2", true],
     ["n3", false],

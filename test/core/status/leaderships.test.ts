@@ -21,7 +21,7 @@ const EVIDENCE: TermEvidence = {
   coordinator: "n3",
   cause: "cause of 5",
   recruited: ["n2", "n3"],
-  founding: false,
+  bootstrapping: false,
   startedUnixMs: 1000,
   detectMs: 1,
   recruitMs: 2,

@@ -15,7 +15,7 @@ const DETECT_MS = 3000;
 function winsByBruteForce(ruleset: Ruleset, recruited: readonly string[]): boolean {
   const left = ids(ruleset).filter((id) => !recruited.includes(id));
   const revoked = !everySubset(left).some((set) =>
-    ruleset.cohort.some((m) => m.eligible && set.includes(m.id) && satisfiesRuleset(ruleset, m.id, set)),
+    ruleset.members.some((m) => m.eligible && set.includes(m.id) && satisfiesRuleset(ruleset, m.id, set)),
   );
   return revoked && recruited.some((candidate) => satisfiesRuleset(ruleset, candidate, recruited));
 }

@@ -114,7 +114,7 @@ describe("a grant", () => {
     ["that follows no leader", (ctx: StepContext) => ctx.set({ following: null }), leaseRequestStatus(1)],
     [
       "that promised a newer term",
-      (ctx: StepContext) => ctx.promise({ promise: { term: 3n, attempt: null } }),
+      (ctx: StepContext) => ctx.persist({ promise: { term: 3n, attempt: null } }),
       leaseRequestStatus(1),
     ],
     ["if the request is from a leader of another term", () => {}, leaseRequestStatus(1, { term: 3n })],

@@ -37,7 +37,7 @@ export function nodeAt(self: string, nowMs: number): StepContext {
 
 export function makeLeader(ctx: StepContext, askedMs: number): void {
   const members = ["n1", "n2", "n3"].map((id) => ({ id, incarnation: `${id}-a`, labels: {}, eligible: true }));
-  const ruleset: Ruleset = { policy: "majority", cohort: members };
+  const ruleset: Ruleset = { policy: "majority", members };
   const leading = {
     term: 2n,
     stage: "established",

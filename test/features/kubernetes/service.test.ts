@@ -94,6 +94,6 @@ test("all volumes count as lost only if every data node is reachable and no node
   expect(areAllEmpty({ n2: {}, n3: { ...hasData, witness: { from: 1n } } })).toBe(true);
   expect(areAllEmpty({})).toBe(false);
   expect(areAllEmpty({ n2: hasData })).toBe(false);
-  expect(areAllEmpty({ n2: { unadopted: hasData as NonNullable<NodeStatus["unadopted"]> } })).toBe(false);
+  expect(areAllEmpty({ n2: { unmanaged: hasData as NonNullable<NodeStatus["unmanaged"]> } })).toBe(false);
   expect(areAllEmpty({ n2: {}, unlisted: hasData })).toBe(false);
 });

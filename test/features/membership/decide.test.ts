@@ -41,7 +41,7 @@ function decideFor({ members, policy = "majority", attributes = {}, desired, up,
     return { id, report, counts: ids(members).includes(id), activity: "cloning", ...flags, ...state };
   });
   const defaults = { leader: "n1", published: null, paused: false, busy: null };
-  return decide({ ...defaults, ruleset: { policy, cohort }, desired, nodes: observed, ...rest });
+  return decide({ ...defaults, ruleset: { policy, members: cohort }, desired, nodes: observed, ...rest });
 }
 
 const change = (join: string, remove: string, policy: Policy = "majority") => ({
@@ -64,7 +64,7 @@ function cases(table: Record<string, readonly [Scenario, object]>): void {
 function membersAfter(scenario: Scenario): readonly Member[] {
   const decision = decideFor(scenario);
   if (decision.kind !== "change") throw new Error(`no change: ${JSON.stringify(decision)}`);
-  return decision.target.cohort;
+  return decision.target.members;
 }
 
 describe("a single node", () => {

@@ -25,6 +25,6 @@ test.each<[Policy, readonly string[]]>([
     ],
   ],
 ])("%j on two nodes in each of three zones", (policy, outcomes) => {
-  const lines = lossLines(failureScenarios({ policy, cohort: SIX }), SIX.length);
+  const lines = lossLines(failureScenarios({ policy, members: SIX }), SIX.length);
   expect(lines).toEqual(["one node lost", "one zone lost", "two nodes lost"].map((kind, i) => [kind, outcomes[i]]));
 });

@@ -30,7 +30,7 @@ test("starts the next sidecar after responding to the request, and a stop waits 
   expect(await reload()).toEqual({ kind: "begun" });
   expect(events).toEqual(["start old.yaml"]);
   expect(await reload()).toMatchObject({ kind: "refused", refusal: { code: "reload_under_way" } });
-  await sidecar.stop("leave");
+  await sidecar.stop("detach");
   expect(events).toEqual(["start old.yaml", "stop old.yaml: reload", "start new.yaml", "stop new.yaml: leave"]);
 });
 

@@ -11,7 +11,7 @@ import { buildStartOptions } from "../../../src/node/start_options.js";
 import { Duties } from "../../../src/platform/duties.js";
 import { writeAutoConf } from "../../../src/postgres/data_directory/auto_conf.js";
 import { LocalPostgres } from "../../../src/postgres/local_postgres.js";
-import { findAdoptablePostmaster } from "../../../src/postgres/server/postmaster_record.js";
+import { findReattachablePostmaster } from "../../../src/postgres/server/postmaster_record.js";
 import { type SafeStartOptions, serverPaths } from "../../../src/postgres/server/start_options.js";
 import { document, withBlocks } from "../../config/shared_block.js";
 import { binaries, Instance, testUser, until } from "../../pg/harness/instance.js";
@@ -100,8 +100,8 @@ describe("cluster-wide settings on one node", () => {
     const first = { term: 2n, bootstrapping: true };
     const syncStandbyNames = 'ANY 1 ("n2@2")';
     await perform({ kind: "promote", ...first, position: POSITION_EMPTY, syncStandbyNames, followers: [] });
-    const cohort = [{ id: "n1", incarnation: "n1-a", labels: {}, eligible: true }];
-    const ruleset = { policy: "majority", cohort } as const;
+    const members = [{ id: "n1", incarnation: "n1-a", labels: {}, eligible: true }];
+    const ruleset = { policy: "majority", members } as const;
     const record = { number: { term: 2n, subterm: 0 }, state: "proposed", writtenBy: "n1", ruleset } as const;
     await perform({ kind: "write_record", ...first, record, effectiveRecords: [], cause: "a test" });
     await perform({ kind: "set_client_access", open: true });
@@ -167,7 +167,7 @@ describe("cluster-wide settings on one node", () => {
   };
 
   it("applies by a reload, and reports the pending restart that it predicted", async () => {
-    const postmaster = await findAdoptablePostmaster(start);
+    const postmaster = await findReattachablePostmaster(start);
     const needsRestart = ["app.settings.jwt_exp", "max_connections", "shared_buffers", "synchronous_commit"];
     const overridden = ["temp_buffers", "max_wal_senders"];
     expect(await validate({ settings: CHANGED })).toMatchObject({ refusals: [], needsRestart, overridden });
@@ -178,7 +178,7 @@ describe("cluster-wide settings on one node", () => {
     expect(await show("log_line_prefix")).toBe("%m ");
     // The next sidecar would keep this server.
     expect(postmaster).toHaveProperty("pid");
-    expect(await findAdoptablePostmaster(start)).toEqual(postmaster);
+    expect(await findReattachablePostmaster(start)).toEqual(postmaster);
     expect(await validate({})).toMatchObject({ needsRestart: [] });
     await apply({});
     expect([pending(), await show("archive_command")]).toEqual([[], "true"]);
@@ -213,7 +213,7 @@ describe("cluster-wide settings on one node", () => {
   });
 
   it("returns to the previous values if it cannot log in after a reload, and accepts a correction", async () => {
-    const postmaster = await findAdoptablePostmaster(start);
+    const postmaster = await findReattachablePostmaster(start);
     await apply({ settings: { work_mem: "5MB" } });
     await apply({ settings: { work_mem: "6MB", pre_auth_delay: "8" } });
     expect([await show("work_mem"), await show("pre_auth_delay"), problemCodes()]).toEqual([
@@ -225,7 +225,7 @@ describe("cluster-wide settings on one node", () => {
     expect(await refusalsOf({})).toEqual([]);
     await apply({});
     expect([await show("work_mem"), held(), problemCodes()]).toEqual(["4MB", [], []]);
-    expect(await findAdoptablePostmaster(start)).toEqual(postmaster);
+    expect(await findReattachablePostmaster(start)).toEqual(postmaster);
   });
 
   it("refuses db_user_namespace, and undoes it after ALTER SYSTEM", async () => {

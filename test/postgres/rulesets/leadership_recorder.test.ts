@@ -10,7 +10,7 @@ const EVIDENCE: TermEvidence = {
   coordinator: "n2",
   cause: "gone",
   recruited: ["n1", "n2"],
-  founding: false,
+  bootstrapping: false,
   startedUnixMs: 1,
   detectMs: 2,
   recruitMs: 3,

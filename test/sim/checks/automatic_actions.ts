@@ -72,7 +72,7 @@ function runFault(world: World, fault: RecurringFault, standby: Machine, forUs: 
     if (tick % 8 === 0) world.clients.write((machine) => machine === loaded);
     world.run(world.nowUs + RENEW_US);
     isReported ||= world.machines.some(
-      ({ loop }) => loop !== null && statusOf(loop.state).troubles?.some(({ code }) => code === "action_suspended"),
+      ({ loop }) => loop !== null && statusOf(loop.state).problems?.some(({ code }) => code === "action_suspended"),
     );
   }
   return isReported;

@@ -88,7 +88,7 @@ export class Checker {
     });
     if (holder === undefined) return;
     const at = truncateAt(holder.postgres.flushed, request.position.lsn, request.position.timeline);
-    if (request.givenUp !== undefined) this.world.forcedPromotions.chosen(request, at);
+    if (request.forceRemoved !== undefined) this.world.forcedPromotions.chosen(request, at);
     this.chosen.push({ term: request.term, at });
     this.world.mark("chosen");
     if (request.recruited.some((id) => this.world.machineById(id)?.postgres.rewind.isIncomplete))
@@ -240,13 +240,13 @@ export class Checker {
     const { number, ruleset } = proposal;
     const earlierRulesets = rulesetsInEffect(records.filter((r) => r.number.term < number.term));
     const finishes =
-      number.subterm === 0 && proposal.givenUp === undefined && new Set(earlierRulesets.map(rulesetKey)).size > 1;
+      number.subterm === 0 && proposal.forceRemoved === undefined && new Set(earlierRulesets.map(rulesetKey)).size > 1;
     this.world.operators.decided(number, finishes ? earlierRulesets.at(-1) : undefined);
     if (finishes) {
       this.world.mark("found_undecided_finished");
       if (this.world.config.leases) this.world.mark("found_undecided_finished_with_leases");
     }
-    const isReadded = ruleset?.cohort.some((m) => {
+    const isReadded = ruleset?.members.some((m) => {
       const machine = this.world.machineById(m.id);
       return machine !== undefined && machine.incarnations > 1 && machine.disk?.incarnation === m.incarnation;
     });

@@ -92,7 +92,7 @@ export function waitForSettings(world: World, core: readonly Machine[], boundUs:
     const last = lossy ? settings.newestRow(leader) : (versions.get(versions.size) ?? null);
     // The leader does not fetch a lost version from an observer.
     const counts = (m: Machine) =>
-      !lossy || ruleset.cohort.some(({ incarnation }) => incarnation === m.disk?.incarnation);
+      !lossy || ruleset.members.some(({ incarnation }) => incarnation === m.disk?.incarnation);
     const nodes = core.filter(
       (m) => m === leader || (!m.witness && m.loop?.state.volatile.postgres.streaming && counts(m)),
     );

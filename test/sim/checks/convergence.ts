@@ -111,13 +111,13 @@ export function leaderOf(core: readonly Machine[]): Machine | undefined {
 
 function follows(machine: Machine, leader: Machine, ruleset: Ruleset): boolean {
   if (!canVote(machine)) return true;
-  const isMember = ruleset.cohort.some((m) => m.id === machine.id && m.incarnation === incarnationOf(machine));
+  const isMember = ruleset.members.some((m) => m.id === machine.id && m.incarnation === incarnationOf(machine));
   const { admitObservers, observers } = machine.world.config;
   const invited = [...observers, ...(leader.loop?.state.volatile.leading?.invited ?? [])];
-  const wiped = ruleset.cohort.some((m) => m.id === machine.id);
+  const wiped = ruleset.members.some((m) => m.id === machine.id);
   if (!isMember && !(admitObservers && (wiped || invited.includes(machine.id)))) return true;
   const served = leader.loop?.state.volatile.leading?.served ?? [];
-  const otherObservers = served.filter(({ id }) => id !== machine.id && !ruleset.cohort.some((m) => m.id === id));
+  const otherObservers = served.filter(({ id }) => id !== machine.id && !ruleset.members.some((m) => m.id === id));
   if (!wiped && otherObservers.length >= OBSERVERS_MAX) return true;
   const state = machine.loop?.state;
   // A node in no ruleset that promised a higher term waits for that term (docs/development/protocol.md#adding-nodes).

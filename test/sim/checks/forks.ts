@@ -21,7 +21,7 @@ export function assertForksReported(world: World, removed: readonly Machine[], b
     if (flushed === null || flushed.branch.timeline < parent || holds(surviving, flushed)) continue;
     const codes = flushed.branch.timeline > parent ? ["history_forked"] : ["history_forked", "commits_discarded"];
     const reports = (m: Machine | undefined) =>
-      m?.loop != null && statusOf(m.loop.state).troubles?.some(({ code }) => codes.includes(code)) === true;
+      m?.loop != null && statusOf(m.loop.state).problems?.some(({ code }) => codes.includes(code)) === true;
     const isReported = () => reports(machine) && reports(leader());
     if (!isReported()) world.run(world.nowUs + boundUs, isReported);
     if (!isReported()) world.violate("I9", `the fork of ${machine.id} at ${formatTip(flushed)} is not reported`);

@@ -22,15 +22,15 @@ export function hasQuorum(
   leader: Leader,
   holds: (id: string, incarnation: string) => boolean,
 ): boolean {
-  const own = ruleset.cohort.find((m) => m.id === leader.id && m.incarnation === leader.incarnation);
-  const held = ruleset.cohort.filter((m) => holds(m.id, m.incarnation) && (own?.eligible === true || m !== own));
-  const possibleLeaders = own?.eligible === true ? [own] : ruleset.cohort.filter((m) => m.eligible);
-  return possibleLeaders.some((m) => held.includes(m) && satisfiesPolicy(ruleset.policy, m, held, ruleset.cohort));
+  const own = ruleset.members.find((m) => m.id === leader.id && m.incarnation === leader.incarnation);
+  const held = ruleset.members.filter((m) => holds(m.id, m.incarnation) && (own?.eligible === true || m !== own));
+  const possibleLeaders = own?.eligible === true ? [own] : ruleset.members.filter((m) => m.eligible);
+  return possibleLeaders.some((m) => held.includes(m) && satisfiesPolicy(ruleset.policy, m, held, ruleset.members));
 }
 
 /** Whether no member outside `set` can form a quorum from nodes outside `set`. */
 export function isRevoked(ruleset: Ruleset, set: ReadonlySet<string>): boolean {
-  return !ruleset.cohort.some((m) => m.eligible && !set.has(m.id) && hasQuorum(ruleset, m, (id) => !set.has(id)));
+  return !ruleset.members.some((m) => m.eligible && !set.has(m.id) && hasQuorum(ruleset, m, (id) => !set.has(id)));
 }
 
 /**
@@ -46,7 +46,7 @@ export function rulesetsInEffect(
     const { term, subterm } = record.number;
     const at = live.findIndex((l) => l.term === term && l.subterm === subterm);
     if (record.state === "proposed" && record.ruleset !== null) {
-      if (at < 0 && record.givenUp !== undefined) live = [];
+      if (at < 0 && record.forceRemoved !== undefined) live = [];
       if (at < 0) live.push({ term, subterm, ruleset: record.ruleset });
     } else if (record.state === "decided") {
       if (at > 0 && counts(record)) live = live.slice(at);
@@ -58,6 +58,6 @@ export function rulesetsInEffect(
 }
 
 /** Returns the same string for rulesets with the same content. */
-export function rulesetKey({ policy, cohort: members }: Ruleset): string {
+export function rulesetKey({ policy, members }: Ruleset): string {
   return `${policyText(policy)}: ${members.map((m) => `${m.id}/${m.incarnation}/${m.eligible ? "" : "!"}`).join(" ")}`;
 }

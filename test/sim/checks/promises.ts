@@ -47,7 +47,7 @@ export class Promises {
   }
 
   /** Called after a snapshot restore, which loses promises through no fault of the core. */
-  resetAfterRestore(machine: Machine): void {
+  resetAfterRevert(machine: Machine): void {
     this.announced.splice(machine.index, 1, { incarnation: "", term: 0n, attempts: new Map() });
   }
 

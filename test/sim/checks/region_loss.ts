@@ -56,7 +56,7 @@ export function assertRegionLoss(world: World, loss: RegionLoss, boundUs: number
   world.log("--- the regions are connected again");
   world.network.partition(maskOf(world.machines));
   const removed = lost.filter((m) => members.includes(m));
-  const isOut = ({ disk, postgres }: Machine) => disk?.givenUp === true && postgres.primary === null;
+  const isOut = ({ disk, postgres }: Machine) => disk?.forceRemoved === true && postgres.primary === null;
   world.run(world.nowUs + boundUs, () => removed.every(isOut));
   if (!removed.every(isOut)) world.violate("I9", `removed nodes still participate: ${describe(removed)}`);
   if (!waitForConvergence(world, remaining, boundUs)) return;
@@ -69,7 +69,7 @@ export function assertRegionLoss(world: World, loss: RegionLoss, boundUs: number
 function chooseSides(world: World): Sides | null {
   const { machines, config } = world;
   const leader = leaderOf(machines);
-  const cohort = leader?.loop?.state.volatile.leading?.ruleset.cohort ?? [];
+  const cohort = leader?.loop?.state.volatile.leading?.ruleset.members ?? [];
   const members = machines.filter((m) => cohort.some((c) => c.id === m.id && c.incarnation === incarnationOf(m)));
   if (leader === undefined || members.length < cohort.length || !members.every(canVote)) return null;
   const region = config.regions[leader.index] === WEST ? EAST : WEST;

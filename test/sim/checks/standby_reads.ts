@@ -102,6 +102,6 @@ export class StandbyReads {
 
 /** The terms of the restores and forced removals in a WAL. */
 function discontinuities(tip: Tip | null): bigint[] {
-  const removals = rulesetsOf(tip).filter(({ givenUp }) => givenUp !== undefined);
+  const removals = rulesetsOf(tip).filter(({ forceRemoved }) => forceRemoved !== undefined);
   return [...restoresIn(tip).map(({ timeline }) => timeline), ...removals.map(({ number }) => number.term)];
 }

@@ -20,7 +20,7 @@ export function canVote(machine: Machine): boolean {
   return (
     !machine.damaged ||
     isRewinding(machine) ||
-    machine.disk.founding !== 0n ||
+    machine.disk.bootstrapping !== 0n ||
     machine.postgres.hasData ||
     !machine.disk.hadData
   );
@@ -76,7 +76,7 @@ function mustElectLeaderWith(
       (m) => !isNewer(positionOf(walOf(m) ?? (isRewinding(m) ? m.postgres.rewind.overwritten : null)), own),
     );
     // An election never uses an observer's WAL.
-    const isMember = rulesetsInEffect(rulesetsOf(walOf(source))).some(({ cohort: members }) =>
+    const isMember = rulesetsInEffect(rulesetsOf(walOf(source))).some(({ members }) =>
       members.some(({ id }) => id === source.id),
     );
     const candidates = notNewer.filter((m) => m === source || (isMember && canFetch(m, source, walOf)));
@@ -91,7 +91,7 @@ function mustElectLeaderWith(
 
 /** Whether all these voters have restarted and are in one region, and a data member is in another. */
 function needsConfirmation(rulesets: readonly Ruleset[], voters: readonly Machine[]): boolean {
-  const members = rulesets.flatMap(({ cohort }) => cohort);
+  const members = rulesets.flatMap(({ members }) => members);
   const present = members.filter((m) => voters.some((v) => v.id === m.id && incarnationOf(v) === m.incarnation));
   const regions = new Set(present.flatMap((m) => regionOf(m) ?? []));
   const isElsewhere = (region: string | null) => region !== null && !regions.has(region);
@@ -116,13 +116,13 @@ function canCatchUp(candidate: Machine, source: Machine, walOf: WalOf): boolean 
 }
 
 function suffices(ruleset: Ruleset, candidate: Machine, set: readonly Machine[], mustBeEligible: boolean): boolean {
-  const own = ruleset.cohort.find((m) => m.id === candidate.id);
+  const own = ruleset.members.find((m) => m.id === candidate.id);
   const isMember = own !== undefined && own.incarnation === incarnationOf(candidate);
   // A member with a different incarnation does not count.
   if (own !== undefined && !isMember) return false;
   if (mustBeEligible && own?.eligible !== true) return false;
   const known = (id: string, incarnation: string) => set.some((m) => m.id === id && incarnationOf(m) === incarnation);
-  const members = new Set(ruleset.cohort.filter((m) => known(m.id, m.incarnation)).map((m) => m.id));
+  const members = new Set(ruleset.members.filter((m) => known(m.id, m.incarnation)).map((m) => m.id));
   return isRevoked(ruleset, members) && hasQuorum(ruleset, asLeader(candidate), known);
 }
 

@@ -37,7 +37,7 @@ export function ruleset(members: string, policy: Policy): Ruleset {
     const id = word.slice(0, 2);
     return { id, incarnation: `${id}-a`, labels: {}, eligible: !word.endsWith("!") };
   });
-  return { policy, cohort };
+  return { policy, members: cohort };
 }
 
 /** The initial world: all nodes have just started, and there is no leader. */

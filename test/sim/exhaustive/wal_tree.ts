@@ -46,7 +46,7 @@ export function formatEntry(entry: Entry): string {
   if (entry.kind === "write") return entry.name;
   if (entry.kind === "opens") return "opens";
   const { number, state, ruleset } = entry.record;
-  const members = ruleset?.cohort.map((m) => `${m.id}${m.eligible ? "" : "!"}`).join("+") ?? "";
+  const members = ruleset?.members.map((m) => `${m.id}${m.eligible ? "" : "!"}`).join("+") ?? "";
   const policy = ruleset === null ? "" : policyText(ruleset.policy);
   return `${state}(${number.term},${number.subterm})${members}${policy}`;
 }

@@ -27,7 +27,7 @@ it.each([
   ["changed message text", 'reason = "other words";', "survived", false],
   ["an exception", 'JSON.parse("{");', "crashed", false],
   ["a changed field", 'code = "other";', "trace", true],
-  ["an invariant violation", "ctx.promise({ promise: { term: 0n, attempt: null } });", "invariant", true],
+  ["an invariant violation", "ctx.persist({ promise: { term: 0n, attempt: null } });", "invariant", true],
 ])(
   "%s: %s gives the result %s",
   async (name, statement, result, killed) => {

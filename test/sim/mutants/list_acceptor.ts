@@ -15,7 +15,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
   {
     name: "bootstrap-promote-despite-founded-setting",
     file: FILE,
-    find: "  if (request.founding && isBootstrapDisabled(ctx))\n",
+    find: "  if (request.bootstrapping && isBootstrapDisabled(ctx))\n",
     replace: "  if (false)\n",
     why: "A node configured with `founded: true` rejects a bootstrap that started before the setting was added (docs/development/protocol.md#bootstrap)",
     script: "bootstrap_refused_by_founded_setting.txt",
@@ -79,7 +79,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
   {
     name: "recruited-without-promise",
     file: FILE,
-    find: "  ctx.promise({ promise: { term: request.term, attempt: request.attempt } });\n  if (request.restores",
+    find: "  ctx.persist({ promise: { term: request.term, attempt: request.attempt } });\n  if (request.restores",
     replace: "  if (request.restores",
     why: "The promise is persisted before any response that depends on it (docs/development/protocol.md#i5)",
     script: "all_restarted_at_once.txt",
@@ -136,8 +136,8 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
   {
     name: "promotion-not-persisted",
     file: FILE,
-    find: "ctx.promise({ promotionStarted: request.term, founding: ",
-    replace: "ctx.promise({ founding: ",
+    find: "ctx.persist({ promotionStarted: request.term, bootstrapping: ",
+    replace: "ctx.persist({ bootstrapping: ",
     why: "A candidate persists the start of a promotion before starting it (docs/development/protocol.md#promotion)",
     script: "all_restarted_at_once.txt",
   },
@@ -160,7 +160,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
   {
     name: "bootstraps-over-data",
     file: FILE,
-    find: 'if (runsInitdb && ctx.postgres.data === "present" && ctx.durable.founding === TERM_NONE) {',
+    find: 'if (runsInitdb && ctx.postgres.data === "present" && ctx.durable.bootstrapping === TERM_NONE) {',
     replace: "if (false) {",
     why: "initdb never runs over existing data. Only the bootstrap node may discard its own WAL that has no ruleset (docs/development/protocol.md#bootstrap)",
     script: "bootstrap_over_data_refused.txt",
@@ -176,7 +176,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
   {
     name: "follows-without-promise",
     file: FILE,
-    find: "  if (request.term > promise.term) ctx.promise({ promise: { term: request.term, attempt: request.attempt } });\n",
+    find: "  if (request.term > promise.term) ctx.persist({ promise: { term: request.term, attempt: request.attempt } });\n",
     replace: "",
     why: "A follower persists its raised promise before it follows (docs/development/protocol.md#h3)",
     script: "candidate_dies_before_promoting.txt",
@@ -247,7 +247,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "restored-state-not-persisted",
-    file: "src/core/acceptor/restored.ts",
+    file: "src/core/acceptor/reverted_snapshot.ts",
     find: "    nonVoter: true,\n",
     replace: "",
     why: "A node that detects that it was restored persists that it is a non-voter (docs/development/protocol.md#restored-and-foreign-data)",
@@ -271,7 +271,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "votes-before-catching-up",
-    file: "src/core/acceptor/restored.ts",
+    file: "src/core/acceptor/reverted_snapshot.ts",
     find: " || postgres.flushLsn < end.lsn) return;",
     replace: ") return;",
     why: "A non-voter votes again only after flushing all WAL that its leader had reported (docs/development/protocol.md#rejoining)",
@@ -279,7 +279,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "lost-promise-not-restored",
-    file: "src/core/acceptor/restored.ts",
+    file: "src/core/acceptor/reverted_snapshot.ts",
     find: "    promise: isBehindPromise ? { term: observed.term, attempt: null } : promise,\n",
     replace: "",
     why: "A restored node reinstates the promise that its peers observed (docs/development/protocol.md#restored-and-foreign-data)",

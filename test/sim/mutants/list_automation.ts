@@ -81,7 +81,7 @@ export const AUTOMATION_MUTANTS: readonly Mutant[] = [
   {
     name: "forced-removal-without-its-record",
     file: "src/core/view/ruleset_record.ts",
-    find: " && request.givenUp === undefined",
+    find: " && request.forceRemoved === undefined",
     replace: "",
     why: `No earlier WAL has the ruleset of a forced removal (${RECORDS})`,
     script: "record_refused.txt",

@@ -176,7 +176,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
   {
     name: "incarnations-ignored",
     file: "src/core/ruleset/members.ts",
-    find: "    ruleset.cohort.every((m) => isLive(m.id, m.incarnation))\n",
+    find: "    ruleset.members.every((m) => isLive(m.id, m.incarnation))\n",
     replace: "    true\n",
     why: "Two incarnations of one name are two nodes (docs/development/protocol.md#h8)",
     script: "wiped_node_comes_back.txt",

@@ -188,7 +188,7 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
   {
     name: "recruits-only-configured-nodes",
     file: "src/core/coordinator/election.ts",
-    find: "for (const member of record.ruleset?.cohort ?? []) ids.add(member.id);",
+    find: "for (const member of record.ruleset?.members ?? []) ids.add(member.id);",
     replace: "void record;",
     why: "Recruit is sent to the members of all known rulesets, not only to the configured nodes (docs/development/protocol.md#recruitment)",
     script: "member_in_no_configuration_file.txt",

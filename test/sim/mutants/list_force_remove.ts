@@ -81,7 +81,7 @@ export const FORCE_REMOVE_MUTANTS: readonly Mutant[] = [
   {
     name: "removed-node-is-promoted",
     file: "src/core/acceptor/acceptor.ts",
-    find: "  if (ctx.durable.givenUp === true) return",
+    find: "  if (ctx.durable.forceRemoved === true) return",
     replace: "  if (Boolean(0)) return",
     why: "A node that has recorded its forced removal refuses a promotion that was already on its way (docs/development/protocol.md#i18)",
     script: "force_removed_before_its_promotion.txt",
@@ -89,7 +89,7 @@ export const FORCE_REMOVE_MUTANTS: readonly Mutant[] = [
   {
     name: "removed-node-follows",
     file: "src/core/acceptor/acceptor.ts",
-    find: "  if (ctx.durable.givenUp === true)\n",
+    find: "  if (ctx.durable.forceRemoved === true)\n",
     replace: "  if (false)\n",
     why: "No clone replaces the data of a force-removed node (docs/development/protocol.md#force-removing-lost-nodes)",
     script: "force_removed_nodes_return.txt",
@@ -97,7 +97,7 @@ export const FORCE_REMOVE_MUTANTS: readonly Mutant[] = [
   {
     name: "removed-node-serves-reads",
     file: "src/core/standby/standby_manager.ts",
-    find: 'if (ctx.durable.givenUp === true && postgres.clientAccess === "open") {',
+    find: 'if (ctx.durable.forceRemoved === true && postgres.clientAccess === "open") {',
     replace: "if (false) {",
     why: "A force-removed node rejects client connections (docs/development/protocol.md#force-removing-lost-nodes)",
     script: "force_removed_nodes_return.txt",

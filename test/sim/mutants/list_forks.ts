@@ -56,7 +56,7 @@ export const FORK_MUTANTS: readonly Mutant[] = [
   {
     name: "removed-side-is-trusted",
     file: "src/core/view/membership.ts",
-    find: "lacksRemoval(reported, local?.forceRemovedBy?.givenUp)",
+    find: "lacksRemoval(reported, local?.forceRemovedBy?.forceRemoved)",
     replace: "lacksRemoval(reported, [])",
     why: "Rulesets that lack a forced removal are obsolete, whatever their number (docs/development/protocol.md#forks)",
     script: "fork_higher_term_ignored.txt",

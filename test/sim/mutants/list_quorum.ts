@@ -24,8 +24,8 @@ export const QUORUM_MUTANTS: readonly Mutant[] = [
   {
     name: "ineligible-leader-needs-no-eligible-member",
     file: "src/core/quorum/policy.ts",
-    find: "return ruleset.cohort.some((m) => m.eligible && others.has(m.id) && hasQuorum(ruleset, m, others));",
-    replace: "return ruleset.cohort.some((m) => hasQuorum(ruleset, m, others));",
+    find: "return ruleset.members.some((m) => m.eligible && others.has(m.id) && hasQuorum(ruleset, m, others));",
+    replace: "return ruleset.members.some((m) => hasQuorum(ruleset, m, others));",
     why: "A leader that is not an eligible member needs a quorum of some eligible member (docs/development/protocol.md#h5)",
     script: "h5_quorum_needs_eligible_member.txt",
   },

@@ -50,8 +50,8 @@ export const RELOCATION_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "stale-instance-stays-active",
-    file: "src/core/acceptor/restored.ts",
-    find: "    ...(isSuperseded ? { place: LOCATION_SUPERSEDED } : {}),\n",
+    file: "src/core/acceptor/reverted_snapshot.ts",
+    find: "    ...(isSuperseded ? { location: LOCATION_SUPERSEDED } : {}),\n",
     replace: "",
     why: "An instance that learns of a later relocation stays inactive until the node has relocated back (docs/development/protocol.md#copied-nodes)",
     script: BACK,
@@ -59,8 +59,8 @@ export const RELOCATION_MUTANTS: readonly Mutant[] = [
   {
     name: "votes-with-outdated-copy",
     file: RELOCATION,
-    find: ", nonVoter: durable.nonVoter || (durable.hadData && peersHaveLeader(ctx.state())) });",
-    replace: " });",
+    find: "nonVoter: durable.nonVoter || (durable.hadData && peersHaveLeader(ctx.state())),",
+    replace: "",
     why: "PostgreSQL may have kept running after its data was copied, so the copy catches up before it votes (docs/development/protocol.md#copied-nodes)",
     script: EARLY,
   },
@@ -74,7 +74,7 @@ export const RELOCATION_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "casts-deciding-vote",
-    file: "src/core/acceptor/restored.ts",
+    file: "src/core/acceptor/reverted_snapshot.ts",
     find: " && !isVoteUnsafe(ctx.state())",
     replace: "",
     why: "A node that may lack WAL that it acknowledged must not represent a quorum (docs/development/protocol.md#restored-and-foreign-data)",

@@ -49,8 +49,8 @@ export const RESTARTED_REGION_MUTANTS: readonly Mutant[] = [
   {
     name: "restarted-region-removal-not-persisted",
     file: EVIDENCE,
-    find: "ctx.promise({ removal: { term, nodes } });",
-    replace: "if (Boolean(0)) ctx.promise({ removal: { term, nodes } });",
+    find: "ctx.persist({ removal: { term, nodes } });",
+    replace: "if (Boolean(0)) ctx.persist({ removal: { term, nodes } });",
     why: `I16: a node that voted for a region's removal does not confirm that region ${SECTION}`,
     script: "region_restarted_removal_promised.txt",
   },

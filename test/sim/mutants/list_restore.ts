@@ -5,7 +5,7 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
   {
     name: "restore-term-not-persisted",
     file: "src/core/acceptor/acceptor.ts",
-    find: "if (request.restores === true) ctx.promise({ restoreTerm: request.term });",
+    find: "if (request.restores === true) ctx.persist({ restoreTerm: request.term });",
     replace: "",
     why: "A node persists that a term is that of a restore (docs/development/protocol.md#restores)",
     script: "restore_and_undo.txt",

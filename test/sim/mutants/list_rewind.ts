@@ -8,7 +8,7 @@ export const REWIND_MUTANTS: readonly Mutant[] = [
   {
     name: "votes-during-rewind",
     file: REWIND,
-    find: "  ctx.promise({ nonVoter: true });\n  ctx.operate(",
+    find: "  ctx.persist({ nonVoter: true });\n  ctx.operate(",
     replace: "  ctx.operate(",
     why: "A node persists that it is a non-voter before a rewind starts (docs/development/protocol.md#rejoining)",
     script: "rewind_crashes.txt",
@@ -112,7 +112,7 @@ export const REWIND_MUTANTS: readonly Mutant[] = [
   {
     name: "votes-immediately-after-reclone",
     file: DAMAGED_WAL,
-    find: "  ctx.promise({ nonVoter: true });\n",
+    find: "  ctx.persist({ nonVoter: true });\n",
     replace: "",
     why: "A node with damaged WAL persists that it is a non-voter before a clone replaces its data (docs/development/protocol.md#damaged-wal)",
     script: "damaged_wal_reclones.txt",
@@ -120,7 +120,7 @@ export const REWIND_MUTANTS: readonly Mutant[] = [
   {
     name: "votes-after-restore-in-place",
     file: DAMAGED_WAL,
-    find: "isRestored && !ctx.durable.nonVoter",
+    find: "isRestoredInPlace && !ctx.durable.nonVoter",
     replace: "false",
     why: "A node whose data was restored from a backup persists that it is a non-voter (docs/development/protocol.md#restored-in-place)",
     script: "restored_in_place.txt",

@@ -67,8 +67,8 @@ export const TRUNCATION_MUTANTS: readonly Mutant[] = [
   {
     name: "truncation-counts-as-lost-wal",
     file: TRUNCATION,
-    find: "ctx.promise({ truncatedAt: branch })",
-    replace: "ctx.promise({})",
+    find: "ctx.persist({ truncatedAt: branch })",
+    replace: "ctx.persist({})",
     why: `A node keeps its vote if power fails during its truncation ${CITATION}`,
     script: "truncation_interrupted.txt",
   },

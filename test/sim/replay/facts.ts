@@ -48,7 +48,7 @@ export class Facts {
       this.observeLeader(who, leading.history, leading.quorumLsn);
     if (after.durable.restoreTerm !== undefined) this.restoreTerms.add(after.durable.restoreTerm);
     const { election, leaderTransfer } = after.volatile;
-    const isForced = election.stage === "promoting" && election.request.givenUp !== undefined;
+    const isForced = election.stage === "promoting" && election.request.forceRemoved !== undefined;
     if (isForced && leaderTransfer?.forceRemoval?.stranded !== undefined) this.strandingTerms.add(election.term);
     this.promised.set(who, after.durable.promise.term);
     this.observeResponses(who, after, event, effects);

@@ -20,7 +20,7 @@ export function plan(world: World, schedule: readonly Action[], active: () => bo
     if (action.kind === "restored") planSnapshot(world, action.node, action.at / 2);
     world.after(action.at, () => {
       if (!active()) return;
-      if ((ENDS_A_SIDECAR.has(action.kind) || "crash" in action) && hasUndetectedRestore(world)) {
+      if ((ENDS_A_SIDECAR.has(action.kind) || "crash" in action) && hasUndetectedRevert(world)) {
         world.mark("left_out_while_remembering");
         return;
       }
@@ -51,7 +51,7 @@ const ENDS_A_SIDECAR: ReadonlySet<string> = new Set([
   ...["data_lost", "wiped", "state_torn"],
 ]);
 
-function hasUndetectedRestore(world: World): boolean {
+function hasUndetectedRevert(world: World): boolean {
   return world.machines.some((m) => !hasRecoveredPromise(m));
 }
 
@@ -101,7 +101,7 @@ function restore(world: World, machine: Machine, forUs: number): void {
   machine.disk = snapshot.disk;
   machine.storedPositions = snapshot.positions;
   machine.postgres.restore(snapshot.flushed);
-  world.promises.resetAfterRestore(machine);
+  world.promises.resetAfterRevert(machine);
 }
 
 function apply(world: World, action: Action): void {
@@ -278,7 +278,7 @@ function restartSidecar(world: World, machine: Machine, forUs: number): void {
   const { loop, boot } = machine;
   if (loop === null) return;
   machine.whenAwake(() => {
-    machine.deliver({ kind: "leave", backWithinMs: loop.state.config.timings.backWithinMs });
+    machine.deliver({ kind: "detach", backWithinMs: loop.state.config.timings.backWithinMs });
     const poll = () => {
       if (machine.boot !== boot) return;
       const departure = detachStageOf(loop.state);
@@ -291,7 +291,7 @@ function restartSidecar(world: World, machine: Machine, forUs: number): void {
         machine.postgres.kill("the sidecar cannot detach");
       }
       machine.isPlannedRestart = departure === "leaves";
-      if (machine.isPlannedRestart) machine.watchdog.leave(buildRestartRecord(loop.state, machine.nowMs()));
+      if (machine.isPlannedRestart) machine.watchdog.detach(buildRestartRecord(loop.state, machine.nowMs()));
       machine.endSidecar();
       machine.restartSidecarAfter(forUs);
     };

@@ -50,6 +50,6 @@ export function admitsDiverged({ machine, flushed }: Postgres, down: Postgres): 
 
 export function markObserver({ machine }: Postgres, id: string, incarnation: string): void {
   const ruleset = machine.loop?.state.volatile.leading?.ruleset;
-  if (ruleset === undefined || ruleset.cohort.some((m) => m.id === id && m.incarnation === incarnation)) return;
+  if (ruleset === undefined || ruleset.members.some((m) => m.id === id && m.incarnation === incarnation)) return;
   machine.world.mark("observer_streams");
 }

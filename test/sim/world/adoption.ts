@@ -55,7 +55,7 @@ function write(world: World, primary: Machine, others: readonly Machine[], rng: 
 /** Whether the initial ruleset has a quorum with n1 as its leader. */
 export function mayPrimaryLead({ initial }: World): boolean {
   const ruleset = buildInitialRuleset(initial);
-  const primary = ruleset.cohort.find(({ id }) => id === "n1");
+  const primary = ruleset.members.find(({ id }) => id === "n1");
   return primary?.eligible === true && hasQuorum(ruleset, primary, () => true);
 }
 
@@ -105,7 +105,7 @@ function inspect({ unmanagedRole, machine, flushed, system }: Postgres): Unmanag
     sample: isPrimary ? null : sample,
     compared: isPrimary
       ? peers.flatMap(([node, { status }]) => {
-          const digest = status?.unadopted?.sample?.digest;
+          const digest = status?.unmanaged?.sample?.digest;
           return digest === undefined ? [] : [{ node, digest, result: "same" as const }];
         })
       : [],

@@ -58,7 +58,7 @@ export function requestDeletion(machine: Machine, request: Request, wipe: () => 
 export function tryDeletions(world: World): void {
   for (const machine of world.machines) {
     mayReinit(machine);
-    if (machine.disk?.givenUp !== true) continue;
+    if (machine.disk?.forceRemoved !== true) continue;
     // The simulator saves no lost commits, and the node either detects that or cannot read its report.
     for (const isLossSaved of [false, null])
       if (whyKeep({ kind: "force_removed_data", isLossSaved, acceptsLoss: false }) === null)
@@ -113,10 +113,10 @@ function mayReinit(machine: Machine): boolean {
   if (permits(older, false)) requireNoAbandonedCommits(machine, "reinit with an older leader");
   if (whyKeep({ ...own, stored: null, cluster: current, acceptsLoss: true }) === null)
     requireNoAbandonedCommits(machine, "reinit with an unreadable state file");
-  const isListed = rulesetsOf(world.checker.decided).some(({ givenUp }) =>
-    givenUp?.some((node) => node.id === id && node.incarnation === disk.incarnation),
+  const isListed = rulesetsOf(world.checker.decided).some(({ forceRemoved }) =>
+    forceRemoved?.some((node) => node.id === id && node.incarnation === disk.incarnation),
   );
-  if ((isListed && permits(current, true)) || (disk.givenUp === true && permits(older, true)))
+  if ((isListed && permits(current, true)) || (disk.forceRemoved === true && permits(older, true)))
     requireNoAbandonedCommits(machine, "reinit --discard-old-data");
   if (refusal === null) requireOtherCopy(machine);
   // The same nodes may also have bootstrapped a second cluster.

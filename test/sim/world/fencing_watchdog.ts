@@ -78,7 +78,7 @@ export class FencingWatchdog {
   }
 
   /** Called on a planned restart, where the sidecar writes the record itself. */
-  leave(left: RestartRecord | null): void {
+  detach(left: RestartRecord | null): void {
     this.left = left;
     if (left === null || !this.machine.world.config.leases) return;
     this.deadlineUs = this.machine.world.nowUs + this.machine.realUs(Math.max(0, left.untilMs - this.machine.nowMs()));

@@ -31,7 +31,7 @@ export class ForcedPromotions {
     this.removedSide ??= world.checker.split(term);
     const { decided } = this.removedSide;
     if (decided === null || at === null) return world.violate("I1", `the forced promotion in term ${term} has no WAL`);
-    for (const { id, postgres } of world.machines.filter((m) => ruleset.cohort.some(({ id }) => id === m.id))) {
+    for (const { id, postgres } of world.machines.filter((m) => ruleset.members.some(({ id }) => id === m.id))) {
       const had = postgres.flushed && commonAncestor(postgres.flushed, decided);
       // As in figure 8 of the Raft paper, only a record of the removed side's last term had made this WAL decided.
       const isOutranked = had !== null && had.branch.timeline < at.branch.timeline && !holds(decided, at);

@@ -237,7 +237,7 @@ export class Machine {
       this.watchdog.disarm();
       postgres.finishSwap();
     }
-    const { hadData: held, founding: bootstrapping, joining, adopting } = this.disk;
+    const { hadData: held, bootstrapping, joining, adopting } = this.disk;
     const isKnown = held || bootstrapping !== 0n || joining !== 0n || adopting != null;
     if (postgres.hasData && postgres.unmanagedRole === null && !isKnown) {
       this.refused = "the state file does not account for the data directory";

@@ -81,9 +81,9 @@ export class Operations extends RevocationOperations {
       case "discard_old":
         postgres.previousDataKept = false;
         return;
-      case "adopt":
+      case "reattach":
         this.world.mark(postgres.primary === null ? "adopted_follower" : "adopted_leader");
-        return this.adopt();
+        return this.reattach();
       default:
         this.queue.push({ op, action, boot });
         this.next();
@@ -102,7 +102,7 @@ export class Operations extends RevocationOperations {
     this.halfSwapped = false;
   }
 
-  private adopt(): void {
+  private reattach(): void {
     this.watched = this.postgres.running;
     this.maybePrimary = this.postgres.primary !== null;
   }

@@ -114,8 +114,8 @@ export class Operators {
     if (entry === undefined) return;
     if (entry.outcome === "refused" || entry.outcome === "planned")
       this.world.violate("ledger", `${cause} was ${entry.outcome}, but a record was written for it`);
-    const before = this.world.machineById(record.writtenBy)?.loop?.state.volatile.leading?.ruleset.cohort.length;
-    const after = record.ruleset?.cohort.length;
+    const before = this.world.machineById(record.writtenBy)?.loop?.state.volatile.leading?.ruleset.members.length;
+    const after = record.ruleset?.members.length;
     if (before === 1 && after !== undefined && after > 1) this.world.mark("single_node_grows");
     if (after === 1 && before !== undefined && before > 1) {
       this.world.mark("shrinks_to_single_node");
@@ -139,7 +139,7 @@ interface ChangeSpec {
 
 function drawChange(world: World, leader: Machine, now: Ruleset, { what, draw }: ChangeSpec): RulesetTarget {
   const rng = new Rng(draw, "wanted");
-  const ids = now.cohort.map((m) => m.id);
+  const ids = now.members.map((m) => m.id);
   const others = world.machines.map((m) => m.id).filter((id) => !ids.includes(id));
   const without = (id: string) => ids.filter((i) => i !== id);
   const members = (desired: readonly string[]): RulesetTarget => ({
@@ -166,7 +166,7 @@ function drawChange(world: World, leader: Machine, now: Ruleset, { what, draw }:
       return members([...without(leader.id), ...(rng.below(2) === 0 ? someOther : [])]);
     case "eligibility": {
       const toggled = rng.pick(ids);
-      const eligible = now.cohort.find((m) => m.id === toggled)?.eligible !== true;
+      const eligible = now.members.find((m) => m.id === toggled)?.eligible !== true;
       return {
         policy: null,
         targetMembers: ids.map((id) => ({

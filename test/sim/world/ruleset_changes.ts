@@ -8,7 +8,7 @@ import type { Rng } from "./prng.js";
 /** Generates a change of policy, labels or priorities. Some of the results are unusable and will be refused. */
 export function drawRulesetChange(rng: Rng, now: Ruleset, what: (typeof RULE_KINDS)[number]): RulesetTarget {
   const relabels = what === "labels" || rng.below(3) === 0;
-  const members = now.cohort.map(
+  const members = now.members.map(
     (m): Member => ({
       ...m,
       ...(relabels && rng.below(2) === 0 ? { labels: labelsIn(rng.pick(["a", "b", "c", NO_ZONE])) } : {}),

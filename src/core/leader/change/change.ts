@@ -272,7 +272,7 @@ function logRollback(ctx: StepContext, { number }: Joint, code: string, text: st
 }
 
 function rollbackRefusal(ctx: StepContext, change: Joint, code: AdminRefusal["code"], reason: string): AdminRefusal {
-  const missing = change.target.cohort.map((m) => m.id).filter((id) => id !== ctx.self && !isStreaming(ctx, id));
+  const missing = change.target.members.map((m) => m.id).filter((id) => id !== ctx.self && !isStreaming(ctx, id));
   const nextStep =
     missing.length > 0
       ? `bring ${missing.join(" and ")} back online, then retry`

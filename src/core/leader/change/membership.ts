@@ -19,7 +19,7 @@ import { checkLeadershipForChange, evaluateChange, readyFollowers } from "./read
 
 export function onChangeRuleset(ctx: StepContext, call: string, adminRequest: RulesetChangeRequest): void {
   const { join, remove, members, policy, regions, homeSwitch, singleNode, waitMs, cause } = adminRequest;
-  const present = ctx.volatile.leading?.ruleset.cohort ?? [];
+  const present = ctx.volatile.leading?.ruleset.members ?? [];
   const staying = present.map(({ id }) => id).filter((id) => !remove.includes(id));
   const fault =
     refuseJoinWhileBootstrappingAlone(ctx, join) ??

@@ -94,7 +94,7 @@ export function readyFollowers(ctx: StepContext, { senders, quorumLsn }: Leading
 
 /** What prevents a change to `target`, either permanently or until its nodes are ready. */
 function findChangeBlocker(ctx: StepContext, leading: Leading, target: Ruleset): Blocker | null {
-  const forceRemoved = target.cohort.filter((member) => wasForceRemoved(ctx, member)).map(({ id }) => id);
+  const forceRemoved = target.members.filter((member) => wasForceRemoved(ctx, member)).map(({ id }) => id);
   if (forceRemoved.length > 0) {
     const reason = `cannot add ${forceRemoved.join(" and ")}: a force-removed incarnation can never rejoin`;
     return {
@@ -102,7 +102,7 @@ function findChangeBlocker(ctx: StepContext, leading: Leading, target: Ruleset):
       refusal: { code: "invalid_ruleset", reason, missing: [], nextStep: FORCE_REMOVED_HINT },
     };
   }
-  const delayed = target.cohort
+  const delayed = target.members
     .filter(
       ({ id, incarnation }) => memberOf(leading.ruleset, id)?.incarnation !== incarnation && isDelayedPeer(ctx, id),
     )
@@ -131,7 +131,7 @@ function findChangeBlocker(ctx: StepContext, leading: Leading, target: Ruleset):
   // A request recalls the relayed nodes that it needs. Only a dry run relies on one that is still relayed.
   const ready = new Set<NodeId>([ctx.self, ...followers, ...relayedFollowers(ctx.state())]);
   const liveJoint = withLiveIncarnations(joint, leading.liveIncarnations);
-  const missing = target.cohort
+  const missing = target.members
     .filter((m) => m.id !== ctx.self && (!ready.has(m.id) || lookUp(leading.liveIncarnations, m.id) !== m.incarnation))
     .map((m) => m.id);
   const named = missing.map((id) => `${id} (${describeMissingNode(ctx, leading, id)})`).join(", ");

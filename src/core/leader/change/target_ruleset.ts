@@ -51,10 +51,10 @@ export function buildTargetRuleset(
     });
   }
   members.sort((a, b) => (a.id < b.id ? -1 : 1));
-  const cohort = request.targetMembers === null ? current.cohort : members;
-  const ruleset = withDesiredHome({ policy: request.policy ?? current.policy, cohort }, current, request);
+  const nextMembers = request.targetMembers === null ? current.members : members;
+  const ruleset = withDesiredHome({ policy: request.policy ?? current.policy, members: nextMembers }, current, request);
   if (sameRuleset(ruleset, current)) return { ok: true, ruleset: current };
-  const needsConsent = cohort.length === 1 && current.cohort.length > 1 && request.singleNode !== true;
+  const needsConsent = nextMembers.length === 1 && current.members.length > 1 && request.singleNode !== true;
   const fault = validateTarget(ruleset) ?? (needsConsent ? SINGLE_NODE_REFUSAL : null);
   return fault === null ? { ok: true, ruleset } : { ok: false, refusal: fault, isTransient: false };
 }
@@ -94,7 +94,7 @@ function unknownMember({ id, readmit }: RequestedMember): TargetRuleset {
 }
 
 function validateTarget(ruleset: Ruleset): AdminRefusal | null {
-  const { cohort: members, home } = ruleset;
+  const { members, home } = ruleset;
   const invalid = (reason: string, nextStep: string): AdminRefusal => ({
     code: "invalid_ruleset",
     reason,

@@ -21,7 +21,7 @@ export function checkMemberVersions(ctx: StepContext, current: Ruleset, target: 
 /** A single member acknowledges its own commits, which was introduced together with forced removals. */
 function checkSingleNodeSupport(
   { volatile, self }: StepContext,
-  { cohort: [only, ...others] }: Ruleset,
+  { members: [only, ...others] }: Ruleset,
 ): AdminRefusal | null {
   if (only === undefined || others.length > 0 || only.id === self) return null;
   if (lookUp(volatile.peers, only.id)?.status?.knowsGivenUp === true) return null;
@@ -40,8 +40,8 @@ function checkHomeSupport({ volatile, self }: StepContext, current: Ruleset, tar
   const observers = (volatile.leading?.served ?? []).filter(({ id }) => statusOf(id) !== null);
   const readers =
     current.home === undefined
-      ? [...current.cohort, ...target.cohort, ...observers]
-      : target.cohort.filter(({ id, incarnation }) => memberOf(current, id)?.incarnation !== incarnation);
+      ? [...current.members, ...target.members, ...observers]
+      : target.members.filter(({ id, incarnation }) => memberOf(current, id)?.incarnation !== incarnation);
   const ids = [...new Set(readers.map(({ id }) => id))].sort();
   const old = ids.filter((id) => id !== self && statusOf(id)?.knowsRegions !== true);
   if (old.length === 0) return null;
@@ -56,12 +56,12 @@ function checkHomeSupport({ volatile, self }: StepContext, current: Ruleset, tar
 
 /** An older version could become leader and change the ruleset without notifying the witness. */
 function checkWitnessSupport({ volatile, self }: StepContext, current: Ruleset, target: Ruleset): AdminRefusal | null {
-  if (!target.cohort.some(({ witness }) => witness === true)) return null;
+  if (!target.members.some(({ witness }) => witness === true)) return null;
   const isOld = ({ id }: Member) => id !== self && lookUp(volatile.peers, id)?.status?.knowsWitnesses !== true;
   // If the ruleset already has a witness, its members were checked earlier and may be down now.
-  const members = current.cohort.some(({ witness }) => witness === true)
-    ? target.cohort.filter(({ id }) => memberOf(current, id) === undefined)
-    : [...current.cohort, ...target.cohort];
+  const members = current.members.some(({ witness }) => witness === true)
+    ? target.members.filter(({ id }) => memberOf(current, id) === undefined)
+    : [...current.members, ...target.members];
   const old = [...new Set(members.filter(isOld).map(({ id }) => id))].sort();
   if (old.length < 1) return null;
   return {
@@ -79,7 +79,7 @@ function checkRulesetSupport(ctx: StepContext, current: Ruleset, target: Ruleset
   if (feature === null) return null;
   // Old and new members both decide the change. A member that cannot read the current ruleset either does not
   // contribute, and may be removed.
-  const readers = unsupportedFeature(current) === null ? [...current.cohort, ...target.cohort] : target.cohort;
+  const readers = unsupportedFeature(current) === null ? [...current.members, ...target.members] : target.members;
   const old = [...new Set(readers.filter((member) => runsOlderVersion(ctx, member)).map(({ id }) => id))].sort();
   if (old.length === 0) return null;
   return {
@@ -93,7 +93,7 @@ function checkRulesetSupport(ctx: StepContext, current: Ruleset, target: Ruleset
 }
 
 /** The feature of this ruleset that older versions do not support; null if there is none. */
-function unsupportedFeature({ policy, cohort: members }: Ruleset): string | null {
+function unsupportedFeature({ policy, members }: Ruleset): string | null {
   if (policy !== "majority" && plainCopyCount(policy) === null) return "policies other than majority and at_least";
   if (members.some(({ priority }) => priority !== undefined)) return "priorities";
   return members.length > MEMBERS_MAX_LEGACY ? `more than ${MEMBERS_MAX_LEGACY} members` : null;

@@ -58,10 +58,17 @@ async function runLeaderStatements(session: SqlRunner, options: AdoptionOptions)
   const { superuser, replicationUser } = start.hba;
   const ruleset = initialRuleset();
   const term = 1n;
-  const writtenBy = ruleset.cohort[0]?.id ?? "";
+  const writtenBy = ruleset.members[0]?.id ?? "";
   const roles = bootstrapRoles(start.hba, credentials);
   await writeBootstrap(session, { ...roles, ruleset, term, writtenBy, cause: CAUSE });
-  const evidence = { term, leader: writtenBy, coordinator: writtenBy, cause: CAUSE, recruited: [], founding: true };
+  const evidence = {
+    term,
+    leader: writtenBy,
+    coordinator: writtenBy,
+    cause: CAUSE,
+    recruited: [],
+    bootstrapping: true,
+  };
   const phases = { startedUnixMs: null, detectMs: null, recruitMs: null, promoteMs: 0, establishMs: 0 };
   await writeEvidence(session, { ...evidence, ...phases });
   const names = [SIDECAR_ROLE, replicationUser, superuser, FEED_ROLE];

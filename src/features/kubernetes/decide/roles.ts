@@ -52,7 +52,7 @@ export function nodeStateOf(state: State, role: Role | null, { nodes }: Pick<Clu
 
 /** False for a node whose data is damaged or unmanaged, which may still be the only copy. */
 function isEmpty(status: NodeStatus | null): boolean {
-  return status?.systemIdentifier === null && status.unadopted === undefined && status.role === "none";
+  return status?.systemIdentifier === null && status.unmanaged === undefined && status.role === "none";
 }
 
 /** The members that could take over without delay. The core checks the target again, and may refuse it. */
@@ -61,14 +61,14 @@ export function readySuccessors(state: State): readonly Member[] {
   if (leading === null) return [];
   const reachable = Object.values(peers).flatMap((peer) => (isFresh(state, peer) ? [peer.status] : []));
   const unreached = [...postgres.unreached, ...reachable.flatMap((status) => status.unreached ?? [])];
-  return leading.ruleset.cohort.filter(({ id, eligible, incarnation }) => {
+  return leading.ruleset.members.filter(({ id, eligible, incarnation }) => {
     // Only the core decides to leave the home region.
     if (isAwayFromHome(leading.ruleset, id)) return false;
     const sender = lookUp(leading.senders, id);
     const peer = lookUp(peers, id);
     if (!eligible || sender === undefined || !isFresh(state, peer) || isNonVoter(peer)) return false;
     if (lookUp(leading.liveIncarnations, id) !== incarnation || unreached.includes(id)) return false;
-    const { flushLsn, replayLsn, troubles: problems } = peer.status;
+    const { flushLsn, replayLsn, problems } = peer.status;
     if (problems?.some(({ code }) => code === "leaving_cluster")) return false;
     if (switchoverRisks(state, id).length > 0 || peer.status.takeover?.isComplete === false) return false;
     const lags = [leading.flushLsn - sender.flushLsn, (flushLsn ?? 0n) - (replayLsn ?? flushLsn ?? 0n)];

@@ -63,7 +63,7 @@ export async function setPolicy(
   if (planned?.plan != null && file?.regions !== undefined && planned.plan.after.home === undefined)
     return { outcome: { ...planned.outcome, ok: false, refusal: OLDER_LEADER }, plan: null };
   if (planned?.plan != null) {
-    const { cohort: members, policy: next } = planned.plan.after;
+    const { members, policy: next } = planned.plan.after;
     const eligible = members.filter((member) => member.eligible && allowsLeader(next, member.id)).map(({ id }) => id);
     const unfit = refuseUnfitSuccessors(status, eligible);
     if (unfit !== null) return { outcome: { ...planned.outcome, ok: false, refusal: unfit }, plan: null };

@@ -53,13 +53,13 @@ export function listNodes(ids: readonly NodeId[]): string {
 }
 
 export function targetOf(seen: Observation, desired: DesiredRuleset, { join, remove, settings }: Step): Ruleset {
-  const kept = seen.ruleset.cohort.filter(({ id }) => !remove.includes(id));
+  const kept = seen.ruleset.members.filter(({ id }) => !remove.includes(id));
   // The core fills in the incarnation of a new member.
   const added = join.map((id): Member => ({ id, incarnation: "", labels: {}, eligible: true }));
-  const cohort = [...kept, ...added].map((member) =>
+  const members = [...kept, ...added].map((member) =>
     updateMember(member, nodeOf(seen, member.id), desired, settings || join.includes(member.id)),
   );
-  const target = { policy: settings ? desired.policy : seen.ruleset.policy, cohort: cohort.sort(byId) };
+  const target = { policy: settings ? desired.policy : seen.ruleset.policy, members: members.sort(byId) };
   return withDesiredHome(target, seen.ruleset, settings ? { regions: desired.regions ?? null } : {});
 }
 
@@ -95,7 +95,7 @@ export function findHazard(seen: Observation, step: Step, target: Ruleset, isCom
   const isAvailable = (node: ObservedNode) => (step.join.includes(node.id) ? node.caughtUp : node.counts);
   const available = seen.nodes.filter((node) => (node.id === leader || isRunning(node)) && isAvailable(node));
   const ids = available.map(({ id }) => id);
-  const down = target.cohort.map(({ id }) => id).filter((id) => !ids.includes(id));
+  const down = target.members.map(({ id }) => id).filter((id) => !ids.includes(id));
   const hazard = (code: BlockerCode, what: string): Blocker => ({
     code,
     nodes: down,

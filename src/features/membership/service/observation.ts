@@ -92,8 +92,8 @@ export function observe(
 }
 
 /** After `helm rollback`, a leaving pod has lost its Service and cannot be asked, but its statuses still arrive. */
-function reportInStatus({ troubles = [] }: NodeStatus): MembershipReport | null {
-  const isLeaving = troubles.some(({ code }) => code === "leaving_cluster");
+function reportInStatus({ problems = [] }: NodeStatus): MembershipReport | null {
+  const isLeaving = problems.some(({ code }) => code === "leaving_cluster");
   return isLeaving ? { desired: "", members: [], zone: null, stopping: true } : null;
 }
 

@@ -142,7 +142,7 @@ export class Reconciler {
       if (action.nodes.every((id) => loop.state.volatile.leading?.invited.includes(id))) return null;
     } else {
       const { step, target } = action;
-      const members = target.cohort.map((m) => ({
+      const members = target.members.map((m) => ({
         id: m.id,
         labels: m.labels,
         eligible: hasOwnEligibility(m),
@@ -151,7 +151,7 @@ export class Reconciler {
       const change = {
         join: step.join,
         remove: step.remove,
-        singleNode: target.cohort.length === 1,
+        singleNode: target.members.length === 1,
         policy: target.policy,
         regions: regionSettingsOf(target),
         members,
@@ -187,8 +187,8 @@ function establishedLeading({ volatile: { leading, stopping } }: State): Leading
 
 /** Changes whenever the decision may have changed for a reason that the statuses show. A reload is a new start. */
 function triggerOf(state: State, { number, change, decidedMarker }: Leading): string {
-  const peers = reachablePeers(state).map(({ node, sidecarStart, streaming, voter, troubles = [] }) =>
-    [node, sidecarStart, streaming, voter, troubles.some(({ code }) => code === "leaving_cluster")].join(),
+  const peers = reachablePeers(state).map(({ node, sidecarStart, streaming, voter, problems = [] }) =>
+    [node, sidecarStart, streaming, voter, problems.some(({ code }) => code === "leaving_cluster")].join(),
   );
   return [number.term, number.subterm, change === null, decidedMarker, state.durable.pause.paused, ...peers].join(" ");
 }

@@ -78,6 +78,6 @@ export function isRemoved(state: State): boolean {
   const rules = leader === undefined ? undefined : effectiveRulesetsOf(leader.rulesets);
   if (leader === undefined || rules === undefined || state.volatile.leading !== null) return false;
   const { change } = leader;
-  if (change !== null && (change.stage !== "waiting" || change.cohort.includes(self))) return false;
+  if (change !== null && (change.stage !== "waiting" || change.members.includes(self))) return false;
   return memberAmong(rules.effectiveRulesets, self) === undefined;
 }

@@ -74,7 +74,7 @@ export function planForceRemoval(
     status !== null && stranded.includes(id) ? (rulesetsFromStatus(status) ?? []) : [],
   );
   const members = [
-    ...new Set([...rulesets, ...strandedRulesets].flatMap(({ cohort }) => cohort.map(({ id }) => id))),
+    ...new Set([...rulesets, ...strandedRulesets].flatMap(({ members }) => members.map(({ id }) => id))),
   ].sort();
   const unresponsive = [...new Set([...members, ...configured])].filter(
     (id) => !nodes.includes(id) && responses.find((response) => response.id === id)?.status == null,
@@ -100,7 +100,7 @@ export function planForceRemoval(
     policy,
   );
   if (!reduced.ok) return refused("invalid_ruleset", reduced.fault.reason, [], reduced.fault.nextStep);
-  const remaining = reduced.ruleset.cohort.map(({ id }) => id);
+  const remaining = reduced.ruleset.members.map(({ id }) => id);
   const asked = nodeWithNewestWal(left, ({ id }) => remaining.includes(id))?.id ?? newest.id;
   const json = {
     remaining,
@@ -174,7 +174,7 @@ function lsnOf({ flush_lsn }: Pick<NodeJson, "flush_lsn">): bigint {
 
 /** The minimal sets of removed nodes that form a quorum, and so may hold the only copies of an acknowledged commit. */
 function quorumsWithin(ruleset: Ruleset, gone: readonly NodeId[]): NodeId[][] {
-  const leaders = ruleset.cohort.filter(({ id, eligible }) => eligible && gone.includes(id)).map(({ id }) => id);
+  const leaders = ruleset.members.filter(({ id, eligible }) => eligible && gone.includes(id)).map(({ id }) => id);
   return findExtremalSets("smallest", equivalenceClasses([ruleset], gone), (set) =>
     leaders.some((leader) => set.includes(leader) && satisfied(ruleset, leader, new Set(set))),
   );

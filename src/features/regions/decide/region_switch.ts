@@ -60,7 +60,7 @@ export function checkRegionSwitch(status: StatusJson, during: Ruleset, candidate
   const active = new Set(activeMembers(status).map(({ id }) => id));
   const needsElection = candidate !== status.leader;
   if (satisfied(during, candidate, active) && (!needsElection || revokes(during, active))) return null;
-  const missing = during.cohort.map(({ id }) => id).filter((id) => !active.has(id));
+  const missing = during.members.map(({ id }) => id).filter((id) => !active.has(id));
   const reason = `too few members are streaming for ${candidate} to be elected and to commit`;
   return newRefusal("not_possible", reason, `bring ${missing.join(" and ")} back online`, missing);
 }

@@ -25,10 +25,10 @@ export function removalHistory(records: readonly RulesetRecord[]): RemovalHistor
       const previous = before;
       const isNew = ({ id, incarnation }: { id: NodeId; incarnation: string }) =>
         memberOf(previous, id)?.incarnation === incarnation;
-      for (const { id } of base.givenUp?.filter(isNew) ?? []) removed.add(id);
-      for (const { id } of decided.cohort) removed.delete(id);
+      for (const { id } of base.forceRemoved?.filter(isNew) ?? []) removed.add(id);
+      for (const { id } of decided.members) removed.delete(id);
       if (policyText(decided.policy) !== policyText(before.policy))
-        replacedPolicy = base.givenUp === undefined ? null : (replacedPolicy ?? before.policy);
+        replacedPolicy = base.forceRemoved === undefined ? null : (replacedPolicy ?? before.policy);
     }
     before = decided;
     binding = effectiveRecordsOf(binding);

@@ -23,12 +23,12 @@ function leaderState(self: string, changes: Readonly<Record<string, Change>> = {
   const state = freshState(self);
   const followers = PODS.filter((id) => id !== self);
   const byFollower = (value: (id: string) => unknown) => Object.fromEntries(followers.map((id) => [id, value(id)]));
-  const cohort = PODS.map((id) => ({ id, incarnation: id, labels: {}, eligible: true, ...changes[id]?.member }));
+  const members = PODS.map((id) => ({ id, incarnation: id, labels: {}, eligible: true, ...changes[id]?.member }));
   const senders = byFollower((id) => {
     const { flushLsn = LSN } = changes[id] ?? {};
     return flushLsn === null ? undefined : { flushLsn };
   });
-  const leading = { ruleset: { cohort }, flushLsn: LSN, senders, liveIncarnations: byFollower((id) => id) };
+  const leading = { ruleset: { members }, flushLsn: LSN, senders, liveIncarnations: byFollower((id) => id) };
   const peers = byFollower((id) => ({ id, connected: true, status: { ...STATUS, ...changes[id]?.status } }));
   return { ...state, volatile: { ...state.volatile, leading, peers } } as unknown as State;
 }
@@ -57,7 +57,7 @@ test.for<[string, Change]>([
   ["has not replayed the WAL", { status: { flushLsn: LSN, replayLsn: 0n } }],
   ["has no vote", { status: { voter: false } }],
   ["has a full disk", { status: { room: { freeBytes: 0, lacking: true } } }],
-  ["is leaving the cluster", { status: { troubles: [{ code: "leaving_cluster", text: "", next: "" }] } }],
+  ["is leaving the cluster", { status: { problems: [{ code: "leaving_cluster", text: "", next: "" }] } }],
   ["fails a health probe", { status: { cannotFlush: true } }],
 ])("skips a node that %s", async ([, change]) => {
   const { choose } = await setUp();

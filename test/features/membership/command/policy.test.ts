@@ -20,11 +20,16 @@ const run = (...args: string[]) => cli(["policy", ...args], [registerPolicy], {}
 const ZONES = { n1: "a", n2: "a", n3: "b" };
 const BEFORE: Ruleset = {
   policy: "majority",
-  cohort: Object.keys(ZONES).map((id) => ({ id, incarnation: `${id}-a`, labels: {}, eligible: true })),
+  members: Object.keys(ZONES).map((id) => ({ id, incarnation: `${id}-a`, labels: {}, eligible: true })),
 };
 const AFTER: Ruleset = {
   policy: { spread: "zone", at_least: 2 },
-  cohort: Object.entries(ZONES).map(([id, zone]) => ({ id, incarnation: `${id}-a`, labels: { zone }, eligible: true })),
+  members: Object.entries(ZONES).map(([id, zone]) => ({
+    id,
+    incarnation: `${id}-a`,
+    labels: { zone },
+    eligible: true,
+  })),
 };
 const LAGS: AdminRefusal = { code: "not_connected", reason: "n3 lags", missing: ["n3"], nextStep: "wait for it" };
 

@@ -8,9 +8,9 @@ const identity = (id: string) => ({ id, incarnation: id });
 function decided(term: bigint, policy: Policy, members: string, removed?: string): RulesetRecord[] {
   const shared = { number: { term, subterm: 0 }, writtenBy: "c" };
   const cohort = [...members].map((id) => ({ ...identity(id), labels: {}, eligible: true }));
-  const proposed: RulesetRecord = { ...shared, state: "proposed", ruleset: { policy, cohort } };
+  const proposed: RulesetRecord = { ...shared, state: "proposed", ruleset: { policy, members: cohort } };
   return [
-    removed === undefined ? proposed : { ...proposed, givenUp: [...removed].map(identity) },
+    removed === undefined ? proposed : { ...proposed, forceRemoved: [...removed].map(identity) },
     { ...shared, state: "decided", ruleset: null },
   ];
 }

@@ -106,8 +106,13 @@ export class LostService {
       case "relations":
         return { kind: "relations", databases: await findRelations(this.withDatabase, request.wanted) };
       case "reports": {
-        const { incarnation, givenUp } = this.state.durable;
-        return { kind: "reports", incarnation, is_removed: givenUp === true, reports: await readReports(this.root) };
+        const { incarnation, forceRemoved } = this.state.durable;
+        return {
+          kind: "reports",
+          incarnation,
+          is_removed: forceRemoved === true,
+          reports: await readReports(this.root),
+        };
       }
       case "save":
         return this.poll(request, (progress) => this.save(request, progress));
@@ -184,7 +189,7 @@ export class LostService {
   private async untilFinal(incarnation: string, progress: Progress) {
     if (this.state.durable.incarnation !== incarnation)
       throw new CodedError("data_replaced", "the node has rejoined, and its former data has been replaced");
-    if (this.state.durable.givenUp !== true)
+    if (this.state.durable.forceRemoved !== true)
       throw new CodedError(
         "not_notified",
         "no member has notified the node of its removal yet. Hint: restore its network connection to the members.",

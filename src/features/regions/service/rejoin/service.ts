@@ -41,7 +41,7 @@ export class RejoinService {
       kind: "state",
       node: state.config.self,
       incarnation: state.durable.incarnation,
-      is_force_removed: state.durable.givenUp === true,
+      is_force_removed: state.durable.forceRemoved === true,
       reason: reasonToRenew(state),
       old_data: await listKept(this.liveDir, "force_removed"),
       unsaved_data: request.action === "inspect" && request.discards === true ? await this.listUnsaved() : undefined,
@@ -69,7 +69,7 @@ export class RejoinService {
   private async renew(allowsUnsaved: boolean): Promise<void> {
     const { node, environment, log } = this.context;
     // An observer that has not been stopped has no WAL that the forced removal discarded.
-    const mayHaveLoss = this.context.core.loop.state.durable.givenUp === true;
+    const mayHaveLoss = this.context.core.loop.state.durable.forceRemoved === true;
     if (mayHaveLoss && !allowsUnsaved && (await this.lost.saved()) === null)
       throw new Error(`${node.id} has not saved its lost commits`);
     if (await isMountPoint(this.liveDir)) throw new Error(`${this.liveDir} is a mount point and cannot be renamed`);

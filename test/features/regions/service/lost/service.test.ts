@@ -7,7 +7,7 @@ test("a command that waits for a save receives its cancellation, and can start i
   const jobs = new JobRegistry("n1", vi.fn());
   // The save waits for PostgreSQL to start.
   const postgres = { finalPosition: null, data: "present", fault: null };
-  const state = { durable: { incarnation: "old", givenUp: true }, volatile: { postgres } };
+  const state = { durable: { incarnation: "old", forceRemoved: true }, volatile: { postgres } };
   const lost = new LostService({ node: { id: "n1", data_dir: await tempDir() }, core: { state }, jobs } as never);
   onTestFinished(() => lost.close());
   const save = () => lost.handle({ kind: "save", incarnation: "old" } as never);

@@ -1,5 +1,5 @@
 /**
- * Detects that this node was restored from a snapshot (docs/development/protocol.md#restored-and-foreign-data).
+ * Detects that this node was reverted to a snapshot (docs/development/protocol.md#restored-and-foreign-data).
  *
  * Such a node has lost promises and WAL, and cannot detect that alone. Its peers include its last observed promise in
  * each status and `Recruit`. The node then promises that term again and becomes a non-voter, and persists both before
@@ -47,11 +47,11 @@ export function onPeerReportedPromise(ctx: StepContext, reporter: string, observ
   // If this node is the leader, its election may have depended on its own invalid vote.
   stepDown(ctx, "stale_data_dir", reason);
   dropPositionOnlyVote(ctx);
-  ctx.promise({
+  ctx.persist({
     promise: isBehindPromise ? { term: observed.term, attempt: null } : promise,
     promises: withPromise(promises, { term: observed.term, sidecarStart: observed.sidecarStart }),
     nonVoter: true,
-    ...(isSuperseded ? { place: LOCATION_SUPERSEDED } : {}),
+    ...(isSuperseded ? { location: LOCATION_SUPERSEDED } : {}),
   });
   ctx.logEvent("error", "from_the_past", `${reason}. This node cannot vote until it has caught up.`, {
     peer: reporter,
@@ -64,8 +64,8 @@ export function onPeerReportedPromise(ctx: StepContext, reporter: string, observ
 function recordOwnRelocation(ctx: StepContext, moved: PeerRecord["moved"]): boolean {
   if (moved === undefined || !isNewerRelocation(moved, ctx.durable.moved)) return false;
   const { term, sidecarStart } = moved;
-  ctx.promise({ moved: relocationOf(moved), promises: withPromise(ctx.durable.promises, { term, sidecarStart }) });
-  return ctx.config.place !== undefined && moved.place !== ctx.config.place;
+  ctx.persist({ moved: relocationOf(moved), promises: withPromise(ctx.durable.promises, { term, sidecarStart }) });
+  return ctx.config.location !== undefined && moved.location !== ctx.config.location;
 }
 
 /**
@@ -76,7 +76,7 @@ export function regainVote(ctx: StepContext): void {
   const { following, postgres, peers } = ctx.volatile;
   if (!ctx.durable.nonVoter || isRelocating(ctx)) return;
   if (postgres.data === "present" && !peersHaveLeader(ctx.state()) && !isVoteUnsafe(ctx.state())) {
-    ctx.promise({ nonVoter: false });
+    ctx.persist({ nonVoter: false });
     return ctx.logEvent(
       "info",
       "vote_is_needed",
@@ -91,7 +91,7 @@ export function regainVote(ctx: StepContext): void {
   if (status.role !== "leader" || status.term !== following.term || !status.established) return;
   const end = status.seen.find((s) => s.node === ctx.self)?.end;
   if (end == null || end.sidecarStart !== ctx.config.sidecarStart || postgres.flushLsn < end.lsn) return;
-  ctx.promise({ nonVoter: false });
+  ctx.persist({ nonVoter: false });
   ctx.logEvent(
     "info",
     "caught_up_from_the_past",

@@ -4,8 +4,8 @@ import type { Problem } from "../messages/postgres_facts.js";
 import type { State } from "../state/state.js";
 import { isBootstrapDisabled } from "./self.js";
 
-export function restoredDataProblems(state: State): readonly Problem[] {
-  const { data, walDamage, unadopted: unmanaged, clone, clonesFailed, fault } = state.volatile.postgres;
+export function restoredInPlaceProblems(state: State): readonly Problem[] {
+  const { data, walDamage, unmanaged, clone, clonesFailed, fault } = state.volatile.postgres;
   if (unmanaged?.objections.some(({ code }) => code === "backup") === true && isBootstrapDisabled(state))
     return [
       {
