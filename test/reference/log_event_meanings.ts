@@ -280,6 +280,8 @@ export const LOG_EVENT_MEANINGS: Meanings = {
   },
   Pooler: {
     route_loaded: "PgBouncer has loaded the addresses of the current leader and standbys.",
+    pgbouncer_suspend_failed:
+      "PgBouncer did not accept `SUSPEND`, which 1.26 removed. A failover may disconnect more clients.",
     pgbouncer_tls_reloaded: "The pooler reloaded PgBouncer because its TLS files or `auth_file` had changed.",
     clients_paused: "The pooler paused PgBouncer's clients.",
     clients_resumed: "The pooler resumed PgBouncer's clients.",

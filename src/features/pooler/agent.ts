@@ -235,7 +235,7 @@ export class Agent {
         : { leader: address, readers: readersOf(this.routing), ...moved };
     // Without targets, resumed clients would go to the placeholder.
     const hold = pausedSinceMs !== null || (this.startedWithoutRoute && this.unreported.size > 0);
-    this.bouncer.setDesiredState({ hold, targets });
+    this.bouncer.setDesiredState({ hold, isPlanned: pendingPauseRequest(this.routing) !== null, targets });
     this.monitor.primaryCheck.setPrimary(hold || pauseExpired ? null : leader);
     this.respond();
     this.followerDrain.update(this.routing.nodes);

@@ -5,6 +5,8 @@
 
 import { join } from "node:path";
 import pg from "pg";
+import { requireResponse } from "../../../postgres/session/deadline.js";
+import { destroyClient } from "../../../postgres/session/destroy_client.js";
 
 export interface ConsoleAddress {
   /** The socket directory. */
@@ -15,6 +17,12 @@ export interface ConsoleAddress {
 export const socketOf = ({ directory, port }: ConsoleAddress): string => join(directory, `.s.PGSQL.${port}`);
 
 export type Row = Readonly<Record<string, unknown>>;
+
+/** Identifies the pool of a row of SHOW POOLS, SHOW SERVERS or SHOW CLIENTS. */
+export const poolOf = ({ database, user }: Row): string => JSON.stringify([database, user]);
+
+/** These commands wait for clients. Their callers limit the wait by closing the console. */
+const WAITS_FOR_CLIENTS = /^(PAUSE|SUSPEND)\b/;
 
 export class Console {
   private constructor(
@@ -43,12 +51,14 @@ export class Console {
   }
 
   async query(text: string): Promise<readonly Row[]> {
-    const { rows } = await this.client.query<Row>(text);
+    const result = this.client.query<Row>(text);
+    const { rows } = await (WAITS_FOR_CLIENTS.test(text) ? result : requireResponse(this.client, result));
     return rows;
   }
 
   async close(): Promise<void> {
-    await this.client.end().catch(() => undefined);
+    destroyClient(this.client);
+    await this.ended;
   }
 }
 
@@ -64,6 +74,12 @@ export function tryCommand(console: Console, command: string): Promise<string | 
       return error.message;
     },
   );
+}
+
+/** Runs a command whose effect may exist already. @throws unless it succeeds or is rejected as `needless`. */
+export async function ensureCommand(console: Console, command: string, needless: RegExp): Promise<void> {
+  const refusal = await tryCommand(console, command);
+  if (refusal !== null && !needless.test(refusal)) throw new Error(`${command}: ${refusal}`);
 }
 
 /** Formats rows of SHOW CLIENTS for a message. */

@@ -80,9 +80,13 @@ async function closeIdleClients(console: Console, timings: typeof DRAIN_TIMINGS)
 /**
  * Lets the transactions of a database end, starts no others, and disconnects its clients. Since 1.23 PgBouncer would
  * otherwise keep them waiting after SIGTERM. The database stays paused.
- * @returns whether all transactions ended in time.
+ * @returns whether all transactions ended, and the clients were disconnected, in time.
  */
-async function closeDatabase(name: string, { console: address }: DrainOptions, withinMs: number): Promise<boolean> {
+async function closeDatabase(
+  name: string,
+  { console: address, report }: DrainOptions,
+  withinMs: number,
+): Promise<boolean> {
   const deadline = deadlineAfter(withinMs);
   const [console, pausing] = [await Console.open(address), await Console.open(address)];
   // The clients that the agent holds for a new leader must be served first, and after RESUME they still need a moment.
@@ -91,14 +95,19 @@ async function closeDatabase(name: string, { console: address }: DrainOptions, w
     (await console.query("SHOW DATABASES")).some((row) => row.name === name && Number(row.paused) !== 0) ||
     (deadline.elapsedMs() < withinMs / 2 &&
       (await console.query("SHOW POOLS")).some((pool) => pool.database === name && longestWaitMs(pool) > POLL_MS));
-  const accepts = async (on: Console, command: string) =>
-    (await tryCommand(on, `${command} ${argumentOf(name)}`)) === null;
+  let refusal: string | null = null;
+  const accepts = async (on: Console, verb: string) => {
+    const command = `${verb} ${argumentOf(name)}`;
+    const reason = await tryCommand(on, command);
+    if (reason !== null && reason !== refusal) report(`PgBouncer rejected ${command}: ${reason}; retrying`);
+    refusal = reason;
+    return reason === null;
+  };
   try {
     const paused = pollUntil(deadline, POLL_MS, async () => !(await isHeld()) && (await accepts(pausing, "PAUSE")));
     const finished = await withTimeout(paused, withinMs, () => false);
     // PgBouncer rejects KILL during a global pause.
-    await pollUntil(deadline, POLL_MS, () => accepts(console, "KILL"));
-    return finished;
+    return (await pollUntil(deadline, POLL_MS, () => accepts(console, "KILL"))) && finished;
   } finally {
     await Promise.all([console.close(), pausing.close()]);
   }

@@ -12,6 +12,7 @@ import { type NodeAddress, NodeAddresses } from "./node_addresses.js";
 import type { PgBouncerController, PoolerLog } from "./pgbouncer_controller.js";
 import { type Failure, PrimaryCheck } from "./primary_check.js";
 import { probeServer } from "./server_probe.js";
+import { VERSION_CODES } from "./settings.js";
 import { readServerTls } from "./tls_files.js";
 
 export interface MonitorOptions {
@@ -29,7 +30,7 @@ export interface MonitorOptions {
 const INSPECT_EVERY_MS = 2_000;
 /** Advice on tuning and versions, which only `--check` prints. */
 const ADVICE = [
-  "old_version",
+  ...VERSION_CODES,
   "max_prepared_statements",
   "server_connect_timeout",
   "server_check",

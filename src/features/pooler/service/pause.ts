@@ -9,11 +9,19 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { errorMessage } from "../../../platform/errors.js";
-import { deadlineAfter } from "../../../platform/polling.js";
 import type { HostPort } from "../decide/node_view.js";
-import { type Console, formatClients, type Row, type SpareConsole, tryCommand } from "./console.js";
+import {
+  type Console,
+  ensureCommand,
+  formatClients,
+  poolOf,
+  type Row,
+  type SpareConsole,
+  tryCommand,
+} from "./console.js";
 import type { Guard } from "./guard.js";
 import { MARKER } from "./hosts_file.js";
+import { FIRST_LOGINS_MS, hasPoolWithoutServers, suspendForLogins } from "./server_logins.js";
 
 /** What distinguishes the cluster's databases from those on other servers. */
 export interface Scope {
@@ -53,12 +61,15 @@ export interface PauseOptions {
   readonly warn: (text: string) => void;
   /** Called when the last transaction has ended. */
   readonly onPaused: () => void;
+  readonly suspendFailed: (reason: string) => void;
   readonly failed: (reason: string) => void;
 }
 
 const POLL_EVERY_MS = 25;
 /** PAUSE returns immediately for an idle database, and its console can then be reused for the next one. */
 const IDLE_RESPONSE_MS = 2;
+/** SUSPEND also delays the databases on other servers. */
+const FIRST_LOGINS_SHARED_MS = 100;
 
 export class Pause {
   readonly sinceMs = performance.now();
@@ -105,11 +116,11 @@ export class Pause {
 
   /**
    * @param logInFirst whether waiting clients get their server connections before other clients may begin: see
-   * `awaitFirstLogins`.
+   * `suspendForLogins`.
    * @returns false if PgBouncer stays paused because it is shutting down.
    */
   async end(logInFirst: boolean): Promise<boolean> {
-    const { console, spare, guard, paused } = this.options;
+    const { console, spare, guard, paused, suspendFailed } = this.options;
     this.isOver = true;
     await this.watching;
     const names = new Set(paused);
@@ -119,14 +130,18 @@ export class Pause {
     this.close();
     // A suspended PgBouncer accepts no new console connection. One that is shutting down may not either, in which case
     // SUSPEND is skipped.
-    const suspending = suspends ? await spare.take().catch(() => null) : null;
+    const suspending = suspends
+      ? await spare.take().catch((error: unknown) => void suspendFailed(errorMessage(error)))
+      : undefined;
     try {
       const resumable = await resumeAll(console);
       await resumeDatabases(console, paused);
       if (!resumable) return !this.isGlobal;
-      if (suspending === null) return true;
+      if (suspending === undefined) return true;
       guard?.arm(FIRST_LOGINS_MS / 1000);
-      await awaitFirstLogins(suspending, needsLogin, this.isGlobal ? FIRST_LOGINS_MS : FIRST_LOGINS_SHARED_MS);
+      const withinMs = this.isGlobal ? FIRST_LOGINS_MS : FIRST_LOGINS_SHARED_MS;
+      const failure = await suspendForLogins(suspending, needsLogin, withinMs);
+      if (failure !== null) suspendFailed(failure);
       return await resumeAll(console);
     } finally {
       await suspending?.close();
@@ -204,7 +219,6 @@ export class Pause {
   private async transactions(): Promise<readonly Row[]> {
     const { console, scope } = this.options;
     const servers = await serversInUse(console, scope);
-    const poolOf = ({ database, user }: Row) => JSON.stringify([database, user]);
     const pools = await console.query("SHOW POOLS");
     const sessions = new Set(pools.filter(({ pool_mode }) => pool_mode === "session").map(poolOf));
     return servers.filter((server) => !sessions.has(poolOf(server)) && (server.replication ?? "none") === "none");
@@ -231,8 +245,8 @@ async function resumeAll(console: Console): Promise<boolean> {
  */
 export async function resumeDatabases(console: Console, paused: Set<string>): Promise<void> {
   for (const name of [...paused].reverse()) {
-    // An error means that the database is not paused or no longer exists.
-    await tryCommand(console, `RESUME ${argumentOf(name)}`);
+    // A name that is too long for the console could not be paused either.
+    await ensureCommand(console, `RESUME ${argumentOf(name)}`, /is not paused|no such database|bad arguments/);
     paused.delete(name);
   }
 }
@@ -246,34 +260,4 @@ export async function resumeLeftovers(console: Console, scope: Scope, paused: Se
   if (paused.size === 0 && clusterRows[0]?.name === MARKER)
     for (const { name } of clusterRows) paused.add(String(name));
   await resumeDatabases(console, paused);
-}
-
-/** Well below `suspend_timeout`, after which PgBouncer disconnects clients. */
-export const FIRST_LOGINS_MS = 1_000;
-/** SUSPEND also delays the databases on other servers. */
-const FIRST_LOGINS_SHARED_MS = 100;
-const LOGIN_POLL_MS = 2;
-
-/** @param paused whether this database was paused. */
-async function hasPoolWithoutServers(console: Console, paused: (database: string) => boolean): Promise<boolean> {
-  // A connection that is being tested may belong to a frozen leader, so it does not count.
-  const needsLogin = ({ cl_waiting, sv_active, sv_idle, sv_used }: Row) =>
-    Number(cl_waiting) > 0 && Number(sv_active) + Number(sv_idle) + Number(sv_used) === 0;
-  return (await console.query("SHOW POOLS")).some((pool) => paused(String(pool.database)) && needsLogin(pool));
-}
-
-/**
- * Call immediately after RESUME, and issue RESUME again afterwards. @param spare sends SUSPEND, which may never return.
- *
- * PgBouncer caches a failed server login, including one interrupted by PAUSE. Until the next login succeeds, it rejects
- * every client that begins a transaction, and it attempts no login while paused. Under SUSPEND it logs in for the
- * waiting clients and does not read from the others.
- */
-async function awaitFirstLogins(spare: Console, needsLogin: () => Promise<boolean>, withinMs: number): Promise<void> {
-  // If PgBouncer rejects SUSPEND, it just keeps running.
-  spare.query("SUSPEND").catch(() => undefined);
-  const deadline = deadlineAfter(withinMs);
-  // PgBouncer reads its connections in any order. Once it has answered a later query, RESUME cannot overtake SUSPEND.
-  do await sleep(LOGIN_POLL_MS);
-  while ((await needsLogin()) && !deadline.hasPassed());
 }

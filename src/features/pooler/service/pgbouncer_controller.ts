@@ -13,14 +13,17 @@ import type { ReadName, Targets } from "./hosts_file.js";
 import type { Inspection } from "./inspect.js";
 import { killAfterLogins } from "./kill_database.js";
 import { listenerOn } from "./listener.js";
-import { argumentOf, FIRST_LOGINS_MS, Pause, resumeDatabases, resumeLeftovers, type Scope } from "./pause.js";
+import { argumentOf, Pause, resumeDatabases, resumeLeftovers, type Scope } from "./pause.js";
 import type { Placeholder } from "./placeholder.js";
 import { RouteLoader } from "./route_loader.js";
-import { DeadServers, killClientsOf, serverAddress, staleServers } from "./stale_clients.js";
+import { awaitNoLogins, awaitReplacements, FIRST_LOGINS_MS } from "./server_logins.js";
+import { DeadServers, exceptOnePerPool, killClientsOf, serverAddress, staleServers } from "./stale_clients.js";
 import { TlsFiles } from "./tls_files.js";
 
 export interface DesiredState {
   readonly hold: boolean;
+  /** The leader has requested the pause, and serves clients until then. */
+  readonly isPlanned?: boolean;
   /** Null: no leader is known yet, and the include file is left unchanged. */
   readonly targets: Targets | null;
 }
@@ -65,6 +68,10 @@ export class PgBouncerController {
   private routedAddress: string | null = null;
   private onFollowers: ReadonlySet<string> = new Set();
   private ownsFallback = true;
+  /** The scope before the last leader change, while clients remain on the former leader. */
+  private staleScope: Scope | null = null;
+  /** False once this PgBouncer has rejected SUSPEND as an unknown command. */
+  private hasSuspend = true;
   /** Counts pauses and reloads, which invalidate a concurrent inspection. */
   private changes = 0;
   /** The reconciliation in progress. */
@@ -218,8 +225,13 @@ export class PgBouncerController {
     const console = this.console ?? (await this.connect());
     const { desired, pause } = this;
     const { hold, targets } = desired;
+    if (this.staleScope !== null && (hold || pause === null)) {
+      await this.killLastStaleClients(console, this.staleScope);
+      return true;
+    }
     if (hold) {
       if (pause !== null) return false;
+      if (desired.isPlanned === true) await awaitNoLogins(console);
       await this.beginPause(console);
       return true;
     }
@@ -265,6 +277,7 @@ export class PgBouncerController {
   private async connect(): Promise<Console> {
     const console = await Console.open(this.options.console);
     this.console = console;
+    this.hasSuspend = true;
     void console.ended.then((reason) => {
       if (this.console === console && !this.closed) this.failed(reason);
     });
@@ -303,7 +316,9 @@ export class PgBouncerController {
     const { spare, guard, scope, pausedDatabases: paused } = this;
     const { log, onPaused, holdMs } = this.options;
     const failed = (reason: string) => this.failed(reason);
-    const pause = new Pause({ console, spare, guard, scope, paused, warn: (text) => log.warn(text), onPaused, failed });
+    const suspendFailed = (reason: string) => this.suspendFailed(reason);
+    const warn = (text: string) => log.warn(text);
+    const pause = new Pause({ console, spare, guard, scope, paused, warn, onPaused, suspendFailed, failed });
     this.pause = pause;
     this.changes++;
     guard?.arm(holdMs / 1000);
@@ -315,7 +330,8 @@ export class PgBouncerController {
     // Cleared before RESUME, so that clients are not reported as paused to a leader in the meantime.
     this.pause = null;
     // Only the guard could end a SUSPEND if the console connection failed.
-    const logInFirst = this.guard?.isRunning === true && this.pauseRemainingMs(pause) > FIRST_LOGINS_MS;
+    const logInFirst =
+      this.hasSuspend && this.guard?.isRunning === true && this.pauseRemainingMs(pause) > FIRST_LOGINS_MS;
     const resumed = await pause.end(logInFirst).finally(() => pause.close());
     this.spare.prepare();
     this.guard?.disarm();
@@ -327,9 +343,29 @@ export class PgBouncerController {
       );
   }
 
-  /** Transactions on a former leader cannot commit, whether or not it responds. */
+  private suspendFailed(reason: string): void {
+    if (/invalid command/.test(reason)) this.hasSuspend = false;
+    this.options.log.warn(
+      `could not suspend PgBouncer for its first logins to the leader: ${reason}. After a failover, a client that ` +
+        "begins a transaction during these logins may be disconnected. Hint: retry after SQLSTATE 08P01.",
+      "pgbouncer_suspend_failed",
+    );
+  }
+
+  /**
+   * Transactions on a former leader cannot commit, whether or not it responds. One in each pool stays until the first
+   * login to the new leader, because only a pool without servers rejects clients.
+   */
   private async killStaleClients(console: Console): Promise<void> {
-    const remaining = await killClientsOf(console, await staleServers(console, this.scope));
+    const servers = await staleServers(console, this.scope);
+    this.staleScope = servers.length > 0 ? this.scope : null;
+    await killClientsOf(console, exceptOnePerPool(servers));
+  }
+
+  private async killLastStaleClients(console: Console, scope: Scope): Promise<void> {
+    this.staleScope = null;
+    await awaitReplacements(console, await staleServers(console, scope), () => this.desired.hold);
+    const remaining = await killClientsOf(console, await staleServers(console, scope));
     if (remaining.length > 0)
       this.options.log.warn(
         `client ${formatClients(remaining)} is still connected to the former leader. Hint: upgrade to PgBouncer ` +

@@ -1,5 +1,6 @@
 /** Checks the PgBouncer version and global settings needed for a leader change without client errors. */
 import { PGBOUNCER_SETTINGS } from "../../../config/pgbouncer_settings.js";
+import { compareVersion, untestedVersion } from "../../../platform/tested_versions.js";
 import { errorFinding, type Finding, warningFinding } from "./finding.js";
 
 /** Limitations and the versions that removed them, from PgBouncer's changelog. */
@@ -8,23 +9,35 @@ const FIXED_IN: readonly (readonly [string, string])[] = [
   ["1.24", "a transaction that hangs on a dead server can only be ended by disconnecting all clients of its database"],
 ];
 
+export const VERSION_CODES = ["old_version", "security_advisories", "no_suspend", "untested_version"];
+
 const KEEPALIVE_MAX_S = 10;
 
 const recommended = (name: keyof typeof PGBOUNCER_SETTINGS) => `${name} = ${PGBOUNCER_SETTINGS[name]}`;
 
 export function checkVersion(version: string): readonly Finding[] {
-  const limitations = FIXED_IN.filter(([since]) => isBefore(version, since)).map(([, what]) => what);
-  if (limitations.length === 0) return [];
-  return [
-    warningFinding("old_version", `PgBouncer ${version}: ${limitations.join("; ")}`, "install PgBouncer 1.24 or newer"),
-  ];
-}
-
-function isBefore(version: string, since: string): boolean {
-  const [a, b] = [version, since].map((each) => each.split(".").map(Number));
-  const [major = 0, minor = 0] = a ?? [];
-  const [sinceMajor = 0, sinceMinor = 0] = b ?? [];
-  return major !== sinceMajor ? major < sinceMajor : minor < sinceMinor;
+  const isBefore = (since: string) => compareVersion(version, since) < 0;
+  const findings: Finding[] = [];
+  const add = (code: string, what: string, next: string) => findings.push(warningFinding(code, what, next));
+  const limitations = FIXED_IN.filter(([since]) => isBefore(since)).map(([, what]) => what);
+  if (limitations.length > 0)
+    add("old_version", `PgBouncer ${version}: ${limitations.join("; ")}`, "install PgBouncer 1.24 or newer");
+  if (isBefore("1.26.1"))
+    add(
+      "security_advisories",
+      `PgBouncer ${version} has known vulnerabilities, such as CVE-2026-107350, unless its package is patched`,
+      "install PgBouncer 1.26.1 or newer, or a package with its security fixes",
+    );
+  if (!isBefore("1.26"))
+    add(
+      "no_suspend",
+      `PgBouncer ${version} has no SUSPEND: after a failover, it may disconnect a client that begins a transaction ` +
+        "during the pool's first login to the new leader",
+      "make applications reconnect and retry after SQLSTATE 08P01",
+    );
+  const untested = untestedVersion("PgBouncer", version);
+  if (untested !== null) add("untested_version", untested, "test a switchover and a failover under load");
+  return findings;
 }
 
 /**

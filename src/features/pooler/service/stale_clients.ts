@@ -4,7 +4,7 @@
  */
 import { isIP } from "node:net";
 import { deadlineAfter, pollUntil } from "../../../platform/polling.js";
-import { type Console, type Row, tryCommand } from "./console.js";
+import { type Console, ensureCommand, poolOf, type Row } from "./console.js";
 import type { Targets } from "./hosts_file.js";
 import { NodeAddresses } from "./node_addresses.js";
 import { type Scope, serversInUse } from "./pause.js";
@@ -25,9 +25,14 @@ export async function killClientsOf(console: Console, servers: readonly Row[]): 
   if (servers.length === 0) return [];
   const links = new Set(servers.map(({ link }) => link));
   const clients = (await console.query("SHOW CLIENTS")).filter(({ ptr }) => links.has(ptr));
-  // An error means that the client has already disconnected.
-  for (const { id } of clients) if (id !== undefined) await tryCommand(console, `KILL_CLIENT ${String(id)}`);
+  for (const { id } of clients)
+    if (id !== undefined) await ensureCommand(console, `KILL_CLIENT ${String(id)}`, /client not found/);
   return clients.filter(({ id }) => id === undefined);
+}
+
+export function exceptOnePerPool(servers: readonly Row[]): readonly Row[] {
+  const kept = new Map(servers.map((server) => [poolOf(server), server]));
+  return servers.filter((server) => kept.get(poolOf(server)) !== server);
 }
 
 export const serverAddress = ({ addr, port }: Row): string => `${String(addr)}:${String(port)}`;

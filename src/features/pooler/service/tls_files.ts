@@ -5,14 +5,12 @@ import { readFile, stat } from "node:fs/promises";
 import { isAbsolute } from "node:path";
 import { createSecureContext } from "node:tls";
 import { errorMessage } from "../../../platform/errors.js";
-import { deadlineAfter, pollUntil } from "../../../platform/polling.js";
 import { type Console, tryCommand } from "./console.js";
 import { type Finding, warningFinding } from "./finding.js";
+import { awaitNoLogins } from "./server_logins.js";
 import type { ServerTls } from "./server_probe.js";
 
 const FILE_SETTING = /^((client|server)_tls_(ca|cert|key)|auth)_file$/;
-const LOGIN_POLL_MS = 10;
-const LOGINS_MS = 200;
 
 export class TlsFiles {
   problem: Finding | null = null;
@@ -39,13 +37,6 @@ export class TlsFiles {
     this.problem = refusal === null ? null : warningFinding("reload_failed", what, "see PgBouncer's log");
     return refusal === null;
   }
-}
-
-/** RELOAD aborts the server logins in progress. PgBouncer takes that for a failed login, and rejects the next clients. */
-function awaitNoLogins(console: Console): Promise<boolean> {
-  return pollUntil(deadlineAfter(LOGINS_MS), LOGIN_POLL_MS, async () =>
-    (await console.query("SHOW POOLS")).every(({ sv_login }) => Number(sv_login) === 0),
-  );
 }
 
 async function fingerprint(console: Console, pid: number | null): Promise<string> {

@@ -28,6 +28,8 @@ export const KILLS_CLIENTS = PGBOUNCER !== null && versionOf(PGBOUNCER) >= 124;
 /** Since 1.23 SIGTERM waits for the clients to disconnect. */
 export const DRAINS = PGBOUNCER !== null && versionOf(PGBOUNCER) >= 123;
 
+export const SUSPENDS = PGBOUNCER !== null && versionOf(PGBOUNCER) < 126;
+
 function versionOf(binary: string): number {
   const [, major, minor] =
     /PgBouncer (\d+)\.(\d+)/.exec(execFileSync(binary, ["--version"], { encoding: "utf8" })) ?? [];

@@ -10,6 +10,7 @@ import { Agent, type AgentOptions } from "../../../../src/features/pooler/agent.
 import { type CheckOptions, checkPgBouncer } from "../../../../src/features/pooler/service/check.js";
 import { Console } from "../../../../src/features/pooler/service/console.js";
 import { isPostgresReachable } from "../../../../src/features/pooler/service/server_probe.js";
+import { VERSION_CODES } from "../../../../src/features/pooler/service/settings.js";
 import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../../../../src/local_cluster/client.js";
 import { freePorts } from "../../../../src/local_cluster/free_ports.js";
 import {
@@ -149,7 +150,7 @@ export async function poolerSetup(existing: (at: Record<Server, string>) => Exis
         clusters: [config],
         ...more,
       });
-      return findings.filter(({ code }) => !["old_version", "max_prepared_statements"].includes(code));
+      return findings.filter(({ code }) => ![...VERSION_CODES, "max_prepared_statements"].includes(code));
     },
     /** The problem codes that the leader has received for `quorate status`. */
     problems: () => (pooler()?.problems ?? []).map(({ code }) => code),

@@ -48,10 +48,16 @@ describe("quorate pooler --check", () => {
     expect(checkSettings(new Map([...RECOMMENDED, [name, value]]), 60_000)).toMatchObject([{ kind: "better", code }]);
   });
 
-  it("reports missing features of old versions", () => {
-    expect(
-      ["1.18.0", "1.20", "1.22.1", "1.24.0", "1.25.2", "2.0"].map((version) => checkVersion(version).length),
-    ).toEqual([1, 1, 1, 0, 0, 0]);
+  it.each([
+    ["1.18.0", ["old_version", "security_advisories"]],
+    ["1.22.1", ["old_version", "security_advisories"]],
+    ["1.24.0", ["security_advisories"]],
+    ["1.25.9", ["security_advisories"]],
+    ["1.26.0", ["security_advisories", "no_suspend", "untested_version"]],
+    ["1.26.1", ["no_suspend", "untested_version"]],
+    ["2.0", ["no_suspend", "untested_version"]],
+  ])("reports the limitations of version %s, without failing the check", (version, codes) => {
+    expect(checkVersion(version)).toMatchObject(codes.map((code) => ({ kind: "better", code })));
   });
 
   it("describes only the features that the version lacks", { tags: ["wording"] }, () => {

@@ -15,6 +15,8 @@ export class FakeConsole {
   /** The rows of SHOW SERVERS. PAUSE does not return while a server is linked to a client. */
   servers: readonly Row[] = [];
   clients: readonly Row[] = [];
+  /** The error message for each command that is rejected. */
+  readonly rejected = new Map<string, string>();
   paused = false;
   /** The databases as of the last RELOAD of `quorate.ini`. The fallback entry appears as `shop`. */
   private databases: readonly Row[] = [];
@@ -72,6 +74,8 @@ export class FakeConsole {
   private async respond(socket: Socket, query: string): Promise<void> {
     this.queries.push(query);
     await this.beforeQuery(query);
+    const refusal = this.rejected.get(query);
+    if (refusal !== undefined) return void socket.write(errorResponse(refusal));
     if (query === "RESUME" && !this.paused) return void socket.write(errorResponse("pooler is not paused/suspended"));
     if (query === "PAUSE" || query === "RESUME") this.paused = query === "PAUSE";
     if (query === "PAUSE" && this.servers.some(({ link }) => link !== "")) return;

@@ -119,3 +119,34 @@ test("terminates transactions on the old leader even without a pause, and none o
   await expect.poll(() => pgbouncer.queries).toContain("KILL_CLIENT 1");
   expect(pgbouncer.queries).not.toContain("KILL_CLIENT 2");
 });
+
+test("keeps one transaction of each pool on the old leader until clients are resumed", async () => {
+  const { controller, pgbouncer } = await startController();
+  pgbouncer.servers = [1, 2].map((id) => ({ database: "shop", link: `0x${id}`, close_needed: 1 }));
+  pgbouncer.clients = [1, 2].map((id) => ({ database: "shop", ptr: `0x${id}`, id }));
+  pgbouncer.beforeQuery = (query) => {
+    pgbouncer.clients = pgbouncer.clients.filter(({ id }) => query !== `KILL_CLIENT ${id}`);
+  };
+  controller.setDesiredState({ hold: true, targets: N1 });
+  await expect.poll(() => pgbouncer.paused).toBe(true);
+  controller.setDesiredState({ hold: false, targets: N2 });
+  await expect
+    .poll(() => pgbouncer.queries.filter((query) => !query.startsWith("SHOW")).slice(-4))
+    .toEqual(["RELOAD", "KILL_CLIENT 1", "RESUME", "KILL_CLIENT 2"]);
+});
+
+test.each([
+  ["client not found", []],
+  ["admin access needed", ["console_unreachable"]],
+])("reports a rejected KILL_CLIENT unless the client has left: %s", async (refusal, codes) => {
+  const { controller, pgbouncer } = await startController();
+  controller.setDesiredState({ hold: false, targets: N1 });
+  await controller.consoleIfRouted();
+  pgbouncer.servers = [{ database: "shop", link: "0x1", close_needed: 1 }];
+  pgbouncer.clients = [{ database: "shop", ptr: "0x1", id: 1 }];
+  pgbouncer.rejected.set("KILL_CLIENT 1", refusal);
+  controller.setDesiredState({ hold: false, targets: N2 });
+  await controller.consoleIfRouted();
+  expect(pgbouncer.queries).toContain("KILL_CLIENT 1");
+  expect(controller.problems.map(({ code }) => code)).toEqual(codes);
+});
