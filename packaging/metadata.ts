@@ -2,7 +2,7 @@
 import { spawnSync } from "node:child_process";
 import { ROOT, readJson } from "./tools.js";
 
-/** The bundled Node.js version. Each Node.js security release needs a Quorate release that changes this. */
+/** The Node.js that local builds bundle. The release workflow bundles the newest release of this major version. */
 export const NODE_VERSION = "24.16.0";
 
 export const ARCHITECTURES = {

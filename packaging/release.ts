@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { Command } from "@commander-js/extra-typings";
-import { VERSION } from "./metadata.js";
+import { ARCHITECTURES, VERSION } from "./metadata.js";
 import { BuildError, ROOT, requireTools, run, runMain, userPath, writeFile } from "./tools.js";
 
 const command = new Command("npm run release --")
@@ -11,6 +11,7 @@ const command = new Command("npm run release --")
   .requiredOption("--tag <tag>", "the tag of this commit, which must be the version in package.json, with or without v")
   .option("--image <major...>", "build the image for these major versions of PostgreSQL")
   .option("--arch <arch...>", "build the packages only for these architectures")
+  .option("--runtimes <dir>", "bundle the official Node.js distributions unpacked in DIR/amd64 and DIR/arm64", userPath)
   .option("--out <dir>", "write to this empty directory (default: release)", userPath)
   .parse();
 
@@ -57,7 +58,13 @@ function writeChecksums(out: string): void {
 }
 
 runMain(() => {
-  const { tag, image: majors = [], arch = [], out = join(ROOT, "release") } = command.opts();
+  const {
+    tag,
+    image: majors = [],
+    arch = Object.keys(ARCHITECTURES),
+    runtimes,
+    out = join(ROOT, "release"),
+  } = command.opts();
   const invalid = majors.find((major) => !/^\d+$/.test(major));
   if (invalid !== undefined) throw new BuildError(`invalid --image: ${invalid} is not a major version of PostgreSQL.`);
   requireTools(majors.length > 0 ? ["git", "docker", "gzip"] : ["git"]);
@@ -65,7 +72,10 @@ runMain(() => {
   if (existsSync(out) && readdirSync(out).length > 0)
     throw new BuildError(`the directory ${out} is not empty. Hint: delete its files, or pass another one with --out.`);
 
-  run("npm", ["run", "-s", "package", "--", "--out", out, ...arch.flatMap((name) => ["--arch", name])]);
+  for (const name of arch) {
+    const runtime = runtimes === undefined ? [] : ["--runtime", join(runtimes, name)];
+    run("npm", ["run", "-s", "package", "--", "--out", out, "--arch", name, ...runtime]);
+  }
   run("npm", ["pack", "--silent", "--pack-destination", out]);
   // The npm tarball has its own list, because it also contains the dependencies that dist does not use.
   const sbom = run("npm", ["sbom", "--sbom-format=cyclonedx", "--package-lock-only", "--omit=dev", "--omit=optional"]);

@@ -14,25 +14,28 @@ concurrency:
 
 jobs:
   test:
-    name: ${{ matrix.script }}, PostgreSQL ${{ matrix.postgres }}
+    name: ${{ matrix.script }}, PostgreSQL ${{ matrix.postgres }}, Node.js ${{ matrix.node }}
     runs-on: ubuntu-24.04
     timeout-minutes: 45
     strategy:
       fail-fast: false
       matrix:
         include:
-          - { script: test, postgres: 19 }
-          - { script: "test:long", postgres: 19 }
-          - { script: "test:gate", postgres: 15 }
-          - { script: "test:gate:newest", postgres: 19 }
+          - { script: test, postgres: 19, node: 20 }
+          - { script: "test:long", postgres: 19, node: 20 }
+          - { script: "test:gate", postgres: 15, node: 20 }
+          - { script: "test:gate:newest", postgres: 19, node: 24 }
+          - { script: "test:gate:tools", postgres: 18, node: 24 }
+          - { script: "test:smoke", postgres: 19, node: 24 }
+          - { script: "test:smoke", postgres: 19, node: 26 }
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
         with:
           # The upgrade tests build released versions from the history.
           fetch-depth: 0
       - uses: ./.github/actions/setup
         with:
-          node: 20
+          node: ${{ matrix.node }}
           postgres: ${{ matrix.postgres }}
       # As root, so that the tests of mounts, loop devices and privileges are not skipped.
       - run: sudo -E env "PATH=$PATH" npm run -s ${{ matrix.script }}

@@ -20,7 +20,7 @@ jobs:
         node: [20, 24]
         shard: [1/2, 2/2]
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
         with:
           # The upgrade tests build released versions from the history.
           fetch-depth: 0
@@ -43,7 +43,7 @@ jobs:
         node: [24]
         include: [{ project: unit, node: 20 }]
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
         with:
           fetch-depth: 0
       - uses: ./.github/actions/setup
@@ -62,10 +62,10 @@ jobs:
       QUORATE_TEST_KUBERNETES_IMAGE: quorate:test
       QUORATE_TEST_KUBERNETES_RELEASED_IMAGE: quorate:released
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
         with:
           fetch-depth: 0
-      - uses: actions/setup-node@v4
+      - uses: actions/setup-node@v6
         with:
           node-version: 24
           cache: npm

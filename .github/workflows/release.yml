@@ -12,44 +12,62 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
         with:
           persist-credentials: false
-      - uses: actions/setup-node@v4
+      - uses: actions/setup-node@v6
         with:
           node-version: 24
       - uses: ./.github/actions/packaging
       - run: npm ci --no-audit --no-fund
-      - run: npm run -s release -- --tag "$GITHUB_REF_NAME" --image 15 16 17 18 19
+      - name: Download the newest release of the bundled Node.js major version
+        shell: bash
+        run: |
+          version=$(node --import tsx packaging/node_version.ts)
+          url="https://nodejs.org/dist/latest-v${version%%.*}.x"
+          mkdir "$RUNNER_TEMP/node"
+          cd "$RUNNER_TEMP/node"
+          curl -fsS --max-time 60 "$url/SHASUMS256.txt" | grep -E 'linux-(x64|arm64)\.tar\.xz$' >sums
+          while read -r _ file; do curl -fsS --max-time 300 -O "$url/$file"; done <sums
+          sha256sum --check sums
+          mkdir amd64 arm64
+          tar -xf node-*-x64.tar.xz --strip-components=1 -C amd64
+          tar -xf node-*-arm64.tar.xz --strip-components=1 -C arm64
+      - run: npm run -s release -- --tag "$GITHUB_REF_NAME" --runtimes "$RUNNER_TEMP/node" --image 15 16 17 18 19
       - run: npm run -s test:packages
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v6
         with:
           name: release
           path: release
           compression-level: 0
           if-no-files-found: error
 
-  # The arm64 packages are built on amd64, so this is the first time that they run.
-  arm64:
+  # The package tests build their own packages, so this is the first time that the released ones run.
+  demo:
     needs: build
-    runs-on: ubuntu-24.04-arm
+    strategy:
+      matrix:
+        include:
+          - { arch: amd64, runner: ubuntu-24.04 }
+          - { arch: arm64, runner: ubuntu-24.04-arm }
+    runs-on: ${{ matrix.runner }}
     timeout-minutes: 20
     steps:
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v7
         with:
           name: release
-      - run: sudo apt-get update -qq && sudo apt-get install -qq -y postgresql ./quorate_*_arm64.deb
+      - run: sudo apt-get update -qq && sudo apt-get install -qq -y postgresql ./quorate_*_${{ matrix.arch }}.deb
       - run: quorate demo
 
   # A separate job, so that no dependency of the build runs with write access.
   draft:
-    needs: [build, arm64]
+    needs: [build, demo]
     runs-on: ubuntu-24.04
     timeout-minutes: 20
     permissions:
       contents: write
     steps:
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v7
         with:
           name: release
       - run: sha256sum --check SHA256SUMS

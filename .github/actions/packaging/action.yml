@@ -3,7 +3,7 @@ description: Installs the programs that `npm run package` and its tests need.
 runs:
   using: composite
   steps:
-    - uses: mamba-org/setup-micromamba@v2
+    - uses: mamba-org/setup-micromamba@v3
       with:
         init-shell: none
     - shell: bash

@@ -10,7 +10,7 @@ inputs:
 runs:
   using: composite
   steps:
-    - uses: actions/setup-node@v4
+    - uses: actions/setup-node@v6
       with:
         node-version: ${{ inputs.node }}
         cache: npm
@@ -26,11 +26,11 @@ runs:
         sudo apt-get install -qq -y --no-install-recommends postgresql-15 "postgresql-$MAJOR" \
           gcc make libc6-dev "postgresql-server-dev-$MAJOR" \
           pgbouncer haproxy pgbackrest patroni python3-etcd etcd-server tcpdump nftables \
-          prometheus pyflakes3 ruby golang-go golang-github-jackc-pgx-v4-dev default-jdk-headless libhikaricp-java
+          prometheus pyflakes3 rumur ruby golang-go golang-github-jackc-pgx-v4-dev default-jdk-headless libhikaricp-java
         echo "QUORATE_TEST_POSTGRES=/usr/lib/postgresql/$MAJOR/bin" >> "$GITHUB_ENV"
         # A sidecar that root starts continues as the user postgres, which must reach the checkout.
         chmod o+x "$HOME"
-    - uses: mamba-org/setup-micromamba@v2
+    - uses: mamba-org/setup-micromamba@v3
     - name: Install MinIO, the S3 server for the backup tests
       shell: bash
       run: micromamba create -y -q -p /tmp/quorate-minio -c conda-forge minio-server
