@@ -52,7 +52,7 @@ export interface TestCluster extends AsyncDisposable {
    * includes the superuser's name and password.
    */
   readonly uri: string;
-  /** Multi-host connection URI, for drivers that find the primary themselves: libpq, JDBC, pgx, postgres.js. */
+  /** Multi-host connection URI, for drivers that find the primary themselves: libpq, JDBC, pgx. */
   readonly nodesUri: string;
   /** Connection URI of PgBouncer, whose clients wait during a leader change. Throws unless `pooler: true` was set. */
   readonly poolerUri: string;

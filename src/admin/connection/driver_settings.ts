@@ -35,7 +35,7 @@ const CONNECT_TIMEOUT_S = 5;
 
 type Parameters = Readonly<Record<string, string | number | boolean>>;
 /** `false` omits a line. */
-type Lines = readonly (string | false)[];
+export type Lines = readonly (string | false)[];
 
 const RENDERERS: Readonly<Record<Driver, (to: Destination) => Lines>> = {
   libpq: (to) => [uri(to, libpqParameters(to))],
@@ -55,9 +55,9 @@ export function driverSettings(driver: Driver, to: Destination): string {
 
 const isDirect = ({ route }: Destination) => route === "direct";
 /** PgBouncer's transaction mode supports named prepared statements by default only since 1.24. */
-const isPooled = ({ route }: Destination) => route === "pgbouncer";
+export const isPooled = ({ route }: Destination) => route === "pgbouncer";
 const connectTimeout = (to: Destination) => (isDirect(to) ? HOST_TIMEOUT_S : CONNECT_TIMEOUT_S);
-const quote = (text: string) => JSON.stringify(text);
+export const quote = (text: string) => JSON.stringify(text);
 
 /** After a reload or a switchover, HAProxy can briefly send a new session to a standby, where it would stay. */
 const checksRole = (to: Destination) => isDirect(to) || (to.route === "proxy" && !to.preferStandby);
@@ -66,7 +66,7 @@ function sessionAttributes(to: Destination): Parameters {
   return checksRole(to) ? { target_session_attrs: to.preferStandby ? "prefer-standby" : "read-write" } : {};
 }
 
-function libpqParameters(to: Destination): Parameters {
+export function libpqParameters(to: Destination): Parameters {
   return {
     ...sessionAttributes(to),
     connect_timeout: connectTimeout(to),
@@ -98,13 +98,17 @@ function socketOptions(to: Destination): readonly (readonly [level: string, name
   ];
 }
 
+const needsStandby = (to: Destination) => to.preferStandby && isDirect(to);
+
+export function psycopgParameters(to: Destination): Parameters {
+  return { ...libpqParameters(to), ...(needsStandby(to) && { target_session_attrs: "standby" }) };
+}
+
 function psycopg(to: Destination): Lines {
-  const needsStandby = to.preferStandby && isDirect(to);
-  const parameters = { ...libpqParameters(to), ...(needsStandby && { target_session_attrs: "standby" }) };
   return [
     "# Use psycopg.connect(CONNINFO, **KWARGS) or ConnectionPool(CONNINFO, kwargs=KWARGS).",
-    needsStandby && "# This never selects the primary. With prefer-standby, psycopg 3.2 would take the first host.",
-    `CONNINFO = ${quote(uri(to, parameters))}`,
+    needsStandby(to) && "# This never selects the primary. With prefer-standby, psycopg 3.2 would take the first host.",
+    `CONNINFO = ${quote(uri(to, psycopgParameters(to)))}`,
     `KWARGS = {${isPooled(to) ? '"prepare_threshold": None' : ""}}`,
   ];
 }
@@ -223,15 +227,18 @@ function rails(to: Destination): Lines {
   ];
 }
 
-function nodePostgres(to: Destination): Lines {
+export function requireProxy(to: Destination, reason: string): Address {
   const [address] = to.addresses;
-  if (isDirect(to) || address === undefined)
-    throw new CommandFailed(
-      EXIT.usage,
-      "driver_needs_proxy",
-      "node-postgres accepts only one host. Hint: connect through PgBouncer or HAProxy, and specify its address with " +
-        "--pgbouncer or --proxy.",
-    );
+  if (!isDirect(to) && address !== undefined) return address;
+  throw new CommandFailed(
+    EXIT.usage,
+    "driver_needs_proxy",
+    `${reason}. Hint: connect through PgBouncer or HAProxy, and specify its address with --pgbouncer or --proxy.`,
+  );
+}
+
+function nodePostgres(to: Destination): Lines {
+  const address = requireProxy(to, "node-postgres accepts only one host");
   return [
     "const pool = new pg.Pool({",
     `  host: ${quote(address.host)},`,

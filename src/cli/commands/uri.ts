@@ -1,12 +1,7 @@
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { type ClientOptions, clientUri, requireClusterUri, splitUri } from "../../admin/connection/client_uri.js";
-import {
-  type Address,
-  type Destination,
-  DRIVERS,
-  type Driver,
-  driverSettings,
-} from "../../admin/connection/driver_settings.js";
+import { type Address, type Destination, driverSettings } from "../../admin/connection/driver_settings.js";
+import { CLIENT_NAMES, type ClientName, clientSettings } from "../../admin/connection/framework_settings.js";
 import { writeLines } from "../../admin/context.js";
 import { CommandFailed, EXIT } from "../../admin/errors.js";
 import type { ClusterConfig } from "../../config/cluster_config.js";
@@ -28,12 +23,12 @@ Exit codes: 0 success, 1 the cluster is not bootstrapped yet, 3 no sidecar respo
 
 const DRIVER_HINT =
   "Hint: this URI has no timeouts, so a client can hang after a host crash. For an application, add --driver with " +
-  `one of: ${DRIVERS.join(", ")}.`;
+  `one of: ${CLIENT_NAMES.join(", ")}.`;
 
 const PORT_MAX = 65_535;
 
 interface UriOptions extends CommonOptions, ClientOptions {
-  readonly driver?: Driver;
+  readonly driver?: ClientName;
   readonly proxy?: Address;
   readonly pgbouncer?: Address;
 }
@@ -43,7 +38,10 @@ export function registerUri(program: Command, context: CliContext, isTty = proce
     .command("uri")
     .description("print the multi-host connection string (DSN) for the primary")
     .addOption(
-      new Option("--driver <name>", "print this driver's settings, with timeouts and keepalives").choices(DRIVERS),
+      new Option(
+        "--driver <name>",
+        "print the settings for this driver or framework, with timeouts and keepalives",
+      ).choices(CLIENT_NAMES),
     )
     .addOption(
       new Option("--proxy <host:port>", "connect through HAProxy at this address or virtual IP; requires --driver")
@@ -73,7 +71,7 @@ export function registerUri(program: Command, context: CliContext, isTty = proce
         if (isTty && options.output !== "json") writeLines(context.stderr, DRIVER_HINT);
       } else {
         const to = await destination(context, config, options);
-        const settings = driverSettings(driver, to);
+        const settings = clientSettings(driver, to);
         print(settings, { uri: driverSettings("libpq", to), driver, settings });
       }
     },

@@ -136,7 +136,7 @@ export function summaryFields(status: StatusJson): (readonly [string, string])[]
     ...restoredCopyFields(status.restored_copies),
     ...settingsFields(status),
     ...poolerFields(status),
-    ...(uri === null ? [] : ([["connect", uri]] as const)),
+    ...(uri === null ? [] : ([["connect", "run quorate uri --driver libpq -U ROLE -d DATABASE"]] as const)),
   ];
 }
 

@@ -78,3 +78,19 @@ test.for([
 ])("--driver %s is a usage error", async (args) => {
   expect(await uri(["--driver", ...args.split(" ")])).toMatchObject({ code: 64, stdout: "" });
 });
+
+test.for(["prisma", "knex", "typeorm", "pg-boss", "graphile-worker", "postgres.js"])(
+  "%s needs a proxy",
+  async (name) => {
+    const args = ["--driver", name, "-o", "json"];
+    expect(errorCode(await uri(args))).toBe("driver_needs_proxy");
+    const json = uriShape.parse(JSON.parse((await uri([...args, "--proxy", "127.0.0.1:5000"])).stdout));
+    expect(json).toMatchObject({ driver: name, settings: expect.stringContaining("port: 5000,") });
+  },
+);
+
+test.for(["django", "sqlalchemy", "pdo"])("%s gets all hosts and libpq's timeouts", async (name) => {
+  const { stdout } = await uri(["--driver", name]);
+  for (const part of ["10.0.0.1,fd00::2", "5432,5433", "the dba", "tcp_user_timeout", "read-write"])
+    expect(stdout).toContain(part);
+});

@@ -214,3 +214,9 @@ describe("quorate status", () => {
     expect(errorCode({ stderr })).toBe("unknown_node");
   });
 });
+
+test("the text refers to quorate uri --driver instead of the superuser's URI", () => {
+  const text = renderStatus(statusOf({ uri: "postgresql://postgres@10.0.0.1:5432/postgres" }), [], paintFor({}, false));
+  expect(text).toContain("quorate uri --driver");
+  expect(text).not.toContain("postgresql://");
+});
