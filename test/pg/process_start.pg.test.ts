@@ -8,11 +8,13 @@ import { mkdir, readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
 import { readControlData } from "../../src/postgres/data_directory/control_data.js";
+import { crc32c } from "../../src/postgres/data_directory/crc32c.js";
 import { clearRewindMarker, markRewindBegun } from "../../src/postgres/data_directory/data_dir.js";
 import { bootstrapDataDir } from "../../src/postgres/server/bootstrap.js";
 import { stopFast } from "../../src/postgres/server/fence.js";
 import { initdb } from "../../src/postgres/server/initdb.js";
 import { safeStart } from "../../src/postgres/server/safe_start.js";
+import { traitsOf } from "../../src/postgres/versions.js";
 import { binaries, Instance, SUPERUSER, testUser, until } from "./harness/instance.js";
 
 /** As `pg_controldata` prints it. */
@@ -150,6 +152,17 @@ describe("starting PostgreSQL", () => {
     const older = { ...instance.binaries, major: 14, version: "14.2" };
     await expect(instance.start({ binaries: older })).rejects.toMatchObject({ code: "major_version_mismatch" });
     await expect(instance.start({ dataDir: instance.root })).rejects.toMatchObject({ code: "not_a_data_directory" });
+  });
+
+  it("is refused on data with another WAL block size", async () => {
+    instance = await Instance.create(binaries);
+    const path = join(instance.dataDir, "global", "pg_control");
+    const bytes = await readFile(path);
+    const { walSegmentBytes, crc } = traitsOf(binaries.major).control;
+    bytes.writeUInt32LE(16_384, walSegmentBytes - 4);
+    bytes.writeUInt32LE(crc32c(bytes.subarray(0, crc)), crc);
+    await writeFile(path, bytes);
+    await expect(instance.start()).rejects.toMatchObject({ code: "unsupported_wal_block_size" });
   });
 
   it("keeps the user's lines in postgresql.auto.conf and resets managed parameters", async () => {

@@ -17,6 +17,7 @@ import { repairDataDirMode } from "../data_directory/modes.js";
 import { type NormalizeReport, normalize } from "../data_directory/normalize.js";
 import { readPostmasterPid } from "../data_directory/postmaster_pid.js";
 import { checkpointDamage, DamagedWal, recoveryRecordDamage } from "../data_directory/wal_damage.js";
+import { PAGE_BYTES } from "../data_directory/wal_records.js";
 import { clearSockets, holdSocket, makeSocketDir, type SocketOwner } from "../session/socket_dir.js";
 import { probe } from "../session/startup_probe.js";
 import { NOT_ARCHIVING } from "./archiving.js";
@@ -121,6 +122,7 @@ export async function safeStart(options: SafeStartOptions): Promise<Started> {
   const startedAt = performance.now();
   const dataDir = resolve(options.dataDir);
   await checkVersion(dataDir, options.binaries);
+  await checkWalBlockSize(dataDir);
   if (options.receive === undefined && (await isRewindIncomplete(dataDir)))
     throw new CodedError(
       "rewind_incomplete",
@@ -223,6 +225,17 @@ async function checkVersion(dataDir: string, binaries: Binaries): Promise<void> 
     "major_version_mismatch",
     `data directory ${dataDir} was initialized by PostgreSQL ${text.trim()}, but ${binaries.binDir} contains ` +
       `PostgreSQL ${binaries.version}. Hint: set postgres.bin_dir.`,
+  );
+}
+
+/** With another size, the sidecar would take the first page boundary for the end of the WAL. */
+async function checkWalBlockSize(dataDir: string): Promise<void> {
+  const control = await readControlData(dataDir).catch(undiagnosed);
+  if (control === null || control.walBlockBytes === PAGE_BYTES) return;
+  throw new CodedError(
+    "unsupported_wal_block_size",
+    `unsupported wal_block_size: ${dataDir} has ${control.walBlockBytes}, but Quorate requires ${PAGE_BYTES}. Hint: ` +
+      "migrate the data to a PostgreSQL that was built without --with-wal-blocksize.",
   );
 }
 

@@ -7,6 +7,7 @@ import { hasCode } from "../../../platform/errors.js";
 import { readAutoConf } from "../../../postgres/data_directory/auto_conf.js";
 import type { ControlData } from "../../../postgres/data_directory/control_data.js";
 import { isRewindIncomplete } from "../../../postgres/data_directory/data_dir.js";
+import { PAGE_BYTES } from "../../../postgres/data_directory/wal_records.js";
 import { archiveCommandOf } from "../../../postgres/server/archiving.js";
 import { NO_SYNC_STANDBY } from "../../../postgres/server/settings.js";
 import type { SafeStartOptions } from "../../../postgres/server/start_options.js";
@@ -37,6 +38,12 @@ export async function findFileBlockers(
       "rewind",
       "a rewind of the data directory was interrupted",
       "complete the rewind with pg_rewind, or move the data directory away",
+    );
+  if (control.walBlockBytes !== PAGE_BYTES)
+    addBlocker(
+      "wal_block_size",
+      `wal_block_size is ${control.walBlockBytes}, but Quorate requires ${PAGE_BYTES}`,
+      "migrate the databases to a new cluster with quorate move",
     );
   if (control.walLevelMinimal)
     addBlocker(
