@@ -1,11 +1,14 @@
 /** Opens a feed's connections to one node. */
 import { Client, type ClientConfig } from "pg";
 import { setDatabaseFromUri } from "../../postgres/session/database_of_uri.js";
+import { requireLiveServer, requireResponse } from "../../postgres/session/deadline.js";
 import { destroyClient } from "../../postgres/session/destroy_client.js";
 import { ScramClient } from "../../postgres/session/scram_client.js";
 import type { Address, Login } from "./login.js";
 
 const CONNECT_TIMEOUT_MS = 5_000;
+/** Detects a host that has rebooted during a statement. The default of Linux is two hours. */
+const KEEPALIVE_IDLE_MS = 60_000;
 /** SQLSTATE invalid_password. */
 export const WRONG_PASSWORD = "28P01";
 /** No pg_hba.conf entry for the role; wrong password or unknown role; no CONNECT or REPLICATION privilege. */
@@ -99,6 +102,7 @@ async function connect(uri: string, slot: string, kind: Kind, ClientClass: typeo
     application_name: slot,
     connectionTimeoutMillis: CONNECT_TIMEOUT_MS,
     keepAlive: true,
+    keepAliveInitialDelayMillis: KEEPALIVE_IDLE_MS,
     types: { getTypeParser: () => asText },
     ...(kind === "walsender" ? { replication: "database" } : {}),
   };
@@ -107,7 +111,8 @@ async function connect(uri: string, slot: string, kind: Kind, ClientClass: typeo
   client.on("error", () => undefined);
   try {
     await client.connect();
-    await client.query(DISABLE_TRANSACTION_TIMEOUT);
+    await requireResponse(client, client.query(DISABLE_TRANSACTION_TIMEOUT));
+    requireLiveServer(client);
     return client;
   } catch (error) {
     destroyClient(client);

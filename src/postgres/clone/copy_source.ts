@@ -8,6 +8,7 @@ import { WAL_LINK } from "../data_directory/external_dirs.js";
 import { replicationClient } from "../replication/connection.js";
 import { backupOptions } from "../server/timeouts.js";
 import { connectRemote } from "../session/connect_remote.js";
+import { requireResponse } from "../session/deadline.js";
 import { BackupNotices } from "./backup_notices.js";
 import { BackupQuery, type BackupTablespace } from "./backup_query.js";
 import type { ChildMessage, CopyResult, StartBackup } from "./base_backup_protocol.js";
@@ -98,7 +99,10 @@ async function copy(client: Client, start: StartBackup, send: (message: ChildMes
 
 /** Fails early, since data of another major version would be copied completely and then fail to start. */
 async function checkVersion(client: Client, major: number): Promise<void> {
-  const { rows } = await client.query<{ server_version_num: string }>("SHOW server_version_num");
+  const { rows } = await requireResponse(
+    client,
+    client.query<{ server_version_num: string }>("SHOW server_version_num"),
+  );
   const source = Math.trunc(Number(rows[0]?.server_version_num) / 10_000);
   if (source === major) return;
   throw new CloneRefused(
@@ -137,6 +141,8 @@ function prepareLocations(
 const SQLSTATE_DUPLICATE_OBJECT = "42710";
 /** A clone takes at least seconds, and a retry reuses the connection, so it is cheap for the source. */
 const SLOT_RETRY_INTERVAL_MS = 500;
+/** The source syncs the slot to a disk that may be busy. */
+const CREATE_SLOT_MS = 60_000;
 
 /**
  * Acquires one of these temporary slots on the source, waiting until one is free. This limits the number of concurrent
@@ -157,7 +163,11 @@ async function acquireCloneSlot(client: Client, slots: readonly string[], onWait
 
 async function tryCreateSlot(client: Client, slot: string): Promise<boolean> {
   try {
-    await client.query(`CREATE_REPLICATION_SLOT ${slot} TEMPORARY PHYSICAL RESERVE_WAL`);
+    await requireResponse(
+      client,
+      client.query(`CREATE_REPLICATION_SLOT ${slot} TEMPORARY PHYSICAL RESERVE_WAL`),
+      CREATE_SLOT_MS,
+    );
     return true;
   } catch (error) {
     if (hasCode(error, SQLSTATE_DUPLICATE_OBJECT)) return false;

@@ -12,11 +12,11 @@ import { parseLsn } from "../../core/wal/lsn.js";
 import { comparePositions, formatPosition, type Position, type Term } from "../../core/wal/position.js";
 import { CodedError, hasCode } from "../../platform/errors.js";
 import type { OsUser } from "../../platform/os_user.js";
-import { withTimeout } from "../../platform/polling.js";
 import { readControlData } from "../data_directory/control_data.js";
 import { parseHistoryFile, readHistory } from "../data_directory/history_file.js";
 import { normalize } from "../data_directory/normalize.js";
 import { findRecoveryEnd } from "../data_directory/wal_end.js";
+import { requireResponse } from "../session/deadline.js";
 import type { Source } from "../session/sources.js";
 import { connectToLeader, queryReplicationRow } from "../wal_stream/leader_client.js";
 import { PgWalSink, WalNotStored } from "../wal_stream/pg_wal_sink.js";
@@ -66,11 +66,7 @@ function inspectOnce(leader: LeaderServer): Promise<LeaderState> {
     const flushed = { timeline: term, lsn: parseLsn(String(xlogpos)) };
     return { systemIdentifier: BigInt(String(systemid)), history: file.history, historyFile, flushed };
   };
-  return withConnection(leader, (client) =>
-    withTimeout(read(client), QUERY_TIMEOUT_MS, () => {
-      throw new Error(`the leader did not respond within ${QUERY_TIMEOUT_MS} ms`);
-    }),
-  );
+  return withConnection(leader, (client) => requireResponse(client, read(client), QUERY_TIMEOUT_MS));
 }
 
 async function withConnection<T>({ source, signal }: LeaderServer, use: (client: Client) => Promise<T>): Promise<T> {

@@ -5,6 +5,7 @@ import type { NodeId } from "../../core/ruleset/ruleset.js";
 import { replicationClient } from "../replication/connection.js";
 import { walsenderOptions } from "../server/timeouts.js";
 import { connectRemote } from "../session/connect_remote.js";
+import { requireResponse } from "../session/deadline.js";
 import type { ServerAddress } from "../session/server_address.js";
 
 const CONNECT_TIMEOUT_MS = 3_000;
@@ -58,7 +59,7 @@ export async function connectToLeader(
 
 /** Runs a replication command and returns its single row. */
 export async function queryReplicationRow(client: Client, command: string): Promise<Readonly<Record<string, unknown>>> {
-  const { rows } = await client.query<Record<string, unknown>>(command);
+  const { rows } = await requireResponse(client, client.query<Record<string, unknown>>(command));
   const [row] = rows;
   if (row === undefined) throw new Error(`the leader returned no row for ${command}`);
   return row;

@@ -8,6 +8,7 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { feed } from "../../../src/features/feed/index.js";
 import { feedLineShape } from "../../../src/features/feed/schema.js";
 import { freePorts } from "../../../src/local_cluster/free_ports.js";
+import { destroyClient } from "../../../src/postgres/session/destroy_client.js";
 import { startCluster, type TestCluster } from "../../../src/testing/index.js";
 import { clusterBinaries } from "../../pg/cluster/binaries.js";
 import { TEST_TIMINGS } from "../../pg/cluster/timings.js";
@@ -58,15 +59,26 @@ function trackChild(child: ChildProcess): { readonly child: ChildProcess; stderr
   return { child, stderr: () => stderr };
 }
 
-/** Runs the example whose code fence has this name after the language. */
-async function example(name: string, environment: Readonly<Record<string, string>>) {
+/** The code whose fence has this language and name. */
+async function codeBlock(fence: string): Promise<string> {
   const page = await readFile(join(ROOT, "docs", "connecting", "cdc.md"), "utf8");
-  const script = new RegExp(`\`\`\`js ${name}\\n(.*?)\`\`\``, "s").exec(page)?.[1] ?? "";
-  expect(script).toContain("quorate/feed");
-  const env = { ...process.env, ...environment };
-  // In the repository root, the package resolves its own name.
-  return trackChild(spawn(process.execPath, ["--input-type=module", "-e", script], { cwd: ROOT, env }));
+  const code = new RegExp(`\`\`\`${fence}\\n(.*?)\`\`\``, "s").exec(page)?.[1];
+  if (code === undefined) throw new Error(`cdc.md has no block ${fence}`);
+  return code;
 }
+
+/** Runs an example in a shell, after the documented commands that set its environment. */
+async function example(name: string, environment: Readonly<Record<string, string>> = {}) {
+  const shell = `quorate() { "$NODE" dist/main.js "$@" -c "$CONFIG"; }
+    ${await codeBlock("sh environment")}
+    exec "$NODE" --input-type=module -e "$SCRIPT"`;
+  const SCRIPT = await codeBlock(`js ${name}`);
+  const env = { ...process.env, ...environment, NODE: process.execPath, CONFIG: cluster.config, SCRIPT };
+  // In the repository root, the package resolves its own name.
+  return trackChild(spawn("sh", ["-c", shell], { cwd: ROOT, env }));
+}
+
+const shopUri = () => cluster.uri.replace(/\/postgres$/, "/shop");
 
 test("the command resumes where it stopped and writes lines in the documented format", {
   tags: ["gate"],
@@ -151,22 +163,24 @@ test("on a cluster host, the command logs in as quorate_feed and falls back to t
 test("the documented mirror example matches the table after being killed and restarted", async () => {
   const create = "create table orders (id int primary key, item text, price numeric)";
   const customers = "create table customers (id int primary key)";
-  await queryValue(cluster.uri, "create database mirror", create, customers, "insert into customers values (1)");
-  await queryValue(cluster.uri, "create publication shop for table orders, customers");
+  await queryValue(cluster.uri, "create database shop");
+  await queryValue(shopUri(), "create database mirror", create, customers, "insert into customers values (1)");
+  await queryValue(shopUri(), "create publication shop for table orders, customers");
+  await queryValue(shopUri(), ...(await codeBlock("sql role")).trim().split("\n"));
   const target = cluster.uri.replace(/\/postgres$/, "/mirror");
   await queryValue(target, create, customers);
-  const environment = { SOURCE: cluster.nodesUri, MIRROR: target };
+  const environment = { MIRROR: target };
   const all = "select coalesce(string_agg(o::text, ' ' order by id), '') from orders o";
-  const equal = async () => (await queryValue(cluster.uri, all)) === (await queryValue(target, all).catch(() => null));
+  const equal = async () => (await queryValue(shopUri(), all)) === (await queryValue(target, all).catch(() => null));
 
-  await queryValue(cluster.uri, "insert into orders select i, 'item ' || i, i / 7.0 from generate_series(1, 100) i");
+  await queryValue(shopUri(), "insert into orders select i, 'item ' || i, i / 7.0 from generate_series(1, 100) i");
   const first = await example("mirror", environment);
   await waitFor(() => `the initial snapshot: ${first.stderr()}`, DEADLINE_MS, equal);
-  await queryValue(cluster.uri, "update orders set id = id + 1000 where id < 10", "delete from orders where id = 50");
+  await queryValue(shopUri(), "update orders set id = id + 1000 where id < 10", "delete from orders where id = 50");
   await waitFor(() => `the changes: ${first.stderr()}`, DEADLINE_MS, equal);
   first.child.kill("SIGKILL");
   await queryValue(
-    cluster.uri,
+    shopUri(),
     "update orders set price = null where id > 90",
     "insert into orders values (0, 'last', 0.10)",
   );
@@ -176,9 +190,9 @@ test("the documented mirror example matches the table after being killed and res
   await once(second.child, "exit");
 
   const idle = "select count(*) from pg_replication_slots where slot_name = 'mirror' and not active";
-  await waitFor("the slot to become inactive", DEADLINE_MS, async () => (await queryValue(cluster.uri, idle)) === "1");
+  await waitFor("the slot to become inactive", DEADLINE_MS, async () => (await queryValue(shopUri(), idle)) === "1");
   await queryValue(
-    cluster.uri,
+    shopUri(),
     "select pg_drop_replication_slot('mirror')",
     "insert into orders values (-1, 'unseen', 0)",
   );
@@ -192,8 +206,8 @@ test("the documented mirror example matches the table after being killed and res
 
 test("the documented cache example returns a new row as soon as it is durable", async () => {
   const [port = 0] = await freePorts(1);
-  await queryValue(cluster.uri, "insert into orders values (7777, 'old', 1)");
-  const cache = await example("cache", { SOURCE: cluster.nodesUri, DATABASE: cluster.uri, PORT: String(port) });
+  await queryValue(shopUri(), "insert into orders values (7777, 'old', 1)");
+  const cache = await example("cache", { DATABASE: shopUri().replace(/\/\/.*@/, "//cdc@"), PORT: String(port) });
   const item = async () => {
     const response = await fetch(`http://127.0.0.1:${port}/7777`).catch(() => null);
     return response === null ? null : ((await response.json()) as { item: string } | null)?.item;
@@ -207,7 +221,7 @@ test("the documented cache example returns a new row as soon as it is durable", 
   await waitFor(
     "the cache's slot to become active",
     DEADLINE_MS,
-    async () => (await queryValue(cluster.uri, active)) === "1",
+    async () => (await queryValue(shopUri(), active)) === "1",
   );
   const changes = {
     new: "update orders set item = 'new' where id = 7777",
@@ -215,7 +229,7 @@ test("the documented cache example returns a new row as soon as it is durable", 
     again: "insert into orders values (7777, 'again', 1)",
   };
   for (const [expected, change] of Object.entries(changes)) {
-    await queryValue(cluster.uri, change);
+    await queryValue(shopUri(), change);
     await waitFor(
       () => `the item to be ${expected}: ${cache.stderr()}`,
       DEADLINE_MS,
@@ -223,6 +237,23 @@ test("the documented cache example returns a new row as soon as it is durable", 
     );
   }
   expect(cache.child.exitCode).toBeNull();
+});
+
+test("the documented first example prints each change", async () => {
+  const { child, stderr } = await example("print");
+  let output = "";
+  child.stdout?.on("data", (data) => {
+    output += data;
+  });
+  await waitFor(
+    () => `a change: ${stderr()}`,
+    DEADLINE_MS,
+    async () => {
+      await queryValue(shopUri(), "update orders set price = price + 1 where id = 7777");
+      return output !== "";
+    },
+  );
+  expect(output).toMatch(/^\w+\/\w+ update\n/);
 });
 
 test("errors that the user must fix are reported with a hint", async () => {
@@ -351,4 +382,25 @@ test("a snapshot is aborted by its signal, by the loss of its slot, and by a fro
   await expect(waiting()).rejects.toMatchObject(slotLost);
   await expect(copy(() => cluster.freezeLeader())).rejects.toMatchObject({ code: "place_lost" });
   await cluster.heal();
+});
+
+test("a feed reaches the next leader if the primary's host freezes while it connects", async () => {
+  await queryValue(cluster.uri, "create publication frozen");
+  const locker = new pg.Client({ connectionString: cluster.uri });
+  locker.on("error", () => undefined);
+  await locker.connect();
+  onTestFinished(() => destroyClient(locker));
+  await locker.query("begin; lock pg_catalog.pg_publication");
+  const first = feed({ uri: cluster.nodesUri, publication: "frozen", slot: "frozen" })[Symbol.asyncIterator]().next();
+  const outcome = first.catch((error: unknown) => error);
+  const blocked =
+    "select count(*) from pg_stat_activity where application_name = 'frozen' and wait_event_type = 'Lock'";
+  await waitFor(
+    "the feed to wait for the lock",
+    DEADLINE_MS,
+    async () => (await queryValue(cluster.uri, blocked)) === "1",
+  );
+  await cluster.freezeLeader();
+  // Only a leader that responds can report that the slot does not exist.
+  expect(await outcome).toMatchObject({ code: "place_lost" });
 });

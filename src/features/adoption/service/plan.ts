@@ -8,6 +8,7 @@ import { checkSetting, rejectionReason } from "../../../postgres/managed_setting
 import { isRaised } from "../../../postgres/server/settings.js";
 import { passwordFileOf } from "../../../postgres/session/conninfo.js";
 import { setDatabaseFromUri } from "../../../postgres/session/database_of_uri.js";
+import { requireLiveServer, requireResponse } from "../../../postgres/session/deadline.js";
 import { destroyClient } from "../../../postgres/session/destroy_client.js";
 import { DATABASE_REFUSED, FALLBACK_DATABASE } from "../../../postgres/session/local_connector.js";
 import { foreignOptions } from "../../../postgres/session/startup_options.js";
@@ -73,9 +74,10 @@ export async function readAdoptionPlan(target: string): Promise<AdoptionPlan> {
       client = clientFor({ ...config, database: FALLBACK_DATABASE });
       await client.connect();
     });
-    await client.query(RESET_ROLE);
+    requireLiveServer(client);
+    await requireResponse(client, client.query(RESET_ROLE));
     const [facts] = (await client.query<PlanFactsRow>(PLAN_FACTS)).rows;
-    const { rows } = await client.query<PlanSettingRow>(PLAN_SETTINGS);
+    const { rows } = await requireResponse(client, client.query<PlanSettingRow>(PLAN_SETTINGS));
     if (facts === undefined) throw new Error("the query returned no row");
     return { ...buildAdoptionPlan(facts, rows), host: client.host.startsWith("/") ? null : client.host };
   } catch (cause) {

@@ -2,6 +2,8 @@
 
 import type { Client } from "pg";
 import { connectionErrorMessage } from "../../../platform/errors.js";
+import { Periodic } from "../../../platform/periodic.js";
+import { requireResponse } from "../../../postgres/session/deadline.js";
 import { destroyClient } from "../../../postgres/session/destroy_client.js";
 import { FeedError } from "../decide/feed_error.js";
 import type { Address } from "../login.js";
@@ -79,12 +81,47 @@ export function disconnectLeader({ walsender, session }: Pick<Leader, "walsender
   destroyClient(session);
 }
 
+const CHECK_INTERVAL_MS = 5_000;
+
+interface WatchOptions {
+  readonly addresses: readonly Address[];
+  readonly slot: string;
+  readonly signal: AbortSignal;
+}
+
+/**
+ * A frozen host neither responds nor closes its connections, so close them when another node becomes leader or the feed
+ * ends.
+ */
+export function watchLeader(leader: Leader, { addresses, slot, signal }: WatchOptions): () => void {
+  const { system, timeline } = leader;
+  const disconnect = () => disconnectLeader(leader);
+  let stopped = false;
+  const check = async () => {
+    const next = await findLeader(addresses, slot, { system, timeline: timeline + 1 }).catch(() => null);
+    if (next === null) return;
+    disconnectLeader(next);
+    if (!stopped) disconnect();
+  };
+  // Checks may overlap, so that an unresponsive host does not delay the next one.
+  const timer = new Periodic(() => void check(), { intervalMs: CHECK_INTERVAL_MS, keepAlive: true }).start();
+  signal.addEventListener("abort", disconnect);
+  return () => {
+    stopped = true;
+    void timer.stop();
+    signal.removeEventListener("abort", disconnect);
+  };
+}
+
 async function connectIfLeader(address: Address, slot: string, known: ClusterIdentity | null): Promise<Leader> {
   const walsender = await openSession(address, slot, "walsender");
   let session: Client | null = null;
   try {
-    const id = await firstRow<{ systemid: string; timeline: string }>(walsender, "IDENTIFY_SYSTEM");
-    const info = await firstRow<ServerInfo>(walsender, SERVER_INFO_SQL);
+    const id = await requireResponse(
+      walsender,
+      firstRow<{ systemid: string; timeline: string }>(walsender, "IDENTIFY_SYSTEM"),
+    );
+    const info = await requireResponse(walsender, firstRow<ServerInfo>(walsender, SERVER_INFO_SQL));
     if (id === null || info === null) throw new Error("server did not identify itself");
     if (info.follows === "true") throw new Error("server is a standby");
     const timeline = Number(id.timeline);
@@ -92,7 +129,7 @@ async function connectIfLeader(address: Address, slot: string, known: ClusterIde
     if (known !== null && timeline < known.timeline) throw new Error("server is a former leader on an older timeline");
     session = await openSession(address, slot, "sql");
     // Behind a load balancer, the two connections may reach different nodes.
-    if ((await firstRow<ServerInfo>(session, SERVER_INFO_SQL))?.started !== info.started)
+    if ((await requireResponse(session, firstRow<ServerInfo>(session, SERVER_INFO_SQL)))?.started !== info.started)
       throw new Error("leader changed while connecting");
     const major = Math.floor(Number(info.version) / 10_000);
     return { hostPort: hostPortOf(address.uri), address, walsender, session, major, system: id.systemid, timeline };

@@ -4,6 +4,7 @@ import { escapeIdentifier, escapeLiteral } from "pg";
 import type { Lsn } from "../../../core/wal/lsn.js";
 import { connectionErrorMessage } from "../../../platform/errors.js";
 import { Periodic } from "../../../platform/periodic.js";
+import { requireResponse } from "../../../postgres/session/deadline.js";
 import { destroyClient } from "../../../postgres/session/destroy_client.js";
 import type { Address } from "../login.js";
 import { firstRow, openSession } from "../sessions.js";
@@ -107,10 +108,8 @@ export class LeaderConnection {
     const other = await openSession(address, slot, "sql").catch(() => null);
     if (other === null) return;
     const pid = (session as { processID?: number }).processID ?? 0;
-    const backend = await firstRow<{ pid: string }>(
-      other,
-      `select pid::text from pg_catalog.pg_stat_activity where pid = ${pid}`,
-    ).finally(() => destroyClient(other));
+    const sql = `select pid::text from pg_catalog.pg_stat_activity where pid = ${pid}`;
+    const backend = await requireResponse(other, firstRow(other, sql)).finally(() => destroyClient(other));
     if (backend === null) throw new Error("session no longer exists on the server");
   }
 }

@@ -7,11 +7,12 @@ import { setTimeout as delay } from "node:timers/promises";
 import { type Lsn, maxLsn, minLsn, parseLsn } from "../../../core/wal/lsn.js";
 import { connectionErrorMessage } from "../../../platform/errors.js";
 import { Periodic } from "../../../platform/periodic.js";
+import { requireResponse } from "../../../postgres/session/deadline.js";
 import type { Progress } from "../api.js";
 import { decodingError, isDecodingError } from "../decide/failure.js";
 import { FeedError } from "../decide/feed_error.js";
 import { DeliveryTracker } from "../decide.js";
-import { type ClusterIdentity, disconnectLeader, findLeader, type Leader } from "./leader.js";
+import { type ClusterIdentity, disconnectLeader, findLeader, type Leader, watchLeader } from "./leader.js";
 import { LeaderConnection, type LeaderConnectionOptions } from "./leader_connection.js";
 import type { Message } from "./pgoutput.js";
 import { checkLeader, requireResumableSlot, survivesFailover } from "./slot.js";
@@ -19,6 +20,8 @@ import { checkLeader, requireResumableSlot, survivesFailover } from "./slot.js";
 const RETRY_DELAY_MS = { first: 50, max: 1_000 };
 /** Number of retries after PostgreSQL fails to decode at one WAL position. */
 const MAX_DECODING_RETRIES = 5;
+/** Generous, because the checks list every published table. A leader change ends them sooner. */
+const CHECKS_MS = 120_000;
 const IDLE_CHECK_MS = 1_000;
 const NOTIFY_AFTER_MS = 5_000;
 /** How often an idle feed advances its slot. Each advance costs a small commit, so the interval grows. */
@@ -160,8 +163,9 @@ export class Source {
   #connect(): Promise<LeaderConnection> {
     const { slot } = this.#options;
     return this.#retryOnLeader(async (leader) => {
-      await checkLeader(leader, this.#options);
-      await requireResumableSlot(leader, slot, this.#confirmed);
+      const unwatch = watchLeader(leader, this.#options);
+      const checks = checkLeader(leader, this.#options).then(() => requireResumableSlot(leader, slot, this.#confirmed));
+      await requireResponse(leader.session, checks, CHECKS_MS).finally(unwatch);
       return this.#startStreaming(leader, this.#confirmed ?? (this.#after === 0n ? 0n : this.#after + 1n));
     });
   }
@@ -178,6 +182,7 @@ export class Source {
       } catch (error) {
         if (leader !== null) disconnectLeader(leader);
         if (error instanceof FeedError) throw error;
+        signal.throwIfAborted();
         note(`waiting for ${leader === null ? "a leader" : leader.hostPort}: ${connectionErrorMessage(error)}`);
         await delay(waitMs, undefined, { signal }).catch(() => undefined);
       }

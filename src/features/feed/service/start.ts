@@ -3,17 +3,14 @@
 import { escapeIdentifier } from "pg";
 import { formatLsn, parseLsn } from "../../../core/wal/lsn.js";
 import { connectionErrorMessage } from "../../../platform/errors.js";
-import { Periodic } from "../../../platform/periodic.js";
 import type { Transaction } from "../api.js";
 import { SNAPSHOT_FAILED, startupError } from "../decide/failure.js";
 import { FeedError } from "../decide/feed_error.js";
 import { Durability } from "./durability.js";
-import { disconnectLeader, findLeader, type Leader } from "./leader.js";
+import { disconnectLeader, type Leader, watchLeader } from "./leader.js";
 import { checkLeader, dropSlotIfExists, persistSlot, recreateSlot } from "./slot.js";
 import { readSnapshot } from "./snapshot.js";
 import type { Source, SourceOptions } from "./source.js";
-
-const CHECK_INTERVAL_MS = 5_000;
 
 export async function beginNow(source: Source, options: SourceOptions): Promise<void> {
   const { slot, signal } = options;
@@ -29,30 +26,6 @@ export async function beginNow(source: Source, options: SourceOptions): Promise<
   } finally {
     unwatch();
   }
-}
-
-/**
- * A frozen host neither responds nor closes its connections, so close them when another node becomes leader or the feed
- * ends.
- */
-function watchLeader(leader: Leader, { addresses, slot, signal }: SourceOptions): () => void {
-  const { system, timeline } = leader;
-  const disconnect = () => disconnectLeader(leader);
-  let stopped = false;
-  const check = async () => {
-    const next = await findLeader(addresses, slot, { system, timeline: timeline + 1 }).catch(() => null);
-    if (next === null) return;
-    disconnectLeader(next);
-    if (!stopped) disconnect();
-  };
-  // Checks may overlap, so that an unresponsive host does not delay the next one.
-  const timer = new Periodic(() => void check(), { intervalMs: CHECK_INTERVAL_MS, keepAlive: true }).start();
-  signal.addEventListener("abort", disconnect);
-  return () => {
-    stopped = true;
-    void timer.stop();
-    signal.removeEventListener("abort", disconnect);
-  };
 }
 
 /**

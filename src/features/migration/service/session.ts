@@ -3,6 +3,7 @@
 import type { Client } from "pg";
 import { connectionErrorMessage, hasCode } from "../../../platform/errors.js";
 import { withTimeout } from "../../../platform/polling.js";
+import { requireResponse } from "../../../postgres/session/deadline.js";
 import { destroyClient } from "../../../postgres/session/destroy_client.js";
 import { MIGRATION_DATABASE, MIGRATION_TRUST } from "../../../postgres/sql/migration_state.js";
 import { addressesOf, firstRow, hostPortOf, openSession, uriWithDatabase } from "../../feed/sessions.js";
@@ -76,7 +77,7 @@ async function findPrimary(
   let hasPrimary = false;
   const attempt = async (address: string) => {
     const client = await openSession({ uri: address, logins }, APPLICATION_NAME, protocol);
-    const row = await firstRow(client, LOGIN_STATE);
+    const row = await requireResponse(client, firstRow(client, LOGIN_STATE));
     if (!hasPrimary && row?.standby === "f") {
       hasPrimary = true;
       lastPrimary.set(uri, hostPortOf(address));

@@ -36,10 +36,15 @@ export async function schemaCopyOf(
   };
 }
 
+/** Unless the address sets them. By default, libpq waits two hours for a failed host. */
+const TIMEOUTS = ["connect_timeout=30", "keepalives_idle=60", "keepalives_interval=5"];
+
 /** How pg_dump logs in to the server of this session. */
 async function loginOf(client: Client, uri: string): Promise<Login> {
+  const timeouts = TIMEOUTS.filter((parameter) => !uri.includes(parameter.replace(/\d+$/, "")));
   // A standby may not have the latest schema yet.
-  const primary = `${withPrimaryFirst(uri)}${uri.includes("?") ? "&" : "?"}target_session_attrs=primary`;
+  const parameters = [...timeouts, "target_session_attrs=primary"].join("&");
+  const primary = `${withPrimaryFirst(uri)}${uri.includes("?") ? "&" : "?"}${parameters}`;
   return { uri: primary, password: passwordOf(client), role: (await firstValue(client, "select current_user")) ?? "" };
 }
 
