@@ -32,7 +32,14 @@ export const versionShape = z.looseObject({
   node: z.string(),
 });
 
-const problem = z.looseObject({ file: z.string(), line: count, column: count, path: z.string(), message: z.string() });
+const problem = z.looseObject({
+  file: z.string(),
+  line: count,
+  column: count,
+  path: z.string(),
+  message: z.string(),
+  code: z.string().optional(),
+});
 
 export const configShape = z.discriminatedUnion("ok", [
   z.looseObject({ schema: z.literal("quorate.config/1"), ok: z.literal(false), problems: z.array(problem).min(1) }),

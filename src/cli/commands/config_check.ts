@@ -1,5 +1,6 @@
 import type { Command } from "commander";
 import { prepareLocalDriftCheck, validateWithPostgres } from "../../admin/configuration/checks.js";
+import { versionWarnings } from "../../admin/configuration/version_warnings.js";
 import { writeLines } from "../../admin/context.js";
 import { EXIT, type ExitCode } from "../../admin/errors.js";
 import { dependsOnZones } from "../../config/automatic_zone.js";
@@ -63,7 +64,7 @@ async function checkConfig(context: CliContext, file: string | undefined, option
     context.exitWith(code);
   };
   if (result.kind === "refused") return reject(result.problems);
-  const { config, warnings } = result;
+  const { config } = result;
   // Read the certificate now: validating the node switches to the PostgreSQL user, who may not have access to it.
   const fetchLocalDifferences = json ? null : await prepareLocalDriftCheck(context, config);
   if (options.node !== undefined) {
@@ -75,6 +76,7 @@ async function checkConfig(context: CliContext, file: string | undefined, option
     const problems = await validateWithPostgres(context, config, selection.node, true);
     if (problems.length > 0) return reject(problems);
   }
+  const warnings = [...result.warnings, ...(await versionWarnings(config))];
   if (json) writeJson(context.stdout, describeConfig(config, warnings));
   else writeLines(context.stdout, renderConfig(config, warnings, options.details === true));
   for (const text of (await fetchLocalDifferences?.()) ?? []) writeLines(context.stdout, `warning: ${text}`);
