@@ -152,4 +152,12 @@ export const CATCH_UP_MUTANTS: readonly Mutant[] = [
     why: "A leader whose PostgreSQL is unresponsive steps down, even if no waiting WAL was observed (docs/development/protocol.md#failure-detection)",
     script: "progress_postgres_hangs.txt",
   },
+  {
+    name: "futile-catch-up-repeated",
+    file: "src/core/coordinator/catching_up.ts",
+    find: " ? [] : lastCatchUps.failed;",
+    replace: " ? [] : [];",
+    why: "A catch-up that keeps failing is reported, and repeated only every two minutes (docs/development/protocol.md#candidate-selection)",
+    script: "catch_up_keeps_failing.txt",
+  },
 ];
