@@ -1,12 +1,16 @@
 import { describe, expect, test } from "vitest";
-import { type ProcEntry, readEntry, sendSignal } from "../../src/local_cluster/proc_files.js";
+import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../../src/local_cluster/client.js";
+import { HOST } from "../../src/local_cluster/plan.js";
+import { isStillRunning, type ProcEntry, readEntry, sendSignal } from "../../src/local_cluster/proc_files.js";
 import { HEAL_MS, type TestCluster } from "./cluster/cluster.js";
 import type { Load } from "./cluster/load.js";
+import { killOne } from "./cluster/processes.js";
 import { loadOn, sharedCluster } from "./cluster/scenarios.js";
 import { waitFor, waitForValue } from "./cluster/waiting.js";
 
-const WAITING =
-  "select count(*) from pg_stat_activity where wait_event = 'SyncRep' and backend_type = 'client backend'";
+/** A commit that has only just begun to wait may have its acknowledgement on the way. */
+const WAITING = `select from pg_stat_activity
+  where wait_event = 'SyncRep' and backend_type = 'client backend' and query_start < now() - interval '300 ms'`;
 
 describe("no client reads undecided rows after a leader dies with commits waiting for a quorum", () => {
   // The leader must keep its lease until the test has seen the waiting commits.
@@ -18,9 +22,8 @@ describe("no client reads undecided rows after a leader dies with commits waitin
     const load = await loadOn(cluster);
     const victim = await cluster.leader();
     const followers = cluster.others(victim);
-    await cluster.killNodes(followers);
-    await untilCommitsWait(cluster, load, victim);
-    await cluster.killNode(victim);
+    await freezeWithWaitingCommits(load, victim, processesOf(cluster, followers), cluster.processesOf(victim));
+    await cluster.killNodes(cluster.ids);
     const waiting = await unknownOutcomes(load);
     for (const id of followers) cluster.start(id);
     const leader = await cluster.untilLeader([victim]);
@@ -42,9 +45,8 @@ describe("no client reads undecided rows after a leader dies with commits waitin
     const load = await loadOn(cluster);
     const victim = await cluster.leader();
     const followers = cluster.others(victim);
-    await cluster.killNodes(followers);
-    await untilCommitsWait(cluster, load, victim);
-    await cluster.killNode(victim);
+    await freezeWithWaitingCommits(load, victim, processesOf(cluster, followers), cluster.processesOf(victim));
+    await cluster.killNodes(cluster.ids);
     const waiting = await unknownOutcomes(load);
     const readsBefore = load.readers.reads(victim);
     cluster.start(victim);
@@ -60,15 +62,18 @@ describe("no client reads undecided rows after a leader dies with commits waitin
     const load = await loadOn(cluster);
     const victim = await cluster.leader();
     const followers = cluster.others(victim);
+    const before = cluster.postgresOf(victim);
+    const [postmaster] = before;
+    if (postmaster === undefined) throw new Error(`PostgreSQL is not running on ${victim}`);
+    await freezeWithWaitingCommits(load, victim, processesOf(cluster, followers), [postmaster]);
+    await killOne(postmaster);
     await cluster.killNodes(followers);
-    await untilCommitsWait(cluster, load, victim);
-    const [killed] = cluster.postgresOf(victim);
-    await cluster.killPostmaster(victim);
     await unknownOutcomes(load);
-    await waitFor("PostgreSQL to restart", HEAL_MS, () => {
-      const [postmaster] = cluster.postgresOf(victim);
-      return postmaster !== undefined && postmaster.pid !== killed?.pid;
-    });
+    await waitFor(
+      "PostgreSQL to restart",
+      HEAL_MS,
+      () => !before.some(isStillRunning) && cluster.postgresOf(victim).length > 0,
+    );
     await waitUntilReportedMissing(cluster, victim, followers);
     await expect(cluster.queryValue(victim, "select 1")).rejects.toThrow();
     for (const id of followers) cluster.start(id);
@@ -81,8 +86,7 @@ describe("no client reads undecided rows after a leader dies with commits waitin
     const victim = await cluster.leader();
     const receivers: ProcEntry[] = [];
     for (const id of cluster.others(victim)) receivers.push(await walreceiverOf(cluster, id));
-    for (const receiver of receivers) sendSignal(receiver, "SIGSTOP");
-    await untilCommitsWait(cluster, load, victim);
+    await freezeWithWaitingCommits(load, victim, receivers, cluster.processesOf(victim));
     await cluster.killNode(victim);
     for (const receiver of receivers) sendSignal(receiver, "SIGCONT");
     await cluster.untilLeader([victim]);
@@ -104,10 +108,30 @@ async function waitUntilReportedMissing(
   });
 }
 
-/** Waits until a client's commit blocks on this leader, which has no working follower. */
-async function untilCommitsWait(cluster: TestCluster, load: Load, leader: string): Promise<void> {
-  await waitFor("commits to wait", HEAL_MS, async () => Number(await cluster.queryValue(leader, WAITING)) > 0);
+/**
+ * Freezes processes of the followers, and then processes of the leader once a commit waits. The leader's lease is
+ * expiring in between. Listing processes and connecting can take longer than that on a busy host, so both come first.
+ */
+async function freezeWithWaitingCommits(
+  load: Load,
+  leader: string,
+  ofFollowers: readonly ProcEntry[],
+  ofLeader: readonly ProcEntry[],
+): Promise<void> {
+  const session = await connect({ host: HOST, port: load.cluster.node(leader).pgPort }, LONG_CONNECT_TIMEOUT_MS);
+  try {
+    await load.untilAllConnected();
+    for (const entry of ofFollowers) sendSignal(entry, "SIGSTOP");
+    await waitFor("commits to wait", HEAL_MS, async () => (await session.query(WAITING)).rowCount !== 0);
+    for (const entry of ofLeader) sendSignal(entry, "SIGSTOP");
+  } finally {
+    disconnect(session);
+  }
   expect(load.ledger.get("acked").length).toBeGreaterThan(0);
+}
+
+function processesOf(cluster: TestCluster, ids: readonly string[]): readonly ProcEntry[] {
+  return ids.flatMap((id) => cluster.processesOf(id));
 }
 
 /** Returns the rows whose clients were disconnected. They include all commits that were waiting. */
