@@ -35,15 +35,8 @@ import { isForceRemovedIn, isMember, mayLeadTerm } from "../view/membership.js";
 import { allPeerRecords } from "../view/peers.js";
 import { finalPositionOf, flushedPositionOf } from "../view/postgres.js";
 import { regionEvidence } from "../view/region_evidence.js";
-import { isRelocating } from "../view/relocation.js";
-import {
-  bootstrapText,
-  hasLostData,
-  hasVote,
-  isBootstrapDisabled,
-  systemIdMismatch,
-  walEvidence,
-} from "../view/self.js";
+import { bootstrapText, hasVote, isBootstrapDisabled, systemIdMismatch, walEvidence } from "../view/self.js";
+import { isRemoved, rightsOf, type Standing, standingOf } from "../view/standing.js";
 import { isRecoveringAhead } from "../view/without_sql.js";
 import { contains } from "../wal/history.js";
 import { formatLsn } from "../wal/lsn.js";
@@ -240,10 +233,8 @@ export function onPromote(ctx: StepContext, call: string, from: Sender, request:
     );
   if (following !== null && following.term >= request.term)
     return reply("already_follows", `${ctx.self} is following ${following.leader} in term ${following.term}`);
-  if (ctx.durable.forceRemoved === true) return reply("non_voter", `${ctx.self} was force-removed`);
-  if (hasLostData(ctx.state())) return reply("non_voter", `${ctx.self} has lost its data`);
-  if (ctx.durable.nonVoter) return reply("non_voter", `${ctx.self} cannot vote until it has caught up`);
-  if (isRelocating(ctx)) return reply("non_voter", DUPLICATE_INSTANCE_REASON);
+  const standing = standingOf(ctx);
+  if (!rightsOf(standing).mayLead) return reply("non_voter", describePromoteRefusal(ctx, standing));
   const local = finalPositionOf(ctx);
   if (local === null) return reply("not_ready", `${ctx.self} has not determined its final WAL position yet`);
   if (comparePositions(local.position, request.position) !== 0) {
@@ -268,6 +259,19 @@ export function onPromote(ctx: StepContext, call: string, from: Sender, request:
   beginLease(ctx, request.leases);
   becomeLeader(ctx, request);
   ctx.emit({ kind: "answer_promote", call, result: { ok: true } });
+}
+
+function describePromoteRefusal({ self, postgres }: StepContext, standing: Standing): string {
+  if (standing === "removed") return `${self} was force-removed`;
+  if (standing === "relocating") return DUPLICATE_INSTANCE_REASON;
+  return postgres.data === "present" ? `${self} cannot vote until it has caught up` : `${self} has lost its data`;
+}
+
+function describeFollowRefusal({ self }: StepContext, standing: Standing): string {
+  return standing === "removed"
+    ? `${self} was force-removed, and its data may be the only copy of lost commits`
+    : `the data directory of ${self} is missing. Hint: restore it, or also remove the state directory so ` +
+        "that the node joins as a new node.";
 }
 
 export function onFollow(ctx: StepContext, call: string, from: Sender, request: FollowRequest): void {
@@ -299,18 +303,13 @@ export function onFollow(ctx: StepContext, call: string, from: Sender, request: 
   }
   if (ctx.postgres.data === "unmanaged")
     return reply("not_ready", `${ctx.self} has existing PostgreSQL data that has not been adopted`);
-  if (hasLostData(ctx.state()) && ctx.postgres.data !== "rewind_incomplete" && ctx.postgres.data !== "wal_damaged") {
-    return reply(
-      "non_voter",
-      `the data directory of ${ctx.self} is missing. Hint: restore it, or also remove the state directory so ` +
-        "that the node joins as a new node.",
-    );
-  }
-  if (ctx.durable.forceRemoved === true)
-    return reply("non_voter", `${ctx.self} was force-removed, and its data may be the only copy of lost commits`);
+  const standing = standingOf(ctx);
+  // A relocating node refuses below, once it trusts the sender.
+  if (!rightsOf(standing).mayFollow && standing !== "relocating")
+    return reply("non_voter", describeFollowRefusal(ctx, standing));
   const isKnown = mayLeadTerm(ctx.state(), from, request.term);
   if (refuseIfUntrusted(ctx, from, request.term, isKnown, reply)) return;
-  if (isRelocating(ctx)) {
+  if (standing === "relocating") {
     // This instance would count toward the quorum while another one could vote in an election. The leader can reach
     // this instance, so relocate the node here.
     startRelocation(ctx);
@@ -396,7 +395,7 @@ function takeOverAdoptedData(ctx: StepContext): void {
  */
 export function handleForceRemoval(ctx: StepContext, status: NodeStatus): void {
   const { durable, self } = ctx;
-  if (durable.forceRemoved === true) return;
+  if (isRemoved(ctx)) return;
   if (!isForceRemovedIn(effectiveRulesetsOf(status.rulesets), { id: self, incarnation: durable.incarnation })) return;
   const reason = `${status.node} reports that this node was force-removed`;
   failPendingRecruits(ctx, "non_voter", reason);

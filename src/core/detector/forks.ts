@@ -7,13 +7,14 @@ import type { StepContext } from "../state/step_context.js";
 import { classifyPeer, divergenceProblem, FORK_HINT, HISTORY_FORKED, ownRemoval } from "../view/forks.js";
 import { isForceRemovedIn } from "../view/membership.js";
 import { isFresh } from "../view/peers.js";
+import { isRemoved } from "../view/standing.js";
 import { comparePositions } from "../wal/position.js";
 
 export function trackForkedPeers(ctx: StepContext): void {
   const { lastContactMs, following, forkProblems: known } = ctx.volatile;
   if (known.length === 0 && ctx.before.lastContactMs === lastContactMs) return;
   // One report for each side is enough.
-  const isReporting = following === null && ctx.durable.forceRemoved !== true;
+  const isReporting = following === null && !isRemoved(ctx);
   const found = isReporting ? findForks(ctx) : [];
   if (found.length === known.length && found.every(({ text }, i) => text === known[i]?.text)) return;
   ctx.set({ forkProblems: found.map(({ code, text, next }) => ({ code, text, next })) });

@@ -19,6 +19,7 @@ import type { Peer } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
 import { mayCoordinate, newestTrustedRulesets } from "../view/membership.js";
 import { isNewerRelocation, relocationOf } from "../view/relocation.js";
+import { isRemoved } from "../view/standing.js";
 import { isAwaited } from "../view/timeout_scaling.js";
 import { TERM_NONE } from "../wal/position.js";
 
@@ -30,7 +31,7 @@ export function trackMembership(ctx: StepContext): void {
   const notMember = !mayCoordinate(ctx.state(), ctx.self, ctx.durable.incarnation);
   if (notMember === ctx.volatile.notMember) return;
   ctx.set({ notMember });
-  if (notMember && ctx.durable.forceRemoved !== true) {
+  if (notMember && !isRemoved(ctx)) {
     const named =
       newestTrustedRulesets(ctx.state())?.all.some((ruleset) => memberOf(ruleset, ctx.self) !== undefined) ?? true;
     const consequence =

@@ -2,7 +2,7 @@ import { assert } from "../assert.js";
 import type { Durable } from "../state/durable.js";
 import type { State } from "../state/state.js";
 import { awaitedLeases } from "../term/lease_held.js";
-import { isRelocating } from "../view/relocation.js";
+import { rightsOf, standingOf } from "../view/standing.js";
 import { checkChange } from "./change.js";
 
 /**
@@ -21,8 +21,10 @@ export function checkInvariants(before: State, after: State): void {
   );
   // I4: a node has one role at a time, and none in a term below its promise.
   assert(leading === null || following === null, "a node is both leader and follower");
+  // A data directory can disappear in any role, which is no fault of the protocol.
+  const standing = standingOf(after, "present");
   assert(
-    durable.forceRemoved !== true || (leading === null && following === null),
+    standing !== "removed" || (leading === null && following === null),
     "I18: a node is leader or follower although it has recorded its forced removal",
   );
   if (leading !== null) {
@@ -35,8 +37,7 @@ export function checkInvariants(before: State, after: State): void {
       () => `I3: leading term ${leading.term} without a persisted promotion`,
     );
     assert(pending === null, "a leader has a pending recruitment");
-    assert(!durable.nonVoter, "a non-voter is leader, although it may be missing WAL that it acknowledged");
-    assert(!isRelocating(after), "a node is leader while another instance of it may still vote");
+    assert(rightsOf(standing).mayLead, () => `a node is leader although its standing is ${standing}`);
     if (leading.stage === "established") {
       assert(
         leading.firstRecord !== null && leading.quorumLsn >= leading.firstRecord,

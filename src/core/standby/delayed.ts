@@ -7,6 +7,7 @@ import type { Following } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
 import { applyDelayMsOf, describeStoppedDelay } from "../view/apply_delay.js";
 import { lacksLeadersSettings } from "../view/cluster_settings.js";
+import { isRemoved } from "../view/standing.js";
 import type { History } from "../wal/history.js";
 import { TERM_NONE } from "../wal/position.js";
 import { listenerOption } from "./tcp_listener.js";
@@ -39,8 +40,7 @@ export function keepDelayedData(ctx: StepContext, { term }: Following, cause: "d
     ctx.setPostgres({ delay: cause });
     ctx.logEvent("error", "delayed_data_kept", describeStoppedDelay(cause), { code: cause });
   }
-  if (ctx.postgres.clientAccess === "open" || ctx.durable.forceRemoved === true || lacksLeadersSettings(ctx))
-    return false;
+  if (ctx.postgres.clientAccess === "open" || isRemoved(ctx) || lacksLeadersSettings(ctx)) return false;
   ctx.operate({ kind: "set_client_access", open: true }, term);
   return true;
 }

@@ -25,7 +25,7 @@ import { lacksLeadersSettings } from "../view/cluster_settings.js";
 import { hasActiveLeader } from "../view/leaders.js";
 import { isFresh } from "../view/peers.js";
 import { mayBeWithinRestore, mayStream, previousDataToKeep } from "../view/restore.js";
-import { hasLostData } from "../view/self.js";
+import { isRemoved, rightsOf, standingOf } from "../view/standing.js";
 import { restartReasonForRecruitment, restartReasonForTimelines } from "../view/wal_end.js";
 import { isBeforeTruncation } from "../view/without_sql.js";
 import { contains } from "../wal/history.js";
@@ -72,7 +72,7 @@ export function manageStandby(ctx: StepContext): void {
   if (postgres.data === "wal_damaged")
     return following !== null && mayReclone(ctx, following) ? cloneOrSwap(ctx, following) : stopReplication(ctx);
   if (postgres.data === "absent") {
-    if (following?.ready != null && !hasLostData(ctx.state())) cloneOrSwap(ctx, following);
+    if (following?.ready != null && rightsOf(standingOf(ctx)).mayFollow) cloneOrSwap(ctx, following);
     return;
   }
   const deferred = advanceDeferral(ctx);
@@ -106,7 +106,7 @@ function manageReplication(ctx: StepContext): void {
   const restartReason = restartReasonForRecruitment(ctx);
   if (restartReason !== null) return restartFromLastRecord(ctx, restartReason);
   if (mustServeWal(ctx.state())) return serveWal(ctx);
-  if (ctx.durable.forceRemoved === true && postgres.clientAccess === "open") {
+  if (isRemoved(ctx) && postgres.clientAccess === "open") {
     ctx.operate({ kind: "set_client_access", open: false }, ctx.durable.promise.term);
     return;
   }

@@ -21,6 +21,7 @@ import { newestTrustedRulesets, reachableMembers } from "../view/membership.js";
 import { postgresState } from "../view/postgres.js";
 import { mayStream } from "../view/restore.js";
 import { awaitsRepair } from "../view/ruleset_record.js";
+import { isRemoved } from "../view/standing.js";
 import { timeoutFactor } from "../view/timeout_scaling.js";
 import { TERM_NONE } from "../wal/position.js";
 
@@ -106,7 +107,7 @@ function reasonToStopListening(ctx: StepContext): LocalPostgres["listener"] {
   if (rejectsSinceMs === null || isReadyToOpen(ctx, 0)) return "on";
   const state = ctx.state();
   const { rejectMs } = ctx.config.timings;
-  const isDue = (ms: number) => ctx.durable.forceRemoved === true || hasPassed(ctx, rejectsSinceMs, ms);
+  const isDue = (ms: number) => isRemoved(ctx) || hasPassed(ctx, rejectsSinceMs, ms);
   // An election is also blocked until its last reply has arrived.
   if (!reachesLeader(state) && isCutOff(state)) return isDue(rejectMs) || electionOf(state) === null ? "cut_off" : "on";
   // A server that always needs longer to stream after a start would otherwise restart forever.
@@ -118,13 +119,13 @@ function startsCutOff(ctx: StepContext): boolean {
   if (ctx.postgres.process === "running" || ctx.config.timings.rejectMs === 0 || ctx.config.witness === true)
     return false;
   const state = ctx.state();
-  return ctx.durable.forceRemoved !== true && !reachesLeader(state) && isCutOff(state) && electionOf(state) === null;
+  return !isRemoved(ctx) && !reachesLeader(state) && isCutOff(state) && electionOf(state) === null;
 }
 
 function reasonToStayClosed(ctx: StepContext): LocalPostgres["listener"] {
   const { listener } = ctx.postgres;
   if (needsListener(ctx)) return "on";
-  return listener === "cut_off" && ctx.durable.forceRemoved === true ? "not_streaming" : listener;
+  return listener === "cut_off" && isRemoved(ctx) ? "not_streaming" : listener;
 }
 
 function needsListener(ctx: StepContext): boolean {
@@ -156,15 +157,11 @@ function servesKeptData(ctx: StepContext): boolean {
   const { delay } = ctx.postgres;
   if (delay !== "diverged" && delay !== "unserved") return false;
   const hasLeader = ctx.volatile.following?.ready != null && reachesLeader(ctx.state());
-  return hasLeader && ctx.durable.forceRemoved !== true && !lacksLeadersSettings(ctx);
+  return hasLeader && !isRemoved(ctx) && !lacksLeadersSettings(ctx);
 }
 
 function mayBeServedElsewhere(state: State): boolean {
-  return (
-    state.durable.forceRemoved === true ||
-    reachesLeader(state) ||
-    (isCutOff(state) && electionOf(state) !== "advancing")
-  );
+  return isRemoved(state) || reachesLeader(state) || (isCutOff(state) && electionOf(state) !== "advancing");
 }
 
 /** The election to which this node has promised its term. Nodes that are cut off complete one only by a forced removal. */

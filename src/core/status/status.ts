@@ -32,17 +32,11 @@ import { allPeerRecords, isFresh } from "../view/peers.js";
 import { currentPosition, pendingSettingsOf, postgresState } from "../view/postgres.js";
 import { regionEvidence } from "../view/region_evidence.js";
 import { relayStatusOf } from "../view/relays.js";
-import { isRelocating, missingConfirmations, ONLY_COPY } from "../view/relocation.js";
+import { missingConfirmations, ONLY_COPY } from "../view/relocation.js";
 import { restoredInPlaceProblems } from "../view/restored_in_place.js";
 import { recordProblems } from "../view/ruleset_record.js";
-import {
-  bootstrapText,
-  hasLostData,
-  hasLostRulesets,
-  hasVote,
-  isBootstrapDisabled,
-  walEvidence,
-} from "../view/self.js";
+import { bootstrapText, hasVote, isBootstrapDisabled, walEvidence } from "../view/self.js";
+import { type Standing, standingOf } from "../view/standing.js";
 import { withoutSqlProblems } from "../view/without_sql.js";
 import { TERM_NONE } from "../wal/position.js";
 import { configDriftProblems } from "./config_drift.js";
@@ -242,8 +236,8 @@ export const DATA_DIRECTORY_LOST =
   "new node";
 
 function whyNot(state: State): string | null {
-  if (state.durable.forceRemoved === true)
-    return `this node, or the leader that it followed, was force-removed. It no longer participates in the cluster. Hint: ${FORCE_REMOVED_HINT}`;
+  const standing = standingOf(state);
+  if (standing === "removed") return describeStanding(state, standing);
   if (state.volatile.postgres.data === "wrong_system_id") return state.volatile.postgres.fault;
   if (state.volatile.postgres.data === "rewind_incomplete") return describeIncompleteRewind(state);
   const [problem] = restoredInPlaceProblems(state);
@@ -251,22 +245,33 @@ function whyNot(state: State): string | null {
   const { data, unmanaged, walDamage } = state.volatile.postgres;
   if (data === "wal_damaged" && walDamage !== null) return describeWalDamage(state, walDamage);
   if (unmanaged !== null) return describeUnmanaged(unmanaged, isBootstrapDisabled(state));
-  if (hasLostData(state)) return DATA_DIRECTORY_LOST;
-  if (isRelocating(state)) return describeRelocation(state);
-  if (state.durable.nonVoter && state.durable.lostWal !== undefined) return lostWalProblem(state.durable.lostWal).text;
-  if (state.durable.nonVoter)
-    return (
-      "this node was restored from a snapshot, rewound or re-cloned, and may lack WAL that it acknowledged; it " +
-      "votes again after catching up with a leader"
-    );
-  if (hasLostRulesets(state) && state.volatile.postgres.sql !== "accepted")
-    return "PostgreSQL accepts no SQL, and its WAL does not show the rulesets; this node votes again once it streams";
-  if (hasLostRulesets(state))
-    return (
-      "the ruleset table was dropped or emptied, so the rulesets in effect are unknown; this node votes again " +
-      "after receiving them from a leader"
-    );
-  return state.volatile.postgres.fault ?? describeEmpty(state);
+  return describeStanding(state, standing);
+}
+
+function describeStanding(state: State, standing: Standing): string | null {
+  switch (standing) {
+    case "removed":
+      return `this node, or the leader that it followed, was force-removed. It no longer participates in the cluster. Hint: ${FORCE_REMOVED_HINT}`;
+    case "damaged":
+    case "data_lost":
+    case "position_without_data":
+      return DATA_DIRECTORY_LOST;
+    case "relocating":
+      return describeRelocation(state);
+    case "catching_up":
+    case "position_only":
+      return state.durable.lostWal !== undefined
+        ? lostWalProblem(state.durable.lostWal).text
+        : "this node was restored from a snapshot, rewound or re-cloned, and may lack WAL that it acknowledged; it " +
+            "votes again after catching up with a leader";
+    case "rulesets_unknown":
+      return state.volatile.postgres.sql !== "accepted"
+        ? "PostgreSQL accepts no SQL, and its WAL does not show the rulesets; this node votes again once it streams"
+        : "the ruleset table was dropped or emptied, so the rulesets in effect are unknown; this node votes again " +
+            "after receiving them from a leader";
+    case "voter":
+      return state.volatile.postgres.fault ?? describeEmpty(state);
+  }
 }
 
 function describeUnmanaged({ systemIdentifier, position }: UnmanagedPostgres, exists: boolean): string {

@@ -6,7 +6,6 @@ import type { State } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
 import type { Position, Term } from "../wal/position.js";
 import { POSITION_EMPTY, TERM_NONE } from "../wal/position.js";
-import { hasLostData } from "./self.js";
 
 const NO_WAL: FinalPosition = Object.freeze({
   position: POSITION_EMPTY,
@@ -69,7 +68,7 @@ export function postgresState(state: State): PostgresState {
   if (postgres.op?.what === "rewind") return "rewinding";
   if (postgres.clone !== null) return "cloning";
   if (postgres.process === "running") return "running";
-  if (postgres.data === "absent") return hasLostData(state) ? "failed" : "stopped";
+  if (postgres.data === "absent") return state.durable.hadData ? "failed" : "stopped";
   // Earlier versions do not count a node whose PostgreSQL is starting. This keeps them from treating the node as empty.
   if (postgres.data === "unmanaged") return "starting";
   if (postgres.failures >= 3 || postgres.data === "wal_damaged") return "failed";

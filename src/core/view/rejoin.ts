@@ -5,6 +5,7 @@ import { effectiveRulesetsOf } from "../ruleset/effective_rulesets.js";
 import type { State } from "../state/state.js";
 import { isForceRemovedIn, listsMember, membersWithStatus } from "./membership.js";
 import { isFresh } from "./peers.js";
+import { isRemoved } from "./standing.js";
 
 /** Null unless a reachable, established leader has continued without this incarnation, which can never follow it. */
 export function reasonToRenew(state: State): "force_removed" | "followed_removed_node" | null {
@@ -13,7 +14,7 @@ export function reasonToRenew(state: State): "force_removed" | "followed_removed
   );
   const self = { id: state.config.self, incarnation: state.durable.incarnation };
   const hasRemovedSelf = ({ rulesets }: NodeStatus) => isForceRemovedIn(effectiveRulesetsOf(rulesets), self);
-  if (state.durable.forceRemoved === true && leaders.some(hasRemovedSelf)) return "force_removed";
+  if (isRemoved(state) && leaders.some(hasRemovedSelf)) return "force_removed";
   return leaders.some((leader) => followedRemovedNode(state, leader)) ? "followed_removed_node" : null;
 }
 

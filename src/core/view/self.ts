@@ -7,41 +7,25 @@ import { BOOTSTRAP_DISABLED, initialRulesetText, withBootstrapHold } from "../ru
 import type { State } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
 import { TERM_FIRST } from "../wal/position.js";
-import { isRelocating } from "./relocation.js";
-
-/** Whether data that may have counted toward a quorum is missing. The node then neither votes nor follows. */
-export function hasLostData(state: Pick<State, "durable" | "volatile">): boolean {
-  return state.durable.hadData && state.volatile.postgres.data !== "present";
-}
+import { isRemoved, rightsOf, standingOf } from "./standing.js";
 
 /** Whether this node's reply counts in a recruitment. */
 export function hasVote(state: State): boolean {
-  const { nonVoter, forceRemoved } = state.durable;
-  return !nonVoter && forceRemoved !== true && !isRelocating(state) && !hasLostData(state) && !hasLostRulesets(state);
+  return rightsOf(standingOf(state)).vote === "full";
 }
 
 export function walEvidence(state: State): WalEvidence {
   const { committed } = state.volatile.postgres.known;
   const own = ownWalEvidence(state);
-  return committed === null || state.durable.forceRemoved === true ? own : { ...own, committed };
+  return committed === null || isRemoved(state) ? own : { ...own, committed };
 }
 
 function ownWalEvidence(state: State): WalEvidence {
-  const { rewindsFrom, nonVoter, forceRemoved } = state.durable;
-  const isExcluded = forceRemoved === true || isRelocating(state);
-  if (rewindsFrom !== undefined && nonVoter && !isExcluded) return { rewindsFrom };
+  if (rightsOf(standingOf(state)).vote === "position") return { rewindsFrom: state.durable.rewindsFrom };
   const { finalPosition, rejoinOptions } = state.volatile.postgres;
   const history = rejoinOptions?.history;
   if (history === undefined || history.timeline < TERM_FIRST) return {};
   return history.timeline === finalPosition?.position.timeline ? { history } : {};
-}
-
-/**
- * Whether a user has dropped the rulesets that this node must read at its final position. Rulesets read earlier are no
- * substitute: one proposed since then would be in effect, and would be missed (docs/development/protocol.md#h6).
- */
-export function hasLostRulesets({ volatile: { postgres } }: Pick<State, "volatile">): boolean {
-  return postgres.data === "present" && postgres.finalPosition !== null && postgres.finalPosition.rulesets === null;
 }
 
 type BootstrapState = Pick<State, "config" | "durable">;

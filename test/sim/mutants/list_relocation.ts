@@ -11,8 +11,8 @@ export const RELOCATION_MUTANTS: readonly Mutant[] = [
   {
     name: "relocated-node-votes-immediately",
     file: "src/core/view/self.ts",
-    find: " && !isRelocating(state)",
-    replace: "",
+    find: '.vote === "full"',
+    replace: '.vote === "full" || standingOf(state) === "relocating"',
     why: "A relocated node votes only once no election can succeed with another instance (docs/development/protocol.md#copied-nodes)",
     script: NODE,
   },
@@ -43,7 +43,7 @@ export const RELOCATION_MUTANTS: readonly Mutant[] = [
   {
     name: "stale-instance-follows",
     file: "src/core/acceptor/acceptor.ts",
-    find: "  if (isRelocating(ctx)) {\n",
+    find: '  if (standing === "relocating") {\n',
     replace: "  if (false) {\n",
     why: "A leader would count the acks of a stale instance, and unreachable nodes may elect without it (docs/development/protocol.md#copied-nodes)",
     script: BACK,

@@ -88,8 +88,8 @@ export const STANDBY_MUTANTS: readonly Mutant[] = [
   {
     name: "clone-over-lost-data",
     file: STANDBY_MANAGER,
-    find: "if (following?.ready != null && !hasLostData(ctx.state())) cloneOrSwap(ctx, following);",
-    replace: "if (following?.ready != null) cloneOrSwap(ctx, following);",
+    find: " && rightsOf(standingOf(ctx)).mayFollow",
+    replace: "",
     why: "A node that has lost its data does not clone automatically, because it would regain its vote (docs/development/protocol.md#restored-and-foreign-data)",
     script: "data_lost_while_following.txt",
   },
@@ -144,8 +144,8 @@ export const STANDBY_MUTANTS: readonly Mutant[] = [
   {
     name: "votes-without-rulesets",
     file: "src/core/view/self.ts",
-    find: " && !hasLostRulesets(state);",
-    replace: ";",
+    find: '.vote === "full"',
+    replace: '.vote === "full" || standingOf(state) === "rulesets_unknown"',
     why: "A node that cannot read its rulesets is a non-voter (docs/development/protocol.md#h6)",
     script: "h6_rulesets_dropped_before_a_recruitment.txt",
   },
