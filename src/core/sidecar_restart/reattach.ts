@@ -18,7 +18,7 @@ import { compareNumbers, memberOf } from "../ruleset/ruleset.js";
 import type { Leading } from "../state/leading.js";
 import type { StepContext } from "../state/step_context.js";
 import { initialLeaderState } from "../term/leadership.js";
-import { isRelocating } from "../view/relocation.js";
+import { standingOf } from "../view/standing.js";
 import { switchPoint } from "../wal/history.js";
 import type { Lsn } from "../wal/lsn.js";
 import type { Term } from "../wal/position.js";
@@ -68,8 +68,11 @@ function findReattachBlocker(ctx: StepContext, server: RunningPostgres): Reattac
   if (config.witness === true) return reattachBlocker("witness", "a witness does not run PostgreSQL");
   if (!hadData || bootstrapping !== TERM_NONE || joining !== TERM_NONE)
     return reattachBlocker("data_incomplete", "initdb or the first clone did not finish");
-  if (nonVoter) return reattachBlocker("non_voter", "this node cannot vote until it has caught up");
-  if (isRelocating(ctx)) return reattachBlocker("copied", "data_dir was copied from another location");
+  const standing = standingOf(ctx, "present");
+  if (standing === "removed") return reattachBlocker("non_voter", "this node was force-removed");
+  if (standing === "relocating" && !nonVoter)
+    return reattachBlocker("copied", "data_dir was copied from another location");
+  if (standing !== "voter") return reattachBlocker("non_voter", "this node cannot vote until it has caught up");
   if (systemIdentifier !== server.systemIdentifier)
     return reattachBlocker(
       "foreign_system",

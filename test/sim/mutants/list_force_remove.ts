@@ -95,6 +95,14 @@ export const FORCE_REMOVE_MUTANTS: readonly Mutant[] = [
     script: "force_removed_nodes_return.txt",
   },
   {
+    name: "removed-node-is-reattached",
+    file: "src/core/sidecar_restart/reattach.ts",
+    find: 'standingOf(ctx, "present")',
+    replace: 'standingOf({ ...ctx.state(), durable: { ...durable, forceRemoved: false } }, "present")',
+    why: "A force-removed node does not resume following after a sidecar restart (docs/development/protocol.md#i18)",
+    script: "force_removed_is_not_reattached.txt",
+  },
+  {
     name: "removed-node-serves-reads",
     file: "src/core/standby/standby_manager.ts",
     find: 'if (isRemoved(ctx) && postgres.clientAccess === "open") {',
