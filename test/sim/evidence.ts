@@ -10,13 +10,13 @@ tree must be clean.
 
   --soak-minutes M     duration of the soak (60)
   --workers W          number of soak processes (one per CPU)
-  --search-minutes M   time limit of each scenario of the exhaustive search (2)
   --scenario NAME      searches only this scenario
   --mutant-seeds N     random runs of the simulator for each mutant, besides its script (5)
   --mutant PART        runs only the mutants whose name contains PART
   -h, --help
 
-Exit codes: 0 success, 1 invariant violation or surviving mutant, 64 invalid option or uncommitted changes.
+Exit codes: 0 success, 1 invariant violation, incomplete search or unexpected result of a mutant,
+64 invalid option or uncommitted changes.
 `;
 const EXIT_USAGE = 64;
 
@@ -31,7 +31,6 @@ function readOptions() {
       options: {
         "soak-minutes": { type: "string", default: "60" },
         workers: { type: "string" },
-        "search-minutes": { type: "string", default: "2" },
         scenario: { type: "string" },
         "mutant-seeds": { type: "string", default: "5" },
         mutant: { type: "string" },
@@ -48,8 +47,8 @@ if (values.help) {
   process.stdout.write(USAGE);
   process.exit(0);
 }
-for (const name of ["soak-minutes", "search-minutes"] as const)
-  if (!(Number(values[name]) > 0)) exitWithUsageError(`--${name} must be a positive number, got ${values[name]}`);
+if (!(Number(values["soak-minutes"]) > 0))
+  exitWithUsageError(`--soak-minutes must be a positive number, got ${values["soak-minutes"]}`);
 for (const name of ["mutant-seeds", "workers"] as const)
   if (!/^\d+$/.test(values[name] ?? "1"))
     exitWithUsageError(`--${name} must be a non-negative integer, got ${values[name]}`);
@@ -60,7 +59,7 @@ if (changes !== "")
 /** The soak runs last, because it saves failing runs in the working tree. */
 const RUNS = [
   ["mutants", { seeds: values["mutant-seeds"], name: values.mutant }],
-  ["exhaustive", { minutes: values["search-minutes"], scenario: values.scenario }],
+  ["exhaustive", { scenario: values.scenario }],
   ["soak", { minutes: values["soak-minutes"], workers: values.workers }],
 ] as const;
 

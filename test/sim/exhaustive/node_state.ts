@@ -6,8 +6,6 @@ import type { Wal } from "./wal_tree.js";
 
 /** A minimal model of PostgreSQL that performs every action atomically, or is down. */
 export interface PostgresModel {
-  /** Null without data. */
-  readonly system: string | null;
   readonly log: Wal | null;
   /** The term in which the server is a primary, or 0. */
   readonly primary: Term;
@@ -27,8 +25,10 @@ export interface NodeState {
   readonly clone: Extract<PostgresAction, { kind: "clone" }> | null;
 }
 
-export const NO_DATA: PostgresModel = {
-  system: null,
+/** The system identifier of all nodes. */
+export const SYSTEM = "s";
+
+export const STOPPED: PostgresModel = {
   log: null,
   primary: 0n,
   receiver: null,
@@ -39,5 +39,5 @@ export const NO_DATA: PostgresModel = {
 
 /** The server after a crash, when only its on-disk state remains. */
 export function crashed(postgres: PostgresModel): PostgresModel {
-  return { ...NO_DATA, system: postgres.system, log: postgres.log, names: postgres.names };
+  return { ...STOPPED, log: postgres.log, names: postgres.names };
 }

@@ -9,7 +9,7 @@ import { step } from "../../../src/core/step.js";
 import { CLONE_OP, OP, STAMP } from "./canonical.js";
 import type { Message } from "./message.js";
 import type { NodeState, PostgresModel } from "./node_state.js";
-import { crashed } from "./node_state.js";
+import { crashed, SYSTEM } from "./node_state.js";
 import type { Wal, WalTree } from "./wal_tree.js";
 import { entriesOf, historyOf, positionOf, recordsOf } from "./wal_tree.js";
 
@@ -40,7 +40,7 @@ export class NodeStep {
   private handled = 0;
   private opId = OP;
   private cloneId = CLONE_OP;
-  private swapIn: { readonly log: Wal | null; readonly system: string } | null = null;
+  private swapIn: Wal | null = null;
 
   constructor(local: Omit<NodeState, "id">, tree: WalTree) {
     this.state = local.state;
@@ -83,11 +83,11 @@ export class NodeStep {
   }
 
   /** Completes the pending clone with the leader's current WAL. */
-  cloned(log: Wal | null, system: string): void {
+  cloned(log: Wal | null): void {
     const { cloneId } = this;
     this.clone = null;
-    this.swapIn = { log, system };
-    const report: PostgresReport = { kind: "cloned", op: cloneId, position: positionOf(log), systemIdentifier: system };
+    this.swapIn = log;
+    const report: PostgresReport = { kind: "cloned", op: cloneId, position: positionOf(log), systemIdentifier: SYSTEM };
     this.handle({ kind: "postgres", report });
   }
 
@@ -195,18 +195,16 @@ export class NodeStep {
           op,
           position: positionOf(table.log),
           rulesets: recordsOf(table.log),
-          systemIdentifier: table.system ?? "?",
+          systemIdentifier: SYSTEM,
           clientAccess: "closed",
         };
       case "follow":
         this.table = { ...table, receiver: { leader: action.leader, term: action.term } };
         return { kind: "following", op };
       case "promote": {
-        const base = action.bootstrapping ? tree.append(null, 1n, { kind: "opens" }) : table.log;
-        const system = action.bootstrapping ? `${this.self}.${action.term}` : table.system;
-        const log = tree.append(base, action.term, { kind: "opens" });
-        this.table = { ...crashed(table), system, log, primary: action.term, names: action.syncStandbyNames };
-        return { kind: "promoted", op, history: historyOf(log, action.term), systemIdentifier: system ?? "?" };
+        const log = tree.append(table.log, action.term, { kind: "opens" });
+        this.table = { ...crashed(table), log, primary: action.term, names: action.syncStandbyNames };
+        return { kind: "promoted", op, history: historyOf(log, action.term), systemIdentifier: SYSTEM };
       }
       case "write_record": {
         const log = tree.append(table.log, action.term, { kind: "ruleset", record: action.record });
@@ -221,12 +219,10 @@ export class NodeStep {
         return { kind: "names_set", op };
       case "set_followers":
         return { kind: "followers_set", op };
-      case "swap": {
-        const { log, system } = this.swapIn ?? { log: null, system: "?" };
+      case "swap":
+        this.table = { ...crashed(table), log: this.swapIn };
         this.swapIn = null;
-        this.table = { ...crashed(table), log, system };
         return { kind: "swapped", op };
-      }
       case "fence":
         this.table = crashed(table);
         return { kind: "fenced", op };

@@ -177,10 +177,8 @@ export class Nodes {
     });
   }
 
-  cloned(local: NodeState, log: Wal | null, system: string): readonly Result[] {
-    return this.after(local, actionKey("cloned", (log?.id ?? -1) + 1, this.origins.numberOf(system)), false, (ctx) =>
-      ctx.cloned(log, system),
-    );
+  cloned(local: NodeState, log: Wal | null): readonly Result[] {
+    return this.after(local, actionKey("cloned", (log?.id ?? -1) + 1, 0), false, (ctx) => ctx.cloned(log));
   }
 
   /** A coordinator stops waiting for unresponsive nodes. */
@@ -211,7 +209,7 @@ export class Nodes {
   private restarted(local: NodeState, boots = 0): Result {
     const { config, durable } = local.state;
     const [name = "", before = "1"] = config.sidecarStart.split(".");
-    const data = { present: local.postgres.system !== null, previousDataKept: false };
+    const data = { present: true, previousDataKept: false };
     const state = initialState({ ...config, sidecarStart: `${name}.${Number(before) + boots}` }, durable, data, 0);
     const ctx = new NodeStep({ state, postgres: crashed(local.postgres), op: null, clone: null }, this.tree);
     return this.tryAction(ctx, () => ctx.deliver({ kind: "tick" }));
@@ -276,7 +274,7 @@ function beginElection(
       suspects: 1n << 30n,
       electing: 0n,
       voter: true,
-      postgres: own.systemIdentifier === null ? ("stopped" as const) : ("running" as const),
+      postgres: "running" as const,
     };
     ctx.state = step(ctx.state, { kind: "peer_status", peer: id, status }, STAMP).state;
   }

@@ -7,8 +7,11 @@ export interface ScenarioResult {
   readonly result: SearchResult;
 }
 
-export function outcomeOf({ violation, complete }: SearchResult): string {
-  return violation !== null ? "BROKEN" : complete ? "complete" : "cut";
+/** Only `complete` passes. A search that reaches no acknowledged write proves nothing. */
+export function outcomeOf({ violation, complete, reached }: SearchResult) {
+  if (violation !== null) return "BROKEN";
+  if (!complete) return "INCOMPLETE";
+  return reached.some((fact) => fact.startsWith("acknowledged")) ? "complete" : "VACUOUS";
 }
 
 export function formatSummary(all: readonly ScenarioResult[]): string {
@@ -39,7 +42,7 @@ export function formatReport(all: readonly ScenarioResult[]): string {
   return `# Exhaustive search
 
 The [search](../README.md#exhaustive-search) visits the states that three nodes can reach within small bounds, and checks the invariants of the
-protocol in each. A search that is \`cut\` reached its time or state limit first.
+protocol in each.
 
 - command: \`npm run -s sim:exhaustive -- ${process.argv.slice(2).join(" ")}\`
 - commit ${commit()}, Node ${process.version}

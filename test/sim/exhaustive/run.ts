@@ -1,7 +1,6 @@
 /**
- * `npm run -s sim:exhaustive -- [--scenario NAME] [--minutes N] [--states N] [--report FILE]` visits every reachable
- * state of each scenario and prints the counts. On an invariant violation, it prints the shortest path to it and exits
- * with 1.
+ * `npm run -s sim:exhaustive -- [--scenario NAME] [--report FILE]` visits every reachable state of each scenario, and
+ * prints the counts and the shortest path to any invariant violation. Exits with 1 unless every search is complete.
  */
 import { writeFileSync } from "node:fs";
 import { parseArgs } from "node:util";
@@ -12,8 +11,6 @@ import { search } from "./search.js";
 const { values } = parseArgs({
   options: {
     scenario: { type: "string" },
-    minutes: { type: "string", default: "5" },
-    states: { type: "string", default: "12000000" },
     report: { type: "string" },
   },
 });
@@ -27,19 +24,14 @@ if (chosen.length === 0)
 
 const all: ScenarioResult[] = [];
 for (const scenario of chosen) {
-  const began = performance.now();
-  const result = search(scenario, {
-    statesMax: Number(values.states),
-    until: began + Number(values.minutes) * 60_000,
-    now: () => performance.now(),
-    progress: print,
-  });
+  const began = process.cpuUsage();
+  const result = search(scenario);
   all.push({ scenario, result });
-  const seconds = ((performance.now() - began) / 1000).toFixed(1);
+  const seconds = (process.cpuUsage(began).user / 1e6).toFixed(1);
   const end = outcomeOf(result);
   print(
     `${scenario.name} (${scenario.description}): ${result.states} states, ${result.transitions} transitions, depth ` +
-      `${result.depth}, ${end}, ${seconds} s; ${result.steps} core steps over ${result.nodes} node states; reached: ` +
+      `${result.depth}, ${end}, ${seconds} s of CPU time; ${result.steps} core steps over ${result.nodes} node states; reached: ` +
       `${result.reached.join(", ")}`,
   );
   if (result.violation === null) continue;
@@ -48,4 +40,4 @@ for (const scenario of chosen) {
 }
 print(formatSummary(all));
 if (values.report !== undefined) writeFileSync(values.report, formatReport(all));
-process.exitCode = all.some(({ result }) => result.violation !== null) ? 1 : 0;
+process.exitCode = all.some(({ result }) => outcomeOf(result) !== "complete") ? 1 : 0;

@@ -3,7 +3,7 @@ import type { InitialRuleset, Ruleset, RulesetRecord } from "../../../src/core/r
 import { initialDurable } from "../../../src/core/state/durable.js";
 import { initialState } from "../../../src/core/state/state.js";
 import { timingsFrom } from "../../../src/core/timings.js";
-import { NO_DATA } from "./node_state.js";
+import { STOPPED, SYSTEM } from "./node_state.js";
 import { NodeStep } from "./node_step.js";
 import type { Nodes } from "./nodes.js";
 import type { Wal } from "./wal_tree.js";
@@ -19,8 +19,8 @@ export interface Scenario {
   readonly writes: number;
   readonly crashes: number;
   readonly attempts: number;
-  /** Each node's WAL records, or null for an empty node. */
-  readonly logs: readonly (readonly RulesetRecord[] | null)[];
+  /** Each node's WAL records. */
+  readonly logs: readonly (readonly RulesetRecord[])[];
 }
 
 export function record(
@@ -43,7 +43,7 @@ export function ruleset(members: string, policy: Policy): Ruleset {
 /** The initial world: all nodes have just started, and there is no leader. */
 export function start(nodes: Nodes, scenario: Scenario): World {
   const locals = scenario.ids.map((id, i) => {
-    const records = scenario.logs[i] ?? null;
+    const records = scenario.logs[i] ?? [];
     const durable = initialDurable("shop", id, `${id}-a`);
     const promised = { term: 2n, attempt: { node: "n9", nonce: "before" } };
     const config = {
@@ -61,12 +61,10 @@ export function start(nodes: Nodes, scenario: Scenario): World {
       observers: [],
     };
     let log: Wal | null = null;
-    for (const entry of records ?? [])
-      log = nodes.tree.append(log, entry.number.term, { kind: "ruleset", record: entry });
-    const persisted =
-      records === null ? durable : { ...durable, promise: promised, hadData: true, systemIdentifier: "s" };
-    const state = initialState(config, persisted, { present: records !== null, previousDataKept: false }, 0);
-    const table = records === null ? NO_DATA : { ...NO_DATA, log, system: "s" };
+    for (const entry of records) log = nodes.tree.append(log, entry.number.term, { kind: "ruleset", record: entry });
+    const persisted = { ...durable, promise: promised, hadData: true, systemIdentifier: SYSTEM };
+    const state = initialState(config, persisted, { present: true, previousDataKept: false }, 0);
+    const table = { ...STOPPED, log };
     const ctx = new NodeStep({ state, postgres: table, op: null, clone: null }, nodes.tree);
     ctx.deliver({ kind: "tick" });
     return nodes.intern(ctx).id;

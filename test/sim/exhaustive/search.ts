@@ -21,18 +21,11 @@ export interface SearchResult {
   readonly reached: readonly string[];
 }
 
-export interface Bounds {
-  readonly statesMax: number;
-  /** Deadline on the clock `now`, in ms. */
-  readonly until: number;
-  readonly now: () => number;
-  readonly progress: (line: string) => void;
-}
-
-const PROGRESS_EVERY = 100_000;
+/** A search that reaches this many states is incomplete, and fails. */
+const STATES_MAX = 2_000_000;
 
 /** Searches breadth-first, so that the first violation has the shortest trace. */
-export function search(scenario: Scenario, bounds: Bounds): SearchResult {
+export function search(scenario: Scenario, statesMax = STATES_MAX): SearchResult {
   const nodes = new Nodes();
   const successors = new Successors(nodes, scenario);
   const first = start(nodes, scenario);
@@ -56,8 +49,7 @@ export function search(scenario: Scenario, bounds: Bounds): SearchResult {
     reached: successors.checker.reached(),
   });
   for (let at = 0; ; at++) {
-    if (visited.size >= bounds.statesMax || ((at & 255) === 0 && bounds.now() > bounds.until))
-      return result(false, null);
+    if (visited.size >= statesMax) return result(false, null);
     const world = frontier.shift();
     if (world === undefined) return result(true, null);
     if (at === levelEnds) {
@@ -75,11 +67,6 @@ export function search(scenario: Scenario, bounds: Bounds): SearchResult {
       if (!visited.add(keyOf(to))) continue;
       frontier.push(to);
       predecessors.push(at, choice);
-      if (visited.size % PROGRESS_EVERY === 0)
-        bounds.progress(
-          `${scenario.name}: ${visited.size} states, depth ${depth}, ${frontier.length} queued, ${nodes.all.length} ` +
-            "node states",
-        );
     }
   }
 }

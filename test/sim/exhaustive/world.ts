@@ -111,11 +111,7 @@ export class Successors {
     if (clone !== null) {
       const leader = this.at(this.index(clone.leader));
       if (leader.postgres.primary === clone.term)
-        this.add(
-          i,
-          nodes.cloned(local, leader.postgres.log, leader.postgres.system ?? "?"),
-          this.explain ? `${id} has cloned ${clone.leader}` : "",
-        );
+        this.add(i, nodes.cloned(local, leader.postgres.log), this.explain ? `${id} has cloned ${clone.leader}` : "");
     }
     if (postgres.primary > 0n && postgres.open && world.writes > 0)
       this.add(i, nodes.write(local), this.explain ? `a client writes to ${id}` : "", WRITE);
