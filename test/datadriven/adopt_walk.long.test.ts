@@ -1,5 +1,6 @@
 import fc from "fast-check";
 import { expect, it } from "vitest";
+import { BROKEN } from "./invariants.js";
 import { Script } from "./script.js";
 import { WALK_SIZE } from "./walk_size.js";
 
@@ -62,7 +63,7 @@ function walk(
   for (const round of [1, 2, 3]) run(`advance 60000\ninspect\nadopt n1 last${round} clones`);
   run("advance 60000");
   run("show");
-  const violations = trace.filter((line) => /^(LOST|ROGUE|STALE)|FATAL|VIOLATION/.test(line));
+  const violations = trace.filter((line) => BROKEN.test(line));
   return { violations, trace, hasLeader: trace.slice(-4).some((line) => line.includes("(established)")) };
 }
 

@@ -1,5 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { BROKEN } from "./invariants.js";
 import { Script } from "./script.js";
 import { WALK_SIZE } from "./walk_size.js";
 
@@ -102,7 +103,7 @@ function walk(commands: readonly string[], leases = ""): { violations: string[];
   }
   run("advance 90000");
   run("show");
-  const violations = trace.filter((line) => /^(LOST|ROGUE|STALE)|FATAL/.test(line));
+  const violations = trace.filter((line) => BROKEN.test(line));
   return { violations, trace, hasLeader: trace.slice(-NODES.length).some((line) => line.includes("(established)")) };
 }
 

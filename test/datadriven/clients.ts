@@ -25,7 +25,7 @@ export function releaseCommits(world: World, leader: PostgresModel): void {
     );
     if (holding.length < Number(/^ANY (\d+)/.exec(leader.names)?.[1])) continue;
     world.unacknowledged.delete(write);
-    world.acknowledged.set(write, waits.lsn);
+    world.acknowledged.set(write, waits.term);
     world.print(
       `${leader.id} acknowledges ${write} to its client (${holding.map((s) => s.name.split("@")[0]).join(", ")})`,
     );

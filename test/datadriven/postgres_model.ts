@@ -9,12 +9,13 @@ import type { RestartRecord } from "../../src/core/messages/postgres_facts.js";
 import type { AdoptionBlocker } from "../../src/core/messages/unmanaged.js";
 import { findSelfAckName } from "../../src/core/quorum/enforcement.js";
 import { followerName } from "../../src/core/quorum/sync_standby_names.js";
-import type { Incarnation, NodeId, RulesetRecord } from "../../src/core/ruleset/ruleset.js";
+import type { Incarnation, NodeId, NodeIdentity, RulesetRecord } from "../../src/core/ruleset/ruleset.js";
 import { compareNumbers } from "../../src/core/ruleset/ruleset.js";
 import type { History } from "../../src/core/wal/history.js";
 import type { Lsn } from "../../src/core/wal/lsn.js";
 import type { Position, Term } from "../../src/core/wal/position.js";
 import { comparePositions, formatPosition, isEmptyPosition, POSITION_EMPTY } from "../../src/core/wal/position.js";
+import { upstreamSlotName } from "../../src/postgres/replication/relay_slots.js";
 import { TailModel } from "./wal_tail.js";
 
 /** One WAL record: a ruleset record, a client write, or the first record of a timeline. */
@@ -116,6 +117,8 @@ export class PostgresModel {
   falseCloneReport: { readonly position: Position; readonly systemIdentifier: string } | null = null;
   /** Application names and flushed LSNs of the streaming standbys. */
   readonly senders = new Map<NodeId, Lsn>();
+  /** Flushed LSNs of the walsenders whose connection has broken. Each occupies its follower's slot. */
+  private readonly orphanedSenders = new Map<NodeId, Lsn>();
   /** The followers that have a slot, each with its incarnation. */
   private slots = new Map<NodeId, Incarnation>();
 
@@ -148,8 +151,17 @@ export class PostgresModel {
     return { timeline, ancestors };
   }
 
-  serves(id: NodeId, incarnation: Incarnation): boolean {
-    return this.slots.get(id) === incarnation;
+  /** A slot admits one connection. PostgreSQL accepts any number without a slot (docs/development/protocol.md#h11). */
+  serves(follower: NodeIdentity): boolean {
+    if (upstreamSlotName(follower, this.primary ?? 0n, false) === "") return true;
+    return this.slots.get(follower.id) === follower.incarnation && !this.orphanedSenders.has(follower.id);
+  }
+
+  orphanSender(id: NodeId): void {
+    const flushLsn = this.senders.get(id);
+    if (flushLsn === undefined) throw new Error(`${id} is not streaming from ${this.id}`);
+    this.senders.delete(id);
+    this.orphanedSenders.set(id, flushLsn);
   }
 
   append(timeline: Term, part: { record?: RulesetRecord; write?: string; bytes?: bigint }): Lsn {
@@ -166,6 +178,7 @@ export class PostgresModel {
     this.streaming = false;
     this.clientAccess = "closed";
     this.senders.clear();
+    this.orphanedSenders.clear();
   }
 
   wipe(): void {
@@ -217,7 +230,7 @@ export class PostgresModel {
   }
 
   observation(): Observation {
-    const senders: WalSenderInfo[] = [...this.senders].map(([id, flushLsn], i) => ({
+    const senders: WalSenderInfo[] = [...this.senders, ...this.orphanedSenders].map(([id, flushLsn], i) => ({
       name: followerName(id, this.primary ?? 0n),
       streaming: true,
       flushLsn,

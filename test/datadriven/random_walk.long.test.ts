@@ -1,5 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { BROKEN } from "./invariants.js";
 import { Script } from "./script.js";
 import { WALK_SIZE } from "./walk_size.js";
 
@@ -88,7 +89,7 @@ function walk(
   }
   run("advance 60000");
   run("show");
-  const violations = trace.filter((line) => /^(LOST|ROGUE|STALE)|FATAL/.test(line));
+  const violations = trace.filter((line) => BROKEN.test(line));
   return { violations, trace, hasLeader: trace.slice(-4).some((line) => line.includes("(established)")) };
 }
 

@@ -1,8 +1,5 @@
 import { Script } from "./script.js";
 
-/** Matches trace lines that report an invariant violation or a failed step. No script may expect one. */
-export const BROKEN = /^(LOST|ROGUE|STALE)|FATAL|VIOLATION/m;
-
 /** Runs a script and returns its text with the actual trace after each block of commands. */
 export function replay(text: string): string {
   return `${Array.from(replayBlocks(text), ({ actual }) => actual).join("\n\n")}\n`;

@@ -7,13 +7,7 @@ import { deliverAck, writeAt } from "./clients.js";
 import { craft, parsePolicy, parseZone } from "./craft.js";
 import { detachSidecar } from "./detach.js";
 import { failOperation } from "./fault_injection.js";
-import {
-  checkLostWrites,
-  checkOneLeaderPerTerm,
-  checkTruncatedWrites,
-  establishedLeaders,
-  newestLeader,
-} from "./invariants.js";
+import { BROKEN, checkEndOfBlock, establishedLeaders, newestLeader } from "./invariants.js";
 import { leaseLine } from "./lease_line.js";
 import { nodeLine, problemsLine, readsLine, rejoinLine, voteLine } from "./node_line.js";
 import { deliverPoolerResponses, routeLine } from "./poolers.js";
@@ -76,6 +70,8 @@ import { World } from "./world.js";
  *   names N TEXT|none                          set synchronous_standby_names externally; `none` empties it
  *   standby N NAME LSN [waiting]               add a connection to N that has flushed LSN; `waiting`: not streaming
  *   standby N NAME gone                        close the connections of this name
+ *   half-open N A                              the connection of A breaks, and its walsender on N keeps running
+ *   revert N K                                 while N is down: revert it to a snapshot without its last K records
  *   tail N WORD [ARGUMENT]                     set up the truncation of the WAL of N (tail_commands.ts)
  *   data-size BYTES                            set the data size of every node; 2 GiB or more is rewound
  *   damaged-wal N on|off                       while N is down: damage its WAL so that it cannot start; restore it
@@ -136,7 +132,7 @@ import { World } from "./world.js";
  *   ack A->B                                   deliver the acks that `hold ack A->B` delayed
  *   craft N [promise=T] [log=WORDS]            set up the disk of a machine before it starts (craft.ts)
  *   show · lease                               print the state, or the leases, of each node in one line
- *   quietly COMMAND                            run a command without its trace
+ *   quietly COMMAND                            run a command without its trace, except for violations
  *   simulate K                                 run the following lines as a simulator scenario (simulate.ts)
  */
 export class Script {
@@ -151,13 +147,8 @@ export class Script {
     const commands = block.split("\n").filter((line) => !line.startsWith("#"));
     if (commands[0]?.startsWith("simulate")) return simulate(commands).join("\n");
     for (const line of block.split("\n")) if (line.trim() !== "" && !line.startsWith("#")) this.command(line.trim());
-    const lines = this.world.trace.splice(0);
-    return [
-      ...lines,
-      ...checkLostWrites(this.world),
-      ...checkTruncatedWrites(this.world),
-      ...checkOneLeaderPerTerm(this.world),
-    ].join("\n");
+    this.world.reportViolations(checkEndOfBlock(this.world));
+    return this.world.trace.splice(0).join("\n");
   }
 
   leaderNow(): string | null {
@@ -176,8 +167,8 @@ export class Script {
       case "quietly": {
         const { length } = this.world.trace;
         this.command(args.join(" "));
-        const fatal = this.world.trace.splice(length).filter((l) => l.includes("FATAL"));
-        this.world.trace.push(...fatal);
+        const violations = this.world.trace.splice(length).filter((l) => BROKEN.test(l));
+        this.world.trace.push(...violations);
         return;
       }
       case "reset": {
@@ -334,6 +325,12 @@ export class Script {
         machine.incarnations++;
         return;
       }
+      case "half-open":
+        first().postgres.orphanSender(args[1] ?? "");
+        return world.settle();
+      case "revert":
+        first().postgres.log = first().postgres.log.slice(0, -Number(args[1]));
+        return;
       case "tail":
         return tailCommand(world, first(), args.slice(1));
       case "relocate":

@@ -1,7 +1,8 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { describe, expect, it } from "vitest";
-import { BROKEN, replay } from "./replay.js";
+import { BROKEN } from "./invariants.js";
+import { replay } from "./replay.js";
 
 const SCRIPTS_DIR = fileURLToPath(new URL("./scripts/", import.meta.url));
 const scripts = readdirSync(SCRIPTS_DIR).filter((name) => name.endsWith(".txt"));

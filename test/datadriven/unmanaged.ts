@@ -49,5 +49,6 @@ export function inspectUnmanaged(world: World): void {
 /** An unmanaged primary acknowledges a commit without waiting for standbys. */
 export function writeUnmanaged(world: World, { postgres }: Machine, name: string): void {
   if (postgres.foreign?.primary !== true) return;
-  world.acknowledged.set(name, postgres.append(1n, { write: name }));
+  postgres.append(1n, { write: name });
+  world.acknowledged.set(name, 1n);
 }

@@ -8,13 +8,14 @@ import type { State } from "../../src/core/state/state.js";
 import { initialState } from "../../src/core/state/state.js";
 import { statusOf } from "../../src/core/status/status.js";
 import type { Lsn } from "../../src/core/wal/lsn.js";
+import type { Term } from "../../src/core/wal/position.js";
 import { Loop } from "../../src/runtime/loop.js";
 import type { Recorder } from "../../src/runtime/record.js";
 import type { CallKind } from "../runtime/call_kinds.js";
 import { releaseCommits } from "./clients.js";
 import type { Call } from "./fault_injection.js";
 import { alterRequest } from "./fault_injection.js";
-import { checkStaleReads, exemptForceRemovedWrites } from "./invariants.js";
+import { checkCluster, exemptForceRemovedWrites } from "./invariants.js";
 import type { Machine, Message, PendingCommit } from "./machine.js";
 import { Clock } from "./manual_clock.js";
 import type { Request } from "./message_text.js";
@@ -45,7 +46,11 @@ export class World {
   /** Messages and operations that the script holds back: `promote n1->n2`, `pg n1 swap`, `wal n1->n2`. */
   readonly holds = new Set<string>();
   readonly crafted = new Map<string, Entry>();
-  readonly acknowledged = new Map<string, Lsn>();
+  /** The acknowledged writes, each with its term. */
+  readonly acknowledged = new Map<string, Term>();
+  /** The nodes that have led each term. */
+  readonly leaders = new Map<Term, readonly NodeId[]>();
+  readonly forceRemoved = new Set<NodeId>();
   /** Acknowledged, but lost by a forced removal or by a fault that the policy does not tolerate. */
   readonly forfeited = new Set<string>();
   readonly unacknowledged = new Map<string, PendingCommit>();
@@ -214,7 +219,7 @@ export class World {
   /** Processes, in a fixed order, everything that needs no time to pass. */
   settle(): void {
     for (let steps = 0; steps < STEPS_MAX; steps++) {
-      for (const line of checkStaleReads(this)) this.reportViolation(line);
+      this.reportViolations(checkCluster(this));
       if (this.broadcastStatus(false)) continue;
       const message = this.messages.find((m) => !this.isHeld(m) && !this.machine(m.to).frozen);
       if (message !== undefined) {
@@ -229,11 +234,12 @@ export class World {
     return !machine.frozen && (this.work(machine) || this.stream(machine) || this.observe(machine));
   }
 
-  /** Reports an invariant violation once. */
-  private reportViolation(line: string): void {
-    if (this.violations.has(line)) return;
-    this.violations.add(line);
-    this.print(line);
+  /** Reports each violation once. */
+  reportViolations(lines: readonly string[]): void {
+    for (const line of lines) {
+      if (!this.violations.has(line)) this.print(line);
+      this.violations.add(line);
+    }
   }
 
   /**
@@ -329,7 +335,7 @@ export class World {
     const flows =
       postgres.running &&
       leader?.primary === receiver?.term &&
-      leader?.serves(id, this.durableOf(machine).incarnation) === true &&
+      leader?.serves({ id, incarnation: this.durableOf(machine).incarnation }) === true &&
       this.connected(leader.id, id) &&
       !postgres.requestsMissingWal(leader) &&
       !postgres.cannotWrite &&

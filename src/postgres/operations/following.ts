@@ -15,9 +15,9 @@ import type { ActionOf, LocalPostgresOptions, RevokedFacts } from "../local_opti
 import { catchUp } from "../replication/catch_up.js";
 import { createPostgresControl } from "../replication/local_control.js";
 import { observeStandby } from "../replication/observe.js";
-import { relayedName, relaySlotName, restrictRelaySlots } from "../replication/relay_slots.js";
+import { relayedName, relaySlotName, restrictRelaySlots, upstreamSlotName } from "../replication/relay_slots.js";
 import { retryOnRecoveryConflict } from "../replication/revoke.js";
-import { ensureSlots, slotName } from "../replication/slots.js";
+import { ensureSlots } from "../replication/slots.js";
 import { inspectTrailingWal, type StoppedReplication, stopReplication } from "../replication/stop_replication.js";
 import { listRulesets } from "../rulesets/ruleset_table.js";
 import type { Instance } from "../server/instance.js";
@@ -353,6 +353,6 @@ export function upstreamSettings(
       ...TCP_KEEPALIVES,
       ...scramOnly(start.binaries.major),
     }),
-    primary_slot_name: isRelayed ? relaySlotName(self, term) : slotName({ id: self, incarnation }),
+    primary_slot_name: upstreamSlotName({ id: self, incarnation }, term, isRelayed),
   };
 }

@@ -8,7 +8,7 @@ import { readdir, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { followerName } from "../../core/quorum/sync_standby_names.js";
 import { nameInPostgres } from "../../core/ruleset/node_names.js";
-import type { NodeId } from "../../core/ruleset/ruleset.js";
+import type { NodeId, NodeIdentity } from "../../core/ruleset/ruleset.js";
 import type { KeptSlot } from "../../core/status/kept_slots.js";
 import { formatLsn, parseLsn } from "../../core/wal/lsn.js";
 import type { Term } from "../../core/wal/position.js";
@@ -25,6 +25,11 @@ const POLL_MS = 5;
 /** Such as `quorate_n5_via7`. */
 export function relaySlotName(id: NodeId, term: Term): string {
   return `quorate_${nameInPostgres(id)}_via${term}`;
+}
+
+/** A standby's `primary_slot_name`. Without a slot it could be counted twice (docs/development/protocol.md#h11). */
+export function upstreamSlotName(self: NodeIdentity, term: Term, isRelayed: boolean): string {
+  return isRelayed ? relaySlotName(self.id, term) : slotName(self);
 }
 
 /** The application name of a relayed connection, which no `synchronous_standby_names` lists. */

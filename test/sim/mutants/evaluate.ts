@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { callInWorker } from "./in_worker.js";
 import type { Mutant } from "./mutant.js";
-import type { Result, SeedTally } from "./runner.js";
+import type { ScriptResult, SeedTally } from "./runner.js";
 import { bundle, ROOT } from "./substitute.js";
 
 /** Limits of the random simulator runs for one mutant. */
@@ -13,10 +13,8 @@ export interface Budget {
   readonly seedsMs: number;
 }
 
-export interface Evaluation {
+export interface Evaluation extends ScriptResult {
   readonly mutant: Mutant;
-  /** The result of the script that the mutant names. */
-  readonly result: Result;
   /** Null if no seeds ran or one of them did not finish. */
   readonly seeds: SeedTally | null;
 }
@@ -32,22 +30,15 @@ export async function evaluate(mutant: Mutant, { seeds, seedsMs }: Budget = NO_S
     const file = join(directory, "bundle.mjs");
     await bundle("test/sim/mutants/runner.ts", mutant, file);
     const url = pathToFileURL(file).href;
-    const scriptOutcome = await callInWorker<Result>(url, "scriptResult", [script], DEADLINE_MS);
-    const result =
-      scriptOutcome.kind === "returned" ? scriptOutcome.value : scriptOutcome.kind === "hung" ? "hung" : "crashed";
+    const scriptOutcome = await callInWorker<ScriptResult>(url, "scriptResult", [script], DEADLINE_MS);
+    const result: ScriptResult =
+      scriptOutcome.kind === "returned"
+        ? scriptOutcome.value
+        : { result: scriptOutcome.kind === "hung" ? "hung" : "crashed" };
     const tally =
       seeds === 0 ? null : await callInWorker<SeedTally>(url, "seedTally", [seeds, seedsMs], seedsMs + DEADLINE_MS);
-    return { mutant, result, seeds: tally?.kind === "returned" ? tally.value : null };
+    return { mutant, ...result, seeds: tally?.kind === "returned" ? tally.value : null };
   } finally {
     rmSync(directory, { recursive: true, force: true });
   }
-}
-
-/** The stronger result: a golden trace can be regenerated, whereas an invariant violation cannot be accepted. */
-export function breaksInvariant({ result, seeds }: Evaluation): boolean {
-  return result === "invariant" || (seeds?.killing.length ?? 0) > 0;
-}
-
-export function isKilled(evaluation: Evaluation): boolean {
-  return breaksInvariant(evaluation) || evaluation.result === "trace";
 }

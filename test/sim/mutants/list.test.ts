@@ -1,9 +1,10 @@
 import { existsSync, readFileSync } from "node:fs";
 import ts from "typescript";
 import { describe, expect, it } from "vitest";
+import { readExpectedKills, withKill } from "./expected_kills.js";
 import { MUTANTS } from "./list.js";
-import type { Mutant } from "./mutant.js";
-import { occurrences, ROOT } from "./substitute.js";
+import { editsOf, type Mutant } from "./mutant.js";
+import { mutatedSources, ROOT } from "./substitute.js";
 
 const namesOf = (isWrong: (mutant: Mutant) => boolean) => MUTANTS.filter(isWrong).map(({ name }) => name);
 
@@ -22,12 +23,23 @@ function proseRanges(text: string): (readonly [number, number])[] {
 
 describe("each mutant", () => {
   it("has a unique name and a unique change", () => {
-    const change = ({ file, find, replace }: Mutant) => [file, find, replace].join("\n");
-    expect(namesOf((m) => MUTANTS.some((o) => o !== m && (o.name === m.name || change(o) === change(m))))).toEqual([]);
+    const change = (m: Mutant) =>
+      editsOf(m)
+        .flatMap(({ file, find, replace }) => [file, find, replace])
+        .join("\n");
+    for (const key of [({ name }: Mutant) => name, change]) {
+      const keys = MUTANTS.map(key);
+      expect(keys.filter((k, i) => keys.indexOf(k) !== i)).toEqual([]);
+    }
   });
 
   it("changes a text that occurs once in its file", () => {
-    expect(namesOf((m) => occurrences(m) !== 1 || m.replace === m.find)).toEqual([]);
+    for (const mutant of MUTANTS) expect.soft(() => mutatedSources(mutant)).not.toThrow();
+    expect(namesOf((m) => editsOf(m).some(({ find, replace }) => find === replace))).toEqual([]);
+  });
+
+  it("has an expected kill (add it with `npm run -s sim:mutants -- --name NAME --record`)", () => {
+    expect(Object.keys(readExpectedKills()).sort()).toEqual(MUTANTS.map(({ name }) => name).sort());
   });
 
   it("names a script that exists", () => {
@@ -35,15 +47,24 @@ describe("each mutant", () => {
   });
 
   it("matches no message text and no comment, so that rewording does not affect it", () => {
-    const worded = [...new Set(MUTANTS.map(({ file }) => file))].flatMap((file) => {
+    const worded = [...new Set(MUTANTS.flatMap(editsOf).map(({ file }) => file))].flatMap((file) => {
       const text = readFileSync(`${ROOT}${file}`, "utf8");
       const ranges = proseRanges(text);
-      return namesOf(({ file: own, find }) => {
-        if (own !== file) return false;
-        const at = text.indexOf(find);
-        return /\/[/*]/.test(find) || ranges.some(([from, to]) => at < to && from < at + find.length);
-      });
+      return namesOf((m) =>
+        editsOf(m).some(({ file: own, find }) => {
+          if (own !== file) return false;
+          const at = text.indexOf(find);
+          return /\/[/*]/.test(find) || ranges.some(([from, to]) => at < to && from < at + find.length);
+        }),
+      );
     });
     expect(worded).toEqual([]);
   });
+});
+
+it("recording adds and strengthens a kill, and never weakens one", () => {
+  expect(withKill({}, "m", "trace")).toEqual({ m: "trace" });
+  expect(withKill({}, "m", "survived")).toEqual({});
+  expect(withKill({ m: "assertion" }, "m", "invariant")).toEqual({ m: "invariant" });
+  expect(withKill({ m: "invariant" }, "m", "assertion")).toEqual({ m: "invariant" });
 });

@@ -31,12 +31,14 @@ import { TRUNCATION_MUTANTS } from "./list_truncation.js";
 import { UNKNOWN_NODE_MUTANTS } from "./list_unknown_nodes.js";
 import { WITNESS_MUTANTS } from "./list_witness.js";
 import type { Mutant } from "./mutant.js";
+import { HOLE_MUTANTS } from "./safety_holes.js";
 
 /**
  * Each mutant disables one guard of a protocol invariant. Tuning and the validation of operator requests have no
  * mutants.
  */
 export const MUTANTS: readonly Mutant[] = [
+  ...HOLE_MUTANTS,
   ...QUORUM_MUTANTS,
   ...ACCEPTOR_MUTANTS,
   ...UNKNOWN_NODE_MUTANTS,

@@ -1,7 +1,8 @@
 import { writeFileSync } from "node:fs";
 import { parseArgs } from "node:util";
 import type { Evaluation } from "./evaluate.js";
-import { evaluate, isKilled } from "./evaluate.js";
+import { evaluate } from "./evaluate.js";
+import { readExpectedKills, withKill, writeExpectedKills } from "./expected_kills.js";
 import { MUTANTS } from "./list.js";
 import { formatCounts, formatReport, formatRow, toJson } from "./table.js";
 import { typeErrors } from "./type_errors.js";
@@ -12,11 +13,12 @@ npm run -s sim:mutants -- [options]
   --name PART          run only mutants whose name contains PART
   --seeds N            add N random simulator runs per mutant to its script (default: 0)
   --seconds N          limit the random runs to N seconds per mutant (default: 20)
+  --record             add new and stronger kills to expected_kills.json
   --report FILE        write a Markdown report
   -o, --output json    print JSON
   -h, --help
 
-Exits with code 1 if a mutant does not type-check or is not killed.
+Exits with code 1 if a mutant does not type-check, or its result differs from expected_kills.json.
 `;
 
 const { values } = parseArgs({
@@ -24,6 +26,7 @@ const { values } = parseArgs({
     name: { type: "string" },
     seeds: { type: "string", default: "0" },
     seconds: { type: "string", default: "20" },
+    record: { type: "boolean" },
     report: { type: "string" },
     output: { type: "string", short: "o", default: "table" },
     help: { type: "boolean", short: "h" },
@@ -41,17 +44,27 @@ if (chosen.length === 0) throw new Error(`no mutant matches ${values.name}`);
 const errors = typeErrors(chosen);
 if (errors.length > 0) throw new Error(`mutants do not type-check:\n${errors.join("\n")}`);
 
+let expected = readExpectedKills();
 const evaluations: Evaluation[] = [];
 for (const mutant of chosen) {
   const evaluation = await evaluate(mutant, budget);
   evaluations.push(evaluation);
   if (!json) process.stdout.write(`${formatRow(evaluation)}\n`);
 }
-const killed = evaluations.filter(isKilled).length;
 process.stdout.write(
   json
     ? `${JSON.stringify(toJson(evaluations), null, 2)}\n`
     : `${evaluations.length} mutants: ${formatCounts(evaluations)}\n`,
 );
 if (values.report !== undefined) writeFileSync(values.report, formatReport(evaluations));
-process.exitCode = killed < evaluations.length ? 1 : 0;
+if (values.record) {
+  for (const { mutant, result } of evaluations) expected = withKill(expected, mutant.name, result);
+  writeExpectedKills(expected);
+}
+for (const { mutant, result } of evaluations) {
+  if (result === expected[mutant.name]) continue;
+  process.stderr.write(
+    `unexpected result of ${mutant.name}: ${result}, recorded: ${expected[mutant.name] ?? "none"}\n`,
+  );
+  process.exitCode = 1;
+}

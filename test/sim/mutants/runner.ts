@@ -1,31 +1,43 @@
 /** Bundled with the mutated source, and run in a worker. */
-import { BROKEN, replayBlocks } from "../../datadriven/replay.js";
+import { BROKEN } from "../../datadriven/invariants.js";
+import { replayBlocks } from "../../datadriven/replay.js";
 import { runSeed } from "../running/run_seed.js";
+import type { Result } from "./expected_kills.js";
 
-/**
- * `invariant`: a checker or an assertion in the core failed. `trace`: events or fields differ from the script's. Only
- * these two results kill a mutant.
- */
-export type Result = "invariant" | "trace" | "survived" | "crashed" | "hung";
+export interface ScriptResult {
+  readonly result: Result;
+  /** The cluster-wide check that failed first, such as `I1`. */
+  readonly violated?: string;
+  /** The number of writes that the trace shows as acknowledged before that. */
+  readonly acknowledged?: number;
+}
 
+/** The simulator reports the core's assertions as violations of `core`. */
+const CLUSTER_WIDE = /VIOLATION (?:in draw \d+: )?(?!core:)([\w-]+): /;
+const ACKNOWLEDGEMENT = /^\w+ acknowledges \S+ to its client/;
 /** Matches an exception other than an assertion in the core, or a run that does not terminate. */
 const CRASH = /\b(step_failed|mailbox_full|bounds): /;
 
 /** Differences after a crash are ignored. */
-export function scriptResult(text: string): Result {
+export function scriptResult(text: string): ScriptResult {
   let differs = false;
+  let acknowledged = 0;
   try {
     for (const { expected, actual } of replayBlocks(text)) {
-      const broken = actual.split("\n").find((line) => BROKEN.test(line));
-      if (broken !== undefined && !CRASH.test(broken)) return "invariant";
-      if (broken !== undefined) return differs ? "trace" : "crashed";
+      for (const line of actual.split("\n")) {
+        if (ACKNOWLEDGEMENT.test(line)) acknowledged++;
+        if (!BROKEN.test(line)) continue;
+        if (CRASH.test(line)) return { result: differs ? "trace" : "crashed" };
+        const violated = CLUSTER_WIDE.exec(line)?.[1];
+        return violated === undefined ? { result: "assertion" } : { result: "invariant", violated, acknowledged };
+      }
       differs ||= actual !== expected;
     }
   } catch {
     // The simulation did not reach a stable state, or a command had no target.
-    return differs ? "trace" : "crashed";
+    return { result: differs ? "trace" : "crashed" };
   }
-  return differs ? "trace" : "survived";
+  return { result: differs ? "trace" : "survived" };
 }
 
 export interface SeedTally {

@@ -1,34 +1,38 @@
 import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { build, type Plugin } from "esbuild";
-import type { Mutant } from "./mutant.js";
+import { editsOf, type Mutant } from "./mutant.js";
 
 export const ROOT = fileURLToPath(new URL("../../../", import.meta.url));
 
-/** Counts the occurrences of `find` in its file. There must be exactly one. */
-export function occurrences(mutant: Mutant): number {
-  return readFileSync(`${ROOT}${mutant.file}`, "utf8").split(mutant.find).length - 1;
-}
-
-/** The source of the file with the mutant's change. */
-export function mutated(mutant: Mutant): string {
-  const text = readFileSync(`${ROOT}${mutant.file}`, "utf8");
-  if (occurrences(mutant) !== 1)
-    throw new Error(
-      `${mutant.name}: expected one occurrence of its text in ${mutant.file}, found ${occurrences(mutant)}`,
-    );
-  // Use a function, because the replacement may contain `$&`.
-  return text.replace(mutant.find, () => mutant.replace);
+/** The changed sources by absolute path. @throws Error unless the text of each edit occurs exactly once. */
+export function mutatedSources(mutant: Mutant): ReadonlyMap<string, string> {
+  const sources = new Map<string, string>();
+  for (const { file, find, replace } of editsOf(mutant)) {
+    const path = `${ROOT}${file}`;
+    const parts = (sources.get(path) ?? readFileSync(path, "utf8")).split(find);
+    if (parts.length !== 2)
+      throw new Error(`${mutant.name}: expected one occurrence of its text in ${file}, found ${parts.length - 1}`);
+    sources.set(path, parts.join(replace));
+  }
+  return sources;
 }
 
 function substitution(mutant: Mutant): Plugin {
-  const path = `${ROOT}${mutant.file}`;
+  const sources = mutatedSources(mutant);
   return {
     name: "mutant",
     setup({ onLoad }) {
       // Each matching file costs a round trip to esbuild's process.
-      const filter = new RegExp(`${mutant.file}$`);
-      onLoad({ filter }, (args) => (args.path === path ? { contents: mutated(mutant), loader: "ts" } : null));
+      const filter = new RegExp(
+        editsOf(mutant)
+          .map(({ file }) => `${file}$`)
+          .join("|"),
+      );
+      onLoad({ filter }, ({ path }) => {
+        const contents = sources.get(path);
+        return contents === undefined ? null : { contents, loader: "ts" };
+      });
     },
   };
 }

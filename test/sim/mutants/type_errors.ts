@@ -1,6 +1,6 @@
 import ts from "typescript";
 import type { Mutant } from "./mutant.js";
-import { mutated, ROOT } from "./substitute.js";
+import { mutatedSources, ROOT } from "./substitute.js";
 
 /**
  * Type-checks the mutated files in one program, each as a virtual file next to its original. Returns one line per
@@ -9,12 +9,15 @@ import { mutated, ROOT } from "./substitute.js";
 export function typeErrors(mutants: readonly Mutant[]): string[] {
   const { config } = ts.readConfigFile(`${ROOT}tsconfig.json`, ts.sys.readFile);
   const { options } = ts.convertCompilerOptionsFromJson(config.compilerOptions, ROOT);
-  const files = new Map(mutants.map((mutant, i) => [`${ROOT}${mutant.file.replace(/ts$/, `${i}.ts`)}`, mutant]));
+  const files = new Map(
+    mutants.flatMap((mutant, i) =>
+      [...mutatedSources(mutant)].map(
+        ([path, text]) => [path.replace(/ts$/, `${i}.ts`), { name: mutant.name, text }] as const,
+      ),
+    ),
+  );
   const host = ts.createCompilerHost(options);
-  host.readFile = (path) => {
-    const mutant = files.get(path);
-    return mutant === undefined ? ts.sys.readFile(path) : mutated(mutant);
-  };
+  host.readFile = (path) => files.get(path)?.text ?? ts.sys.readFile(path);
   const program = ts.createProgram([...files.keys()], options, host);
   return [...files].flatMap(([path, { name }]) => {
     const file = program.getSourceFile(path);
