@@ -27,7 +27,7 @@ export const LOST_WAL_MUTANTS: readonly Mutant[] = [
     find: "a.statusPromise <= timeline",
     replace: "a.statusPromise <= timeline && Boolean(0)",
     why: `A status that may predate the commits is no evidence of their loss ${CITATION}`,
-    script: "sim_i9_7628.txt",
+    script: "lost_wal_delayed_status.txt",
   },
   {
     name: "late-follow-delays-a-clone",
