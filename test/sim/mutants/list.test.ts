@@ -47,18 +47,17 @@ describe("each mutant", () => {
   });
 
   it("matches no message text and no comment, so that rewording does not affect it", () => {
-    const worded = [...new Set(MUTANTS.flatMap(editsOf).map(({ file }) => file))].flatMap((file) => {
+    const edits = MUTANTS.flatMap((m) => editsOf(m).map((edit) => ({ ...edit, name: m.name })));
+    const worded = [...new Set(edits.map(({ file }) => file))].flatMap((file) => {
       const text = readFileSync(`${ROOT}${file}`, "utf8");
       const ranges = proseRanges(text);
-      return namesOf((m) =>
-        editsOf(m).some(({ file: own, find }) => {
-          if (own !== file) return false;
-          const at = text.indexOf(find);
-          return /\/[/*]/.test(find) || ranges.some(([from, to]) => at < to && from < at + find.length);
-        }),
-      );
+      return edits.filter(({ file: own, find }) => {
+        if (own !== file) return false;
+        const at = text.indexOf(find);
+        return /\/[/*]/.test(find) || ranges.some(([from, to]) => at < to && from < at + find.length);
+      });
     });
-    expect(worded).toEqual([]);
+    expect(worded.map(({ name }) => name)).toEqual([]);
   });
 });
 

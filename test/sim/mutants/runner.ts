@@ -14,7 +14,7 @@ export interface ScriptResult {
 
 /** The simulator reports the core's assertions as violations of `core`. */
 const CLUSTER_WIDE = /VIOLATION (?:in draw \d+: )?(?!core:)([\w-]+): /;
-const ACKNOWLEDGEMENT = /^\w+ acknowledges \S+ to its client/;
+const ACKNOWLEDGEMENT = /^\w+ acknowledges /;
 /** Matches an exception other than an assertion in the core, or a run that does not terminate. */
 const CRASH = /\b(step_failed|mailbox_full|bounds): /;
 

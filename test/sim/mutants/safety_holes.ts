@@ -69,7 +69,7 @@ export const HOLE_MUTANTS: readonly HoleMutant[] = [
     file: "src/core/quorum/policy.ts",
     find: "const member = memberOf(ruleset, leader);",
     replace:
-      'const member = memberOf(ruleset, leader) ?? { id: leader, incarnation: "", labels: {}, eligible: true }; ruleset = { ...ruleset, cohort: [...new Set([...ruleset.cohort, member])] };',
+      'const member = memberOf(ruleset, leader) ?? { id: leader, incarnation: "", labels: {}, eligible: true }; ruleset = { ...ruleset, members: [...new Set([...ruleset.members, member])] };',
     why: "The copy of an ineligible leader does not count (docs/development/protocol.md#h5)",
     script: "h5_commit_with_one_member.txt",
     violates: "I1",
