@@ -26,6 +26,8 @@ export interface SeedOptions {
   readonly schedule?: readonly Action[];
   readonly tracing?: boolean;
   readonly recorderOf?: World["recorderOf"];
+  /** Called before the first event. */
+  readonly prepare?: (world: World) => void;
 }
 
 /**
@@ -37,6 +39,7 @@ export function runSeed(seed: number, options: SeedOptions = {}): SeedOutcome {
   const schedule = options.schedule ?? drawSchedule(config);
   const world = new World(config, options.tracing ?? false);
   if (options.recorderOf !== undefined) world.recorderOf = options.recorderOf;
+  options.prepare?.(world);
   let violation: SeedOutcome["violation"] = null;
   withoutAmbientClocks(() => {
     try {

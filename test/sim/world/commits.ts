@@ -59,6 +59,7 @@ export class Commits {
     for (let next = this.waiters[0]; next !== undefined && next.end <= lsn; next = this.waiters[0]) {
       this.waiters.shift();
       postgres.visible = next.tip;
+      world.observer?.acknowledged(next.tip);
       world.checkerOf(postgres.machine).acknowledged(postgres, next.tip, by);
       world.clients.acknowledged(next.write);
     }

@@ -21,9 +21,16 @@ import { Operators } from "./operators.js";
 import { Rng, textHash } from "./prng.js";
 import { Restores } from "./restores.js";
 import { Streams } from "./streams.js";
+import type { Tip } from "./wal.js";
 
 /** A run with more events than this is assumed to be in an endless loop. */
 const EVENTS_MAX = 2_000_000;
+
+/** Follows a run without changing it. */
+export interface WorldObserver {
+  afterEvent(): void;
+  acknowledged(commit: Tip): void;
+}
 
 /** Machines, a network and clients in virtual time, fully determined by one seed. */
 export class World {
@@ -55,6 +62,7 @@ export class World {
   refusesRecordsUntilUs = 0;
   /** Creates the recorder for a starting event loop. */
   recorderOf: (initial: State) => Recorder | null = () => null;
+  observer: WorldObserver | null = null;
   private readonly heap = new EventHeap();
   private readonly markHashes = new Map<string, number>();
   private hash = 0x811c9dc5;
@@ -147,6 +155,7 @@ export class World {
       this.mixIntoHash(next.at);
       if (this.events > EVENTS_MAX) this.violate("bounds", `more than ${EVENTS_MAX} events`);
       run?.();
+      this.observer?.afterEvent();
       if (done()) return;
     }
   }

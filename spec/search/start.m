@@ -1,0 +1,1 @@
+startstate "Initialize" begin Initialize() end;
