@@ -181,6 +181,9 @@ function concludeRecruitment(ctx: StepContext, election: Recruiting): void {
     if (isOutbid) abandonElection(ctx, election, "outbid", "superseded by another election attempt", true);
     return;
   }
+  // Another attempt has won. Its leader may have changed the ruleset, so that the two recruitments need not intersect.
+  if (decision.proposal.position.timeline >= election.term)
+    return abandonElection(ctx, election, "outbid", "a node has WAL of this term or a later one", true);
   const outstanding = electorate(ctx, election).filter(
     (id) => lookUp(election.replies, id) === undefined && lookUp(election.refusals, id) === undefined,
   );
