@@ -33,8 +33,8 @@ export function parsePolicy(words: readonly string[]): Policy {
  * Sets up the disk of a machine before it starts: `n1 promise=3 log=2 proposed(2,0){n1 n2!} x decided(2,0) 3 y`.
  *
  * A number starts a timeline, and any other word is a write. `!` marks an ineligible member, `*` a witness,
- * `(2,1)@n1` names the
- * writer of the record, `acked=` lists the acknowledged writes, and `system=` sets the system identifier. With
+ * `(2,1)@n1` names the writer of the record, `led=` the last term that the node has led,
+ * `acked=` lists the acknowledged writes, and `system=` sets the system identifier. With
  * `held=no` the state file does not record that the node has data. With `foreign=primary|standby|stopped_primary` the
  * server is unmanaged, and `objects=CODE` blocks its adoption. With `adopting=yes` it is being adopted and its WAL has
  * no ruleset yet.
@@ -79,6 +79,7 @@ export function craft(world: World, line: string): void {
     // Peers remember only promises that this node made in an earlier sidecar run.
     promises:
       word.promise.term === promise ? word.promises : [0n, promise].map((term) => ({ term, sidecarStart: "crafted" })),
+    promotionStarted: BigInt(/led=(\d+)/.exec(rest)?.[1] ?? word.promotionStarted),
     ...(held ? { hadData: true, systemIdentifier: system } : {}),
     ...(rest.includes("adopting=yes") ? { adopting: { systemIdentifier: system } } : {}),
   };

@@ -15,6 +15,7 @@ import { lookUp } from "../lookup.js";
 import type { PeerRecord } from "../messages/nodes.js";
 import { hasLostPromise, LOCATION_SUPERSEDED, withPromise } from "../state/durable.js";
 import type { StepContext } from "../state/step_context.js";
+import { recordDiscardedWal } from "../term/discarded_wal.js";
 import { stepDown } from "../term/leadership.js";
 import { dropPositionOnlyVote } from "../term/position_only_vote.js";
 import { isVoteUnsafe, peersHaveLeader } from "../view/electability.js";
@@ -77,6 +78,8 @@ export function regainVote(ctx: StepContext): void {
   if (!ctx.durable.nonVoter || isRelocating(ctx)) return;
   if (postgres.data === "present" && !peersHaveLeader(ctx.state()) && !isVoteUnsafe(ctx.state())) {
     ctx.persist({ nonVoter: false });
+    // A snapshot has also lost the terms in which this node led.
+    recordDiscardedWal(ctx, ctx.durable.promise.term);
     return ctx.logEvent(
       "info",
       "vote_is_needed",

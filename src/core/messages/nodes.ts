@@ -131,6 +131,8 @@ export interface WalEvidence {
   readonly rewindsFrom?: Position | undefined;
   /** The last quorum position that this node has received from a leader. */
   readonly committed?: Position | undefined;
+  /** `Durable.discardedTerm`. Absent before 0.4.0. */
+  readonly discardedTerm?: Term | undefined;
 }
 
 /**

@@ -83,6 +83,7 @@ function sameReply(a: NodeReply, b: NodeReply | undefined): boolean {
     a.history?.timeline === b.history?.timeline &&
     a.rewindsFrom === b.rewindsFrom &&
     a.committed === b.committed &&
+    a.discardedTerm === b.discardedTerm &&
     compareDamage(a.unfitness, b.unfitness) === 0 &&
     a.isEstimate === b.isEstimate &&
     a.statusPromise === b.statusPromise &&

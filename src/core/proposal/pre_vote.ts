@@ -84,6 +84,7 @@ export function predictReplies(state: State, reason: Suspicion): NodeReply[] {
       restoreTerm: status.restoreTerm,
       history: status.history,
       committed: status.committed,
+      discardedTerm: status.discardedTerm,
       unfitness: unfitnessOfNode(state, id),
       isEstimate: status.history === undefined && status.rewindsFrom === undefined,
       statusPromise: status.promise,

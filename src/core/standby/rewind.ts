@@ -19,6 +19,7 @@ import type { LocalPostgres } from "../state/postgres.js";
 import { STOPPED } from "../state/postgres.js";
 import type { Following } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
+import { recordDiscardedWal } from "../term/discarded_wal.js";
 import { dropPositionOnlyVote, keepPositionOnlyVote } from "../term/position_only_vote.js";
 import { isFresh } from "../view/peers.js";
 import { previousDataToKeep } from "../view/restore.js";
@@ -181,6 +182,7 @@ function reportRewindWait(ctx: StepContext, { leader, term }: Following): void {
  */
 function beginRewind(ctx: StepContext, { leader, term }: Following): void {
   const old = ctx.postgres.finalPosition?.position ?? POSITION_EMPTY;
+  recordDiscardedWal(ctx, ctx.durable.promotionStarted);
   keepPositionOnlyVote(ctx, old);
   ctx.persist({ nonVoter: true });
   ctx.operate({ kind: "rewind", leader, term }, term);

@@ -20,6 +20,7 @@ import { hasPassed } from "../state/clock.js";
 import type { FinalPosition } from "../state/postgres.js";
 import type { Following } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
+import { recordDiscardedWal } from "../term/discarded_wal.js";
 import { closeBeforeContestedWal, mayShowOwnWal } from "../term/durable_reads.js";
 import { lacksLeadersSettings } from "../view/cluster_settings.js";
 import { hasActiveLeader } from "../view/leaders.js";
@@ -389,9 +390,11 @@ function cloneOrSwap(ctx: StepContext, following: Following): void {
   if (postgres.data === "wal_damaged") return swapDamaged(ctx, following);
   // After a crash between the swap and its report, the state file must account for the new data.
   if (postgres.data === "absent") ctx.persist({ joining: following.term });
+  const isInLeadersHistory = contains(following.ready.history, old);
+  if (!isInLeadersHistory) recordDiscardedWal(ctx, ctx.durable.promotionStarted);
   const reasonToKeep = whyKeep({
     kind: "replaced_data",
-    isInLeadersHistory: contains(following.ready.history, old),
+    isInLeadersHistory,
     hasDiscardedCommits: ctx.durable.discardedCommits !== undefined,
     isWitnessBeforeRemoval: ctx.config.witness === true && old.timeline < (following.removalTerm ?? TERM_NONE),
   });

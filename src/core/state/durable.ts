@@ -36,6 +36,8 @@ export interface Durable {
   readonly truncatedAt?: Position | undefined;
   /** This position was committed, but the leader lacks it. Set until the data has been moved aside. */
   readonly discardedCommits?: Position | undefined;
+  /** This node may have discarded a decided marker that it wrote in this term or an earlier one. */
+  readonly discardedTerm?: Term;
   /** The highest term in which this node started a promotion. It starts at most one per term. */
   readonly promotionStarted: Term;
   /** The term in which this node ran initdb, until the data has a ruleset record; otherwise 0. */

@@ -51,6 +51,7 @@ const FIELDS: { readonly [K in Exclude<keyof NodeStatus, keyof Findings>]-?: Fie
   rulesets: { shown: ({ length }) => length },
   voter: IMMEDIATE,
   committed: NOT_COMPARED,
+  discardedTerm: NOT_COMPARED,
   rewindsFrom: { acted: (position) => position?.lsn },
   history: { paced: (history) => history?.timeline },
   whyNot: DELAYED,

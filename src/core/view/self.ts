@@ -16,7 +16,8 @@ export function hasVote(state: State): boolean {
 
 export function walEvidence(state: State): WalEvidence {
   const { committed } = state.volatile.postgres.known;
-  const own = ownWalEvidence(state);
+  const { discardedTerm } = state.durable;
+  const own = discardedTerm === undefined ? ownWalEvidence(state) : { ...ownWalEvidence(state), discardedTerm };
   return committed === null || isRemoved(state) ? own : { ...own, committed };
 }
 

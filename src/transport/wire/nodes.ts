@@ -120,6 +120,7 @@ const answer = message<RecruitReply, pb.RecruitAnswer>({
   history: orAbsent(history),
   rewindsFrom: orAbsent(position),
   committed: orAbsent(position),
+  discardedTerm: orAbsent(term),
   voter: flag,
   incarnation: token,
   systemIdentifier: orNull(systemIdentifier),

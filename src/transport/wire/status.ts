@@ -116,6 +116,7 @@ export const status = message<NodeStatus, pb.NodeStatus>({
   history: orAbsent(history),
   rewindsFrom: orAbsent(position),
   committed: orAbsent(position),
+  discardedTerm: orAbsent(term),
   voter: flag,
   whyNot: orNull(text),
   postgres: enumOf(pb.PostgresState),

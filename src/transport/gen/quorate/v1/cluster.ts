@@ -443,6 +443,7 @@ export interface NodeStatus {
   history: History | undefined;
   rewindsFrom: Position | undefined;
   committed: Position | undefined;
+  discardedTerm?: bigint | undefined;
   restoreTerm?: bigint | undefined;
   interlocks: Interlocks | undefined;
   cannotConnect: boolean;
@@ -3768,6 +3769,7 @@ function createBaseNodeStatus(): NodeStatus {
     history: undefined,
     rewindsFrom: undefined,
     committed: undefined,
+    discardedTerm: undefined,
     restoreTerm: undefined,
     interlocks: undefined,
     cannotConnect: false,
@@ -3994,6 +3996,12 @@ export const NodeStatus: MessageFns<NodeStatus> = {
     }
     if (message.committed !== undefined) {
       Position.encode(message.committed, writer.uint32(1482).fork()).join();
+    }
+    if (message.discardedTerm !== undefined) {
+      if (BigInt.asUintN(64, message.discardedTerm) !== message.discardedTerm) {
+        throw new globalThis.Error("value provided for field message.discardedTerm of type uint64 too large");
+      }
+      writer.uint32(1488).uint64(message.discardedTerm);
     }
     if (message.restoreTerm !== undefined) {
       if (BigInt.asUintN(64, message.restoreTerm) !== message.restoreTerm) {
@@ -4537,6 +4545,14 @@ export const NodeStatus: MessageFns<NodeStatus> = {
             }
 
             message.committed = Position.decode(reader, reader.uint32());
+            continue;
+          }
+          case 186: {
+            if (tag !== 1488) {
+              break;
+            }
+
+            message.discardedTerm = reader.uint64() as bigint;
             continue;
           }
           case 69: {

@@ -97,6 +97,7 @@ export interface RecruitAnswer {
   history: History | undefined;
   rewindsFrom: Position | undefined;
   committed: Position | undefined;
+  discardedTerm?: bigint | undefined;
 }
 
 export interface RecruitResponse {
@@ -427,6 +428,7 @@ function createBaseRecruitAnswer(): RecruitAnswer {
     history: undefined,
     rewindsFrom: undefined,
     committed: undefined,
+    discardedTerm: undefined,
   };
 }
 
@@ -494,6 +496,12 @@ export const RecruitAnswer: MessageFns<RecruitAnswer> = {
     }
     if (message.committed !== undefined) {
       Position.encode(message.committed, writer.uint32(1482).fork()).join();
+    }
+    if (message.discardedTerm !== undefined) {
+      if (BigInt.asUintN(64, message.discardedTerm) !== message.discardedTerm) {
+        throw new globalThis.Error("value provided for field message.discardedTerm of type uint64 too large");
+      }
+      writer.uint32(1488).uint64(message.discardedTerm);
     }
     return writer;
   },
@@ -661,6 +669,14 @@ export const RecruitAnswer: MessageFns<RecruitAnswer> = {
             }
 
             message.committed = Position.decode(reader, reader.uint32());
+            continue;
+          }
+          case 186: {
+            if (tag !== 1488) {
+              break;
+            }
+
+            message.discardedTerm = reader.uint64() as bigint;
             continue;
           }
         }
