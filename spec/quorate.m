@@ -43,7 +43,7 @@ var
     stage: Stage;
     awaited: Index;         -- the proposal or marker that the stage waits for
     -- What has happened, for the invariants.
-    winners: 0..2;
+    winners: 0..2;          -- 2 is any greater number too
     promotions: 0..2;
     committed: Position;    -- clients may have seen the WAL up to here
   end;
@@ -214,7 +214,7 @@ begin
   assume "revocation" Revokes(terms[t].enforced, recruited);
   assume "candidacy" Quorum(terms[t].enforced, candidate, recruited);
   terms[t].winner := a; terms[t].leader := candidate; terms[t].start := newest;
-  terms[t].winners := terms[t].winners + 1
+  terms[t].winners := terms[t].winners = 0 ? 1 : 2
 end;
 
 procedure Promote(n: Node; t: Term);
@@ -224,7 +224,7 @@ begin
   assume "a node is promoted once per term" t > nodes[n].promoted;
   assume "the candidate is at exactly the newest position (H14)" nodes[n].wal = terms[t].start;
   terms[t].start := nodes[n].wal;
-  terms[t].promotions := terms[t].promotions + 1;
+  terms[t].promotions := terms[t].promotions = 0 ? 1 : 2;
   nodes[n].promoted := t; nodes[n].active := t
 end;
 

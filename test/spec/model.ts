@@ -39,7 +39,7 @@ export function programOf(scenario: Scenario): string {
 
 export function describeBounds({ nodes, terms, records, rulesets = 1, attempts = 1, wipes }: Scenario): string {
   return [
-    `${nodes} nodes, ${terms} terms, ${records} records`,
+    `${nodes} nodes, ${terms} terms, ${records} record${records === 1 ? "" : "s"}`,
     ...(rulesets > 1 ? [`${rulesets} rulesets`] : []),
     ...(attempts > 1 ? [`${attempts} attempts`] : []),
     ...(wipes ? ["wipes"] : []),

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { SPEC, translate } from "./model.js";
 import { createDirectory, run } from "./tools.js";
 
-const STATE_BYTES = "-DSTATE_BYTES=224";
+const STATE_BYTES = "-DSTATE_BYTES=256";
 const MEMORY_MAX_MB = 12_000;
 const DEPTH_MAX = 1_000_000;
 

@@ -6,8 +6,8 @@ import type { Source } from "./sources.js";
 const ROOT = fileURLToPath(new URL("../../", import.meta.url));
 
 /** The directories and files that may refer to a page. */
-const CITING = ["src", "test", "bench", "proto", "deploy", "docs", ".ci", "README.md"];
-const CITING_EXTENSIONS = /\.(ts|md|proto|txt|yml|yaml|service|cjs|sh)$|^\.ci\/run$/;
+const CITING = ["src", "test", "bench", "proto", "deploy", "docs", "spec", ".ci", "README.md"];
+const CITING_EXTENSIONS = /\.(ts|md|m|proto|txt|yml|yaml|service|cjs|sh)$|^\.ci\/run$/;
 
 /** This test contains broken references on purpose. */
 const OWN_TEST = "test/tidy/citations.test.ts";

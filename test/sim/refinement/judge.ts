@@ -19,6 +19,12 @@ export interface Verdict extends Trace {
   readonly rejection: { readonly line: number; readonly rule: string } | null;
 }
 
+export function outcomeOf({ rejection, unmodeled, lines }: Verdict): string {
+  if (rejection !== null) return "rejected";
+  if (lines.length === 0) return "no_bootstrap";
+  return unmodeled === null ? "accepted" : `accepted_until_${unmodeled}`;
+}
+
 export class Judge {
   private constructor(private readonly directory: string) {}
 
