@@ -26,7 +26,7 @@ runs:
         sudo apt-get install -qq -y --no-install-recommends postgresql-15 "postgresql-$MAJOR" \
           gcc make libc6-dev "postgresql-server-dev-$MAJOR" \
           pgbouncer haproxy pgbackrest patroni python3-etcd etcd-server tcpdump nftables \
-          prometheus pyflakes3 rumur ruby golang-go golang-github-jackc-pgx-v4-dev default-jdk-headless libhikaricp-java
+          prometheus pyflakes3 rumur spin ruby golang-go golang-github-jackc-pgx-v4-dev default-jdk-headless libhikaricp-java
         echo "QUORATE_TEST_POSTGRES=/usr/lib/postgresql/$MAJOR/bin" >> "$GITHUB_ENV"
         # A sidecar that root starts continues as the user postgres, which must reach the checkout.
         chmod o+x "$HOME"
