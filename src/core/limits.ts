@@ -48,7 +48,7 @@ export const PROMISES_KEPT = 8;
 
 /**
  * Data size from which a diverged node is rewound. Less data is cloned in about 20 s at 1 Gbit/s, and a node keeps its
- * vote during a clone (docs/development/protocol.md#rejoining).
+ * vote during a clone (docs/development/rejoining.md#rejoining).
  */
 export const REWIND_FROM_BYTES = 2 ** 31;
 

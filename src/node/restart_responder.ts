@@ -1,6 +1,6 @@
 /**
  * A child process that answers health checks between two sidecars, so that a load balancer closes no session during a
- * planned restart: docs/development/protocol.md#sidecar-restarts
+ * planned restart: docs/development/leases.md#sidecar-restarts
  */
 
 import { spawn } from "node:child_process";

@@ -1,6 +1,6 @@
 /**
  * Prepares the exit of a sidecar. Before a sidecar restart, it decides whether and for how long PostgreSQL may keep
- * running (docs/development/protocol.md#sidecar-restarts). A leader that shuts down together with PostgreSQL switches
+ * running (docs/development/leases.md#sidecar-restarts). A leader that shuts down together with PostgreSQL switches
  * over first, so that no commit has an unknown outcome.
  */
 

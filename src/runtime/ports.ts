@@ -59,7 +59,7 @@ export interface PostgresPort {
   emergencyFence(): void;
 }
 
-/** Stops PostgreSQL if the sidecar dies or hangs for too long (docs/development/protocol.md#fencing-watchdog). */
+/** Stops PostgreSQL if the sidecar dies or hangs for too long (docs/development/leases.md#fencing-watchdog). */
 export interface FencingWatchdogPort {
   /** Called after each step, before its effects. */
   update(state: State): void;

@@ -1,6 +1,6 @@
 /**
  * Serves the WAL of a witness to a candidate, whose walreceiver streams it as from any standby
- * (docs/development/protocol.md#candidate-selection). Only candidates need it, so it is available only while the
+ * (docs/development/elections.md#candidate-selection). Only candidates need it, so it is available only while the
  * witness has stopped replication.
  */
 

@@ -32,7 +32,7 @@ export function releaseCommits(world: World, leader: PostgresModel): void {
   }
 }
 
-/** Delivers an ack that a follower sent before it stopped (docs/development/protocol.md#h10). */
+/** Delivers an ack that a follower sent before it stopped (docs/development/invariants.md#h10). */
 export function deliverAck(world: World, link: string): void {
   const [from = "", to = ""] = link.split("->");
   const lsn: Lsn | undefined = world.acksInFlight.get(link);

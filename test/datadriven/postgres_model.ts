@@ -151,7 +151,7 @@ export class PostgresModel {
     return { timeline, ancestors };
   }
 
-  /** A slot admits one connection. PostgreSQL accepts any number without a slot (docs/development/protocol.md#h11). */
+  /** A slot admits one connection. PostgreSQL accepts any number without a slot (docs/development/invariants.md#h11). */
   serves(follower: NodeIdentity): boolean {
     if (upstreamSlotName(follower, this.primary ?? 0n, false) === "") return true;
     return this.slots.get(follower.id) === follower.incarnation && !this.orphanedSenders.has(follower.id);

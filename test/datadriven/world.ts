@@ -244,7 +244,7 @@ export class World {
 
   /**
    * Resumes a frozen machine. Its timers fire before the messages queued in its sockets. Reads just before it is fenced
-   * are not checked, because the protocol does not prevent them (docs/development/protocol.md#postgresql-limitations).
+   * are not checked, because the protocol does not prevent them (docs/development/invariants.md#postgresql-limitations).
    */
   thaw(machine: Machine): void {
     machine.frozen = false;

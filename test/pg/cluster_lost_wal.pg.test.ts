@@ -1,4 +1,4 @@
-/** A node loses WAL that it acknowledged: docs/development/protocol.md#lost-wal */
+/** A node loses WAL that it acknowledged: docs/development/rejoining.md#lost-wal */
 
 import { execFileSync } from "node:child_process";
 import { existsSync, readdirSync } from "node:fs";

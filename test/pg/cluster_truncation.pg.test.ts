@@ -1,4 +1,4 @@
-/** What the sidecars do with a former primary's last WAL: docs/development/protocol.md#wal-truncation */
+/** What the sidecars do with a former primary's last WAL: docs/development/rejoining.md#wal-truncation */
 
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";

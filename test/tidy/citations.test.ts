@@ -3,7 +3,7 @@ import { anchorsOf, brokenCitations } from "./citations.js";
 
 test("reports a reference to a missing page, heading or document, with its line", () => {
   const text = [
-    `// docs/development/protocol.md#leases exists`,
+    `// docs/development/leases.md#leases exists`,
     `// docs/nowhere.md`,
     `// docs/development/protocol.md#no-such-heading`,
     `// DESIGN 5.3`,
@@ -17,7 +17,7 @@ test("reports a reference to a missing page, heading or document, with its line"
 
 test("resolves links relative to their page", () => {
   const text =
-    "[a](development/protocol.md#leases) [b](../README.md) [c](#here) [d](gone.md) [e](https://example.org/x.md)\n# Here";
+    "[a](development/leases.md#leases) [b](../README.md) [c](#here) [d](gone.md) [e](https://example.org/x.md)\n# Here";
   expect(brokenCitations([{ path: "docs/planted.md", text }])).toEqual([
     "docs/planted.md:1: docs/planted.md does not exist",
     "docs/planted.md:1: docs/gone.md does not exist",

@@ -12,9 +12,9 @@ const CITING_EXTENSIONS = /\.(ts|md|m|proto|txt|yml|yaml|service|cjs|sh)$|^\.ci\
 /** This test contains broken references on purpose. */
 const OWN_TEST = "test/tidy/citations.test.ts";
 
-/** `docs/development/protocol.md#leases` in a comment or a text. */
+/** `docs/development/leases.md#leases` in a comment or a text. */
 const CITATION = /\bdocs\/[\w/-]+\.md(?:#[\w-]+)?/g;
-/** `[text](../docs/development/protocol.md#leases)` in a page: relative to it. */
+/** `[text](../docs/development/leases.md#leases)` in a page: relative to it. */
 const LINK = /\]\((?!\w+:)([^)\s#]*)(#[^)\s]+)?\)/g;
 /** Documents that are not in the repository. */
 const EXTERNAL_DOCUMENTS =

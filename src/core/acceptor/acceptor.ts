@@ -1,5 +1,5 @@
 /**
- * The acceptor handles `Recruit`, `Promote` and `Follow` (docs/development/protocol.md#recruitment).
+ * The acceptor handles `Recruit`, `Promote` and `Follow` (docs/development/elections.md#recruitment).
  *
  * A node promises a term to only one attempt, follows no leader whose term is below its promise, and starts at most one
  * promotion per term. It persists the state behind each guarantee before it replies. The reply to `Recruit` needs the
@@ -51,7 +51,7 @@ export function refuse(ctx: StepContext, code: RefusalCode, reason: string): { o
 }
 
 /**
- * Refuses an unknown node, or a term far above those that members report (docs/development/protocol.md#unknown-nodes).
+ * Refuses an unknown node, or a term far above those that members report (docs/development/membership.md#unknown-nodes).
  * The code `not_ready` makes the sender retry, because this node may not have received the newer ruleset or the other
  * members' statuses yet.
  */
@@ -88,7 +88,7 @@ export function onRecruit(ctx: StepContext, call: string, from: Sender, request:
   const other = systemIdMismatch(ctx, from);
   if (other !== null) return reply("foreign_cluster", other);
   // The coordinator was reverted to a snapshot and has not detected that yet. It would count its own reply although
-  // it has lost promises (docs/development/protocol.md#restored-and-foreign-data).
+  // it has lost promises (docs/development/rejoining.md#restored-and-foreign-data).
   if (lookUp(ctx.volatile.peers, from.node)?.lostPromise === true)
     return reply(
       "non_voter",
@@ -298,7 +298,7 @@ export function onFollow(ctx: StepContext, call: string, from: Sender, request: 
   }
   const { following } = ctx.volatile;
   if (following !== null && following.term === request.term && following.leader !== request.leader) {
-    // A term has only one leader (docs/development/protocol.md#i3), and this request names a second.
+    // A term has only one leader (docs/development/invariants.md#i3), and this request names a second.
     return reply("already_follows", `${ctx.self} is following ${following.leader} in term ${request.term}`);
   }
   if (ctx.postgres.data === "unmanaged")
@@ -389,7 +389,7 @@ function takeOverAdoptedData(ctx: StepContext): void {
 
 /**
  * A force-removed node that runs again is notified by the members
- * (docs/development/protocol.md#force-removing-lost-nodes). It then stops replication permanently: the cluster has
+ * (docs/development/membership.md#force-removing-lost-nodes). It then stops replication permanently: the cluster has
  * continued without it, and its data may be the only copy of lost commits.
  * @param status A member's status. The removal is in the WAL of every node that has followed a leader since.
  */

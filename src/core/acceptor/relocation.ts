@@ -1,5 +1,5 @@
 /**
- * Relocation of a node whose `data_dir` was copied (docs/development/protocol.md#copied-nodes). If the old host is
+ * Relocation of a node whose `data_dir` was copied (docs/development/rejoining.md#copied-nodes). If the old host is
  * started again, two instances share one name, promise and vote. For example, one instance of n2 could form a majority
  * with n1, and the other with n3.
  *

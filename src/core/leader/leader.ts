@@ -246,7 +246,7 @@ export function advanceLeader(ctx: StepContext): void {
     leading.decidedMarker === decidedMarker &&
     leading.quorumLsn >= decidedMarker
   ) {
-    // Only a durable marker ends the older rulesets (docs/development/protocol.md#the-decided-mark).
+    // Only a durable marker ends the older rulesets (docs/development/membership.md#the-decided-mark).
     updateLeading(ctx, { decidedMarker: "durable", effectiveRulesets: [leading.ruleset] });
     ctx.logEvent(
       "info",
@@ -310,7 +310,7 @@ function nextRecord(ctx: StepContext, leading: Leading): RulesetRecord {
 
 /**
  * Only an established leader voids: until then, an earlier leader may hold a lease under the old rulesets
- * (docs/development/protocol.md#h13).
+ * (docs/development/invariants.md#h13).
  */
 function isVoidDue(leading: Leading): boolean {
   return leading.stage === "established" && leading.request.voids !== null && !leading.voidWritten;

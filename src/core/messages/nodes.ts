@@ -87,7 +87,7 @@ export interface PeerRecord extends PromiseRecord {
 
 /**
  * A relocation: the node's state file is in a new location, or back in an earlier one. Of two instances, the one with
- * the higher number is the node (docs/development/protocol.md#copied-nodes). The promise is made only for the
+ * the higher number is the node (docs/development/rejoining.md#copied-nodes). The promise is made only for the
  * relocation: from it, sidecars that do not track relocations detect that the other instance has lost a promise.
  */
 export interface Relocation extends PromiseRecord {
@@ -113,7 +113,7 @@ export interface RecruitRequest {
    */
   readonly adopts?: string;
   /**
-   * Whether the receiver may reply before it has replayed its WAL (docs/development/protocol.md#replay-lag). Absent if
+   * Whether the receiver may reply before it has replayed its WAL (docs/development/elections.md#replay-lag). Absent if
    * the coordinator runs an earlier version, which also ignores `partialRecord`.
    */
   readonly acceptsUnreplayed?: boolean;
@@ -136,7 +136,7 @@ export interface WalEvidence {
 }
 
 /**
- * The reply of a node that has promised the term, with its final position (docs/development/protocol.md#recruitment).
+ * The reply of a node that has promised the term, with its final position (docs/development/elections.md#recruitment).
  */
 export interface RecruitReply extends RegionEvidence, WalEvidence {
   readonly position: Position;
@@ -237,7 +237,7 @@ export interface FollowRequest {
   readonly leaderIncarnation: Incarnation;
   /**
    * The receiver's incarnation in the ruleset. A wiped node has a different one, and refuses
-   * (docs/development/protocol.md#h8).
+   * (docs/development/invariants.md#h8).
    */
   readonly memberIncarnation: Incarnation;
   /** Null until the leader has left recovery. */
@@ -368,7 +368,7 @@ export interface NodeStatus extends Findings, RelayStatus, RegionEvidence, WalEv
   /** Standby only, for health checks and display: no election can lose what it shows to clients. */
   readonly durableReads?: boolean;
   /**
-   * A health probe of this node's server fails or hangs, however briefly (docs/development/protocol.md#health-probes).
+   * A health probe of this node's server fails or hangs, however briefly (docs/development/detection.md#health-probes).
    */
   readonly cannotConnect?: boolean;
   readonly cannotFlush?: boolean;

@@ -78,7 +78,7 @@ export type PostgresAction =
       readonly begins: Lsn | null;
       /**
        * The interim receiver streams from this position until a walreceiver can take over
-       * (docs/development/protocol.md#replay-lag).
+       * (docs/development/elections.md#replay-lag).
        */
       readonly interimFrom?: Position;
       /** The interim receiver reads from the WAL archive what the leader has removed. */
@@ -253,7 +253,7 @@ export type ServerReport =
       readonly clientAccess: "open" | "closed";
       /**
        * A partial record follows the position, and its remainder would be in a later segment. PostgreSQL requests that
-       * segment from every leader (docs/development/protocol.md#partial-wal-records).
+       * segment from every leader (docs/development/elections.md#partial-wal-records).
        */
       readonly partialRecord?: true;
       /** The walreceiver received some WAL beyond the position. PostgreSQL would forward it to cascading standbys. */

@@ -1,6 +1,6 @@
 /**
  * Restarts the leader's PostgreSQL as a primary, in the same term, to lower `max_connections` or a related parameter
- * (docs/development/protocol.md#lowering-parameters), or because there is no other member.
+ * (docs/development/requests.md#lowering-parameters), or because there is no other member.
  *
  * The leader keeps its lease meanwhile. Any failure after clients were rejected ends the term, and the next start is a
  * standby start with whatever values pg_control has by then.

@@ -1,4 +1,4 @@
-/** Which node can fetch which WAL in an election (docs/development/protocol.md#candidate-selection). */
+/** Which node can fetch which WAL in an election (docs/development/elections.md#candidate-selection). */
 
 import type { Blocked } from "../messages/nodes.js";
 import type { NodeId } from "../ruleset/ruleset.js";

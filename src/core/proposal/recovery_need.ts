@@ -1,6 +1,6 @@
 /**
  * Predicts whether an election needs the crash recovery that a former primary has deferred
- * (docs/development/protocol.md#deferred-recovery). A wrong prediction costs time or a clone, never safety.
+ * (docs/development/rejoining.md#deferred-recovery). A wrong prediction costs time or a clone, never safety.
  */
 
 import type { NodeStatus } from "../messages/nodes.js";

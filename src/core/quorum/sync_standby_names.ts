@@ -1,4 +1,4 @@
-/** Formats and parses `synchronous_standby_names` (docs/development/protocol.md#commits). */
+/** Formats and parses `synchronous_standby_names` (docs/development/commits.md#commits). */
 
 import type { NodeId } from "../ruleset/ruleset.js";
 import type { Term } from "../wal/position.js";

@@ -1,6 +1,6 @@
 /**
  * For a planned restart, the sidecar detaches and leaves PostgreSQL running
- * (docs/development/protocol.md#sidecar-restarts).
+ * (docs/development/leases.md#sidecar-restarts).
  *
  * A primary may serve only while its lease is valid, so the leader first requests a lease that covers the whole
  * restart. If too few nodes grant it, the leader steps down so that the others can elect immediately.

@@ -17,7 +17,7 @@ export function restartRecordOf(state: State, untilMs: number): RestartRecord | 
   const { leading } = state.volatile;
   if (leading?.stage !== "established" || leading.decidedMarker !== "durable" || isSwitchingOver(state)) return null;
   // The next sidecar would mistake a wiped node for the member of the same name, and count it toward the quorum
-  // (docs/development/protocol.md#h8).
+  // (docs/development/invariants.md#h8).
   if (!leading.ruleset.members.every((m) => lookUp(leading.liveIncarnations, m.id) === m.incarnation)) return null;
   return { term: leading.term, untilMs, settled: leading.number };
 }

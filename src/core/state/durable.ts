@@ -27,7 +27,7 @@ export interface Durable {
   readonly nonVoter: boolean;
   /**
    * The position at which this node began a rewind as a voter. It has acknowledged nothing since, so it still votes
-   * with this position, although `nonVoter` is set (docs/development/protocol.md#votes-during-a-rewind).
+   * with this position, although `nonVoter` is set (docs/development/rejoining.md#votes-during-a-rewind).
    */
   readonly rewindsFrom?: Position | undefined;
   /** This node had flushed its WAL up to here, but could read less. Set until it has streamed that WAL again. */

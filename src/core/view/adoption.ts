@@ -1,6 +1,6 @@
 /**
  * Which servers are unmanaged, and which ones an adoption request covers
- * (docs/development/protocol.md#bootstrap-from-existing-data).
+ * (docs/development/bootstrap.md#bootstrap-from-existing-data).
  */
 
 import { lookUp } from "../lookup.js";

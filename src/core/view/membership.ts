@@ -1,5 +1,5 @@
 /**
- * Determines which nodes this node trusts (docs/development/protocol.md#unknown-nodes). A message from an unknown node
+ * Determines which nodes this node trusts (docs/development/membership.md#unknown-nodes). A message from an unknown node
  * changes no promise and affects no election.
  *
  * Members are the nodes, by name and incarnation, in the rulesets in effect in this node's WAL. Because this node may
@@ -123,7 +123,7 @@ function trustedRulesets(
     others = others.filter(([id, { status }]) => {
       if (!isTrusted(id) && !listsMember(rules, id, status.incarnation)) return true;
       const reported = effectiveRulesetsOf(status.rulesets);
-      // The removed side may have continued with higher terms (docs/development/protocol.md#forks).
+      // The removed side may have continued with higher terms (docs/development/regions.md#forks).
       if (lacksRemoval(reported, local?.forceRemovedBy?.forceRemoved)) return false;
       if (
         reported !== undefined &&

@@ -1,4 +1,4 @@
-/** Whether a restore is in progress, and which data it protects (docs/development/protocol.md#restores). */
+/** Whether a restore is in progress, and which data it protects (docs/development/bootstrap.md#restores). */
 
 import type { KeepPrevious } from "../messages/restore.js";
 import { effectiveRulesetsOf } from "../ruleset/effective_rulesets.js";

@@ -11,14 +11,14 @@ export type Standing =
   | "voter"
   /**
    * Cannot read the rulesets at its final position. Rulesets read earlier are no substitute: one proposed since then
-   * would be missed (docs/development/protocol.md#h6).
+   * would be missed (docs/development/invariants.md#h6).
    */
   | "rulesets_unknown"
   /** May lack WAL that it acknowledged, after a rewind, a clone, a reverted snapshot or a loss of WAL. */
   | "catching_up"
   /** Its WAL is damaged or its rewind did not finish, so it has no position. A leader can replace the data. */
   | "damaged"
-  /** Began a rewind as a voter, and has acknowledged nothing since (docs/development/protocol.md#votes-during-a-rewind). */
+  /** Began a rewind as a voter, and has acknowledged nothing since (docs/development/rejoining.md#votes-during-a-rewind). */
   | "position_only"
   /** Like `position_only`, but the data directory has since been lost. */
   | "position_without_data"

@@ -16,7 +16,7 @@ export const TERM_MAX: Term = (1n << 31n) - 1n;
 
 /**
  * Timeline and LSN of the last complete WAL record. Positions are totally ordered
- * (docs/development/protocol.md#terms-and-timelines).
+ * (docs/development/commits.md#terms-and-timelines).
  */
 export interface Position {
   readonly timeline: Term;

@@ -122,7 +122,7 @@ export interface AppendOptions {
 
 /**
  * Streams all WAL that the leader has flushed by now, and returns the position that the files then prove. It is on the
- * leader's timeline, and thus at or beyond every position that this node has reported (docs/development/protocol.md#h7).
+ * leader's timeline, and thus at or beyond every position that this node has reported (docs/development/invariants.md#h7).
  * @throws with the code `WAL_REMOVED` if the leader no longer has the WAL after `end`.
  */
 export async function appendLeaderWal(leader: LeaderServer, options: AppendOptions): Promise<Position> {

@@ -1,7 +1,7 @@
 /**
  * The fencing watchdog: a child process that stops PostgreSQL if this sidecar dies, or hangs for longer than PostgreSQL
  * may run without it. It also writes the restart record when the sidecar dies. It outlives the sidecar, and the next
- * sidecar replaces it. See docs/development/protocol.md#fencing-watchdog for when it fires, and
+ * sidecar replaces it. See docs/development/leases.md#fencing-watchdog for when it fires, and
  * docs/development/postgres.md#fencing-watchdog for the implementation.
  */
 import { type ChildProcess, spawn } from "node:child_process";

@@ -165,7 +165,7 @@ export class Leading {
   /**
    * Creates a new cluster. The core requests this only if every node is empty, and never after data was adopted. An
    * existing directory therefore comes from an earlier bootstrap attempt by this node, and contains no ruleset:
-   * docs/development/protocol.md#bootstrap
+   * docs/development/bootstrap.md#bootstrap
    */
   private async initCluster(): Promise<Position> {
     const { start, walSegmentSizeMb, localeRequirement, reportProblems, warn } = this.options;

@@ -1,6 +1,6 @@
 /**
  * Votes, streams and is promoted while PostgreSQL accepts no SQL, using only its WAL files:
- * docs/development/protocol.md#nodes-without-sql
+ * docs/development/elections.md#nodes-without-sql
  */
 
 import { setTimeout as delay } from "node:timers/promises";

@@ -29,7 +29,7 @@ const SQLSTATE_DUPLICATE_OBJECT = "42710";
 /**
  * Returns a follower's slot name, such as `quorate_n2_8f3a09c2b71d4e`. Names are unique, because `nameInPostgres` is
  * unique and an incarnation contains no `_`. A wiped node keeps its ID, so the incarnation is included to leave
- * leftover processes of its predecessor without a slot (docs/development/protocol.md#h8).
+ * leftover processes of its predecessor without a slot (docs/development/invariants.md#h8).
  */
 export function slotName({ id, incarnation }: NodeIdentity): string {
   const short = incarnation

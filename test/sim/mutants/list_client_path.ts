@@ -3,14 +3,14 @@ import type { Mutant } from "./mutant.js";
 const LISTENER = "src/core/standby/tcp_listener.ts";
 const CLIENT_PATH = "src/core/leader/client_path.ts";
 
-/** docs/development/protocol.md#tcp-listener and docs/development/protocol.md#client-path-probes */
+/** docs/development/rejoining.md#tcp-listener and docs/development/detection.md#client-path-probes */
 export const CLIENT_PATH_MUTANTS: readonly Mutant[] = [
   {
     name: "listener-stays-while-cut-off",
     file: LISTENER,
     find: "(isCutOff(state) && electionOf",
     replace: "(Boolean(0) && electionOf",
-    why: "A node that is cut off stops listening (docs/development/protocol.md#tcp-listener)",
+    why: "A node that is cut off stops listening (docs/development/rejoining.md#tcp-listener)",
     script: "listener_cut_off.txt",
   },
   {
@@ -18,7 +18,7 @@ export const CLIENT_PATH_MUTANTS: readonly Mutant[] = [
     file: LISTENER,
     find: "return !reachesLaterTimeline(state);",
     replace: "return reachesLaterTimeline(state);",
-    why: "A possible candidate or source listens (docs/development/protocol.md#tcp-listener)",
+    why: "A possible candidate or source listens (docs/development/rejoining.md#tcp-listener)",
     script: "listener_not_streaming.txt",
   },
   {
@@ -26,7 +26,7 @@ export const CLIENT_PATH_MUTANTS: readonly Mutant[] = [
     file: LISTENER,
     find: "!reports.every(",
     replace: "!reports.some(",
-    why: "A standby keeps its sessions unless the primary does better (docs/development/protocol.md#tcp-listener)",
+    why: "A standby keeps its sessions unless the primary does better (docs/development/rejoining.md#tcp-listener)",
     script: "listener_login_fault.txt",
   },
   {
@@ -34,7 +34,7 @@ export const CLIENT_PATH_MUTANTS: readonly Mutant[] = [
     file: LISTENER,
     find: 'postgres.op?.what === "revoke"',
     replace: "false",
-    why: "A slow restart causes no further restart (docs/development/protocol.md#tcp-listener)",
+    why: "A slow restart causes no further restart (docs/development/rejoining.md#tcp-listener)",
     script: "listener_slow_restart.txt",
   },
   {
@@ -42,7 +42,7 @@ export const CLIENT_PATH_MUTANTS: readonly Mutant[] = [
     file: LISTENER,
     find: "2 ** listenerRetries",
     replace: "1 ** listenerRetries",
-    why: "A standby that is slow to connect eventually serves (docs/development/protocol.md#tcp-listener)",
+    why: "A standby that is slow to connect eventually serves (docs/development/rejoining.md#tcp-listener)",
     script: "listener_slow_restart.txt",
   },
   {
@@ -50,7 +50,7 @@ export const CLIENT_PATH_MUTANTS: readonly Mutant[] = [
     file: CLIENT_PATH,
     find: "satisfiedAll(rules, id, reporters)",
     replace: "satisfiedAll(rules, id, new Set(reporters).add(id))",
-    why: "One follower's report moves no leadership (docs/development/protocol.md#client-path-probes)",
+    why: "One follower's report moves no leadership (docs/development/detection.md#client-path-probes)",
     script: "client_path_switchover.txt",
   },
   {
@@ -58,7 +58,7 @@ export const CLIENT_PATH_MUTANTS: readonly Mutant[] = [
     file: CLIENT_PATH,
     find: "failures.every(({ node }) => node !== id)",
     replace: "true",
-    why: "The successor fails no probe (docs/development/protocol.md#client-path-probes)",
+    why: "The successor fails no probe (docs/development/detection.md#client-path-probes)",
     script: "client_path_switchover.txt",
   },
   {
@@ -66,7 +66,7 @@ export const CLIENT_PATH_MUTANTS: readonly Mutant[] = [
     file: CLIENT_PATH,
     find: "passed.includes(id) === true",
     replace: "passed !== undefined",
-    why: "The successor has checked its own files (docs/development/protocol.md#client-path-probes)",
+    why: "The successor has checked its own files (docs/development/detection.md#client-path-probes)",
     script: "client_path_switchover.txt",
   },
 ];

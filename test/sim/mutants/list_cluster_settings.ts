@@ -3,7 +3,7 @@ import type { Mutant } from "./mutant.js";
 const WRITER = "src/runtime/cluster_settings/writer.ts";
 const REFUSALS = "src/runtime/cluster_settings/refusals.ts";
 const REPLICA = "src/runtime/cluster_settings/replica.ts";
-const DOCS = "(docs/development/protocol.md#cluster-wide-settings)";
+const DOCS = "(docs/development/requests.md#cluster-wide-settings)";
 
 /** Guards of the store of cluster-wide settings. */
 export const CLUSTER_SETTINGS_MUTANTS: readonly Mutant[] = [

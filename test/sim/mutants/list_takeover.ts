@@ -1,6 +1,6 @@
 import type { Mutant } from "./mutant.js";
 
-const PAGE = "docs/development/protocol.md#takeover-assessment";
+const PAGE = "docs/development/elections.md#takeover-assessment";
 
 /** Guards that keep leadership away from a node that would corrupt or lose something. */
 export const TAKEOVER_MUTANTS: readonly Mutant[] = [

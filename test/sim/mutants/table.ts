@@ -36,7 +36,7 @@ export function toJson(evaluations: readonly Evaluation[]) {
   };
 }
 
-/** Turns a citation such as `docs/development/protocol.md#h5` into a link for the report in test/sim/reports. */
+/** Turns a citation such as `docs/development/invariants.md#h5` into a link for the report in test/sim/reports. */
 function linkCitations(text: string): string {
   return text.replace(/(?<!\/)docs\/((?:[\w-]+\/)*[\w-]+\.md)#([\w-]+)/g, "[$2](../../../docs/$1#$2)");
 }

@@ -83,7 +83,7 @@ export interface SimConfig {
   /** Whether leaders monitor quorum progress. */
   readonly progress: boolean;
   /**
-   * With `beyond`, clocks violate the bounds that leases assume (docs/development/protocol.md#leases), and I8 is not
+   * With `beyond`, clocks violate the bounds that leases assume (docs/development/leases.md#leases), and I8 is not
    * checked.
    */
   readonly clocks: "within" | "beyond";

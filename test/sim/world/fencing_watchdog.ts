@@ -10,7 +10,7 @@ const KILL_US = [1_000, 20_000] as const;
 const RECORD_LOST_ODDS = 8;
 
 /**
- * The fencing watchdog (docs/development/protocol.md#fencing-watchdog). It kills PostgreSQL if the sidecar is dead or
+ * The fencing watchdog (docs/development/leases.md#fencing-watchdog). It kills PostgreSQL if the sidecar is dead or
  * hangs for longer than the lease allows, and leaves a restart record for the next sidecar. The core sets its deadline.
  * After a term ends, it stays armed until PostgreSQL has certainly exited. It freezes with the machine, but not with
  * the sidecar.

@@ -66,7 +66,7 @@ export class Postgres {
   pending: Tip | null = null;
   /**
    * End of the replayed WAL, which limits what standby sessions and ruleset queries return
-   * (docs/development/protocol.md#h6).
+   * (docs/development/invariants.md#h6).
    */
   replayed: Tip | null = null;
   /** The timeline that the server writes, if it is a primary. */

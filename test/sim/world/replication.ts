@@ -31,7 +31,7 @@ export class Replication {
   private retries = 0;
   private connectEpoch = 0;
   /**
-   * Whether the sidecar's interim receiver is used instead of a walreceiver (docs/development/protocol.md#replay-lag).
+   * Whether the sidecar's interim receiver is used instead of a walreceiver (docs/development/elections.md#replay-lag).
    */
   isInterim = false;
 

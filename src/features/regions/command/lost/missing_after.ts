@@ -1,4 +1,4 @@
-/** Determines the time after which a forced removal may lose commits: docs/development/protocol.md#lost-commits */
+/** Determines the time after which a forced removal may lose commits: docs/development/regions.md#lost-commits */
 
 import type { Cluster } from "../../../../admin/context.js";
 import { CommandFailed } from "../../../../admin/errors.js";
