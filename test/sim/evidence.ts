@@ -5,8 +5,8 @@ import { commit, REPORTS, uncommitted } from "./commit.js";
 
 const USAGE = `Usage: npm run evidence -- [options]
 
-Replaces the reports in ${REPORTS}: mutants, exhaustive search and soak. Each report names the commit, so the working
-tree must be clean.
+Replaces the reports in ${REPORTS}: model, refinement, mutants, exhaustive search and soak. Each report names the
+commit, so the working tree must be clean.
 
   --soak-minutes M     duration of the soak (60)
   --workers W          number of soak processes (one per CPU)
@@ -58,18 +58,20 @@ if (changes !== "")
 
 /** The soak runs last, because it saves failing runs in the working tree. */
 const RUNS = [
-  ["mutants", { seeds: values["mutant-seeds"], name: values.mutant }],
-  ["exhaustive", { scenario: values.scenario }],
-  ["soak", { minutes: values["soak-minutes"], workers: values.workers }],
+  ["model", ["spec", "--", "--full"], {}],
+  ["refinement", ["spec:refinement", "--"], { seeds: "1000" }],
+  ["mutants", ["sim:mutants", "--"], { seeds: values["mutant-seeds"], name: values.mutant }],
+  ["exhaustive", ["sim:exhaustive", "--"], { scenario: values.scenario }],
+  ["soak", ["sim:soak", "--"], { minutes: values["soak-minutes"], workers: values.workers }],
 ] as const;
 
 rmSync(REPORTS, { recursive: true, force: true });
 mkdirSync(REPORTS);
-for (const [name, options] of RUNS) {
+for (const [name, script, options] of RUNS) {
   const args = Object.entries({ ...options, report: `${REPORTS}/${name}.md` }).flatMap(([option, value]) =>
     value === undefined ? [] : [`--${option}`, value],
   );
-  const { status } = spawnSync("npm", ["run", "-s", `sim:${name}`, "--", ...args], { stdio: "inherit" });
+  const { status } = spawnSync("npm", ["run", "-s", ...script, ...args], { stdio: "inherit" });
   process.stdout.write(`evidence: ${name} ${status === 0 ? "passed" : "FAILED"} at commit ${commit()}\n`);
   if (status !== 0) process.exitCode = 1;
 }

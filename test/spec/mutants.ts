@@ -49,7 +49,13 @@ export const MODEL_MUTANTS: readonly ModelMutant[] = [
     violates: "I1",
     scenario: { ...REPLACEMENT, terms: 2, records: 5 },
   },
-  { name: "H6", find: "source := newest;", replace: "source := terms[t].replies[candidate].wal;", violates: "I1", scenario: { ...REPLACEMENT, terms: 3, records: 5 } },
+  {
+    name: "H6",
+    find: "source := newest;",
+    replace: "source := terms[t].replies[candidate].wal;",
+    violates: "I1",
+    scenario: { ...REPLACEMENT, terms: 3, records: 5 },
+  },
   {
     name: "H7",
     ...without("the copy is beyond the old position, or has all WAL of the node's leader (H7)"),

@@ -209,4 +209,12 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
     why: "A node that failed with the leader must not delay the election, or make two coordinators start together",
     script: "coordinator_fails_with_leader.txt",
   },
+  {
+    name: "timeline-of-the-term-ignored",
+    file: "src/core/coordinator/recruiting.ts",
+    find: "decision.proposal.position.timeline >= election.term",
+    replace: "Boolean(0)",
+    why: "The newest position must be of a lower term (docs/development/protocol.md#electing-a-leader)",
+    script: "reply_on_timeline_of_the_term.txt",
+  },
 ];

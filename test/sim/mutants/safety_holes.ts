@@ -174,4 +174,14 @@ export const HOLE_MUTANTS: readonly HoleMutant[] = [
     script: "h14_candidate_lags.txt",
     violates: "I1",
   },
+  {
+    hole: 15,
+    name: "h15-voided-after-clone",
+    file: "src/core/proposal/void.ts",
+    find: "number.term <= (writer?.discardedTerm ?? TERM_NONE)",
+    replace: "number.term <= TERM_NONE",
+    why: "A writer that may have discarded its marker proves nothing void (docs/development/invariants.md#h15)",
+    script: "h15_marker_discarded_by_a_clone.txt",
+    violates: "I1",
+  },
 ];

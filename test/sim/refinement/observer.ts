@@ -107,7 +107,7 @@ export class Observer implements WorldObserver {
   private mapChoice(candidate: string, request: PromoteRequest, replies: Record<string, RecruitReply>): void {
     if (this.chosen.has(request)) return;
     this.chosen.add(request);
-    if (request.givenUp !== undefined) this.unmodeled ??= "forced_removal";
+    if (request.forceRemoved !== undefined) this.unmodeled ??= "forced_removal";
     const used = request.recruited.flatMap((id) => replies[id] ?? []);
     for (const reply of used) this.omitRepliesAfter(this.votes.get(reply));
     const { term, position, ruleset } = request;

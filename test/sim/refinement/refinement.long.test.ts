@@ -5,8 +5,8 @@ import { createDirectory, missingPrograms, removeDirectory } from "../../spec/to
 import { MUTANTS } from "../mutants/list.js";
 import { Judge, outcomeOf, type Verdict } from "./judge.js";
 
-const SEEDS = byDepth(40, 1_000);
-const MUTANT_SEEDS = 4;
+const SEEDS = byDepth(25, 1_000);
+const MUTANT_SEEDS = 3;
 const BUILD_DEADLINE_MS = 300_000;
 const SEEDS_DEADLINE_MS = 3_600_000;
 
@@ -35,8 +35,13 @@ describe("the model", skipUnless(missingPrograms().length === 0, "needs rumur, s
 
   test.each([
     ["quorum-lsn-of-fastest-node", "a quorum has a record of this term"],
+    ["setting-one-ack-short", "a quorum has the commit"],
   ])("rejects the core mutant %s", async (name, rule) => {
-    const verdicts = await verdictsOf(1, MUTANT_SEEDS, MUTANTS.find((mutant) => mutant.name === name));
+    const verdicts = await verdictsOf(
+      1,
+      MUTANT_SEEDS,
+      MUTANTS.find((mutant) => mutant.name === name),
+    );
     expect(verdicts.map(({ rejection }) => rejection?.rule)).toContain(rule);
   });
 

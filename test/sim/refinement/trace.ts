@@ -73,7 +73,7 @@ class Numbers {
 
   /** The model's parameter Satisfies, from the tests' own evaluation of each policy. */
   quorumLines(): string[] {
-    return this.rulesets.flatMap(({ policy, cohort: members }, r) =>
+    return this.rulesets.flatMap(({ policy, members }, r) =>
       members.flatMap((leader) => {
         const minimal: number[] = [];
         for (let bits = 0; leader.eligible && bits < 1 << members.length; bits++) {
