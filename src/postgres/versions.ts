@@ -32,6 +32,8 @@ const V15 = {
   lsnDigits: 1,
   /** The first release 2.N of pgBackRest that supports the version. Annotations need 2.41 too. */
   backrestRelease: 41,
+  /** The first patch release of that release. */
+  backrestPatch: 0,
   /** The parameters that Quorate sets, but that not all versions have. */
   parameters: ["promote_trigger_file"],
   /** The column of pg_stat_subscription_stats that counts failed table copies. */
@@ -75,6 +77,8 @@ const V17: VersionTraits = {
   major: 17,
   control: { ...V16.control, version: 1700 },
   backrestRelease: 53,
+  // 2.53.0 reads only the WAL of a beta version.
+  backrestPatch: 1,
   parameters: [
     ...V16.parameters,
     ...["allow_alter_system", "event_triggers", "summarize_wal", "transaction_timeout"],
@@ -91,6 +95,7 @@ const V18: VersionTraits = {
   control: { ...V17.control, version: 1800, crc: 292 },
   statsItemBytes: 16,
   backrestRelease: 55,
+  backrestPatch: 0,
   parameters: [...V17.parameters, "idle_replication_slot_timeout", "max_active_replication_origins"],
   checksumsByDefault: true,
   builtinLocale: true,

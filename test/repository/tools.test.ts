@@ -36,6 +36,18 @@ test("the host check finds a missing or old tool, a missing directory and a miss
 });
 
 test.for([
+  ["2.53", 17, ["backup_tool_too_old"]],
+  ["2.53.1", 17, []],
+  ["2.54.0", 17, []],
+  ["2.55.0", 18, []],
+] as const)("the host check of release %s for PostgreSQL %i finds %j", async ([release, major, codes]) => {
+  const { backup, directory } = await open("{ tool: pgbackrest, repository: { path: . } }");
+  await writeFile(join(directory, "pgbackrest"), `#!/bin/sh\necho pgBackRest ${release}\n`, { mode: 0o755 });
+  vi.stubEnv("PATH", `${directory}:${process.env.PATH}`);
+  expect((await checkHost(backup, { user, major, access: "write" })).map(({ code }) => code)).toEqual(codes);
+});
+
+test.for([
   ["[global]\nrepo2-path=/second", "2.55", "repo2"],
   ["[global:backup]\n repo1-host = localhost", "2.54", "repo1-host"],
   ["[global]\nrepo1-host=localhost", "2.55", null],

@@ -28,6 +28,7 @@ const NOT_ON_REPOSITORY_HOST = 72;
 const NO_SPACE = /: \[(28|122)\] |unable to write '/;
 const FULL_HINT =
   "if the repository is full, enlarge it, or lower backup.retention.full, reload, and run quorate backup expire";
+const PAGE_ERROR_RELEASE = 60;
 const DETAIL_CHARS_MAX = 600;
 
 export class BackrestCli {
@@ -52,6 +53,15 @@ export class BackrestCli {
     await makePrivateDirectory(directory, user);
     if (this.config.repository.kind === "config_file") return;
     await writeIfChanged(this.configFile, await configFileText(this.config, directory), user);
+  }
+
+  /**
+   * For `backup`, `restore` and `expire`, which can stop at an invalid page checksum since 2.60. The sidecar decides
+   * itself what a damaged backup is used for. The version is not cached, because the package may be upgraded.
+   */
+  async pageErrorArgs(signal: AbortSignal): Promise<readonly string[]> {
+    const { release } = await readBackrestVersion(this.host.user, signal);
+    return release >= PAGE_ERROR_RELEASE ? ["--no-checksum-page-error"] : [];
   }
 
   /** Returns the standard output, unless `onLine` receives it. */
@@ -108,18 +118,25 @@ export class BackrestCli {
   }
 }
 
-/** Returns N for release 2.N. @throws RepositoryError if pgBackRest is missing, or too old for this major version of PostgreSQL. */
-export async function checkBackrest(major: number, user: OsUser, signal: AbortSignal): Promise<number> {
+/** `release` is N in 2.N. */
+async function readBackrestVersion(user: OsUser, signal: AbortSignal) {
   const { status, stdout, stderr } = await runTool({ program: PROGRAM, args: ["version"], user, signal });
-  const [version, first, second] = /(\d+)\.(\d+)\S*/.exec(stdout.toString()) ?? [];
+  const [version, first, second, patch = 0] = /(\d+)\.(\d+)(?:\.(\d+))?\S*/.exec(stdout.toString()) ?? [];
   if (status !== 0 || version === undefined)
     throw new RepositoryError(
       "backup_tool_failed",
       `pgbackrest version failed with status ${status}: ${stderr.trim()}`,
     );
-  const needed = traitsOf(major).backrestRelease;
-  if (Number(first) > 2) return Number.POSITIVE_INFINITY;
-  if (Number(first) === 2 && Number(second) >= needed) return Number(second);
+  const release = Number(first) === 2 ? Number(second) : Number(first) > 2 ? Number.POSITIVE_INFINITY : 0;
+  return { version, release, patch: Number(patch) };
+}
+
+/** Returns N for release 2.N. @throws RepositoryError if pgBackRest is missing, or too old for this major version of PostgreSQL. */
+export async function checkBackrest(major: number, user: OsUser, signal: AbortSignal): Promise<number> {
+  const { version, release, patch } = await readBackrestVersion(user, signal);
+  const { backrestRelease, backrestPatch } = traitsOf(major);
+  if (release > backrestRelease || (release === backrestRelease && patch >= backrestPatch)) return release;
+  const needed = backrestPatch === 0 ? backrestRelease : `${backrestRelease}.${backrestPatch}`;
   throw new RepositoryError(
     "backup_tool_too_old",
     `pgBackRest ${version} does not support PostgreSQL ${major}. Hint: install pgBackRest 2.${needed} or later.`,

@@ -111,6 +111,7 @@ export class BackrestReader implements ReadOnlyRepository {
       `--lock-path=${locks}`,
       `--spool-path=${locks}`,
       ...PLAIN_RESTORE,
+      ...(await this.cli.pageErrorArgs(signal)),
     ];
     const mapping = tablespaces.map(({ oid, path }) => `--tablespace-map=${oid}=${path}`);
     try {

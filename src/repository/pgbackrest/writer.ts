@@ -56,6 +56,7 @@ export class BackrestRepository extends BackrestReader implements Repository {
       "--no-resume",
       "--reset-backup-standby",
       "--archive-check",
+      ...(await this.cli.pageErrorArgs(signal)),
     ];
     const args = [...this.serverArgs, ...retentionArgs(info?.key ?? 1, this.config.retention.full), ...mode, ...notes];
     await this.cli.transfer("backup", args, request);
@@ -96,7 +97,8 @@ export class BackrestRepository extends BackrestReader implements Repository {
     const oldestKept = full === null ? undefined : fulls.filter(({ isDamaged }) => isDamaged !== true).at(-full);
     const expired = fulls.splice(0, oldestKept === undefined ? 0 : fulls.indexOf(oldestKept));
     // pgBackRest counts damaged backups too.
-    const args = retentionArgs(info.key, full && full + fulls.filter(({ isDamaged }) => isDamaged === true).length);
+    const count = full && full + fulls.filter(({ isDamaged }) => isDamaged === true).length;
+    const args = [...retentionArgs(info.key, count), ...(await this.cli.pageErrorArgs(signal))];
     try {
       await this.cli.run("expire", args, signal);
     } catch (error) {
@@ -106,6 +108,13 @@ export class BackrestRepository extends BackrestReader implements Repository {
         await this.cli.run("repo-rm", ["--recurse", `backup/${this.config.stanza}/${path}`], signal);
       await this.cli.run("expire", args, signal);
     }
+    const left = expired.length === 0 ? null : await this.cli.info(signal);
+    const kept = expired.find(({ label }) => left?.labels.includes(label));
+    if (kept !== undefined)
+      throw new RepositoryError(
+        "backup_tool_failed",
+        `pgbackrest expire succeeded, but ${describeRepository(this.config)} still lists ${kept.label}.`,
+      );
   }
 
   /** On the command line, so that a user's configuration file can be the same on every node. */
