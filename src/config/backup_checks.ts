@@ -16,16 +16,23 @@ export function checkBackup(input: CheckInput): readonly Problem[] {
     const section = file[name];
     if (section === undefined) return [];
     if (isRejected(input, [name, "tool"])) return [];
-    const findings =
-      section.tool === "command"
-        ? checkCommands(section, name)
-        : [...missingKeys(section, name), ...conflictingKeys(section), ...invalidOptions(section)];
+    const findings = section.tool === "command" ? checkCommands(section, name) : checkBackrestKeys(section, name);
     return findings
-      .filter(([path]) => path[0] === "options" || !isRejected(input, [name, ...path]))
+      .filter(([path]) => path.includes("options") || !isRejected(input, [name, ...path]))
       .map(([path, message]): Finding => [[name, ...path], message]);
   });
   const locations = sections.length === 0 && input.refused.length === 0 ? unsafeLocations(input) : [];
   return [...sections, ...locations, ...ownArchiveCommands(input)].map(([path, text]) => source.problem(path, text));
+}
+
+function checkBackrestKeys(section: FileBackup, name: string): readonly Finding[] {
+  const second = section.second === undefined ? [] : checkBackrestKeys({ ...section.second, tool: "pgbackrest" }, name);
+  return [
+    ...missingKeys(section, name),
+    ...conflictingKeys(section),
+    ...invalidOptions(section),
+    ...second.map(([path, text]): Finding => [["second", ...path], text]),
+  ];
 }
 
 function checkCommands(section: FileBackup, name: string): readonly Finding[] {
@@ -36,7 +43,7 @@ function checkCommands(section: FileBackup, name: string): readonly Finding[] {
     "restore",
     ...(name === "backup" ? (["archive", "backup"] as const) : []),
   ] as const;
-  const findings = (["repository", "config_file", "passphrase_file", "options", "stanza"] as const)
+  const findings = (["repository", "config_file", "passphrase_file", "options", "stanza", "second"] as const)
     .filter((key) => section[key] !== undefined)
     .map((key): Finding => [[key], "does not apply to `tool: command`; remove this key"]);
   const missing = required.filter((key) => commands?.[key] === undefined);
@@ -104,7 +111,10 @@ function invalidOptions({ options = {} }: FileRepository): readonly Finding[] {
 function unsafeLocations({ nodes }: CheckInput): readonly Finding[] {
   const { backup, restore_from } = nodes.find(({ witness }) => !witness) ?? {};
   if (backup === undefined) return [];
-  if (restore_from !== undefined && locationOf(restore_from) === locationOf(backup))
+  const own = backup.second === undefined ? [backup] : [backup, backup.second];
+  if (new Set(own.map(locationOf)).size < own.length)
+    return [[["backup", "second", "repository"], "this is the location of the first repository; use other storage"]];
+  if (restore_from !== undefined && own.map(locationOf).includes(locationOf(restore_from)))
     return [
       [
         ["restore_from"],
@@ -112,12 +122,14 @@ function unsafeLocations({ nodes }: CheckInput): readonly Finding[] {
           "restore_from to recover the original cluster",
       ],
     ];
-  if (backup.repository.kind !== "path") return [];
-  const { path } = backup.repository;
-  const inside = nodes.flatMap(nodeDirectories).find((directory) => (path + sep).startsWith(directory + sep));
-  if (inside === undefined) return [];
-  const message = `${path} is inside the data directory ${inside}; use a directory that all hosts share`;
-  return [[["backup", "repository", "path"], message]];
+  return own.flatMap(({ repository, repo }): Finding[] => {
+    if (repository.kind !== "path") return [];
+    const { path } = repository;
+    const inside = nodes.flatMap(nodeDirectories).find((directory) => (path + sep).startsWith(directory + sep));
+    if (inside === undefined) return [];
+    const message = `${path} is inside the data directory ${inside}; use a directory that all hosts share`;
+    return [[["backup", ...(repo === 2 ? ["second"] : []), "repository", "path"], message]];
+  });
 }
 
 function locationOf(config: RepositoryConfig): string {

@@ -162,17 +162,39 @@ const retention = z.strictObject(
 
 const SECTION_ERROR = { error: invalidValue("a map", "use { tool: pgbackrest, repository: { path: DIRECTORY } }") };
 
+const scheduleKey = key(
+  withForm({ kind: "schedule" }, z.preprocess(expandOff, schedule)),
+  "Cron expressions, in UTC. Each of them, or the whole section, can be `off`.",
+);
+const retentionKey = key(retention, "What the repository keeps.");
+
+const second = z.strictObject(
+  {
+    repository: common.repository,
+    passphrase_file: common.passphrase_file,
+    options: common.options,
+    config_file: key(
+      path("specify the tool's configuration file"),
+      "Your own configuration file for this repository. If it is the same as `backup.config_file`, its `repo2` is used.",
+    ),
+    schedule: scheduleKey,
+    retention: retentionKey,
+  },
+  { error: invalidValue("a map", "use { repository: { s3: { bucket: NAME, region: REGION } } }") },
+);
+
 export const backup = z.strictObject(
   {
     ...common,
     commands: key(z.strictObject({ ...writing, ...reading }, COMMANDS_ERROR), COMMANDS),
     stanza: key(stanza, "Name of this cluster in the repository.", { text: "the cluster name" }),
-    schedule: key(
-      withForm({ kind: "schedule" }, z.preprocess(expandOff, schedule)),
-      "Cron expressions, in UTC. Each of them, or the whole section, can be `off`.",
-    ),
-    retention: key(retention, "What the repository keeps."),
+    schedule: scheduleKey,
+    retention: retentionKey,
     replicas: key(booleanKey("replicas"), "Builds replicas from the repository where possible.", { value: true }),
+    second: key(
+      second,
+      "A second pgBackRest repository, which also receives all WAL. It shares only `stanza` and `replicas` with the first. Since 0.4.0.",
+    ),
   },
   SECTION_ERROR,
 );
@@ -187,7 +209,7 @@ export const restoreFrom = z.strictObject(
 );
 
 export type FileBackup = z.output<typeof backup>;
-export type FileRepository = Omit<FileBackup, "schedule" | "retention" | "replicas">;
+export type FileRepository = Omit<FileBackup, "schedule" | "retention" | "replicas" | "second">;
 
 export const BACKUP_KEYS: Readonly<Record<string, readonly string[]>> = {
   backup: Object.keys(backup.shape),
@@ -196,6 +218,11 @@ export const BACKUP_KEYS: Readonly<Record<string, readonly string[]>> = {
   "backup.commands": Object.keys({ ...writing, ...reading }),
   "backup.schedule": Object.keys(schedule.shape),
   "backup.retention": Object.keys(retention.shape),
+  "backup.second": Object.keys(second.shape),
+  "backup.second.repository": Object.keys(repository.shape),
+  "backup.second.repository.s3": Object.keys(s3.shape),
+  "backup.second.schedule": Object.keys(schedule.shape),
+  "backup.second.retention": Object.keys(retention.shape),
   restore_from: Object.keys(restoreFrom.shape),
   "restore_from.commands": Object.keys(reading),
   "restore_from.repository": Object.keys(repository.shape),

@@ -15,7 +15,7 @@ export function comparableValues(config: ClusterConfig, redact: Redact): unknown
   const { file: _, shared: __, automatic = null, kubernetes = null, regions = null, ...values } = config;
   const nodes = values.nodes.map(({ backup = null, restore_from = null, ...node }) => ({
     ...node,
-    backup,
+    backup: backup && { second: null, ...backup },
     restore_from,
   }));
   return JSON.parse(JSON.stringify({ ...values, nodes, automatic, kubernetes, regions }), (_, value) =>

@@ -62,12 +62,19 @@ function hba(value: unknown): unknown {
   });
 }
 
-const LOCATION_KEYS = "kind path bucket endpoint region uri_style ca_file key_file secret_file not_found_code".split(
-  " ",
-);
+const LOCATION_KEYS =
+  "kind path bucket endpoint region uri_style ca_file key_file secret_file not_found_code only".split(" ");
 const LOCATION: Allowlist = Object.fromEntries(LOCATION_KEYS.map((key) => [key, "all"]));
 /** Shows the names of the tool's options and commands, but not their values. */
 const REPOSITORY = { tool: "all", stanza: "all", repository: LOCATION, passphrase_file: "all", options: {} } as const;
+const BACKUP = {
+  ...REPOSITORY,
+  repo: "all",
+  owner: "all",
+  schedule: "all",
+  retention: "all",
+  replicas: "all",
+} as const;
 
 const NODE: Allowlist = {
   id: "all",
@@ -99,7 +106,7 @@ const NODE: Allowlist = {
   http: { host: "all", port: "all" },
   tls: { ca: "all", cert: "all", key: "all" },
   rejoin: { max_rate_kb_per_s: "all", at_once: "all", keep_wal_kb: "all", truncate: "all" },
-  backup: { ...REPOSITORY, owner: "all", schedule: "all", retention: "all", replicas: "all" },
+  backup: { ...BACKUP, second: BACKUP },
   restore_from: REPOSITORY,
   // Shows which events have a callback, but not the commands.
   callbacks: {},

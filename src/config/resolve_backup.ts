@@ -1,6 +1,13 @@
 /** Applies the defaults of `backup` and `restore_from`. backup_checks.ts reports missing keys. */
 import { posix } from "node:path";
-import { type BackupConfig, type Location, type RepositoryConfig, TOOLS } from "../repository/settings.js";
+import { isDeepStrictEqual } from "node:util";
+import {
+  type BackupConfig,
+  type Location,
+  type RepoNumber,
+  type RepositoryConfig,
+  TOOLS,
+} from "../repository/settings.js";
 import { DEFAULT_FULL_BACKUPS, DEFAULT_SCHEDULE, type FileBackup, type FileRepository } from "./backup_schema.js";
 
 type Absolute = (path: string) => string;
@@ -17,6 +24,20 @@ export function resolveRepository(section: FileRepository, cluster: string, abso
 }
 
 export function resolveBackup(section: FileBackup, cluster: string, absolute: Absolute): BackupConfig {
+  const first = resolveOne(section, cluster, absolute);
+  if (section.second === undefined) return first;
+  const { tool, stanza, replicas } = section;
+  const second = resolveOne({ tool, stanza, replicas, ...section.second }, cluster, absolute);
+  const isSameLocation = isDeepStrictEqual(first.repository, second.repository);
+  const numbered = ({ repository, ...config }: BackupConfig, repo: RepoNumber): BackupConfig => ({
+    ...config,
+    repo,
+    repository: isSameLocation && repository.kind === "config_file" ? { ...repository, only: repo } : repository,
+  });
+  return { ...numbered(first, 1), second: numbered(second, 2) };
+}
+
+function resolveOne(section: FileBackup, cluster: string, absolute: Absolute): BackupConfig {
   const hasCommands = section.tool === "command";
   const { full = DEFAULT_SCHEDULE.full, incremental = hasCommands ? "off" : DEFAULT_SCHEDULE.incremental } =
     section.schedule ?? {};

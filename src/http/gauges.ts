@@ -250,6 +250,13 @@ function clusterSamples(view: View, readings: Readings): readonly Sample[] {
 
 function backupSamples({ backup }: ReturnType<View["cluster"]>): readonly Sample[] {
   if (backup === undefined) return [];
+  if (backup.second === undefined) return repositorySamples(backup);
+  return [backup, backup.second].flatMap((each, index) =>
+    repositorySamples(each).map(([name, help, value]): Sample => [name, help, value, { repo: String(index + 1) }]),
+  );
+}
+
+function repositorySamples(backup: NonNullable<ReturnType<View["cluster"]>["backup"]>): readonly Sample[] {
   const { last, last_full, recoverable, repository_up } = backup;
   return [
     [

@@ -29,6 +29,7 @@ const RECHECKED: Readonly<Record<string, DutyName | number>> = {
   archive_fork: 300_000,
   reach: 300_000,
   backup: 300_000,
+  backup_second: 300_000,
 };
 
 type BySource = Record<string, Problem[]>;

@@ -5,27 +5,36 @@ import { type NodeConfig, type PostgresConfig, postgresDirOf } from "../config/c
 import type { OsUser } from "../platform/os_user.js";
 import type { SafeStartOptions } from "../postgres/server/start_options.js";
 import { socketDirFor } from "../postgres/session/socket_dir.js";
+import { dualArchiver } from "../repository/dual_archiver.js";
 import { openReadOnly, openRepository } from "../repository/open.js";
 import { withOwnershipCheck } from "../repository/ownership.js";
 import { withPresenceCheck } from "../repository/presence.js";
-import type { LocalServer, Repository } from "../repository/repository.js";
+import type { Archiver, LocalServer } from "../repository/repository.js";
+import type { BackupConfig } from "../repository/settings.js";
 
 /** Bounds the commits that are lost together with all nodes. Each switch uses up one segment of `rejoin.keep_wal`. */
 const ARCHIVE_TIMEOUT = "60s";
 
-export function repositoriesOf(node: NodeConfig, user: OsUser): Pick<SafeStartOptions, "repository" | "restoreFrom"> {
+export function repositoriesOf(
+  node: NodeConfig,
+  user: OsUser,
+): Pick<SafeStartOptions, "repository" | "second" | "archiver" | "restoreFrom"> {
   const { backup, restore_from } = node;
   if (backup === undefined && restore_from === undefined) return {};
   const host = { user, stateDir: join(node.data_dir, "state") };
   const server = localServer(node);
   const claimant = { ...host, dataDir: server.dataDir, hasRestoreFrom: restore_from !== undefined };
+  const open = (config: BackupConfig | undefined) =>
+    config &&
+    withOwnershipCheck(withPresenceCheck(openRepository(config, host, server), host), {
+      ...claimant,
+      cluster: config.owner,
+    });
+  const [repository, second] = [open(backup), open(backup?.second)];
   return {
-    repository:
-      backup &&
-      withOwnershipCheck(withPresenceCheck(openRepository(backup, host, server), host), {
-        ...claimant,
-        cluster: backup.owner,
-      }),
+    repository,
+    second,
+    archiver: repository && second ? dualArchiver(repository, second, host) : repository,
     restoreFrom: restore_from && openReadOnly(restore_from, host),
   };
 }
@@ -36,16 +45,28 @@ function localServer(node: NodeConfig): LocalServer {
   return { dataDir: postgresDirOf(node), socketDir, port, superuser: superuser.user };
 }
 
-/** The repository of a node that leaves. Its tool's configuration is in `data_dir`, since the state is moved aside. */
-export function standaloneRepository(node: NodeConfig, user: OsUser): Repository | undefined {
-  const stateDir = join(node.data_dir, "standalone");
-  return node.backup && openRepository(node.backup, { user, stateDir }, localServer(node));
+/**
+ * Archives for a node that leaves. Its tool's configuration is in `data_dir`, since the state is moved aside. No sidecar
+ * would copy skipped WAL, so every repository must store each file.
+ */
+export function standaloneRepository(node: NodeConfig, user: OsUser): Archiver | undefined {
+  if (node.backup === undefined) return undefined;
+  const host = { user, stateDir: join(node.data_dir, "standalone") };
+  const all = [node.backup, node.backup.second ?? []]
+    .flat()
+    .map((each) => openRepository(each, host, localServer(node)));
+  return {
+    archiveCommand: all.map(({ archiveCommand }) => archiveCommand).join(" && "),
+    configure: async () => {
+      for (const repository of all) await repository.configure();
+    },
+  };
 }
 
 type Settings = PostgresConfig["settings"];
 
 /** The function returns the same object for the same argument, because validation results are cached by identity. */
-export function withArchiving(repository: Repository | undefined): (settings: Settings) => Settings {
+export function withArchiving(repository: Archiver | undefined): (settings: Settings) => Settings {
   const derived = new WeakMap<Settings, Settings>();
   return (settings) => {
     if (repository === undefined) return settings;

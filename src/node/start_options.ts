@@ -19,8 +19,8 @@ export function buildStartOptions(
   { binaries, user, dataDir, stateDir, warn, nodeCertificate, applyDelayMs, effective = () => null }: StartEnvironment,
 ): SafeStartOptions {
   const { port } = node.postgres;
-  const { repository, restoreFrom } = repositoriesOf(node, user);
-  const settingsOf = withArchiving(repository);
+  const repositories = repositoriesOf(node, user);
+  const settingsOf = withArchiving(repositories.archiver);
   /** The options that cluster-wide settings change while the sidecar runs. */
   const changeableOptions = ({ superuser, replication, hba, settings }: PostgresConfig) => ({
     hba: { superuser: superuser.user, replicationUser: replication.user, userLines: hba },
@@ -51,8 +51,7 @@ export function buildStartOptions(
       return (effective() ?? node.postgres).ident;
     },
     socketDirs: node.postgres.socket_dirs,
-    repository,
-    restoreFrom,
+    ...repositories,
     nodeCertificate,
     applyDelayMs,
     slotWalKeepKb: node.rejoin.keep_wal_kb,

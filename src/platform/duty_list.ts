@@ -47,6 +47,12 @@ export const DUTIES = {
     action: "check the backup repository for timelines of another server",
   },
   repository: { ...INFREQUENT, slowLimitMs: 65 * MINUTE_MS, scope: "always", action: "check the backup repository" },
+  second_repository: {
+    ...INFREQUENT,
+    slowLimitMs: 65 * MINUTE_MS,
+    scope: "always",
+    action: "check the second backup repository",
+  },
   positions: { ...FREQUENT, scope: "always", action: "store the WAL positions that reveal lost WAL" },
   certificates: { ...INFREQUENT, scope: "always", action: "check the TLS files for changes" },
   kubernetes: { ...FREQUENT, scope: "always", action: "publish this node's role in Kubernetes" },

@@ -52,6 +52,11 @@ export async function checkHost(config: RepositoryConfig, host: Host): Promise<r
   const setup = async () => problems.length === 0 && !signal.aborted && checkSetup(config, release);
   const checks: readonly (readonly [string, string | null | undefined, (value: string) => Promise<unknown>])[] = [
     ["tool", config.tool, tool],
+    [
+      "",
+      config.repo === 2 ? "timeout" : null,
+      (program) => runTool({ program, args: ["5", "true"], user: host.user, signal }),
+    ],
     ["passphrase_file", passphrase_file, readSecret],
     ["config_file", repository.kind === "config_file" ? repository.path : null, readable],
     ["repository.path", repository.kind === "path" ? repository.path : null, directory],
@@ -69,7 +74,7 @@ export async function checkHost(config: RepositoryConfig, host: Host): Promise<r
     await check(value).catch((error: unknown) => {
       if (error === signal.reason) return;
       const code = error instanceof RepositoryError ? error.code : "backup_tool_failed";
-      problems.push({ key: key.split("."), code, message: errorMessage(error) });
+      problems.push({ key: key === "" ? [] : key.split("."), code, message: errorMessage(error) });
     });
   }
   return problems;

@@ -14,7 +14,7 @@ interface Node {
 }
 
 export function openRepository(config: BackupConfig, { user, stateDir }: Node, server: LocalServer): Repository {
-  const host = { user, directory: join(stateDir, "backup") };
+  const host = { user, directory: join(stateDir, "backup", config.repo === 2 ? "second" : "") };
   return config.repository.kind === "commands"
     ? new CommandRepository(config, config.repository, host, server)
     : new BackrestRepository(config, host, server);

@@ -12,7 +12,7 @@ import { exists, readIfExists } from "../platform/exists.js";
 import type { OsUser } from "../platform/os_user.js";
 import { type BaseBackup, type Repository, RepositoryError } from "./repository.js";
 import { commandText } from "./restore_command.js";
-import { describeRepository, type RepositoryConfig, repositoryId } from "./settings.js";
+import { type BackupConfig, describeRepository, type RepositoryConfig, repositoryId } from "./settings.js";
 import { makePrivateDirectory, writeIfChanged } from "./tool_files.js";
 
 /** Stored in the repository, so the names must not change. */
@@ -125,7 +125,8 @@ export function withOwnershipCheck(repository: Repository, claimant: Claimant): 
 }
 
 /** Whether the data is a copy, and this node has not confirmed that the repository is the copy's own. */
-export async function isUnconfirmedCopy(dataDir: string, stateDir: string, config: RepositoryConfig): Promise<boolean> {
+export async function isUnconfirmedCopy(dataDir: string, stateDir: string, config: BackupConfig): Promise<boolean> {
+  if (config.second !== undefined && (await isUnconfirmedCopy(dataDir, stateDir, config.second))) return true;
   return (await readCopyId(dataDir)) !== null && !(await exists(confirmationPath(stateDir, config)));
 }
 

@@ -16,6 +16,8 @@ export interface BaseBackup {
   /** Never earlier than the moment at which the backup became consistent, and at most a few seconds later. */
   readonly stoppedAtMs: number;
   readonly start: Position;
+  /** The name of the segment that contains `start`. Absent if the tool does not list it. */
+  readonly startSegment?: string;
   /** Recovery must reach this position before the data is consistent. */
   readonly stop: Position;
   /** The size of the restored data. */
@@ -125,6 +127,9 @@ export interface Repository extends ReadOnlyRepository {
   /** Removes the backups and the WAL that the retention no longer requires. */
   expire(signal: AbortSignal): Promise<void>;
 }
+
+/** Writes WAL to all repositories of the cluster. */
+export type Archiver = Pick<Repository, "archiveCommand" | "configure">;
 
 /** The node on which a tool runs. */
 export interface ToolHost {

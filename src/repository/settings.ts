@@ -5,6 +5,9 @@ import { createHash } from "node:crypto";
 export const TOOLS = ["pgbackrest", "command"] as const;
 export type Tool = (typeof TOOLS)[number];
 
+/** Of two repositories, 1 is the one in `backup`, and 2 the one in `backup.second`. */
+export type RepoNumber = 1 | 2;
+
 export interface S3Location {
   readonly kind: "s3";
   readonly bucket: string;
@@ -34,11 +37,13 @@ export type Location =
   | { readonly kind: "path"; readonly path: string }
   | S3Location
   | Commands
-  /** The user's own configuration file for the tool defines the repository. */
-  | { readonly kind: "config_file"; readonly path: string };
+  /** The user's own configuration file for the tool defines the repository. If it defines both, `only` selects one. */
+  | { readonly kind: "config_file"; readonly path: string; readonly only?: RepoNumber };
 
 export interface RepositoryConfig {
   readonly tool: Tool;
+  /** Absent if the cluster has one repository. */
+  readonly repo?: RepoNumber;
   readonly stanza: string;
   readonly repository: Location;
   /** The file with the passphrase of an encrypted repository. */
@@ -55,6 +60,7 @@ export interface BackupConfig extends RepositoryConfig {
   readonly retention: { readonly full: number | null };
   /** Whether replicas are built from the repository. */
   readonly replicas: boolean;
+  readonly second?: BackupConfig;
 }
 
 /** Identifies a repository in messages. */
@@ -68,7 +74,7 @@ export function describeRepository({ stanza, repository }: RepositoryConfig): st
       // A command may contain a secret.
       return `repository ${createHash("sha256").update(`${repository.fetch}`).digest("hex").slice(0, 8)} of the commands`;
     case "config_file":
-      return `stanza ${stanza} of ${repository.path}`;
+      return `stanza ${stanza} of ${repository.only === 2 ? "repo2 in " : ""}${repository.path}`;
   }
 }
 

@@ -6,6 +6,7 @@ import { sendJsonRequest } from "../../admin/sidecars/json_request.js";
 import { fetchAllStatuses, mostCurrentStatus } from "../../admin/sidecars/status_query.js";
 import type { StatusJson } from "../../api/schemas.js";
 import type { NodeConfig } from "../../config/cluster_config.js";
+import type { RepoNumber } from "../../repository/settings.js";
 import { BACKUP_RPC, type BackupRequest, type BackupResponse } from "./schema.js";
 
 /** A listing waits for the repository. */
@@ -32,6 +33,34 @@ export async function findCandidates({ config, tls }: Cluster): Promise<Candidat
   const leader = responding.find(({ id }) => status.established && id === status.leader) ?? null;
   const others = responding.filter((node) => node !== leader);
   return { leader, others: others.sort((a, b) => freeBytes(status, b) - freeBytes(status, a)) };
+}
+
+export function parseRepo(text: string): RepoNumber {
+  if (text === "1" || text === "2") return text === "1" ? 1 : 2;
+  throw new CommandFailed(
+    EXIT.usage,
+    "invalid_argument",
+    `invalid value for --repo: ${text}. Hint: use 1, or 2 for backup.second.`,
+  );
+}
+
+/** A sidecar before 0.4.0 would ignore `repo`, and use the first repository. */
+export async function requireSecondRepository(
+  { config, tls }: Cluster,
+  repo: RepoNumber | undefined,
+  nodes = config.nodes,
+): Promise<void> {
+  if (repo !== 2) return;
+  const lacking = (await fetchAllStatuses(config, tls))
+    .filter(({ status }) => status !== null && status.backup?.second === undefined)
+    .map(({ id }) => id)
+    .filter((id) => nodes.some((node) => node.id === id && !node.witness));
+  if (lacking.length === 0) return;
+  throw new CommandFailed(
+    EXIT.refused,
+    "backup_not_configured",
+    `no second repository is configured on ${lacking.join(", ")}. Hint: upgrade to 0.4.0 or later, add backup.second, and run quorate reload --all.`,
+  );
 }
 
 function freeBytes({ nodes }: StatusJson, node: NodeConfig): number {

@@ -7,6 +7,8 @@ import { addCommonOptions, type CommonOptions } from "../../cli/arguments/option
 import type { CliContext } from "../../cli/context.js";
 import { printResult } from "../../cli/output/render.js";
 import { openCluster, runQuery } from "../../cli/query.js";
+import type { RepoNumber } from "../../repository/settings.js";
+import { parseRepo, requireSecondRepository } from "./client.js";
 import {
   awaitJob,
   fetchStoredConfiguration,
@@ -16,7 +18,7 @@ import {
   startOnLeader,
   startVerification,
 } from "./command/operations.js";
-import type { BackupJobJson, BackupJson } from "./schema.js";
+import type { BackupJobJson, BackupJson, BackupListJson } from "./schema.js";
 import { renderBackupList, renderJob, renderStoredConfiguration } from "./text.js";
 
 const EXIT_CODES = `
@@ -63,8 +65,9 @@ of their own.`;
 
 const CERTIFICATE_HELP = "node whose certificate to use";
 
-type NowOptions = CommonOptions & { readonly type: BackupJson["type"]; readonly newRepository?: boolean };
-type SelectOptions = CommonOptions & { readonly backup?: string; readonly on?: string };
+type JobOptions = CommonOptions & { readonly repo?: RepoNumber };
+type NowOptions = JobOptions & { readonly type: BackupJson["type"]; readonly newRepository?: boolean };
+type SelectOptions = JobOptions & { readonly backup?: string; readonly on?: string };
 
 export function registerBackup(program: Command, context: CliContext): void {
   const group = program.command("backup").description("take, list, verify and expire base backups");
@@ -73,17 +76,26 @@ export function registerBackup(program: Command, context: CliContext): void {
     .default("incremental");
   const now = group.command("now").description("take a base backup").addOption(type);
   now.option("--new-repository", "create the stanza again, if it has disappeared and its backups are lost for good");
+  now.option("--repo <number>", "back up to repository 1, or to 2 in backup.second (default: 1)", parseRepo);
   addCommonOptions(now.addHelpText("after", NOW_HELP + EXIT_CODES), CERTIFICATE_HELP).action(
     async (options: NowOptions) => {
-      const job = { kind: "backup", type: options.type, new_repository: options.newRepository } as const;
+      const job = {
+        kind: "backup",
+        type: options.type,
+        repo: options.repo,
+        new_repository: options.newRepository,
+      } as const;
       await runJob(context, options, (cluster) => startOnLeader(context, cluster, job));
     },
   );
 
   const expire = group.command("expire").description("apply backup.retention now, and remove incomplete backups");
+  expire.option("--repo <number>", "apply the retention of repository 1 or 2 (default: 1)", parseRepo);
   addCommonOptions(expire.addHelpText("after", EXPIRE_HELP + EXIT_CODES), CERTIFICATE_HELP).action(
-    async (options: CommonOptions) => {
-      await runJob(context, options, (cluster) => startOnLeader(context, cluster, { kind: "expire" }));
+    async (options: JobOptions) => {
+      await runJob(context, options, (cluster) =>
+        startOnLeader(context, cluster, { kind: "expire", repo: options.repo }),
+      );
     },
   );
 
@@ -92,7 +104,9 @@ export function registerBackup(program: Command, context: CliContext): void {
   addCommonOptions(list, "node that reads the repository (default: the leader)").action(
     async (options: CommonOptions) => {
       const fetch = (cluster: Cluster) => listBackups(cluster, dataNode(context, cluster, options.node));
-      await runQuery(context, options, { fetch, render: renderBackupList });
+      const exitCode = ({ repositories = [] }: BackupListJson) =>
+        repositories.some(({ error }) => error !== null) ? EXIT.failed : EXIT.done;
+      await runQuery(context, options, { fetch, render: renderBackupList, exitCode });
     },
   );
 
@@ -111,11 +125,22 @@ export function registerBackup(program: Command, context: CliContext): void {
     .command("verify")
     .description("test a restore: restore a backup into a scratch directory, replay the WAL archive and check it")
     .option("--backup <label>", "backup to verify (default: the newest)")
+    .option(
+      "--repo <number>",
+      "verify a backup in repository 1 or 2 (default: 1, unless only 2 has --backup)",
+      parseRepo,
+    )
     .option("--on <node>", "node on which to restore (default: the follower with the most free disk space)");
   addCommonOptions(verify.addHelpText("after", VERIFY_HELP + EXIT_CODES), CERTIFICATE_HELP).action(
     async (options: SelectOptions) => {
       await runJob(context, options, (cluster) =>
-        startVerification(context, cluster, dataNode(context, cluster, options.on), options.backup ?? null),
+        startVerification(
+          context,
+          cluster,
+          dataNode(context, cluster, options.on),
+          options.backup ?? null,
+          options.repo,
+        ),
       );
     },
   );
@@ -128,8 +153,9 @@ function dataNode(context: CliContext, { config }: Cluster, id: string | undefin
   throw new CommandFailed(EXIT.usage, "invalid_argument", message);
 }
 
-async function runJob(context: CliContext, options: CommonOptions, start: (cluster: Cluster) => Promise<StartedJob>) {
+async function runJob(context: CliContext, options: JobOptions, start: (cluster: Cluster) => Promise<StartedJob>) {
   const cluster = await openCluster(context, options);
+  await requireSecondRepository(cluster, options.repo);
   const started = await start(cluster);
   const interrupted = new AbortController();
   const job = await withInterrupt(context, (signal) => awaitJob(context, cluster, started, signal), interrupted);

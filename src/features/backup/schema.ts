@@ -3,6 +3,7 @@ import * as z from "zod";
 
 const count = z.number().int().nonnegative();
 const time = z.iso.datetime();
+const repo = z.literal([1, 2]);
 const backupType = z.enum(["full", "differential", "incremental"]);
 
 export const backupFailureShape = z.looseObject({
@@ -51,6 +52,8 @@ const job = z.looseObject({
   id: z.string(),
   kind: z.enum(["backup", "verify", "expire"]),
   node: z.string(),
+  /** Absent if the cluster has one repository. */
+  repo: repo.optional(),
   state: z.enum(["queued", "running", "succeeded", "failed"]),
   /** The current step, for display. */
   phase: z.string(),
@@ -64,8 +67,8 @@ const job = z.looseObject({
   error: z.looseObject({ code: z.string(), message: z.string() }).nullable(),
 });
 
-/** `backup` in `quorate status -o json`, as of the responding node's last poll of the repository. */
-export const backupStatusShape = z.looseObject({
+/** As of the responding node's last poll of the repository. */
+const repositoryStatus = z.looseObject({
   /** When the repository was last read. Null if never, in which case the backups are unknown. */
   checked_at: time.nullable(),
   /** Whether the last attempt to read the repository succeeded. Null before the first, and on a witness. */
@@ -88,16 +91,27 @@ export const backupStatusShape = z.looseObject({
   running: job.nullable(),
 });
 
-/** `quorate backup list -o json` */
-export const backupListShape = z.looseObject({
-  schema: z.literal("quorate.backup_list/1"),
-  /** The node that read the repository. */
-  node: z.string(),
+/** `backup` in `quorate status -o json` describes the first repository. Since 0.4.0, `second` describes the other. */
+export const backupStatusShape = repositoryStatus.extend({ second: repositoryStatus.optional() });
+
+const listing = z.looseObject({
   /** Oldest first. */
   backups: z.array(backup),
   /** The segments of the current history that the archive lacks. */
   gaps: z.array(z.looseObject({ first_segment: z.string(), last_segment: z.string() })).optional(),
   recoverable: recoverable.nullable(),
+});
+
+/** `quorate backup list -o json`. Of two repositories, the top level describes the first readable one. */
+export const backupListShape = z.looseObject({
+  schema: z.literal("quorate.backup_list/1"),
+  /** The node that read the repository. */
+  node: z.string(),
+  ...listing.shape,
+  /** Only with two repositories. `contents` is null for one that could not be read. */
+  repositories: z
+    .array(z.looseObject({ repo, location: z.string(), contents: listing.nullable(), error: job.shape.error }))
+    .optional(),
 });
 
 /** `quorate backup now`, `verify` and `expire` with `-o json` */
@@ -116,23 +130,23 @@ export const backupConfigurationShape = z.looseObject({
 
 /** The client chooses the id. Repeating a request starts no second job. */
 const jobId = z.string().min(1).max(64);
-const cause = z.string().max(1024);
+const jobKeys = { id: jobId, repo: repo.optional(), cause: z.string().max(1024) };
 
 export const backupRequestShape = z.discriminatedUnion("kind", [
   z.object({ kind: z.literal("list") }),
   z.object({ kind: z.literal("timelines") }),
   z.object({ kind: z.literal("configuration"), label: z.string().max(255).nullable() }),
-  z.object({ kind: z.literal("backup"), id: jobId, type: backupType, new_repository: z.boolean().optional(), cause }),
-  z.object({ kind: z.literal("expire"), id: jobId, cause }),
-  z.object({ kind: z.literal("verify"), id: jobId, label: z.string().max(255).nullable(), cause }),
-  z.object({ kind: z.literal("verdict"), id: jobId, label: z.string().max(255), passed: z.boolean(), cause }),
+  z.object({ kind: z.literal("backup"), ...jobKeys, type: backupType, new_repository: z.boolean().optional() }),
+  z.object({ kind: z.literal("expire"), ...jobKeys }),
+  z.object({ kind: z.literal("verify"), ...jobKeys, label: z.string().max(255).nullable() }),
+  z.object({ kind: z.literal("verdict"), ...jobKeys, label: z.string().max(255), passed: z.boolean() }),
   z.object({ kind: z.literal("poll"), id: jobId }),
 ]);
 
 export const backupResponseShape = z.discriminatedUnion("kind", [
   z.object({ kind: z.literal("list"), list: backupListShape }),
   z.object({ kind: z.literal("configuration"), stored: backupConfigurationShape }),
-  z.object({ kind: z.literal("timelines"), highest: count }),
+  z.object({ kind: z.literal("timelines"), highest: count, unreadable: z.string().optional() }),
   z.object({ kind: z.literal("job"), job }),
   z.object({ kind: z.literal("refused"), code: z.string(), message: z.string() }),
 ]);
@@ -142,6 +156,8 @@ export type RecoverableJson = z.infer<typeof recoverable>;
 export type CheckJson = z.infer<typeof check>;
 export type JobJson = z.infer<typeof job>;
 export type BackupStatusJson = z.infer<typeof backupStatusShape>;
+export type ListingJson = z.infer<typeof listing>;
+export type RepositoryStatusJson = z.infer<typeof repositoryStatus>;
 export type BackupListJson = z.infer<typeof backupListShape>;
 export type BackupConfigurationJson = z.infer<typeof backupConfigurationShape>;
 export type BackupJobJson = z.infer<typeof backupJobShape>;

@@ -14,10 +14,13 @@ import { changeStatus, filesWithStatus } from "../../postgres/server/archive_sta
 import type { Instance } from "../../postgres/server/instance.js";
 import { oneRow } from "../../postgres/session/runner.js";
 import { recordPresence } from "../../repository/presence.js";
+import { describeFailed, highestTimelineOf, ownRepositories, readEach } from "../../repository/read_each.js";
+import type { Repository } from "../../repository/repository.js";
 import type { Loop } from "../../runtime/loop.js";
 import { fetchStatus } from "../../transport/admin_client.js";
 import type { ReplicatedSettings } from "../settings/service.js";
 import { RecoveryAnnotations } from "./annotations.js";
+import { LEADER_LACKS_SECOND } from "./decide/problems.js";
 import { withAge } from "./decide/summary.js";
 import {
   BACKUP_RPC,
@@ -25,22 +28,39 @@ import {
   type BackupResponse,
   type BackupStatusJson,
   backupStatusShape,
+  type RepositoryStatusJson,
 } from "./schema.js";
 import { reportRepositoryState } from "./service/bootstrap_hold.js";
+import { ArchiveCatchUp } from "./service/catch_up.js";
 import { type FailureFile, openFailureFile } from "./service/failures.js";
 import type { Archiving } from "./service/leadership.js";
 import { NodeBackups, POLL_MS, RETRY_POLL_MS } from "./service/node_backups.js";
 import { readStoredConfiguration } from "./service/print_configuration.js";
+import { routeRequest } from "./service/routing.js";
 import { ScratchRestore } from "./service/test_restore.js";
+import { ScratchUse } from "./service/verifier.js";
 
 const STATUS_DEADLINE_MS = 3_000;
 /** A forced promotion waits for this, and the repository may have been lost with the removed nodes. */
 const TIMELINES_DEADLINE_MS = 5_000;
 
+const PROBLEM_SOURCES = ["backup", "backup_second"] as const;
+
+type Programs = NonNullable<NodeContext["environment"]["programs"]>;
+
+interface Managed {
+  readonly repository: Repository;
+  readonly backups: NodeBackups;
+  /** Only with two repositories. */
+  catchUp?: ArchiveCatchUp;
+}
+
 /** Does nothing without the section `backup`. A witness has no tool, and repeats what the leader reports. */
 export class BackupService implements Service {
   readonly rpcs = [handleRpc(BACKUP_RPC, (request) => this.execute(request))];
-  private readonly backups: NodeBackups | null;
+  private readonly managed: Managed[] = [];
+  private readonly scratch = new ScratchUse();
+  private leaderLacksSecond = false;
   private readonly ended = new AbortController();
   private fromLeader: BackupStatusJson | null = null;
 
@@ -49,74 +69,125 @@ export class BackupService implements Service {
     instance: () => Instance | null,
     settings: Pick<ReplicatedSettings, "decided">,
   ): Promise<BackupService> {
-    return new BackupService(context, instance, settings, await openFailureFile(context));
+    const service = new BackupService(context, instance, settings);
+    const { programs, user } = context.environment;
+    if (programs !== null) {
+      for (const repository of ownRepositories(repositoriesOf(context.node, user)))
+        service.manage(repository, programs, await openFailureFile(context, repository.config.repo));
+      service.addCatchUps(programs);
+    }
+    // The previous sidecar may have had the section.
+    for (const source of PROBLEM_SOURCES.slice(service.managed.length)) context.problems.report(source, []);
+    return service;
   }
 
   private constructor(
     private readonly context: NodeContext,
-    instance: () => Instance | null,
-    settings: Pick<ReplicatedSettings, "decided">,
-    failureFile: FailureFile,
-  ) {
-    const { config, node, environment, core, log } = context;
-    const { repository } = repositoriesOf(node, environment.user);
-    const { programs } = environment;
-    this.backups =
-      repository === undefined || programs === null
-        ? null
-        : new NodeBackups({
-            self: node.id,
-            dataDir: environment.dataDir,
-            repository,
-            recovery: new RecoveryAnnotations({
-              config,
-              node,
-              dataDir: environment.dataDir,
-              ruleset: () => core.state?.volatile.leading?.ruleset ?? null,
-              removal: () => core.read(ownRemoval),
-              settings: () => settings.decided,
-            }),
-            view: () => core.read(nodeViewOf),
-            ledTerm: () => core.read(ledTermOf),
-            archiving: () => readArchiving(instance()),
-            wakeArchiver: () => this.wakeArchiver(instance()),
-            recordPresence: () => recordPresence(repository.config, environment),
-            leaderStatus: () => this.leaderStatus(),
-            leaderProblem: () => this.leader()?.problems?.find(({ code }) => code === "backup_failed"),
-            isSwitchingOver: () => core.read(isSwitchingOver) === true,
-            failureFile,
-            duty: context.duties.add("repository"),
-            restore: new ScratchRestore({
-              ...environment,
-              repository,
-              superuser: node.postgres.superuser.user,
-              binaries: () => programs.binaries,
-            }),
-            reportProblems: (problems) => context.problems.report("backup", problems),
-            jobs: context.jobs,
-            logger: log.logger,
-          });
-    // The previous sidecar may have had the section.
-    if (this.backups === null) context.problems.report("backup", []);
+    private readonly instance: () => Instance | null,
+    private readonly settings: Pick<ReplicatedSettings, "decided">,
+  ) {}
+
+  private manage(repository: Repository, programs: Programs, failureFile: FailureFile): void {
+    const { context, instance, settings } = this;
+    const { config, node, environment, core } = context;
+    const isSecond = repository.config.repo === 2;
+    const backups = new NodeBackups({
+      self: node.id,
+      dataDir: environment.dataDir,
+      repository,
+      recovery: new RecoveryAnnotations({
+        config,
+        node,
+        dataDir: environment.dataDir,
+        ruleset: () => core.state?.volatile.leading?.ruleset ?? null,
+        removal: () => core.read(ownRemoval),
+        settings: () => settings.decided,
+      }),
+      view: () => core.read(nodeViewOf),
+      ledTerm: () => core.read(ledTermOf),
+      archiving: async () => {
+        await managed.catchUp?.resume();
+        return readArchiving(instance());
+      },
+      otherBackups: () => this.otherThan(managed)?.backups.catalog.known?.contents?.backups ?? [],
+      wakeArchiver: () => this.wakeArchiver(instance()),
+      recordPresence: () => recordPresence(repository.config, environment),
+      leaderStatus: async () => {
+        const status = await this.leaderStatus();
+        this.leaderLacksSecond = status !== null && status.second === undefined;
+        return isSecond ? (status?.second ?? null) : status;
+      },
+      leaderProblem: () =>
+        this.leader()?.problems?.[isSecond ? "findLast" : "find"](({ code }) => code === "backup_failed"),
+      isSwitchingOver: () => core.read(isSwitchingOver) === true,
+      failureFile,
+      duty: context.duties.add(isSecond ? "second_repository" : "repository"),
+      restore: new ScratchRestore({
+        ...environment,
+        repository,
+        superuser: node.postgres.superuser.user,
+        binaries: () => programs.binaries,
+      }),
+      scratch: this.scratch,
+      moreProblems: () => [
+        ...(managed.catchUp?.problems() ?? []),
+        ...(isSecond && this.leaderLacksSecond ? [LEADER_LACKS_SECOND] : []),
+      ],
+      reportProblems: (problems) => context.problems.report(PROBLEM_SOURCES[isSecond ? 1 : 0], problems),
+      jobs: context.jobs,
+      logger: this.loggerOf(repository),
+    });
+    const managed: Managed = { repository, backups };
+    this.managed.push(managed);
+  }
+
+  private addCatchUps(programs: Programs): void {
+    const { environment, core } = this.context;
+    const side = ({ repository, backups }: Managed) => ({ repository, catalog: backups.catalog });
+    for (const managed of this.managed) {
+      const other = this.otherThan(managed);
+      if (other === undefined) return;
+      managed.catchUp = new ArchiveCatchUp({
+        ...environment,
+        target: side(managed),
+        source: side(other),
+        major: () => programs.binaries.major,
+        view: () => (core.read(ledTermOf) === null ? null : core.read(nodeViewOf)),
+        logger: this.loggerOf(managed.repository),
+        signal: this.ended.signal,
+      });
+    }
+  }
+
+  private otherThan(managed: Managed): Managed | undefined {
+    return this.managed.find((each) => each !== managed);
+  }
+
+  private loggerOf({ config: { repo } }: Repository) {
+    const { logger } = this.context.log;
+    return repo === undefined ? logger : logger.child({ repo }, { msgPrefix: `repo${repo}: ` });
   }
 
   start(loop: Loop): void {
     const { config, node } = this.context;
-    this.backups?.start();
-    const catalog = node.restore_from === undefined ? this.backups?.catalog : null;
-    if (catalog !== undefined) void reportRepositoryState(loop, catalog, this.ended.signal);
+    for (const { backups, catchUp } of this.managed) {
+      backups.start();
+      catchUp?.start();
+    }
+    const catalogs = node.restore_from === undefined ? this.managed.map(({ backups }) => backups.catalog) : null;
+    if (catalogs?.length !== 0) void reportRepositoryState(loop, catalogs, this.ended.signal);
     if (node.witness && config.nodes.some(({ backup }) => backup !== undefined)) this.followLeader();
   }
 
   afterStep(): void {
-    this.backups?.afterStep();
+    for (const { backups } of this.managed) backups.afterStep();
   }
 
   async stop(mode: ShutdownMode): Promise<void> {
     this.ended.abort();
-    const closed = this.backups?.close();
+    const closed = Promise.all(this.managed.flatMap(({ backups, catchUp }) => [backups.close(), catchUp?.close()]));
     // The next sidecar must not meet this one's tools. Fencing and a switchover must not wait for them.
-    if (mode === "detach" || mode === "reload") await closed;
+    if (mode === "leave" || mode === "reload") await closed;
   }
 
   status() {
@@ -125,23 +196,18 @@ export class BackupService implements Service {
 
   /** Undefined without the section `backup`. */
   private backupStatus(): BackupStatusJson | undefined {
-    if (this.fromLeader === null) return this.backups?.status();
-    const { last, last_full } = this.fromLeader;
-    const aged = { last: last && withAge(last, Date.now()), last_full: last_full && withAge(last_full, Date.now()) };
-    return {
-      ...this.fromLeader,
-      ...aged,
-      repository_up: null,
-      failing: false,
-      verification_failed: false,
-      running: null,
-    };
+    const { fromLeader } = this;
+    const [first, second] =
+      fromLeader === null
+        ? this.managed.map(({ backups }) => backups.status())
+        : [asWitness(fromLeader), fromLeader.second && asWitness(fromLeader.second)];
+    return first && second ? { ...first, second } : first;
   }
 
   /** How long ago this node last found new WAL in the repository; null if never. */
   archiveGrewAgoMs(): number | null {
-    const atMs = this.backups?.catalog.archiveGrewMs ?? null;
-    return atMs === null ? null : performance.now() - atMs;
+    const times = this.managed.flatMap(({ backups }) => backups.catalog.archiveGrewMs ?? []);
+    return times.length === 0 ? null : performance.now() - Math.max(...times);
   }
 
   private async execute(request: BackupRequest): Promise<BackupResponse> {
@@ -152,7 +218,7 @@ export class BackupService implements Service {
       `backups are not configured on ${this.context.node.id}. Hint: add the section backup to the configuration, and ` +
       "reload it.";
     const refusal: BackupResponse = { kind: "refused", code: "backup_not_configured", message };
-    return (await this.backups?.handle(request)) ?? refusal;
+    return (await routeRequest(this.managed, request, this.ended.signal)) ?? refusal;
   }
 
   /** A new stanza also needs the history file that went to the previous one, or no restore could find the timeline. */
@@ -166,12 +232,11 @@ export class BackupService implements Service {
   }
 
   private async highestTimeline(): Promise<BackupResponse> {
-    const { repository } = repositoriesOf(this.context.node, this.context.environment.user);
-    const listed = await repository?.timelines(abortAfter(TIMELINES_DEADLINE_MS));
-    return {
-      kind: "timelines",
-      highest: Math.max(Number(listed?.withHistory.at(-1) ?? 0), Number(listed?.withWal.at(-1) ?? 0)),
-    };
+    const repositories = this.managed.map(({ repository }) => repository);
+    const { read, failed } = await readEach(repositories, abortAfter(TIMELINES_DEADLINE_MS), (each, signal) =>
+      each.timelines(signal),
+    );
+    return { kind: "timelines", highest: Number(highestTimelineOf(read)), unreadable: failed.map(describeFailed)[0] };
   }
 
   private followLeader(): void {
@@ -205,6 +270,12 @@ export class BackupService implements Service {
     });
     return reply.ok ? backupIn(reply.json) : null;
   }
+}
+
+function asWitness(leader: RepositoryStatusJson): RepositoryStatusJson {
+  const { last, last_full } = leader;
+  const aged = { last: last && withAge(last, Date.now()), last_full: last_full && withAge(last_full, Date.now()) };
+  return { ...leader, ...aged, repository_up: null, failing: false, verification_failed: false, running: null };
 }
 
 /** Null if the leader runs an older version or has no `backup`. */

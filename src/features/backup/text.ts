@@ -3,7 +3,15 @@
 import { stringify } from "yaml";
 import { renderFields, renderTable } from "../../cli/output/render.js";
 import { formatBytes, formatDuration } from "../../platform/format.js";
-import type { BackupConfigurationJson, BackupListJson, BackupStatusJson, JobJson, RecoverableJson } from "./schema.js";
+import type {
+  BackupConfigurationJson,
+  BackupListJson,
+  BackupStatusJson,
+  JobJson,
+  ListingJson,
+  RecoverableJson,
+  RepositoryStatusJson,
+} from "./schema.js";
 
 /** In a form that `quorate restore --to` accepts. */
 function formatTime(iso: string): string {
@@ -21,6 +29,16 @@ function formatRange(newest: RecoverableJson | null): string {
 
 export function backupFields(backup: BackupStatusJson | undefined): [string, string][] {
   if (backup === undefined) return [];
+  if (backup.second === undefined) return repositoryFields(backup);
+  return [backup, backup.second].flatMap((each, index) =>
+    repositoryFields(each).map(([name, text]): [string, string] => [
+      `repo${index + 1} ${name}`,
+      each.repository_up === false ? `${text} (unreachable)` : text,
+    ]),
+  );
+}
+
+function repositoryFields(backup: RepositoryStatusJson): [string, string][] {
   const { checked_at, last, running, next, recoverable } = backup;
   if (checked_at === null && backup.repository_up === true)
     return [["last backup", "unknown without a leader; quorate backup list shows the repository"]];
@@ -34,7 +52,15 @@ export function backupFields(backup: BackupStatusJson | undefined): [string, str
   ];
 }
 
-export function renderBackupList({ backups, recoverable, gaps = [] }: BackupListJson): string {
+export function renderBackupList(list: BackupListJson): string {
+  const parts = list.repositories?.map(
+    ({ repo, location, contents, error }) =>
+      `repo${repo}: ${location}\n${contents === null ? `could not be read: ${error?.message}` : renderListing(contents)}`,
+  );
+  return parts?.join("\n\n") ?? renderListing(list);
+}
+
+function renderListing({ backups, recoverable, gaps = [] }: ListingJson): string {
   if (backups.length === 0) return "the repository contains no backups";
   const rows = backups.map((backup) => [
     backup.label,
@@ -53,12 +79,14 @@ export function renderBackupList({ backups, recoverable, gaps = [] }: BackupList
 }
 
 /** The checks of a verification, and the outcome of a job that has succeeded. */
-export function renderJob({ kind, state, node, backup, checks, expired = [], took_ms }: JobJson): string {
+export function renderJob({ kind, state, node, repo, backup, checks, expired = [], took_ms }: JobJson): string {
   const rows = checks.map(({ name, result, detail }) => [name.replaceAll("_", " "), result, detail]);
   const parts = rows.length === 0 ? [] : [renderTable(["check", "result", ""], rows)];
   if (state === "succeeded" && backup !== null) {
     const outcome = kind === "backup" ? "completed" : "verified";
-    parts.push(`${backup.type} backup ${backup.label} ${outcome} on ${node} in ${formatDuration(took_ms)}`);
+    parts.push(
+      `${backup.type} backup ${backup.label}${repo === undefined ? "" : ` in repo${repo}`} ${outcome} on ${node} in ${formatDuration(took_ms)}`,
+    );
   }
   if (expired.length > 0) parts.push(`expired ${expired.join(", ")}`);
   else if (kind === "expire" && state === "succeeded") parts.push("the retention keeps all backups");

@@ -73,21 +73,25 @@ export async function checkBackupTools(
   running?: NodeConfig,
 ): Promise<readonly Refusal[]> {
   const refusals: Refusal[] = [];
-  for (const name of ["backup", "restore_from"] as const) {
-    const config = node[name];
-    if (config === undefined || isDeepStrictEqual(config, running?.[name])) continue;
-    for (const { key, code, message } of await checkHost(config, {
-      user,
-      major,
-      access: name === "backup" ? "write" : "read",
-    })) {
+  const inUse = repositorySections(running);
+  for (const [index, { path, config, access }] of repositorySections(node).entries()) {
+    if (config === undefined || isDeepStrictEqual(config, inUse[index]?.config)) continue;
+    for (const { key, code, message } of await checkHost(config, { user, major, access })) {
       const [text = message, next = "check the installation of the tool"] = message
         .replace(/\.$/, "")
         .split(". Hint: ");
-      refusals.push({ code, text, next, key: [name, ...key] });
+      refusals.push({ code, text, next, key: [...path, ...key] });
     }
   }
   return refusals;
+}
+
+function repositorySections({ backup, restore_from }: Pick<NodeConfig, "backup" | "restore_from"> = {}) {
+  return [
+    { path: ["backup"], config: backup && { ...backup, second: undefined }, access: "write" },
+    { path: ["backup", "second"], config: backup?.second, access: "write" },
+    { path: ["restore_from"], config: restore_from, access: "read" },
+  ] as const;
 }
 
 function valueAt(postgres: PostgresConfig, [block, name]: Refusal["key"]): unknown {

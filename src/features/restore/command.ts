@@ -13,6 +13,8 @@ import { printResult } from "../../cli/output/render.js";
 import { openCluster } from "../../cli/query.js";
 import type { NodeConfig } from "../../config/cluster_config.js";
 import { TERM_MAX } from "../../core/wal/position.js";
+import type { RepoNumber } from "../../repository/settings.js";
+import { parseRepo } from "../backup/client.js";
 import { type CommitOptions, commitRestore } from "./command/commit.js";
 import { copyStatus, dataNodes, discardCopies } from "./command/copies.js";
 import { prepareCopies } from "./command/prepare.js";
@@ -50,6 +52,7 @@ Exit codes: 0 success, 1 failure or unknown outcome, 3 no sidecar responded, 4 r
 interface RestoreFlags extends CommitFlags, TargetFlags {
   readonly timeline?: number;
   readonly backup?: string;
+  readonly repo?: RepoNumber;
   readonly on?: string;
   readonly status?: boolean;
   readonly discard?: boolean;
@@ -67,6 +70,7 @@ export function registerRestore(program: Command, context: CliContext): void {
     .addOption(new Option("--exclusive").implies({ before: true }).hideHelp())
     .option("--timeline <number>", "follow this timeline, such as one that a restore abandoned", parseTimeline)
     .option("--backup <label>", "base backup to begin with (default: the newest before the target)")
+    .option("--repo <number>", "restore from repository 1 or 2 (default: the one whose WAL reaches further)", parseRepo)
     .option("--on <nodes>", "use the copies or previous data of only these nodes, separated by commas")
     .option("--status", "show the restored copies, or the progress of their preparation")
     .option("--discard", "remove the restored copies, and stop their preparation")
@@ -93,8 +97,12 @@ function checkAction(flags: RestoreFlags, target: RecoveryTarget | null): void {
       "specify a recovery target, --commit or both, or else one of --undo, --status, --discard and --remove-previous. " +
         "Hint: see quorate restore --help.",
     );
-  if (target === null && (flags.timeline ?? flags.backup) !== undefined)
-    throw new CommandFailed(EXIT.usage, "conflicting_arguments", "--timeline and --backup require a recovery target");
+  if (target === null && (flags.timeline ?? flags.backup ?? flags.repo) !== undefined)
+    throw new CommandFailed(
+      EXIT.usage,
+      "conflicting_arguments",
+      "--timeline, --backup and --repo require a recovery target",
+    );
 }
 
 async function run(context: CliContext, flags: RestoreFlags): Promise<void> {
@@ -115,7 +123,12 @@ async function run(context: CliContext, flags: RestoreFlags): Promise<void> {
   if (flags.removePrevious === true) return runRemovePrevious(context, cluster, options);
   if (target === null) return runCommit(context, cluster, options);
   if (flags.commit === true && !options.yes && !options.dryRun) requireTerminal(context);
-  const request = { target, timeline: flags.timeline ?? null, backup: flags.backup ?? null };
+  const request = {
+    target,
+    timeline: flags.timeline ?? null,
+    backup: flags.backup ?? null,
+    ...(flags.repo && { repo: flags.repo }),
+  };
   const preparation = { request, nodes: selectedNodes(cluster, flags), dryRun: options.dryRun };
   const prepared = await withInterrupt(context, (signal) => prepareCopies(context, cluster, preparation, signal));
   const commits = flags.commit === true && !options.dryRun && prepared.error === null;

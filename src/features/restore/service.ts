@@ -10,6 +10,7 @@ import { abortAfter } from "../../platform/polling.js";
 import type { LocalPostgresOptions, RestoreHost } from "../../postgres/local_options.js";
 import { readRestores } from "../../postgres/rulesets/restore_table.js";
 import { chooseSource } from "../../repository/source.js";
+import type { RecoverableJson } from "../backup/schema.js";
 import type { BackupService } from "../backup/service.js";
 import type { ReplicatedSettings } from "../settings/service.js";
 import { RESTORE_STATE_RPC } from "./schema/commit.js";
@@ -17,6 +18,7 @@ import { type CopyRequest, type CopyResponse, RESTORED_COPY_RPC, type RestorePla
 import { ClusterRecovery } from "./service/commit/cluster_recovery.js";
 import { RestoreCommitter } from "./service/commit/committer.js";
 import { CommitRequests } from "./service/commit/requests.js";
+import { planFromEither } from "./service/copy/choose_repository.js";
 import { currentPoint, flushArchive } from "./service/copy/flush_archive.js";
 import { type PlanOptions, planRestore, type RestoreSource } from "./service/copy/plan.js";
 import { RestoredCopy } from "./service/copy/restored_copy.js";
@@ -26,8 +28,8 @@ const PLAN_DEADLINE_MS = 150_000;
 
 /** @param kind the section that a plan names. */
 function sourceOf({ node, environment }: DataNodeContext, kind: RestorePlan["source"]): RestoreSource {
-  const { repository: own, restoreFrom } = repositoriesOf(node, environment.user);
-  const repository = kind === "backup" ? own : restoreFrom;
+  const { repository: own, second, restoreFrom } = repositoriesOf(node, environment.user);
+  const repository = { backup: own, "backup.second": second, restore_from: restoreFrom }[kind];
   if (repository !== undefined) return { kind, repository };
   throw new CodedError(
     "backup_not_configured",
@@ -104,16 +106,20 @@ export class RestoreService implements Service {
     return jobs.run(`removal of previous data ${id}`, (job) => this.committer.previous.remove(id, facts, job));
   }
 
+  private async plan({ request, dry_run }: Extract<CopyRequest, { kind: "plan" }>): Promise<RestorePlan> {
+    const { context } = this;
+    const signal = abortAfter(PLAN_DEADLINE_MS);
+    const options = { request, leader: leaderOf(context, this.dependencies, dry_run, signal), signal };
+    const from = (kind: RestorePlan["source"]) => planRestore({ ...options, source: sourceOf(context, kind) });
+    if (request.repo !== undefined) return from(request.repo === 2 ? "backup.second" : "backup");
+    const { repositories, isCopy } = await chooseSource(repositoriesOf(context.node, context.environment.user), signal);
+    return repositories.length > 1 ? planFromEither(repositories, options) : from(isCopy ? "restore_from" : "backup");
+  }
+
   private async execute(request: CopyRequest): Promise<CopyResponse> {
-    const { copy, context } = this;
+    const { copy } = this;
     if (request.kind === "open") return { kind: "socket", socket: await copy.open() };
-    if (request.kind === "plan") {
-      const signal = abortAfter(PLAN_DEADLINE_MS);
-      const leader = leaderOf(context, this.dependencies, request.dry_run, signal);
-      const { isCopy } = await chooseSource(repositoriesOf(context.node, context.environment.user), signal);
-      const source = sourceOf(context, isCopy ? "restore_from" : "backup");
-      return { kind: "plan", plan: await planRestore({ source, request: request.request, leader, signal }) };
-    }
+    if (request.kind === "plan") return { kind: "plan", plan: await this.plan(request) };
     if (request.kind === "prepare") await copy.prepare(request.plan, { dryRun: request.dry_run, cause: request.cause });
     else if (request.kind === "discard") await copy.discard(request.cause);
     else await copy.load();
@@ -146,12 +152,13 @@ function leaderOf(
     if (core.read(ledTermOf) === view.history.timeline) return point;
     throw new CodedError("leader_changed", "the leader changed during the request. Hint: repeat the command.");
   };
-  const newest = backups.status().backup?.recoverable;
-  const ranges = newest == null ? [] : [...(newest.earlier ?? []), newest];
+  const { backup } = backups.status();
+  const rangesOf = (newest?: RecoverableJson | null) => (newest == null ? [] : [...(newest.earlier ?? []), newest]);
   return {
     history: view.history,
     systemIdentifier: view.systemIdentifier,
-    ranges,
+    ranges: rangesOf(backup?.recoverable),
+    secondRanges: rangesOf(backup?.second?.recoverable),
     restores: () => instance.withSession(readRestores),
     flush,
   };

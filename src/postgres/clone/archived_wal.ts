@@ -21,7 +21,7 @@ export interface ArchivedWal {
   readonly repository: ReadOnlyRepository;
   readonly dataDir: string;
   readonly user: OsUser;
-  readonly leader: LeaderState;
+  readonly leader: Pick<LeaderState, "history" | "systemIdentifier">;
   readonly signal: AbortSignal;
 }
 

@@ -5,6 +5,8 @@ import { join } from "node:path";
 import { POINTER, replaceLink } from "../../datadir/part_exchange.js";
 import { syncDirectory } from "../../platform/durable_files.js";
 import { chownToUser } from "../../platform/os_user.js";
+import { abortAfter } from "../../platform/polling.js";
+import { ownRepositories, readEach } from "../../repository/read_each.js";
 import type { BaseBackup, ReadOnlyRepository } from "../../repository/repository.js";
 import { shellFetchCommand } from "../../repository/restore_command.js";
 import { readAutoConf } from "../data_directory/auto_conf.js";
@@ -112,7 +114,16 @@ export async function recoverInPlace(label: string, origin: string, context: Rep
   await checkContained(dir, { timeline, lsn }, state);
   // Without `backup`, the tool that restored the directory has configured how to reach its archive.
   const { restore_command: command = "" } = await readAutoConf(dir);
-  const fetch = (await start.repository?.fetchCommand()) ?? (command === "" ? null : shellFetchCommand(command));
+  const fetch =
+    (await (await longestArchive(context))?.fetchCommand()) ?? (command === "" ? null : shellFetchCommand(command));
   await markRecoveryBegun(dir, label, user);
   return { kind: "in_place", dir, position: await replayAndCatchUp({ dir, origin, fetch }, context) };
+}
+
+async function longestArchive({ start, leader }: RepositoryContext): Promise<ReadOnlyRepository | undefined> {
+  if (start.second === undefined) return start.repository;
+  const lastSegment = async (each: ReadOnlyRepository, signal: AbortSignal) =>
+    (await each.list(signal))?.archive?.last ?? "";
+  const { read } = await readEach(ownRepositories(start), abortAfter(RESTORE_STALL_MS, leader.signal), lastSegment);
+  return read.reduce((a, b) => (b.value > a.value ? b : a)).repository;
 }

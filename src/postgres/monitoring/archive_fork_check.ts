@@ -10,6 +10,7 @@ import { TERM_NONE, type Term } from "../../core/wal/position.js";
 import type { Duty } from "../../platform/duties.js";
 import { abortAfter } from "../../platform/polling.js";
 import { archiveForkProblems, isRemovedInRepository, REPLACED_LEADER } from "../../repository/forks.js";
+import { aboutRepository, ownRepositories } from "../../repository/read_each.js";
 import type { Repository } from "../../repository/repository.js";
 import { writeAutoConf } from "../data_directory/auto_conf.js";
 import { historyFileName, parseHistoryFile } from "../data_directory/history_file.js";
@@ -36,10 +37,12 @@ export interface ForkCheckOptions extends LocalPostgresOptions {
 /** The findings of one term. */
 interface Findings {
   readonly timeline: Term;
-  wasTaken: boolean;
-  problems: readonly Problem[];
+  /** An unreadable repository keeps its last entry. */
+  readonly byRepository: Map<Repository, { readonly wasTaken: boolean; readonly problems: readonly Problem[] }>;
   dueMs: number;
 }
+
+type Own = Awaited<ReturnType<ArchiveForkCheck["readOwn"]>>;
 
 export class ArchiveForkCheck {
   private findings: Findings | null = null;
@@ -53,15 +56,13 @@ export class ArchiveForkCheck {
   /** Called periodically on an established leader. Starts or stops archiving, and returns whether it is on. */
   async lead(session: SqlRunner, history: History): Promise<boolean> {
     const { start, timed, leaderHistory, reportProblems } = this.options;
-    const { repository } = start;
     const { duty } = this;
-    if (repository === undefined || duty === null) return true;
+    if (duty === null) return true;
     const isOn = await isArchiving(start.dataDir);
     const isNewTerm = this.findings?.timeline !== history.timeline;
-    const findings = (isNewTerm ? null : this.findings) ?? {
+    const findings: Findings = (isNewTerm ? null : this.findings) ?? {
       timeline: history.timeline,
-      wasTaken: false,
-      problems: [],
+      byRepository: new Map(),
       dueMs: 0,
     };
     this.findings = findings;
@@ -69,12 +70,13 @@ export class ArchiveForkCheck {
       const isFirst = isNewTerm && !isOn;
       const own = await this.readOwn(session, history, isFirst).catch((error: unknown) => void duty.failed(error));
       findings.dueMs = performance.now() + INTERVAL_MS;
-      const inspection = own && duty.run(() => this.inspect(repository, findings, own));
+      const inspection = own && duty.run(() => this.inspectAll(findings, own));
       if (isFirst) await inspection;
     }
+    const problems = [...findings.byRepository.values()].flatMap((each) => each.problems);
     // Until then, a problem of the previous sidecar stays in effect.
-    if (duty.hasSucceeded || this.isReplaced)
-      reportProblems("archive_fork", this.isReplaced ? [REPLACED_LEADER] : findings.problems);
+    if (duty.hasSucceeded || this.isReplaced || problems.length > 0)
+      reportProblems("archive_fork", this.isReplaced ? [REPLACED_LEADER] : problems);
     if (this.isReplaced && isOn) {
       await writeAutoConf(start.dataDir, NOT_ARCHIVING, start.user);
       await session.query("select pg_reload_conf()");
@@ -99,11 +101,12 @@ export class ArchiveForkCheck {
     };
   }
 
-  private async inspect(
-    repository: Repository,
-    findings: Findings,
-    own: Awaited<ReturnType<ArchiveForkCheck["readOwn"]>>,
-  ): Promise<void> {
+  private async inspectAll(findings: Findings, own: Own): Promise<void> {
+    const inspections = ownRepositories(this.options.start).map((each) => this.inspect(each, findings, own));
+    for (const result of await Promise.allSettled(inspections)) if (result.status === "rejected") throw result.reason;
+  }
+
+  private async inspect(repository: Repository, findings: Findings, own: Own): Promise<void> {
     const { shutdownSignal, logEvent } = this.options;
     const { timeline } = findings;
     const startedMs = performance.now();
@@ -113,14 +116,17 @@ export class ArchiveForkCheck {
     const archived = await repository.timelines(signal);
     const bytes = archived.withHistory.includes(timeline) ? await repository.historyFile(timeline, signal) : null;
     const file = bytes === null ? null : parseHistoryFile(timeline, bytes);
-    findings.wasTaken ||= own.hasArchivedNothing && archived.withWal.includes(timeline);
+    const before = findings.byRepository.get(repository);
+    const wasTaken = before?.wasTaken || (own.hasArchivedNothing && archived.withWal.includes(timeline));
     const archivedHistory = file?.kind === "history" ? file.history : null;
-    const evidence = { ...own, archived, archivedHistory, backups, wasTaken: findings.wasTaken };
-    const problems = this.isReplaced ? [REPLACED_LEADER] : archiveForkProblems(evidence);
+    const evidence = { ...own, archived, archivedHistory, backups, wasTaken };
+    const problems = this.isReplaced
+      ? [REPLACED_LEADER]
+      : archiveForkProblems(evidence).map((each) => ({ ...each, text: aboutRepository(repository, each.text) }));
     for (const { code, text, next } of problems)
-      if (!findings.problems.some((known) => known.text === text))
+      if (!before?.problems.some((known) => known.text === text))
         logEvent?.({ level: "error", mark: "archive_forked", text: `${text}. Hint: ${next}.`, data: { code } });
-    findings.problems = problems;
+    findings.byRepository.set(repository, { wasTaken, problems });
     findings.dueMs = Math.max(findings.dueMs, startedMs + (performance.now() - startedMs) * PAUSE_FACTOR);
   }
 }

@@ -12,6 +12,7 @@ import { parseLsn } from "../../core/wal/lsn.js";
 import { errorMessage } from "../../platform/errors.js";
 import { chownToUser } from "../../platform/os_user.js";
 import { abortAfter } from "../../platform/polling.js";
+import { describeFailed, ownRepositories, readEach } from "../../repository/read_each.js";
 import { readControlData } from "../data_directory/control_data.js";
 import { historyFileName, type TimelineFile, timelineFiles } from "../data_directory/history_file.js";
 import { maintainArchiveSlot } from "../replication/slots.js";
@@ -32,6 +33,11 @@ interface ArchiveManagerOptions {
   readonly start: SafeStartOptions;
   readonly reportProblems: (source: string, reportProblems: readonly Problem[]) => void;
   readonly shutdownSignal: AbortSignal;
+}
+
+interface Archives {
+  readonly archives: readonly { readonly command: string | null; readonly taken: ReadonlySet<string> }[];
+  readonly failures: string[];
 }
 
 /** PostgreSQL itself tries three times, one second apart. */
@@ -127,8 +133,8 @@ export class ArchiveManager {
   /** Repeated at every check, because the files with the secrets can be replaced. */
   private async configureTool(): Promise<void> {
     const { start, reportProblems } = this.options;
-    if (start.repository === undefined) return;
-    const problems = await start.repository.configure().then(
+    if (start.archiver === undefined) return;
+    const problems = await start.archiver.configure().then(
       () => [],
       (error: unknown) => [{ code: "backup_not_configured", text: errorMessage(error), next: FIX_HINT }],
     );
@@ -151,11 +157,18 @@ export class ArchiveManager {
     const wal = join(this.options.start.dataDir, "pg_wal");
     const present = new Set(await readdir(wal));
     const files = timelineFiles(history, this.options.start.binaries.major, (name) => present.has(name));
-    const taken = files.length === 0 ? new Set() : await this.takenHistoryFiles(session, history);
-    if (typeof taken === "string") return taken;
-    for (const file of files.filter(({ name }) => !taken.has(name))) {
-      const failure = await this.archiveGeneratedFile(join(wal, STAGING_DIR), file);
-      if (failure !== null) return `${file.name}: ${failure}`;
+    const { archives, failures } =
+      files.length === 0 ? { archives: [], failures: [] } : await this.readArchives(session, history);
+    for (const { command, taken } of archives)
+      for (const file of files.filter(({ name }) => !taken.has(name))) {
+        const failure = await this.archiveGeneratedFile(join(wal, STAGING_DIR), file, command);
+        if (failure === null) continue;
+        failures.push(`${file.name}: ${failure}`);
+        break;
+      }
+    if (failures.length > 0) {
+      this.notBeforeMs = performance.now() + PAUSE_MS;
+      return failures.join("; ");
     }
     await rm(join(wal, STAGING_DIR), { recursive: true, force: true });
     this.completed = history;
@@ -164,25 +177,35 @@ export class ArchiveManager {
 
   /**
    * After a restore, a number that this history skips may belong to a real, abandoned timeline. A generated file would
-   * make its WAL unreachable. Returns the names that must not be archived, or the error.
+   * make its WAL unreachable. Returns each readable archive with the names that must not be stored in it.
    */
-  private async takenHistoryFiles(session: SqlRunner, history: History): Promise<ReadonlySet<string> | string> {
+  private async readArchives(session: SqlRunner, history: History): Promise<Archives> {
     const { start, shutdownSignal } = this.options;
     const abandoned = (await readRestores(session))
       .flatMap((restore) => restore.abandoned)
       .filter((timeline) => !history.ancestors.some((ancestor) => ancestor.timeline === timeline));
+    const takenWith = (archived: readonly bigint[]) => new Set([...abandoned, ...archived].map(historyFileName));
+    if (start.repository === undefined)
+      return { archives: [{ command: this.command, taken: takenWith([]) }], failures: [] };
     try {
       const signal = abortAfter(LIST_DEADLINE_MS, shutdownSignal);
-      const archived = await start.repository?.timelines(signal);
-      return new Set([...abandoned, ...(archived?.withHistory ?? [])].map(historyFileName));
+      const { read, failed } = await readEach(ownRepositories(start), signal, (each, limit) => each.timelines(limit));
+      const archives = read.map(({ repository, value }) => ({
+        command: repository.archiveCommand,
+        taken: takenWith(value.withHistory),
+      }));
+      return { archives, failures: failed.map(describeFailed) };
     } catch (error) {
-      this.notBeforeMs = performance.now() + PAUSE_MS;
-      return errorMessage(error);
+      return { archives: [], failures: [errorMessage(error)] };
     }
   }
 
   /** Also creates a `.ready` file, which some archive commands expect. */
-  private async archiveGeneratedFile(dir: string, { name, text }: TimelineFile): Promise<string | null> {
+  private async archiveGeneratedFile(
+    dir: string,
+    { name, text }: TimelineFile,
+    command: string | null,
+  ): Promise<string | null> {
     const { user } = this.options.start;
     const statusDir = join(dir, "archive_status");
     await mkdir(statusDir, { recursive: true, mode: 0o700 });
@@ -190,16 +213,16 @@ export class ArchiveManager {
     await writeFile(path, text, { mode: 0o600 });
     await writeFile(statusFile, "", { mode: 0o600 });
     for (const created of [dir, statusDir, path, statusFile]) await chownToUser(user, created);
-    const failure = await this.archiveFile(path);
+    const failure = await this.archiveFile(path, command);
     if (failure === null) for (const created of [path, statusFile]) await rm(created, { force: true });
     return failure;
   }
 
-  private async archiveFile(path: string): Promise<string | null> {
+  private async archiveFile(path: string, command = this.command): Promise<string | null> {
     const { start, shutdownSignal } = this.options;
     const { dataDir, user } = start;
     const failure = await runArchiveCommand({
-      command: this.command ?? "",
+      command: command ?? "",
       dataDir,
       user,
       path,

@@ -5,6 +5,9 @@ import { formatLsn, type Lsn } from "../../core/wal/lsn.js";
 import type { Term } from "../../core/wal/position.js";
 import { errorMessage } from "../../platform/errors.js";
 import { formatBytes } from "../../platform/format.js";
+import { abortAfter } from "../../platform/polling.js";
+import { pushLimitMs } from "../../repository/dual_archiver.js";
+import { ownRepositories } from "../../repository/read_each.js";
 import type { Repository } from "../../repository/repository.js";
 import { appendWal, segmentStartOf } from "../clone/along_history.js";
 import { fetchSegment } from "../clone/archived_wal.js";
@@ -29,7 +32,7 @@ export class ArchiveSupply {
 
   constructor(
     private readonly options: LocalPostgresOptions,
-    private readonly repository: Repository,
+    private repository: Repository,
     private readonly following: { readonly leader: NodeId; readonly term: Term; readonly sink: PgWalSink },
   ) {}
 
@@ -51,6 +54,7 @@ export class ArchiveSupply {
       if (text !== this.lastError) this.options.warn(text, error);
       this.lastError = text;
     }
+    this.repository = ownRepositories(this.options.start).find((each) => each !== this.repository) ?? this.repository;
     this.end();
     await delay(RETRY_MS, undefined, { signal }).catch(() => undefined);
   };
@@ -71,7 +75,7 @@ export class ArchiveSupply {
     const { replicationUser } = start.hba;
     const sources = new Sources({ self, replicationUser, addressOf, credentials: () => credentials.current() });
     const leader = await inspectLeader({ source: sources.of(this.following, "clone"), term, signal });
-    const archive = { repository: this.repository, dataDir: start.dataDir, user: start.user, leader, signal };
+    const archive = { repository: this.repository, dataDir: start.dataDir, user: start.user, leader };
     const aheadBytes = AHEAD_SEGMENTS * BigInt(sink.segmentBytes);
     for (let count = 0; count < BATCH_SEGMENTS; count++) {
       // A single record can be longer than that distance.
@@ -79,7 +83,12 @@ export class ArchiveSupply {
         if (this.replay !== null) this.activeUntilMs = performance.now() + FETCH_MS;
         await delay(REPLAY_POLL_MS, undefined, { signal });
       }
-      const segment = await untilAborted(fetchSegment(archive, sink.flushedTo, sink.segmentBytes), signal);
+      // A repository that hangs must leave the other its turn.
+      const limit = start.second === undefined ? signal : abortAfter(pushLimitMs(BigInt(sink.segmentBytes)), signal);
+      const segment = await untilAborted(
+        fetchSegment({ ...archive, signal: limit }, sink.flushedTo, sink.segmentBytes),
+        signal,
+      );
       if (segment === null) return count;
       await appendWal(sink, segmentStartOf(sink), segment, leader);
       signal.throwIfAborted();

@@ -4,6 +4,7 @@ import { errorMessage } from "../../platform/errors.js";
 import { deadlineAfter, pollUntil } from "../../platform/polling.js";
 import { readRequestedSource } from "../../platform/requested_source.js";
 import { chooseBackup } from "../../repository/choose_backup.js";
+import { ownRepositories } from "../../repository/read_each.js";
 import type { Repository } from "../../repository/repository.js";
 import type { RepositoryContext } from "../clone/archive_replay.js";
 import { cloneFromBackup, recoverInPlace } from "../clone/backup_clone.js";
@@ -58,9 +59,11 @@ export class CloneSources {
       const built = await this.attempt("in_place", context, () => recoverInPlace(label, origin, context));
       if (built !== null) return built;
     }
-    const { repository } = start;
-    if (repository === undefined || !this.isDue("backup")) return null;
-    return this.attempt("backup", context, () => this.fromRepository(repository, context));
+    for (const repository of this.isDue("backup") ? ownRepositories(start) : []) {
+      const built = await this.attempt("backup", context, () => this.fromRepository(repository, context));
+      if (built !== null) return built;
+    }
+    return null;
   }
 
   private async fromRepository(repository: Repository, context: RepositoryContext): Promise<BuiltClone | null> {

@@ -7,7 +7,7 @@ import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import type { History } from "../../core/wal/history.js";
 import type { OsUser } from "../../platform/os_user.js";
-import type { Repository } from "../../repository/repository.js";
+import type { Archiver } from "../../repository/repository.js";
 import { readAutoConf, writeAutoConf } from "../data_directory/auto_conf.js";
 import { readControlData } from "../data_directory/control_data.js";
 import type { SqlRunner } from "../session/runner.js";
@@ -28,7 +28,7 @@ interface Archiving {
   readonly dataDir: string;
   readonly user: OsUser;
   readonly userSettings?: Readonly<Record<string, string>>;
-  readonly repository?: Pick<Repository, "configure"> | undefined;
+  readonly archiver?: Archiver | undefined;
 }
 
 /**
@@ -50,7 +50,7 @@ export async function beginArchiving(
   if (command === null) return;
   const fromMs = performance.now();
   // The files must go to the repository that is configured now. `ArchiveManager` repeats this, and reports a failure.
-  await Promise.allSettled([options.repository?.configure()]);
+  await Promise.allSettled([options.archiver?.configure()]);
   const requeued = await requeueHistory(options, history);
   if (instance.isLeader?.() === false) return;
   // The reload wakes the archiver.

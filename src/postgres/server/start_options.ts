@@ -1,7 +1,7 @@
 import { chmod, mkdir, stat } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { chownToUser, findInaccessibleDirectory, type OsUser } from "../../platform/os_user.js";
-import type { ReadOnlyRepository, Repository } from "../../repository/repository.js";
+import type { Archiver, ReadOnlyRepository, Repository } from "../../repository/repository.js";
 import type { Binaries } from "../binaries/binaries.js";
 import { socketDirFor } from "../session/socket_dir.js";
 import type { HbaOptions } from "./client_access.js";
@@ -28,6 +28,9 @@ export interface SafeStartOptions {
   readonly userSettings?: Readonly<Record<string, string>>;
   /** The section `backup`. `userSettings` then includes its `archive_command`. */
   readonly repository?: Repository | undefined;
+  /** The section `backup.second`. */
+  readonly second?: Repository | undefined;
+  readonly archiver?: Archiver | undefined;
   /** The section `restore_from`. */
   readonly restoreFrom?: ReadOnlyRepository | undefined;
   /**

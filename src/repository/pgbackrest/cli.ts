@@ -37,13 +37,25 @@ export class BackrestCli {
     private readonly host: ToolHost,
   ) {}
 
-  private get configFile(): string {
+  /** Null if pgBackRest reads a generated file. */
+  private get userFile(): string | null {
     const { repository } = this.config;
-    return repository.kind === "config_file" ? repository.path : join(this.host.directory, "pgbackrest.conf");
+    return repository.kind === "config_file" && repository.only === undefined ? repository.path : null;
+  }
+
+  private get configFile(): string {
+    return this.userFile ?? join(this.host.directory, "pgbackrest.conf");
+  }
+
+  /** With a shared spool directory, a file that one repository has stored would count as stored in both. */
+  get environment(): Readonly<Record<string, string>> {
+    if (this.config.repo !== 2) return {};
+    const { directory } = this.host;
+    return { PGBACKREST_LOCK_PATH: join(directory, "lock"), PGBACKREST_SPOOL_PATH: join(directory, "spool") };
   }
 
   get commonArgs(): readonly string[] {
-    const directory = configDirectory(this.config);
+    const directory = this.userFile === null ? null : configDirectory(this.config);
     const includes = directory === null ? [] : [`--config-path=${directory}`];
     return [`--config=${this.configFile}`, ...includes, `--stanza=${this.config.stanza}`];
   }
@@ -51,7 +63,7 @@ export class BackrestCli {
   async configure(): Promise<void> {
     const { directory, user } = this.host;
     await makePrivateDirectory(directory, user);
-    if (this.config.repository.kind === "config_file") return;
+    if (this.userFile !== null) return;
     await writeIfChanged(this.configFile, await configFileText(this.config, directory), user);
   }
 
@@ -101,7 +113,14 @@ export class BackrestCli {
   ) {
     await this.configure();
     const args = [...this.commonArgs, "--log-level-stderr=warn", command, ...more];
-    const { status, stdout, stderr } = await runTool({ program: PROGRAM, args, user: this.host.user, signal, onLine });
+    const { status, stdout, stderr } = await runTool({
+      program: PROGRAM,
+      args,
+      env: this.environment,
+      user: this.host.user,
+      signal,
+      onLine,
+    });
     if (status === 0) return { stdout, stderr };
     const detail = stderr.slice(Math.max(0, stderr.indexOf("ERROR: "))).trim() || `exit status ${status}`;
     if (status === NOT_ON_REPOSITORY_HOST && command !== "restore")

@@ -2,12 +2,16 @@
 import { join } from "node:path";
 import type { RepositoryConfig, S3Location } from "../settings.js";
 import { readS3Keys, readSecret } from "../tool_files.js";
+import { readUserFiles } from "./setup.js";
+
+const HEADER = "# Written by Quorate, which overwrites every change.";
 
 type Options = Record<string, string | null | undefined>;
 
 /** The result contains the secrets. */
 export async function configFileText(config: RepositoryConfig, directory: string): Promise<string> {
   const { repository, passphrase_file } = config;
+  if (repository.kind === "config_file") return `${HEADER}\n${await readUserFiles(config, repository)}\n`;
   const options: Options = {
     // The default locations are shared by all nodes of a host, and are not writable in a container.
     "lock-path": join(directory, "lock"),
@@ -24,7 +28,7 @@ export async function configFileText(config: RepositoryConfig, directory: string
     ...config.options,
   };
   const lines = Object.entries(options).flatMap(([name, value]) => (value ? [`${name}=${value}`] : []));
-  return ["# Written by Quorate, which overwrites every change.", "[global]", ...lines, ""].join("\n");
+  return [HEADER, "[global]", ...lines, ""].join("\n");
 }
 
 async function s3Options(s3: S3Location): Promise<Options> {

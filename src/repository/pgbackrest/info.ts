@@ -105,6 +105,7 @@ function toBaseBackup(backup: z.output<typeof backupSchema>): BaseBackup[] {
       // pgBackRest rounds down to seconds.
       stoppedAtMs: (timestamp.stop + 1) * 1000,
       start: position(archive.start, lsn.start),
+      startSegment: archive.start,
       stop: position(archive.stop, lsn.stop),
       databaseBytes: info.size,
       storedBytes: info.repository.delta,

@@ -3,7 +3,7 @@ import { readdir, readFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { exists } from "../../platform/exists.js";
 import { RepositoryError } from "../repository.js";
-import type { RepositoryConfig } from "../settings.js";
+import type { Location, RepositoryConfig } from "../settings.js";
 
 /** Before release 2.55, `backup` and `expire` run only on the repository host. */
 const REMOTE_BACKUP_RELEASE = 55;
@@ -18,8 +18,9 @@ export function configDirectory({ repository }: RepositoryConfig): string | null
 export function severalRepositories(others: readonly string[]): RepositoryError {
   return new RepositoryError(
     "backup_setup_unsupported",
-    `several pgBackRest repositories are not supported: Quorate neither backs up to ${others.join(" and ")} nor ` +
-      "restores from there. Hint: configure only one, as repo1, and replicate its storage for a second copy.",
+    `the pgBackRest configuration has further repositories: Quorate neither backs up to ${others.join(" and ")} nor ` +
+      "restores from there. Hint: for a file with repo1 and repo2, name it in backup.second.config_file too. In " +
+      "options, use the prefix repo1 for either repository. A third one is not supported.",
   );
 }
 
@@ -41,14 +42,33 @@ export async function checkSetup(config: RepositoryConfig, release: number): Pro
 async function optionNames(config: RepositoryConfig): Promise<readonly string[]> {
   const { repository, stanza, options } = config;
   if (repository.kind !== "config_file") return ["repo1-path", ...Object.keys(options)];
-  const files = [repository.path];
+  return optionNamesIn(await readUserFiles(config, repository), stanza);
+}
+
+function optionNamesIn(text: string, stanza: string): readonly string[] {
+  return text
+    .split(/^\s*\[/m)
+    .filter((section) => ["global", stanza].includes(section.split(/[:\]]/, 1)[0] ?? ""))
+    .flatMap((section) => section.match(/(?<=^[ \t]*)[\w-]+(?=[ \t]*=)/gm) ?? []);
+}
+
+/** The user's file and its `conf.d`. With `only`, the options of the other repository are left out. */
+export async function readUserFiles(
+  config: RepositoryConfig,
+  { path, only }: Extract<Location, { kind: "config_file" }>,
+): Promise<string> {
+  const files = [path];
   const directory = configDirectory(config);
   if (directory !== null && (await exists(join(directory, "conf.d"))))
     for (const name of await readdir(join(directory, "conf.d")))
       if (name.endsWith(".conf")) files.push(join(directory, "conf.d", name));
   const text = (await Promise.all(files.map((file) => readFile(file, "utf8")))).join("\n");
-  return text
-    .split(/^\s*\[/m)
-    .filter((section) => ["global", stanza].includes(section.split(/[:\]]/, 1)[0] ?? ""))
-    .flatMap((section) => section.match(/(?<=^[ \t]*)[\w-]+(?=[ \t]*=)/gm) ?? []);
+  if (only === undefined) return text;
+  // pgBackRest would use its default directory on the local disk.
+  if (!optionNamesIn(text, config.stanza).some((name) => name.startsWith(`repo${only}-`)))
+    throw new RepositoryError(
+      "backup_setup_unsupported",
+      `${path} does not define repo${only}. Hint: add it, or give backup.second a location of its own.`,
+    );
+  return text.replace(only === 1 ? /^[ \t]*repo2-.*/gm : /^[ \t]*repo1?-.*/gm, "");
 }

@@ -32,7 +32,9 @@ export class BackrestRepository extends BackrestReader implements Repository {
     // Above this limit, pgBackRest discards the whole queue and reports success. A new leader queues all its WAL again.
     const unlimited = this.config.repository.kind === "config_file" ? ["--reset-archive-push-queue-max"] : [];
     const args = [...this.cli.commonArgs, `--pg1-path=${this.server.dataDir}`, ...unlimited];
-    return `${commandText([PROGRAM, ...args, "archive-push"])} %p`;
+    const variables = Object.entries(this.cli.environment).map(([name, value]) => `${name}=${value}`);
+    const prefix = variables.length === 0 ? [] : ["env", ...variables];
+    return `${commandText([...prefix, PROGRAM, ...args, "archive-push"])} %p`;
   }
 
   configure(): Promise<void> {

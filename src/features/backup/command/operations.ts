@@ -46,7 +46,7 @@ type LeaderJob =
   | { readonly kind: "verdict"; readonly label: string; readonly passed: boolean }
   | { readonly kind: "expire" };
 
-export async function startOnLeader(context: AdminContext, cluster: Cluster, job: LeaderJob) {
+export async function startOnLeader(context: AdminContext, cluster: Cluster, job: LeaderJob & Pick<JobJson, "repo">) {
   const { leader } = await findCandidates(cluster);
   if (leader === null)
     throw new CommandFailed(
@@ -64,9 +64,10 @@ export async function startVerification(
   cluster: Cluster,
   only: NodeConfig | null,
   label: string | null,
+  repo?: JobJson["repo"],
 ): Promise<StartedJob> {
   const { leader, others } = only === null ? await findCandidates(cluster) : { leader: null, others: [only] };
-  const request = { kind: "verify", id: randomUUID(), label, cause: requestOrigin(context) } as const;
+  const request = { kind: "verify", id: randomUUID(), label, repo, cause: requestOrigin(context) } as const;
   return firstAccepting(leader === null ? others : [...others, leader], async (node) => ({
     node,
     job: (await sendBackupRequest(cluster, node, request, "job")).job,
@@ -110,7 +111,12 @@ export async function recordVerdict(
   const passed = state === "succeeded";
   const failed = error?.code === "backup_verification_failed" && checks.at(-1)?.name !== "wal_archive";
   if (!failed && !(passed && backup.damaged === true)) return;
-  const failure = await startOnLeader(context, cluster, { kind: "verdict", label: backup.label, passed })
+  const failure = await startOnLeader(context, cluster, {
+    kind: "verdict",
+    label: backup.label,
+    passed,
+    repo: job.repo,
+  })
     .then(async (started) => (await awaitJob(context, cluster, started, signal)).error)
     .catch((cause: unknown) => (cause instanceof CommandFailed ? cause : Promise.reject(cause)));
   if (failure !== null)

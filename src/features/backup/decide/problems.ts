@@ -4,6 +4,7 @@ import type { Problem } from "../../../core/messages/postgres_facts.js";
 import { formatDuration } from "../../../platform/format.js";
 import type { Gap } from "../../../repository/continuity.js";
 import type { BaseBackup } from "../../../repository/repository.js";
+import type { RepoNumber } from "../../../repository/settings.js";
 import type { DueBackup } from "../decide.js";
 import { isoTime } from "./summary.js";
 
@@ -94,3 +95,33 @@ export function gapProblem({ firstSegment, lastSegment }: Gap): Problem {
     next: "wait for the backup that the leader takes automatically; quorate backup list shows the recoverable ranges",
   };
 }
+
+/** Makes the commands and keys in a hint refer to the second repository. */
+export function withRepoOption(hint: string, repo: RepoNumber | undefined): string {
+  if (repo !== 2) return hint;
+  return hint
+    .replace(/quorate backup (now|expire|verify)/g, "$& --repo 2")
+    .replaceAll("backup.retention", "backup.second.retention");
+}
+
+export function suspendedProblem(failure: string | null): Problem {
+  return {
+    code: "archive_suspended",
+    text: `WAL is archived only to the other repository${failure === null ? "" : `: ${failure}`}`,
+    next: "make the repository reachable and writable; the leader then copies the missing WAL",
+  };
+}
+
+export function catchUpProblem(failure: string): Problem {
+  return {
+    code: "archive_catch_up_failed",
+    text: `could not copy missing WAL from the other repository: ${failure}`,
+    next: "check both repositories with quorate backup verify; the copy is retried automatically",
+  };
+}
+
+export const LEADER_LACKS_SECOND: Problem = {
+  code: "backup_repository_not_shared",
+  text: "the leader has no second repository, so it receives neither WAL nor backups",
+  next: "upgrade the leader to 0.4.0 or later, add backup.second to its file, and run quorate reload --all",
+};

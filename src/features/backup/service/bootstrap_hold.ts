@@ -5,29 +5,36 @@ import type { RepositoryState } from "../../../core/ruleset/ruleset.js";
 import type { Loop } from "../../../runtime/loop.js";
 import type { Catalog } from "./catalog.js";
 
+type Listable = Pick<Catalog, "refresh">;
+
 const POLL_MS = 2_000;
 
 /**
  * Runs until the node has had data. The check is repeated, because a file system may be mounted late.
- * @param catalog null with `restore_from`, whose cluster never starts empty.
+ * @param catalogs null with `restore_from`, whose cluster never starts empty.
  */
 export async function reportRepositoryState(
   loop: Pick<Loop, "state" | "deliver">,
-  catalog: Pick<Catalog, "refresh"> | null,
+  catalogs: readonly Listable[] | null,
   signal: AbortSignal,
 ): Promise<void> {
   while (!signal.aborted && !loop.state.durable.hadData) {
     const { following, postgres } = loop.state.volatile;
-    const repository = following === null ? await inspect(catalog, signal) : postgres.repository;
+    const repository = following === null ? await inspectAll(catalogs, signal) : postgres.repository;
     if (!signal.aborted && repository !== postgres.repository)
       loop.deliver({ kind: "postgres", report: { kind: "repository_observed", repository } });
     await sleep(POLL_MS, undefined, { ref: false });
   }
 }
 
+async function inspectAll(catalogs: readonly Listable[] | null, signal: AbortSignal): Promise<RepositoryState> {
+  if (catalogs === null) return "restorable";
+  const states = await Promise.all(catalogs.map((catalog) => inspect(catalog, signal)));
+  return states.includes("restorable") ? "restorable" : states.includes("unchecked") ? "unchecked" : "empty";
+}
+
 /** The catalog keeps an error, and `quorate status` shows it as a problem. */
-async function inspect(catalog: Pick<Catalog, "refresh"> | null, signal: AbortSignal): Promise<RepositoryState> {
-  if (catalog === null) return "restorable";
+async function inspect(catalog: Listable, signal: AbortSignal): Promise<RepositoryState> {
   return catalog.refresh(signal).then(
     (contents) =>
       contents !== null && (contents.backups.length > 0 || contents.archive !== null) ? "restorable" : "empty",

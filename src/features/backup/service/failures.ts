@@ -10,6 +10,7 @@ import type { NodeView } from "../../../node/node_view.js";
 import type { NodeContext } from "../../../node/service.js";
 import { BackgroundFile } from "../../../platform/background_file.js";
 import type { BaseBackup } from "../../../repository/repository.js";
+import type { RepoNumber } from "../../../repository/settings.js";
 import { failureProblem } from "../decide/problems.js";
 import { type BackupFailureJson, type BackupStatusJson, backupFailureShape } from "../schema.js";
 
@@ -25,9 +26,13 @@ export type FailureFile = Pick<BackgroundFile<Stored>, "value" | "set" | "close"
 const NONE: Stored = { backup: null, verification: null };
 const EXPIRE_FAILED = "backup_expire_failed";
 
-export function openFailureFile({ environment: { stateDir, user }, log }: NodeContext): Promise<FailureFile> {
+export function openFailureFile(
+  { environment: { stateDir, user }, log }: NodeContext,
+  repo?: RepoNumber,
+): Promise<FailureFile> {
   const warn = (text: string, err: unknown) => log.logger.warn({ err }, text);
-  return BackgroundFile.open({ path: join(stateDir, "backup_failures.json"), user, schema: SCHEMA, empty: NONE, warn });
+  const path = join(stateDir, repo === 2 ? "backup_failures_second.json" : "backup_failures.json");
+  return BackgroundFile.open({ path, user, schema: SCHEMA, empty: NONE, warn });
 }
 
 export class BackupFailures {

@@ -1,6 +1,7 @@
 /** One backup, verification or expiration, with the results that clients poll. */
 
 import { Job } from "../../../node/jobs.js";
+import { withRepoOption } from "../decide/problems.js";
 import type { BackupJson, CheckJson, JobJson } from "../schema.js";
 
 const NAMES = { backup: "backup", verify: "backup verification", expire: "backup expiration" };
@@ -15,13 +16,28 @@ export class BackupJob extends Job {
     readonly kind: JobJson["kind"],
     readonly node: string,
     cause: string,
+    readonly repo?: JobJson["repo"],
   ) {
-    super({ id, description: `${NAMES[kind]}: ${cause}` });
+    super({ id, description: `${NAMES[kind]}${repo === undefined ? "" : ` (repo${repo})`}: ${cause}` });
   }
 
   json(): JobJson {
-    const { id, kind, node, state, phase, percent, backup, checks, expired, error } = this;
+    const { id, kind, node, repo, state, phase, percent, backup, checks, expired, error } = this;
     const took_ms = Math.round((this.endedMs ?? performance.now()) - this.createdMs);
-    return { id, kind, node, state, phase, percent, took_ms, backup, checks: [...checks], expired, error };
+    const hinted = error && { ...error, message: withRepoOption(error.message, repo) };
+    return {
+      id,
+      kind,
+      node,
+      repo,
+      state,
+      phase,
+      percent,
+      took_ms,
+      backup,
+      checks: [...checks],
+      expired,
+      error: hinted,
+    };
   }
 }

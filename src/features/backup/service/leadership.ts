@@ -60,6 +60,8 @@ export interface LeadershipOptions {
   readonly failures: Pick<BackupFailures, "record" | "onExpired">;
   /** A switchover ends the session of a backup before this node steps down. */
   readonly isSwitchingOver: () => boolean;
+  /** The last known backups in the other repository, which may be the only one that records a forced removal. */
+  readonly otherBackups?: () => readonly BaseBackup[];
   readonly gaps: () => readonly Gap[];
   readonly view: () => NodeView | null;
   readonly archiving: () => Promise<Archiving>;
@@ -188,7 +190,9 @@ export class BackupLeadership {
       const due = this.dueBackup();
       if (request !== null) await this.take(request.job, feasibleType(request.type, this.situation()), request.cause);
       else if (due !== null && (await this.isArchiving())) {
-        this.running = this.options.jobs.add(new BackupJob(`scheduled-${Date.now()}`, "backup", self, "scheduled"));
+        const { repo } = this.options.repository.config;
+        const id = `scheduled-${Date.now()}${repo === 2 ? "-2" : ""}`;
+        this.running = this.options.jobs.add(new BackupJob(id, "backup", self, "scheduled", repo));
         await this.take(this.running, due.type, due.reason, due.slotMs);
       } else await this.storeConfiguration();
       this.failure = null;
@@ -247,7 +251,10 @@ export class BackupLeadership {
   }
 
   private requireNotReplaced(): void {
-    refuseIfReplaced(this.situation().backups, this.view().members ?? []);
+    refuseIfReplaced(
+      [...this.situation().backups, ...(this.options.otherBackups?.() ?? [])],
+      this.view().members ?? [],
+    );
   }
 
   private async isArchiving(): Promise<boolean> {

@@ -1,4 +1,4 @@
-/** The backups of a data node: polls the repository, takes backups while it leads, and serves `quorate backup`. */
+/** One repository on a data node: polls it, takes backups while it leads, and serves `quorate backup`. */
 
 import type { Problem } from "../../../core/messages/postgres_facts.js";
 import { isOnlyWarning } from "../../../core/status/cluster_state.js";
@@ -8,17 +8,25 @@ import type { Duty } from "../../../platform/duties.js";
 import { CodedError, errorMessage } from "../../../platform/errors.js";
 import { Periodic } from "../../../platform/periodic.js";
 import { severalRepositories } from "../../../repository/pgbackrest/setup.js";
+import { aboutRepository } from "../../../repository/read_each.js";
 import { repositoryId } from "../../../repository/settings.js";
 import type { Logger } from "../../../telemetry/log.js";
-import { damageProblem, failureProblem, gapProblem, NEEDS_RESTART, overdueProblem } from "../decide/problems.js";
+import {
+  damageProblem,
+  failureProblem,
+  gapProblem,
+  NEEDS_RESTART,
+  overdueProblem,
+  withRepoOption,
+} from "../decide/problems.js";
 import { damagedBackup, openGap, usable } from "../decide.js";
-import type { BackupRequest, BackupResponse, BackupStatusJson } from "../schema.js";
+import type { BackupListJson, BackupRequest, BackupResponse, BackupStatusJson } from "../schema.js";
 import type { Catalog } from "./catalog.js";
 import { BackupFailures, type FailureFile } from "./failures.js";
 import { BackupJob } from "./job.js";
 import { BackupLeadership, type LeadershipOptions } from "./leadership.js";
 import { type MonitorOptions, RepositoryMonitor } from "./monitor.js";
-import { type TestRestore, Verifier } from "./verifier.js";
+import { type ScratchUse, type TestRestore, Verifier } from "./verifier.js";
 
 const TICK_MS = 1_000;
 export const POLL_MS = 60_000;
@@ -38,6 +46,9 @@ export interface NodeBackupsOptions
   readonly failureFile: FailureFile;
   readonly duty: Duty;
   readonly restore: TestRestore;
+  readonly scratch?: ScratchUse;
+  /** Why this repository, as one of two, does not receive all WAL. */
+  readonly moreProblems?: () => readonly Problem[];
   readonly reportProblems: (problems: readonly Problem[]) => void;
   readonly logger: Pick<Logger, "info" | "warn">;
 }
@@ -60,11 +71,21 @@ export class NodeBackups {
   constructor(private readonly options: NodeBackupsOptions) {
     this.monitor = new RepositoryMonitor(options, (leader) => this.failures.onLeaderStatus(leader));
     this.failures = new BackupFailures(options.failureFile, repositoryId(options.repository.config), options.self);
-    this.verifier = new Verifier({ ...options, failures: this.failures, monitor: this.monitor });
+    this.verifier = new Verifier({ ...options, failures: this.failures, monitor: this.monitor }, options.scratch);
   }
 
   get catalog(): Catalog {
     return this.monitor.catalog;
+  }
+
+  hasJob(id: string): boolean {
+    return this.jobs.has(id);
+  }
+
+  /** Rejects if the repository cannot be read. */
+  async list(signal: AbortSignal): Promise<BackupListJson> {
+    await this.monitor.poll(signal);
+    return this.monitor.list();
   }
 
   start(): void {
@@ -92,7 +113,7 @@ export class NodeBackups {
     return {
       ...this.monitor.status(),
       last_failure: this.failures.backup ?? undefined,
-      failing: failure !== null || this.defects().length > 0,
+      failing: failure !== null || this.defects().length > 0 || this.moreProblems().length > 0,
       verification_failed: this.verifier.problem() !== null,
       running: running?.kind === "backup" ? running.json() : null,
     };
@@ -102,8 +123,7 @@ export class NodeBackups {
     try {
       this.closed.signal.throwIfAborted();
       if (request.kind !== "list") return { kind: "job", job: (await this.jobFor(request)).json() };
-      await this.monitor.poll(this.closed.signal);
-      return { kind: "list", list: this.monitor.list() };
+      return { kind: "list", list: await this.list(this.closed.signal) };
     } catch (error) {
       const message = `${this.options.self}: ${errorMessage(error)}`;
       return { kind: "refused", code: codeOf(error, "backup_request_failed"), message };
@@ -122,6 +142,7 @@ export class NodeBackups {
       request.kind === "verdict" ? "verify" : request.kind,
       this.options.self,
       cause,
+      this.options.repository.config.repo,
     );
     if (request.kind === "verify") await this.verifier.start(job, request.label, request.cause);
     else {
@@ -141,13 +162,22 @@ export class NodeBackups {
     monitor.tick();
     this.updateLeadership();
     this.leadership?.tick();
-    const isSettled = monitor.isSettled && this.failure() === null;
+    const isSettled = monitor.isSettled && this.failure() === null && this.moreProblems().length === 0;
     const intervalMs = this.epoch() !== this.polledEpoch ? 0 : isSettled ? POLL_MS : RETRY_POLL_MS;
     if (this.polling === null && performance.now() - this.polledMs >= intervalMs) this.polling = this.poll();
-    const problems = this.problems();
+    const { repository } = this.options;
+    const problems = [...this.problems(), ...this.moreProblems()].map((problem) => ({
+      ...problem,
+      text: aboutRepository(repository, problem.text),
+      next: withRepoOption(problem.next, repository.config.repo),
+    }));
     this.hasResult ||= problems.some((problem) => !isOnlyWarning(problem));
     if (this.hasResult) this.options.reportProblems(problems);
     this.failures.store();
+  }
+
+  private moreProblems(): readonly Problem[] {
+    return this.options.moreProblems?.() ?? [];
   }
 
   /** A change starts a poll at once. */

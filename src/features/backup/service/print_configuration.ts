@@ -7,7 +7,7 @@ import { codeOf } from "../../../node/jobs.js";
 import { repositoriesOf } from "../../../node/repositories.js";
 import { errorMessage } from "../../../platform/errors.js";
 import { describeRepository } from "../../../repository/settings.js";
-import { chooseSource } from "../../../repository/source.js";
+import { chooseSource, listAllBackups } from "../../../repository/source.js";
 import { storedConfigurationIn } from "../annotations.js";
 import type { BackupResponse } from "../schema.js";
 
@@ -20,10 +20,11 @@ export async function readStoredConfiguration(
   const refused = (code: string, message: string) =>
     ({ kind: "refused", code, message: `${node.id}: ${message}` }) as const;
   try {
-    const { repository } = await chooseSource(repositoriesOf(node, environment.user), signal);
-    const contents = await repository.list(signal);
-    const name = describeRepository(repository.config);
-    const backups = (contents?.backups ?? []).filter((backup) => label === null || backup.label === label);
+    const { repositories } = await chooseSource(repositoriesOf(node, environment.user), signal);
+    const listed = await listAllBackups(repositories, signal);
+    const name = repositories.map(({ config }) => describeRepository(config)).join(" or ");
+    const backups = listed.backups.filter((backup) => label === null || backup.label === label);
+    if (backups.length === 0 && listed.failed[0] !== undefined) throw listed.failed[0].error;
     if (backups.length === 0)
       return refused("backup_not_found", `${name} has no backup${label === null ? "" : ` ${label}`}.`);
     const stored = storedConfigurationIn(backups);

@@ -34,6 +34,12 @@ export interface TestRestore {
   remove(): Promise<void>;
 }
 
+/** The use of the node's scratch directory, which the verifiers of two repositories share. */
+export class ScratchUse {
+  isBusy = false;
+  work: Promise<void> = Promise.resolve();
+}
+
 export interface VerifierOptions {
   readonly monitor: Pick<RepositoryMonitor, "poll" | "situation">;
   readonly restore: TestRestore;
@@ -43,38 +49,40 @@ export interface VerifierOptions {
 
 export class Verifier {
   private readonly closed = new AbortController();
-  private isBusy = false;
-  private work: Promise<void> = Promise.resolve();
 
-  constructor(private readonly options: VerifierOptions) {}
+  constructor(
+    private readonly options: VerifierOptions,
+    private readonly scratch = new ScratchUse(),
+  ) {}
 
   /** Removes what a crash has left. */
   cleanUp(): void {
-    this.work = this.remove();
+    this.scratch.work = this.scratch.work.then(() => this.remove());
   }
 
   /** Resolves when the job has started, and rejects if it cannot start. @param label null for the newest backup. */
   async start(job: BackupJob, label: string | null, cause: string): Promise<void> {
     const { monitor, restore, logger } = this.options;
-    if (this.isBusy) throw new CodedError("verification_running", "another verification is running on this node");
-    this.isBusy = true;
+    if (this.scratch.isBusy)
+      throw new CodedError("verification_running", "another verification is running on this node");
+    this.scratch.isBusy = true;
     try {
-      await Promise.all([monitor.poll(this.closed.signal), this.work]);
+      await Promise.all([monitor.poll(this.closed.signal), this.scratch.work]);
       const chosen = this.choose(label);
       const { backup } = chosen;
       await restore.checkSpace(backup);
       job.backup = backupJson(backup, true);
       logger.info({ mark: "verification_started", label: backup.label, cause }, `verifying backup ${backup.label}`);
-      this.work = this.run({ ...chosen, job, signal: AbortSignal.any([this.closed.signal, job.signal]) });
+      this.scratch.work = this.run({ ...chosen, job, signal: AbortSignal.any([this.closed.signal, job.signal]) });
     } catch (error) {
-      this.isBusy = false;
+      this.scratch.isBusy = false;
       throw error;
     }
   }
 
   async close(why: string): Promise<void> {
     this.closed.abort(new CodedError("verification_aborted", `verification aborted: ${why}`));
-    await withTimeout(this.work, CLOSE_MS, () => undefined);
+    await withTimeout(this.scratch.work, CLOSE_MS, () => undefined);
   }
 
   /** A failure matters until the backup has expired, or a newer full backup makes recovery independent of it. */
@@ -116,7 +124,7 @@ export class Verifier {
     job.tooLate = "the verification has ended, and its files are being removed";
     job.progress("removing the scratch directory");
     await this.remove();
-    this.isBusy = false;
+    this.scratch.isBusy = false;
     if (error !== null) {
       logger.warn({ mark: "verification_failed", label, code: error.code }, error.message);
       return job.fail(error, error.code);

@@ -166,7 +166,10 @@ export async function highestArchivedTimeline(
   const node = cluster.config.nodes.find(({ id, witness, backup }) => remaining.includes(id) && !witness && backup);
   if (node === undefined) return undefined;
   try {
-    return BigInt((await sendBackupRequest(cluster, node, { kind: "timelines" }, "timelines")).highest);
+    const { highest, unreadable } = await sendBackupRequest(cluster, node, { kind: "timelines" }, "timelines");
+    if (unreadable !== undefined)
+      context.stderr.write(`warning: continuing with the archived timelines of only one repository: ${unreadable}\n`);
+    return BigInt(highest);
   } catch (error) {
     if (!(error instanceof CommandFailed)) throw error;
     context.stderr.write(`warning: could not list the archived timelines, continuing without them: ${error.message}\n`);

@@ -8,7 +8,7 @@ import { requestOrigin } from "../../../admin/sidecars/requests.js";
 import { followJob } from "../../../admin/waiting.js";
 import type { NodeConfig } from "../../../config/cluster_config.js";
 import { formatMegabytes } from "../../../platform/format.js";
-import { findCandidates, firstAccepting } from "../../backup/client.js";
+import { findCandidates, firstAccepting, requireSecondRepository } from "../../backup/client.js";
 import { describeTarget, type RestorePlan, type RestoreRequest } from "../schema/shapes.js";
 import type { RestoreJson } from "../schema.js";
 import { describePreparation } from "../text/progress.js";
@@ -50,8 +50,10 @@ export async function prepareCopies(
 ): Promise<RestoreJson> {
   const { request, dryRun } = options;
   const nodes = options.nodes ?? dataNodes(cluster);
+  await requireSecondRepository(cluster, request.repo);
   const running = (await fetchCopies(cluster)).find((copy) => isDeepStrictEqual(copy.running?.request, request));
   const plan = running?.running ?? (await makePlan(cluster, options));
+  if (plan.source === "backup.second") await requireSecondRepository(cluster, 2, nodes);
   if (signal.aborted) throw new CommandFailed(EXIT.interrupted, "interrupted", "interrupted: nothing was started");
   const cause = requestOrigin(context);
   const ask = (node: NodeConfig) => askNode(cluster, node, { kind: "prepare", plan, dry_run: dryRun, cause });
@@ -73,7 +75,11 @@ export async function prepareCopies(
       "interrupted",
       "interrupted: the restore continues. Hint: repeat the command to follow it, or run quorate restore --discard.",
     );
-  return outcome(plan, copies, options);
+  const json = outcome(plan, copies, options);
+  const repo = json.error?.code === "target_not_found" ? plan.fallback_repo : undefined;
+  if (repo === undefined) return json;
+  writeLines(context.stderr, `the target was not found, so repo${repo} is searched too`);
+  return prepareCopies(context, cluster, { ...options, request: { ...request, repo } }, signal);
 }
 
 /** Only the leader can archive the newest WAL, and only its history is certainly the current one. */
@@ -91,7 +97,7 @@ function describePlan(plan: RestorePlan, isRunning: boolean): string {
   const notArchived = request.target.kind === "latest" && plan.leader === null;
   return (
     `${isRunning ? "following the running restore" : "restore"} to ${describeTarget(request.target)}, along timeline ` +
-    `${history.timeline}, from backup ${backup}${source === "restore_from" ? " in restore_from" : ""} ` +
+    `${history.timeline}, from backup ${backup}${source === "backup" ? "" : ` in ${source}`} ` +
     `(${formatMegabytes(database_bytes, Math.ceil)})${isSearched && request.backup === null ? " or an older one" : ""}` +
     (notArchived ? "; commits that were not archived are left out" : "")
   );
@@ -130,7 +136,15 @@ function outcome(plan: RestorePlan, copies: readonly NodeCopy[], { nodes, dryRun
   const { id, request, history, backup, database_bytes: size_bytes, recoverable_from } = plan;
   return restoreJson("prepare", copies, {
     dry_run: dryRun,
-    plan: { id, target: request.target, timeline: history.timeline, backup, size_bytes, recoverable_from },
+    plan: {
+      id,
+      target: request.target,
+      timeline: history.timeline,
+      backup,
+      source: plan.source,
+      size_bytes,
+      recoverable_from,
+    },
     warnings: [...plan.warnings, ...copyWarnings(copies.filter(({ copy }) => copy?.id === id)), ...skipped],
     error: isFatal ? joinErrors(failures) : differingPositions(plan, copies),
   });

@@ -43,6 +43,7 @@ export const restoreRequestShape = z.object({
   target: targetShape,
   timeline: timeline.nullable(),
   backup: z.string().min(1).nullable(),
+  repo: z.literal([1, 2]).optional(),
 });
 export type RestoreRequest = z.infer<typeof restoreRequestShape>;
 
@@ -51,7 +52,9 @@ export const planShape = z.object({
   id: z.string().regex(/^[0-9a-f]{12}$/),
   request: restoreRequestShape,
   /** The configuration section that names the repository. */
-  source: z.enum(["backup", "restore_from"]),
+  source: z.enum(["backup", "backup.second", "restore_from"]),
+  /** The other repository, if its older backups may reach a transaction or restore point that this one lacks. */
+  fallback_repo: z.literal([1, 2]).optional(),
   system_identifier: z.string().nullable(),
   major: z.int().nullable(),
   history: z.object({ timeline, ancestors: z.array(z.object({ timeline, end: lsn })) }),

@@ -2,45 +2,49 @@
  * Archives the last WAL of a state that a restore has replaced. Its leader was fenced before it could do so, and
  * `quorate restore --timeline` needs that WAL once the previous data has been removed.
  */
-import { mkdir, readdir, readFile, rm, writeFile } from "node:fs/promises";
+import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Position } from "../../../../core/wal/position.js";
-import { chownToUser } from "../../../../platform/os_user.js";
 import { readControlData } from "../../../../postgres/data_directory/control_data.js";
-import { formatHistoryFile, historyFileName, readHistory } from "../../../../postgres/data_directory/history_file.js";
+import { readHistory } from "../../../../postgres/data_directory/history_file.js";
 import { parseSegmentName } from "../../../../postgres/data_directory/segment_name.js";
-import { runArchiveCommand } from "../../../../postgres/monitoring/archive_command.js";
+import { archiveContent, archiveHistory } from "../../../../postgres/monitoring/archive_files.js";
 import { isInHistory } from "../../../../postgres/server/archive_status.js";
-import { archiveCommandOf } from "../../../../postgres/server/archiving.js";
 import type { SafeStartOptions } from "../../../../postgres/server/start_options.js";
+import { describeFailed, ownRepositories, readEach } from "../../../../repository/read_each.js";
 import type { Repository } from "../../../../repository/repository.js";
 
-/** A tool may accept only files in the node's own pg_wal. */
 const STAGING_DIR = "quorate_abandoned";
 
 interface PreviousWal {
   readonly start: SafeStartOptions;
-  readonly repository: Repository;
   readonly dir: string;
   readonly end: Position;
   readonly signal: AbortSignal;
 }
 
-/** Archives only what the repository lacks. Safe to repeat. */
-export async function archivePreviousWal(wal: PreviousWal): Promise<void> {
-  const { repository, dir, end, signal } = wal;
+/** Archives only what each repository lacks. As with all WAL, one of two is enough. Safe to repeat. */
+export async function archivePreviousWal(
+  wal: PreviousWal,
+  warn: (text: string, error: unknown) => void,
+): Promise<void> {
+  const repositories = ownRepositories(wal.start);
+  const reachable = await readEach(repositories, wal.signal, (each, signal) => each.timelines(signal));
+  const failed = [...reachable.failed];
+  for (const { repository } of reachable.read)
+    await archiveTo(repository, wal).catch((error: unknown) => failed.push({ repository, error }));
+  wal.signal.throwIfAborted();
+  if (failed[0] === undefined) return;
+  if (failed.length === repositories.length) throw failed[0].error;
+  warn(`only one repository has the last WAL of the replaced data: ${describeFailed(failed[0])}`, failed[0].error);
+}
+
+async function archiveTo(repository: Repository, { start, dir, end, signal }: PreviousWal): Promise<void> {
+  const target = { repository, dataDir: start.dataDir, user: start.user, staging: STAGING_DIR, signal };
   const file = await readHistory(dir, end.timeline);
   if (file.kind !== "history") throw new Error(`could not read the history file of timeline ${end.timeline} in ${dir}`);
   const { history } = file;
-  const { withHistory } = await repository.timelines(signal);
-  for (const [index, { timeline }] of [...history.ancestors, history].entries()) {
-    if (index === 0 || withHistory.includes(timeline)) continue;
-    const text = formatHistoryFile(
-      { timeline, ancestors: history.ancestors.slice(0, index) },
-      wal.start.binaries.major,
-    );
-    await archive(wal, historyFileName(timeline), Buffer.from(text));
-  }
+  await archiveHistory(target, history, start.binaries.major);
   const archived = new Set(await repository.segments(signal));
   const segmentBytes = BigInt((await readControlData(dir)).walSegmentBytes);
   for (const name of (await readdir(join(dir, "pg_wal"))).sort()) {
@@ -51,25 +55,6 @@ export async function archivePreviousWal(wal: PreviousWal): Promise<void> {
     const content = await readFile(join(dir, "pg_wal", name));
     // The rest of the last segment is from an earlier use of the file, or a partial record.
     if (validBytes < segmentBytes) content.fill(0, Number(validBytes));
-    await archive(wal, name, content);
-  }
-}
-
-async function archive({ start, signal }: PreviousWal, name: string, content: Buffer): Promise<void> {
-  const { dataDir, user } = start;
-  const command = archiveCommandOf(start.userSettings);
-  if (command === null) throw new Error("no archive_command is configured");
-  const staging = join(dataDir, "pg_wal", STAGING_DIR);
-  const path = join(staging, name);
-  await rm(staging, { recursive: true, force: true });
-  // Not recursive: a data directory that a swap has just moved must stay missing.
-  await mkdir(staging, { mode: 0o700 });
-  try {
-    await writeFile(path, content, { mode: 0o600 });
-    for (const created of [staging, path]) await chownToUser(user, created);
-    const failure = await runArchiveCommand({ command, dataDir, user, path, signal });
-    if (failure !== null) throw new Error(`${name}: ${failure}`);
-  } finally {
-    await rm(staging, { recursive: true, force: true });
+    await archiveContent(target, name, content);
   }
 }

@@ -18,9 +18,10 @@ import { readNewestSettings } from "../../../../postgres/rulesets/settings_table
 import type { Instance } from "../../../../postgres/server/instance.js";
 import type { SqlRunner } from "../../../../postgres/session/runner.js";
 import { readCopyId } from "../../../../repository/ownership.js";
+import { ownRepositories, unknownHistoryError } from "../../../../repository/read_each.js";
 import type { ReadOnlyRepository } from "../../../../repository/repository.js";
 import { describeRepository } from "../../../../repository/settings.js";
-import type { Repositories } from "../../../../repository/source.js";
+import { listAllBackups, type Repositories } from "../../../../repository/source.js";
 import { storedConfigurationIn } from "../../../backup/annotations.js";
 import type { BackupService } from "../../../backup/service.js";
 import type { ReplicatedSettings } from "../../../settings/service.js";
@@ -128,13 +129,21 @@ export class ClusterRecovery {
     );
   }
 
+  private sourcesOf(isForeign: boolean): readonly ReadOnlyRepository[] {
+    return ownRepositories({
+      repository: this.sourceOf(isForeign),
+      second: isForeign ? undefined : this.repositories.second,
+    });
+  }
+
   private async recover(
     isForeign: boolean,
     inTable: StoredVersion | null,
     signal: AbortSignal,
   ): Promise<{ readonly recovered: RecoveredSettings; readonly version: number }> {
-    const contents = await this.sourceOf(isForeign).list(signal);
-    const stored = storedConfigurationIn(contents?.backups ?? [])?.configuration ?? null;
+    const { backups, failed } = await listAllBackups(this.sourcesOf(isForeign), signal);
+    if (failed[0] !== undefined) throw unknownHistoryError(failed[0]);
+    const stored = storedConfigurationIn(backups)?.configuration ?? null;
     return {
       recovered: recoverSettings(this.context.config, stored, inTable),
       version: Math.max(stored?.cluster_wide?.version ?? 0, inTable?.version ?? 0),
@@ -168,7 +177,8 @@ export class ClusterRecovery {
   }
 
   private async recentWalNotes({ lastCommit }: Copy, signal: AbortSignal): Promise<RecoveryNote[]> {
-    const archivedMs = (await this.sourceOf(false).lastArchivedMs?.(signal)) ?? Date.parse(lastCommit?.time ?? "");
+    const times = await Promise.all(this.sourcesOf(false).map((each) => each.lastArchivedMs?.(signal)));
+    const archivedMs = Math.max(...times.map((ms) => ms ?? 0)) || Date.parse(lastCommit?.time ?? "");
     const agoMs = Date.now() - archivedMs;
     if (!(agoMs < RECENT_WAL_MS)) return [];
     const text =
@@ -179,13 +189,14 @@ export class ClusterRecovery {
 
   /** The WAL of an earlier copy may have the same names as the original's, with other contents. */
   private async checkOwnArchiveIsEmpty(signal: AbortSignal): Promise<RecoveryRefusal | null> {
-    const { repository } = this.repositories;
-    if (repository === undefined || (await repository.list(signal))?.archive == null) return null;
-    return {
-      code: "repository_not_empty",
-      reason: `a copy needs an empty repository of its own, but ${describeRepository(repository.config)} has WAL`,
-      nextStep: "set backup to an unused stanza or repository on every node, and run quorate reload --all",
-    };
+    for (const repository of ownRepositories(this.repositories))
+      if ((await repository.list(signal))?.archive != null)
+        return {
+          code: "repository_not_empty",
+          reason: `a copy needs an empty repository of its own, but ${describeRepository(repository.config)} has WAL`,
+          nextStep: "set backup to an unused stanza or repository on every node, and run quorate reload --all",
+        };
+    return null;
   }
 
   private async checkRefresh({ dir, position }: Copy): Promise<RecoveryRefusal | null> {

@@ -196,7 +196,7 @@ export class PreviousDataManager {
     const record = (await instance.withSession(readRestores)).find((restore) => restore.term === term);
     const { repository } = start;
     if (repository !== undefined && record?.previousOn === self && record.previous !== null && id === String(term))
-      await archivePreviousWal({ start, repository, dir, end: record.previous, signal });
+      await archivePreviousWal({ start, dir, end: record.previous, signal }, this.options.warn);
     await writePreviousMarker({ ...previous, replacedAt, archived: true }, start.user);
   }
 }

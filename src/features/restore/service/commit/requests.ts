@@ -9,6 +9,13 @@ import { errorMessage } from "../../../../platform/errors.js";
 import { abortAfter, deadlineAfter, pollUntil } from "../../../../platform/polling.js";
 import { checkpoint } from "../../../../postgres/replication/promote.js";
 import type { Instance } from "../../../../postgres/server/instance.js";
+import {
+  describeFailed,
+  highestTimelineOf,
+  ownRepositories,
+  readEach,
+  unknownHistoryError,
+} from "../../../../repository/read_each.js";
 import { positionJson, restoreJson } from "../../../../runtime/history_json.js";
 import { type RecoveryRefusal, reportsMigration } from "../../decide/interlocks.js";
 import type { RestoreStateJson } from "../../schema/commit.js";
@@ -54,7 +61,7 @@ export class CommitRequests {
     if (!request.dryRun) await this.checkpointLeader();
     try {
       const forCopy = copy ? await this.recovery.minTerm(copy, request.bootstrap) : 0n;
-      const terms = [request.minTerm, forCopy, (await this.highestArchivedTimeline()) + 1n];
+      const terms = [request.minTerm, forCopy, (await this.highestArchivedTimeline(request.bootstrap)) + 1n];
       return { request: { ...request, minTerm: terms.reduce((a, b) => (a > b ? a : b)) } };
     } catch (error) {
       // Every timeline of this cluster was promised by a member, so an undo does not depend on the repository.
@@ -83,10 +90,16 @@ export class CommitRequests {
       .catch((error: unknown) => this.committer.options.warn("could not checkpoint before the restore", error));
   }
 
-  private async highestArchivedTimeline(): Promise<Term> {
-    const listed = await this.committer.options.start.repository?.timelines(abortAfter(LIST_DEADLINE_MS));
-    const [history = 0n, wal = 0n] = [listed?.withHistory.at(-1), listed?.withWal.at(-1)];
-    return history > wal ? history : wal;
+  /** Members with data have promised every timeline of this cluster, so they can do with one of two repositories. */
+  private async highestArchivedTimeline(isEmpty: boolean): Promise<Term> {
+    const { start, warn } = this.committer.options;
+    const {
+      read,
+      failed: [failed],
+    } = await readEach(ownRepositories(start), abortAfter(LIST_DEADLINE_MS), (each, signal) => each.timelines(signal));
+    if (failed !== undefined && isEmpty) throw unknownHistoryError(failed);
+    if (failed !== undefined) warn(`could not list the archived timelines: ${describeFailed(failed)}`, failed.error);
+    return highestTimelineOf(read);
   }
 
   async inspect(): Promise<RestoreStateJson> {

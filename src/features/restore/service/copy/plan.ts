@@ -24,6 +24,8 @@ export interface RestoreSource {
   readonly repository: ReadOnlyRepository;
 }
 
+type Ranges = readonly { readonly from: string; readonly to: string; readonly to_lsn: string }[];
+
 export interface PlanOptions {
   readonly source: RestoreSource;
   readonly request: RestoreRequest;
@@ -32,7 +34,8 @@ export interface PlanOptions {
     readonly history: History;
     readonly systemIdentifier: string;
     /** As `quorate backup list` shows them. */
-    readonly ranges?: readonly { readonly from: string; readonly to: string; readonly to_lsn: string }[];
+    readonly ranges?: Ranges;
+    readonly secondRanges?: Ranges;
     readonly restores?: () => Promise<readonly RestoreRecord[]>;
     readonly flush: () => Promise<LeaderPoint>;
   } | null;
@@ -46,7 +49,7 @@ export async function planRestore(options: PlanOptions): Promise<RestorePlan> {
   const contents = await source.repository.list(signal);
   if (contents === null || contents.backups.length === 0)
     throw new CodedError("no_backup", "could not restore: the repository has no base backup.");
-  const own = source.kind === "backup" ? options.leader : null;
+  const own = source.kind === "restore_from" ? null : options.leader;
   if (own !== null && (contents.systemIdentifier ?? own.systemIdentifier) !== own.systemIdentifier)
     throw new CodedError(
       "backup_repository_mismatch",
@@ -71,6 +74,7 @@ export async function planRestore(options: PlanOptions): Promise<RestorePlan> {
   const restores = request.target.kind === "time" && request.timeline === null ? await leader?.restores?.() : undefined;
   const warnings = discardedCommitsWarning(restores ?? [], atMs);
   if (problem !== null) warnings.push({ code: "archive_behind", message: `${problem}, so a recent target may fail` });
+  const ranges = source.kind === "backup.second" ? leader?.secondRanges : leader?.ranges;
   return {
     id: randomBytes(6).toString("hex"),
     request,
@@ -83,7 +87,7 @@ export async function planRestore(options: PlanOptions): Promise<RestorePlan> {
     backup: backup.label,
     database_bytes: backup.databaseBytes,
     recoverable_from: from,
-    range_end_lsn: leader?.ranges?.find((each) => Date.parse(each.from) <= atMs && atMs <= Date.parse(each.to))?.to_lsn,
+    range_end_lsn: ranges?.find((each) => Date.parse(each.from) <= atMs && atMs <= Date.parse(each.to))?.to_lsn,
     warnings,
   };
 }
