@@ -200,7 +200,7 @@ groups:
           action: "A state file write must complete within a quarter of timings.detect, or the node fences itself. Check the disk of data_dir."
 
       - alert: QuorateBackupOverdue
-        expr: min by (cluster) (quorate_backup_overdue) == 1
+        expr: min by (cluster, repo) (quorate_backup_overdue) == 1
         for: 5m
         labels: { severity: critical }
         annotations:

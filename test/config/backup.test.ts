@@ -35,6 +35,13 @@ test.each([
   [`${LOCAL}, schedule: { incremental: false }`, { schedule: { full: "0 2 * * 0", incremental: null } }],
   [`${LOCAL}, options: { archive-async: true }`, { options: { "archive-async": "y" } }],
   ["tool: pgbackrest, config_file: /etc/pgbackrest.conf", { retention: { full: null } }],
+  [
+    `${LOCAL}, stanza: own, schedule: off, passphrase_file: /p, second: { repository: { path: /far }, retention: { full: 9 } }`,
+    {
+      retention: { full: 4 },
+      second: { stanza: "own", schedule: { full: "0 2 * * 0" }, passphrase_file: null, retention: { full: 9 } },
+    },
+  ],
   [COMMANDS, { retention: { full: null }, schedule: { incremental: null } }],
 ])("accepts backup: { %s }", async (keys, backup) => {
   expect((await load(`backup: { ${keys} }`)).config?.nodes[0]).toMatchObject({ backup });
@@ -54,6 +61,17 @@ test.each([
   [`backup: { ${LOCAL} }\npostgres: { settings: { archive_command: x } }`, "postgres.settings.archive_command"],
   [`backup: { ${LOCAL} }\nrestore_from: { ${LOCAL}, stanza: shop }`, "restore_from"],
   [`restore_from: { ${LOCAL} }`, "restore_from.stanza"],
+  [`backup: { ${LOCAL}, second: {} }`, "backup.second.repository"],
+  [`backup: { ${LOCAL}, second: { repository: { path: /backup/ } } }`, "backup.second.repository"],
+  [
+    `backup: { ${LOCAL}, second: { repository: { path: /var/lib/quorate/shop/n1/b } } }`,
+    "backup.second.repository.path",
+  ],
+  [`backup: { ${COMMANDS}, second: { repository: { path: /b } } }`, "backup.second"],
+  [
+    `backup: { tool: pgbackrest, config_file: /f, second: { repository: { path: /backup } } }\nrestore_from: { ${LOCAL}, stanza: a }`,
+    "restore_from",
+  ],
   [s3("bucket: b"), "backup.repository.s3.region"],
   [s3("bucket: b, region: r, key_file: k"), "backup.repository.s3.secret_file"],
   [s3('bucket: b, region: r, endpoint: "http://localhost"'), "backup.repository.s3.endpoint"],

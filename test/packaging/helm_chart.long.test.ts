@@ -301,6 +301,22 @@ describe("the Helm chart", needsPrograms("helm"), () => {
     expect(JSON.stringify(objects["StatefulSet/pg-witness"])).not.toContain("projected");
   });
 
+  test("passes a second repository on, with its own secrets or from the same file", async () => {
+    const second = { existingClaim: "b", passphraseSecret: "words", retention: { full: 9 } };
+    const objects = render({ backup: { existingClaim: "a", second } });
+    expect((await configOf(objects)).nodes[0]?.backup?.second).toMatchObject({
+      repository: { path: "/mnt/b" },
+      passphrase_file: "/run/quorate/backup-second/passphrase",
+      retention: { full: 9 },
+    });
+    expect(objects["StatefulSet/pg"].spec.template.spec.containers[0].volumeMounts.slice(-2)).toMatchObject([
+      { mountPath: "/run/quorate/backup-second" },
+      { mountPath: "/mnt/b", readOnly: false },
+    ]);
+    const shared = render({ backup: { configSecret: "own", second: { configSecret: "own" } } });
+    expect((await configOf(shared)).nodes[0]?.backup?.second?.repository).toMatchObject({ only: 2 });
+  });
+
   test("mounts the claim of restoreFrom read-only", async () => {
     const objects = render({ backup: { existingClaim: "a" }, restoreFrom: { existingClaim: "b", stanza: "shop" } });
     const { backup, restore_from } = (await configOf(objects)).nodes[0]!;

@@ -19,6 +19,10 @@ export const LOG_EVENT_MEANINGS: Meanings = {
     message_dropped: "A message caused an internal error and was discarded. Report this as a bug.",
   },
   Backups: {
+    archive_suspended: "One of two repositories did not store a WAL file, so the leader archives only to the other.",
+    archive_resumed: "The leader archives to both repositories again.",
+    archive_caught_up: "The leader has copied the WAL that a repository lacked from the other one.",
+    archive_catch_up_failed: "WAL could not be copied from one repository to the other. The leader retries.",
     backup_repository_created: "The leader has created the stanza, because the repository had none.",
     backup_started: "The leader has started a base backup, for the reason in `cause`.",
     restore_note: "A restore on nodes without data reports which settings it has or has not recovered.",

@@ -91,9 +91,13 @@ backup: {}
   # options: { compress-type: zst, process-max: 2 }
   # # Builds new and lagging replicas from the repository.
   # replicas: true
+  # # A second repository, with the keys above except stanza and replicas. See docs/operations/two-repositories.md.
+  # second:
+  #   s3: { bucket: offsite, region: eu-west-1, existingSecret: offsite-keys }
+  #   retention: { full: 12 }
 
 # Another cluster's repository, which is only read. The new pods wait for quorate restore to copy that cluster.
-# The keys are those of backup, without schedule, retention and replicas. stanza is required.
+# The keys are those of backup, without schedule, retention, replicas and second. stanza is required.
 restoreFrom: {}
 
 # Set it to reinstall a lost release from backup: the new pods wait for quorate restore. Remove it afterwards.

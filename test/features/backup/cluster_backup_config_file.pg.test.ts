@@ -49,7 +49,9 @@ process-max=2
 `;
 
 describe("a user's pgbackrest.conf", await needsRepository("directory"), () => {
-  test("serves backups and a restore across a switchover, and discards no WAL", async (context) => {
+  test("serves backups and a restore across a switchover, and discards no WAL", {
+    timeout: 900_000,
+  }, async (context) => {
     const planned = await TestCluster.create(3, { walSegment: "1MB", detect: "6s" }, withLastAsWitness);
     const cluster = await dedicatedCluster(context, planned);
     cluster.losesCommits = true;
@@ -99,6 +101,7 @@ describe("a user's pgbackrest.conf", await needsRepository("directory"), () => {
 
     const second = [
       `repo2-path=${directory}/second`,
+      "repo2-bundle=y",
       "repo2-cipher-type=aes-256-cbc",
       "repo2-cipher-pass=the-passphrase",
     ];
@@ -108,5 +111,16 @@ describe("a user's pgbackrest.conf", await needsRepository("directory"), () => {
     // An empty first repository does not show that there is nothing to restore.
     await rename(join(directory, "repository"), join(directory, "second"));
     expect(errorCode(await runJson(cluster, "backup", "list"))).toBe("backup_setup_unsupported");
+
+    await setSection(cluster, "backup", {
+      tool: "pgbackrest",
+      config_file,
+      schedule: "off",
+      second: { config_file, schedule: "off" },
+    });
+    await succeed("reload", "--all", "--force");
+    await succeed("backup", "now", "--new-repository");
+    await succeed("backup", "now", "--repo", "2");
+    for (const repo of ["1", "2"]) await succeed("backup", "verify", "--repo", repo);
   });
 });

@@ -16,6 +16,12 @@
 {{- with $values.existingClaim }}{{ $_ := set $section "repository" (dict "path" (print "/mnt/" .)) }}{{ end }}
 {{- if $values.configSecret }}{{ $_ := set $section "config_file" (print $files "/pgbackrest.conf") }}{{ end }}
 {{- if $values.passphraseSecret }}{{ $_ := set $section "passphrase_file" (print $files "/passphrase") }}{{ end }}
+{{- with $values.second }}
+  {{- $second := include "quorate.repository" (list . "backup-second") | fromJson }}
+  {{- /* One file with repo1 and repo2 must have the same path in both sections. */}}
+  {{- if and .configSecret (eq (toString .configSecret) (toString $values.configSecret)) }}{{ $_ := set $second "config_file" $section.config_file }}{{ end }}
+  {{- $_ := set $section "second" (omit $second "tool") }}
+{{- end }}
 {{- toJson $section }}
 {{- end }}
 
@@ -26,7 +32,7 @@ must not keep PostgreSQL from starting. The sidecar reports it.
 {{- define "quorate.repositoryVolumes" -}}
 {{- $volumes := list }}
 {{- $mounts := list }}
-{{- range $name, $values := dict "backup" .Values.backup "restore-from" .Values.restoreFrom }}
+{{- range $name, $values := dict "backup" .Values.backup "backup-second" (.Values.backup).second "restore-from" .Values.restoreFrom }}
   {{- with $values }}
     {{- $s3 := .s3 | default dict }}
     {{- $sources := list }}
@@ -47,7 +53,7 @@ must not keep PostgreSQL from starting. The sidecar reports it.
       {{- $mounts = append $mounts (dict "name" (print $name "-files") "mountPath" (print "/run/quorate/" $name)) }}
     {{- end }}
     {{- if .existingClaim }}
-      {{- $claim := dict "claimName" .existingClaim "readOnly" (ne $name "backup") }}
+      {{- $claim := dict "claimName" .existingClaim "readOnly" (eq $name "restore-from") }}
       {{- $volumes = append $volumes (dict "name" (print $name "-repository") "persistentVolumeClaim" $claim) }}
       {{- $mounts = append $mounts (dict "name" (print $name "-repository") "mountPath" (print "/mnt/" .existingClaim) "readOnly" $claim.readOnly) }}
     {{- end }}

@@ -54,7 +54,7 @@
 {{- if and (contains "zone" (toJson .Values.policy)) (not .Values.zones.report) }}
   {{- fail (printf "policy %s needs zones.report: true" (toJson .Values.policy)) }}
 {{- end }}
-{{- range $name, $values := pick .Values "backup" "restoreFrom" }}
+{{- range $name, $values := set (pick .Values "backup" "restoreFrom") "backup.second" (.Values.backup).second }}
   {{- with $values }}
     {{- if ne (pick . "s3" "existingClaim" "configSecret" | len) 1 }}
       {{- fail (printf "%s needs exactly one of s3, existingClaim and configSecret" $name) }}

@@ -105,7 +105,7 @@ export async function setSection(cluster: TestCluster, name: string, section: Se
   await writeFile(cluster.home.config, document.toString());
 }
 
-async function openAs(cluster: TestCluster, id: string): Promise<Repository> {
+export async function openAs(cluster: TestCluster, id: string): Promise<Repository> {
   const file = cluster.configs.get(id) ?? cluster.configOf(id);
   const loaded = await loadConfig({ file, env: process.env, secrets: "skip" });
   const node = loaded.kind === "loaded" ? loaded.config.nodes.find((each) => each.id === id) : undefined;

@@ -9,6 +9,7 @@ quorate_node_config: {}
 quorate_disable_postgresql: false
 quorate_passwords: {}
 quorate_backup_secrets: {}
+quorate_backup_second_secrets: {}
 quorate_restore_from_secrets: {}
 quorate_restore_to: ""
 quorate_cluster_settings: true

@@ -61,6 +61,10 @@ argument_specs:
           - The role writes them to /etc/quorate/secrets on the data nodes, and sets their paths in quorate.yaml.
         type: dict
         default: {}
+      quorate_backup_second_secrets:
+        description: The same for C(backup.second).
+        type: dict
+        default: {}
       quorate_restore_from_secrets:
         description: The same for C(restore_from).
         type: dict

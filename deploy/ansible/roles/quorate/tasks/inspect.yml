@@ -20,6 +20,8 @@
       - quorate_config.keys() | intersect(['cluster', 'nodes', 'tls', 'founded', 'insecure']) | length == 0
       - (quorate_backup_secrets | list + quorate_restore_from_secrets | list) | reject('in', quorate_secret_keys) | list | length == 0
       - quorate_backup_secrets | length == 0 or 'backup' in quorate_config
+      - quorate_backup_second_secrets | reject('in', quorate_secret_keys) | list | length == 0
+      - quorate_backup_second_secrets | length == 0 or quorate_config.backup.second is defined
       - quorate_restore_from_secrets | length == 0 or 'restore_from' in quorate_config
       - quorate_passwords | reject('in', quorate_password_keys) | list | length == 0
       # Each password is one line of text. Converting to JSON decrypts values from Ansible Vault.

@@ -9,7 +9,7 @@
 
 - name: Write the secrets
   ansible.builtin.copy:
-    content: "{{ quorate_secrets[item.partition('.')[0]][item.partition('.')[2]] | string }}"
+    content: "{{ quorate_secrets[item.rpartition('.')[0]][item.rpartition('.')[2]] | string }}"
     dest: /etc/quorate/secrets/{{ item }}
     group: postgres
     mode: "0640"

@@ -96,7 +96,9 @@ quorate_virtual_ip_sidecars: >-
   {%- set members = quorate_endpoints | rejectattr('observer') | list -%}
   {{ members | map(attribute='host') | zip(members | map(attribute='http_port')) | map('join', ':') | list }}
 
-quorate_repositories: "{{ ['backup', 'restore_from'] | select('in', quorate_config) | map('extract', quorate_config) | list }}"
+quorate_repositories: >-
+  {{ ['backup', 'restore_from'] | select('in', quorate_config) | map('extract', quorate_config) | list
+     + ([quorate_config.backup.second] if quorate_config.backup.second is defined else []) }}
 quorate_has_commit_guard: "{{ quorate_has_postgresql and quorate_merged_config.postgres.commit_guard | default(false) | bool }}"
 quorate_versioned_packages: "{{ quorate_platform.packages + ([quorate_platform.headers] if quorate_has_commit_guard else []) }}"
 quorate_extra_packages: >-
@@ -104,6 +106,7 @@ quorate_extra_packages: >-
      + (['pgbackrest'] if 'pgbackrest' in quorate_repositories | map(attribute='tool', default='') else []) }}
 quorate_secrets:
   backup: "{{ quorate_backup_secrets }}"
+  backup.second: "{{ quorate_backup_second_secrets }}"
   restore_from: "{{ quorate_restore_from_secrets }}"
   postgres: "{{ quorate_passwords }}"
 quorate_password_keys:
@@ -119,6 +122,7 @@ quorate_secret_keys:
 # File names such as backup.passphrase.
 quorate_secret_files: >-
   {{ (['backup'] | product(quorate_backup_secrets) | list + ['restore_from'] | product(quorate_restore_from_secrets) | list
+      + ['backup.second'] | product(quorate_backup_second_secrets) | list
       + ['postgres'] | product(quorate_passwords) | list) | map('join', '.') | list }}
 quorate_host_secret_files: >-
   {{ quorate_secret_files if quorate_has_postgresql
@@ -126,7 +130,7 @@ quorate_host_secret_files: >-
 quorate_secret_paths: >-
   {%- set sections = {} -%}
   {%- for file in quorate_secret_files -%}
-  {%- set section, name = file.split('.') -%}
+  {%- set section, name = file.rsplit('.', 1) -%}
   {%- set entry = namespace(value='/etc/quorate/secrets/' ~ file) -%}
   {%- for key in (section ~ '.' ~ (quorate_secret_keys | combine(quorate_password_keys))[name]).split('.') | reverse -%}
   {%- set entry.value = {key: entry.value} -%}
