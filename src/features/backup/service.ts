@@ -187,7 +187,7 @@ export class BackupService implements Service {
     this.ended.abort();
     const closed = Promise.all(this.managed.flatMap(({ backups, catchUp }) => [backups.close(), catchUp?.close()]));
     // The next sidecar must not meet this one's tools. Fencing and a switchover must not wait for them.
-    if (mode === "leave" || mode === "reload") await closed;
+    if (mode === "detach" || mode === "reload") await closed;
   }
 
   status() {

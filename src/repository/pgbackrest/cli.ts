@@ -73,7 +73,7 @@ export class BackrestCli {
    */
   async pageErrorArgs(signal: AbortSignal): Promise<readonly string[]> {
     const { release } = await readBackrestVersion(this.host.user, signal);
-    return release >= PAGE_ERROR_RELEASE ? ["--no-checksum-page-error"] : [];
+    return release >= PAGE_ERROR_RELEASE ? ["--checksum-page-error=n"] : [];
   }
 
   /** Returns the standard output, unless `onLine` receives it. */
