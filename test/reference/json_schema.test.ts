@@ -121,6 +121,8 @@ function baseFor(path: string): string {
   const [section = "", key] = path.split(".");
   if (section === "regions") return withKey(section, "{ home: a }", BASE.replaceAll("zone:", "region:"));
   if (section !== "backup" && section !== "restore_from") return BASE;
+  const location = "repository: { s3: { bucket: far, region: r } }";
+  if (key === "second") return withKey("backup.second", `{ ${location} }`, baseFor("backup"));
   const writing = section === "backup" ? ", archive: a %p, backup: b" : "";
   return key === "commands"
     ? withKey(section, `{ tool: command, commands: { fetch: f %p, list: l, restore: r${writing} } }`)

@@ -30,6 +30,7 @@ import {
   backupStatusShape,
   type RepositoryStatusJson,
 } from "./schema.js";
+import { BackupLock } from "./service/backup_lock.js";
 import { reportRepositoryState } from "./service/bootstrap_hold.js";
 import { ArchiveCatchUp } from "./service/catch_up.js";
 import { type FailureFile, openFailureFile } from "./service/failures.js";
@@ -60,6 +61,7 @@ export class BackupService implements Service {
   readonly rpcs = [handleRpc(BACKUP_RPC, (request) => this.execute(request))];
   private readonly managed: Managed[] = [];
   private readonly scratch = new ScratchUse();
+  private readonly lock = new BackupLock();
   private leaderLacksSecond = false;
   private readonly ended = new AbortController();
   private fromLeader: BackupStatusJson | null = null;
@@ -129,6 +131,8 @@ export class BackupService implements Service {
         binaries: () => programs.binaries,
       }),
       scratch: this.scratch,
+      lock: this.lock,
+      isSuspended: () => managed.catchUp?.isSuspended === true,
       moreProblems: () => [
         ...(managed.catchUp?.problems() ?? []),
         ...(isSecond && this.leaderLacksSecond ? [LEADER_LACKS_SECOND] : []),

@@ -44,6 +44,7 @@ async function untilBackedUp(cluster: TestCluster): Promise<string> {
   );
   expect(backup).toMatchObject({ next: null, second: { next: { type: "full" } } });
   const { leader } = await cluster.untilHealthy();
+  expect(cluster.logEvents(leader, "backup_failed")).toEqual([]);
   await cluster.queryValue(leader, "create table t as select 1 as n");
   return leader;
 }
@@ -93,12 +94,22 @@ describe("two repositories", await needsRepository("s3"), () => {
         repo: 2,
       });
 
-      // This time, the first repository expires the WAL before the second returns.
+      // This time, the first repository expires the WAL before the second returns, and a backup to that one hangs.
+      const hanging = backupJob(cluster, "now", "--repo", "2", "--type", "full");
+      const locks =
+        "select count(*) from pg_locks join pg_stat_activity using (pid) where locktype = 'advisory' and application_name ~ 'pgBackRest'";
+      await waitForValue(
+        "the backup to begin",
+        HEAL_MS,
+        async () => (await cluster.queryValue(leader, locks)) === "1" || null,
+        50,
+      );
       thaw = s3.freeze();
       for (const n of [8, 16]) await insert(cluster, leader, n);
       expect(await backupJob(cluster, "now", "--type", "full")).toMatchObject({ ok: true, repo: 1 });
       expect((await readdir(join(directory, "backup/tested"))).filter((name) => name.endsWith("F"))).toHaveLength(1);
       thaw();
+      expect(await hanging).toMatchObject({ error: { code: "backup_repository_timeout" } });
       const afterGap = async () => {
         const listed = await list(cluster);
         return listed.second?.recoverable?.earlier?.length === 1 ? listed : null;

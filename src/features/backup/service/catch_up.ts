@@ -89,19 +89,21 @@ export class ArchiveCatchUp {
     await Promise.all(this.schedules.map((schedule) => schedule.stop()));
   }
 
+  get isSuspended(): boolean {
+    return this.suspendedSinceMs !== null && performance.now() - this.suspendedSinceMs >= REPORTED_AFTER_MS;
+  }
+
   problems(): Problem[] {
-    const { suspendedSinceMs, failure } = this;
     if (this.options.view() === null) return [];
-    if (suspendedSinceMs === null) return failure === null ? [] : [catchUpProblem(failure)];
-    return failure !== null || performance.now() - suspendedSinceMs >= REPORTED_AFTER_MS
-      ? [suspendedProblem(failure)]
-      : [];
+    if (this.isSuspended) return [suspendedProblem(this.failure)];
+    return this.failure === null ? [] : [catchUpProblem(this.failure)];
   }
 
   /** Also called before a backup, which needs its WAL in this repository. */
   async resume(): Promise<void> {
     if (!(await exists(this.marker))) return;
     await rm(this.marker, { force: true });
+    this.suspendedSinceMs = null;
     this.failure = null;
     this.dueMs = 0;
     this.options.logger.info({ mark: "archive_resumed" }, "resumed WAL archiving to the repository");

@@ -27,6 +27,7 @@ import {
   whyFullIsRequired,
 } from "../decide.js";
 import type { BackupRequest } from "../schema.js";
+import type { BackupLock } from "./backup_lock.js";
 import type { Catalog } from "./catalog.js";
 import type { BackupFailures } from "./failures.js";
 import { BackupJob } from "./job.js";
@@ -62,6 +63,9 @@ export interface LeadershipOptions {
   readonly isSwitchingOver: () => boolean;
   /** The last known backups in the other repository, which may be the only one that records a forced removal. */
   readonly otherBackups?: () => readonly BaseBackup[];
+  readonly lock: BackupLock;
+  /** Whether WAL archiving has been skipping this repository for some time. */
+  readonly isSuspended?: () => boolean;
   readonly gaps: () => readonly Gap[];
   readonly view: () => NodeView | null;
   readonly archiving: () => Promise<Archiving>;
@@ -289,8 +293,12 @@ export class BackupLeadership {
     // The existing backups may be the only copy of a history that a restore has just abandoned, perhaps by mistake.
     const startsHistory = this.situation().backups.length > 0 && whyFullIsRequired(this.situation()) !== null;
     const onWarning = (text: string) => logger.warn({ mark: "backup_warning" }, text);
-    const backup = await repository
-      .backup({ type, annotations, signal, onProgress, onWarning })
+    const isDown = () => (catalog.failure?.count ?? 0) > 1 || this.options.isSuspended?.() === true;
+    const onWait = () => job.progress("waiting for the backup to the other repository");
+    const backup = await this.options.lock
+      .run({ signal, isDown, onWait }, (limit) =>
+        repository.backup({ type, annotations, signal: limit, onProgress, onWarning }),
+      )
       .catch(async (error) => {
         // Its files may have filled the repository, which stops archiving too.
         if (!this.ended.signal.aborted)

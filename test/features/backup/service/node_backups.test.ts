@@ -2,6 +2,7 @@ import { setImmediate as turn } from "node:timers/promises";
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import type { Problem } from "../../../../src/core/messages/postgres_facts.js";
 import { backupStatusShape, type BackupRequest as Request } from "../../../../src/features/backup/schema.js";
+import { BackupLock } from "../../../../src/features/backup/service/backup_lock.js";
 import type { Archiving } from "../../../../src/features/backup/service/leadership.js";
 import { NodeBackups, type NodeBackupsOptions } from "../../../../src/features/backup/service/node_backups.js";
 import { JobRegistry } from "../../../../src/node/jobs.js";
@@ -88,6 +89,7 @@ function start(backups: BaseBackup[] | null, change: Partial<NodeBackupsOptions>
     jobs,
     duty: new Duties(() => undefined).add("repository"),
     failureFile: memoryFile(),
+    lock: new BackupLock(),
     leaderProblem: () => undefined,
     isSwitchingOver: () => false,
     recovery: {

@@ -1,0 +1,36 @@
+/** pgBackRest takes an advisory lock in PostgreSQL, so the backups to two repositories cannot run at once. */
+import { setTimeout as sleep } from "node:timers/promises";
+import { CodedError } from "../../../platform/errors.js";
+
+const POLL_MS = 200;
+
+export interface LockRequest {
+  readonly signal: AbortSignal;
+  /** Whether the repository of this backup is down. The backup is then aborted for one that waits. */
+  readonly isDown: () => boolean;
+  readonly onWait: () => void;
+}
+
+export class BackupLock {
+  private holder: { readonly isDown: () => boolean; readonly abort: AbortController } | null = null;
+
+  async run<T>({ signal, isDown, onWait }: LockRequest, backup: (signal: AbortSignal) => Promise<T>): Promise<T> {
+    while (this.holder !== null) {
+      onWait();
+      if (this.holder.isDown() && !isDown())
+        this.holder.abort.abort(
+          new CodedError(
+            "backup_repository_timeout",
+            "backup aborted: the repository is down, and a backup to the other one is waiting.",
+          ),
+        );
+      await sleep(POLL_MS, undefined, { signal });
+    }
+    this.holder = { isDown, abort: new AbortController() };
+    try {
+      return await backup(AbortSignal.any([signal, this.holder.abort.signal]));
+    } finally {
+      this.holder = null;
+    }
+  }
+}
