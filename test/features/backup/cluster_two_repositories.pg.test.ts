@@ -17,6 +17,7 @@ import {
 } from "../restore/harness/restore_commit.js";
 import { backupJob, untilProblem } from "./harness/backup_commands.js";
 import { addRepository, archiveAll, createStorage, needsRepository } from "./harness/backup_repository.js";
+import { clusterState } from "../../../src/core/status/cluster_state.js";
 
 const LONG = { timeout: 1_200_000 };
 const SUM = "select sum(n) from t";
@@ -79,7 +80,7 @@ describe("two repositories", await needsRepository("s3"), () => {
       await archiveAll(cluster, former);
       let thaw = s3.freeze();
       await insert(cluster, former, 2);
-      expect(await untilProblem(cluster, "archive_suspended")).toMatchObject({ state: "degraded" });
+      expect(clusterState(await untilProblem(cluster, "archive_suspended"))).toBe("degraded");
       expect(await list(cluster)).toMatchObject({ code: 1, first: { gaps: [] }, second: null });
       const metrics = await (await fetch(`http://${HOST}:${cluster.node(former).httpPort}/metrics`)).text();
       expect(metrics).toMatch(/^quorate_backup_failing\{repo="1".* 0\nquorate_backup_failing\{repo="2".* 1$/m);
