@@ -1,6 +1,7 @@
 import { readdir, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, type TestContext, test } from "vitest";
+import { clusterState } from "../../../src/core/status/cluster_state.js";
 import { backupListShape } from "../../../src/features/backup/schema.js";
 import { restoreShape } from "../../../src/features/restore/schema.js";
 import { HOST, withLastAsWitness } from "../../../src/local_cluster/plan.js";
@@ -17,7 +18,6 @@ import {
 } from "../restore/harness/restore_commit.js";
 import { backupJob, untilProblem } from "./harness/backup_commands.js";
 import { addRepository, archiveAll, createStorage, needsRepository } from "./harness/backup_repository.js";
-import { clusterState } from "../../../src/core/status/cluster_state.js";
 
 const LONG = { timeout: 1_200_000 };
 const SUM = "select sum(n) from t";
@@ -97,12 +97,11 @@ describe("two repositories", await needsRepository("s3"), () => {
 
       // This time, the first repository expires the WAL before the second returns, and a backup to that one hangs.
       const hanging = backupJob(cluster, "now", "--repo", "2", "--type", "full");
-      const locks =
-        "select count(*) from pg_locks join pg_stat_activity using (pid) where locktype = 'advisory' and application_name ~ 'pgBackRest'";
+      const sessions = "select count(*) from pg_stat_activity where application_name ~ '^pgBackRest'";
       await waitForValue(
         "the backup to begin",
         HEAL_MS,
-        async () => (await cluster.queryValue(leader, locks)) === "1" || null,
+        async () => (await cluster.queryValue(leader, sessions)) === "1" || null,
         50,
       );
       thaw = s3.freeze();

@@ -1,4 +1,4 @@
-/** pgBackRest takes an advisory lock in PostgreSQL, so the backups to two repositories cannot run at once. */
+/** Runs one backup at a time. Older releases of pgBackRest, such as 2.45, take an advisory lock that fails a second. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { CodedError } from "../../../platform/errors.js";
 
