@@ -61,6 +61,10 @@ export interface HttpConfig {
   readonly host: string | null;
   /** Null if no port is configured and the default would conflict with another node at the same address. */
   readonly port: number | null;
+  readonly https: "disabled" | "optional" | "required";
+  /** Null if HTTPS is disabled, or uses the node's certificate. */
+  readonly cert: string | null;
+  readonly key: string | null;
 }
 
 /** The resolved configuration of one node, from node-level keys, top-level keys and defaults. */

@@ -18,7 +18,7 @@ import { DEFAULT_HTTP_PORT, settingText } from "./resolve.js";
 import type { FileConfig } from "./schema.js";
 import { isSecretSetting } from "./secrets.js";
 import { type ConfigSource, nodeKeyPath, type Path } from "./source.js";
-import { checkTls, configuresTls } from "./tls_checks.js";
+import { checkHttps, checkTls, configuresTls } from "./tls_checks.js";
 import { checkWitnesses, witnessWarnings } from "./witness_checks.js";
 
 /** Runs all checks that involve more than one value, except the policy check in `checkPolicy`. */
@@ -29,6 +29,7 @@ export function crossCheck(input: CheckInput): readonly Problem[] {
     checkWitnesses,
     checkRegions,
     checkTls,
+    checkHttps,
     checkHosts,
     checkPorts,
     checkDataDirs,

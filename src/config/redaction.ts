@@ -103,7 +103,7 @@ const NODE: Allowlist = {
     superuser: { user: "all" },
     replication: { user: "all" },
   },
-  http: { host: "all", port: "all" },
+  http: { host: "all", port: "all", https: "all", cert: "all", key: "all" },
   tls: { ca: "all", cert: "all", key: "all" },
   rejoin: { max_rate_kb_per_s: "all", at_once: "all", keep_wal_kb: "all", truncate: "all" },
   backup: { ...BACKUP, second: BACKUP },

@@ -104,7 +104,7 @@ export function resolveNode(file: string, top: FileConfig, id: string, passwords
       superuser: role("superuser", DEFAULT_SUPERUSER),
       replication: role("replication", DEFAULT_REPLICATION_USER),
     },
-    http: { host: node.http?.host ?? top.http?.host ?? null, port: httpPort(top, id) },
+    http: { ...httpOf(file, top, node), port: httpPort(top, id) },
     tls: tlsOf(file, top, node),
     rejoin: rejoinOf(top, node),
     backup: backup && resolveBackup(backup, cluster, absolute),
@@ -120,6 +120,12 @@ export function resolveNode(file: string, top: FileConfig, id: string, passwords
       postgres_kb: node.log?.postgres ?? top.log?.postgres ?? DEFAULT_KEEP_LOG_KB,
     },
   };
+}
+
+function httpOf(file: string, top: FileConfig, node: FileNode): Omit<NodeConfig["http"], "port"> {
+  const { host = null, https = "disabled", cert, key } = { ...top.http, ...node.http };
+  const absolute = (path?: string) => (path === undefined || https === "disabled" ? null : resolvePath(file, path));
+  return { host, https, cert: absolute(cert), key: absolute(key) };
 }
 
 function rejoinOf(top: FileConfig, node: FileNode): RejoinConfig {

@@ -176,6 +176,22 @@ const perNode = {
           "TCP port. Nodes that share an address each need their own port; with only the default they serve no HTTP.",
           { value: 8008 },
         ),
+        https: key(
+          z.enum(["disabled", "optional", "required"], {
+            error: invalidValue("an HTTPS mode", "use disabled, optional or required"),
+          }),
+          "Whether the port serves HTTPS. `optional` also serves plain HTTP. With `required`, plain HTTP returns only the status codes of `/health`, `/liveness` and `/readiness`.",
+          { value: "disabled" },
+        ),
+        cert: key(
+          nonEmpty("a path", "specify the certificate file for HTTPS"),
+          "Certificate for HTTPS in PEM format, followed by any intermediate certificates. It is reloaded when it changes.",
+          { text: "`tls.cert`" },
+        ),
+        key: key(
+          nonEmpty("a path", "specify the private key file of http.cert"),
+          "Private key for `http.cert`, without a passphrase. PostgreSQL's OS user must be able to read both files.",
+        ),
       },
       { error: invalidValue("a map", "use { port: 8008 }, or remove this key") },
     ),
@@ -382,7 +398,7 @@ export const KNOWN_KEYS: Readonly<Record<string, readonly string[]>> = {
   postgres: keys(postgres.shape),
   "postgres.superuser": ["user", "password_file"],
   "postgres.replication": ["user", "password_file"],
-  http: ["host", "port"],
+  http: ["host", "port", "https", "cert", "key"],
   tls: ["ca", "cert", "key"],
   rejoin: ["max_rate", "at_once", "keep_wal", "truncate"],
   callbacks: ["on_role_change", "on_start", "on_stop"],

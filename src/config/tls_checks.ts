@@ -30,6 +30,22 @@ export function checkTls(input: CheckInput): readonly Problem[] {
   return problems;
 }
 
+export function checkHttps(input: CheckInput): readonly Problem[] {
+  const { source, nodes } = input;
+  return nodes.flatMap(({ id, http }) => {
+    if (isNodeKeyRejected(input, id, ["http"])) return [];
+    const has = (key: string) => source.has(["http", key]) || source.has(["nodes", id, "http", key]);
+    const at = (key: string, message: string) => [source.problem(nodeKeyPath(source, id, ["http", key]), message)];
+    if (has("cert") !== has("key"))
+      return at(has("cert") ? "cert" : "key", `${id} has only one of http.cert and http.key; set both`);
+    if (has("cert") && !has("https"))
+      return at("cert", `${id} would not use this certificate; set http.https to optional or required`);
+    if (http.https !== "disabled" && !has("cert") && !configuresTls(input))
+      return at("https", `${id} has no certificate for HTTPS; set http.cert and http.key, or tls`);
+    return [];
+  });
+}
+
 export interface CertificateCheckResult {
   readonly problems: readonly Problem[];
   readonly warnings: readonly Problem[];

@@ -4,7 +4,7 @@ import { satisfiedAll } from "../core/quorum/policy.js";
 import { effectiveRulesetsOf } from "../core/ruleset/effective_rulesets.js";
 import type { Readings } from "../core/status/readings.js";
 import { healthSamples } from "./gauges/health.js";
-import { limitSamples } from "./gauges/limits.js";
+import { type GaugeReadings, limitSamples } from "./gauges/limits.js";
 import { flag, type Sample, seconds } from "./gauges/sample.js";
 import { servesReads, servesWrites } from "./health.js";
 import type { View, ViewResult } from "./view.js";
@@ -28,7 +28,7 @@ export async function renderGauges(
   viewResult: ViewResult,
   stats: ProcessStats,
   options: GaugeOptions,
-  readings: Readings = {},
+  readings: GaugeReadings = {},
 ): Promise<string> {
   const { cluster, node, version, nodeVersion } = options;
   const registry = new Registry();

@@ -28,6 +28,7 @@ export class HttpListener {
   readonly scheduler = new RequestScheduler();
   private current: { readonly server: HttpServer; readonly address: string } | null = null;
   private handleRequest: ListenerOptions["handleRequest"] | null = null;
+  private https: ListenerOptions["https"];
   private reloadingSinceMs: number | null = null;
   /** The URLs of the latest successful requests, oldest first. */
   readonly recentUrls = new Set<string>();
@@ -43,8 +44,14 @@ export class HttpListener {
     const address = `${options?.host} ${options?.port}`;
     if (this.current?.address !== address) await this.close();
     this.handleRequest = options?.handleRequest ?? null;
+    this.https = options?.https;
     if (options === null || this.current !== null) return;
-    const server = new HttpServer({ ...options, scheduler: this.scheduler, handleRequest: (r) => this.respond(r) });
+    const server = new HttpServer({
+      ...options,
+      scheduler: this.scheduler,
+      https: () => this.https?.() ?? null,
+      handleRequest: (r) => this.respond(r),
+    });
     this.current = { server, address };
     await server.start();
   }

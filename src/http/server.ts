@@ -5,6 +5,7 @@
 import { createServer, type Server, type Socket } from "node:net";
 import type { HttpResponse, Request } from "./connection.js";
 import { Connection, type ConnectionLimits, createProtocolServer } from "./connection.js";
+import { acceptTls, answerProbeOnly, detectTls, type Https } from "./https.js";
 import type { RequestScheduler } from "./scheduling.js";
 
 export interface HttpServerOptions {
@@ -12,6 +13,8 @@ export interface HttpServerOptions {
   readonly port: number;
   /** An already listening server whose socket is taken over, for example one opened as root. */
   readonly open?: Server | null;
+  /** The current settings, or null while HTTPS is disabled. */
+  readonly https?: () => Https | null;
   readonly scheduler: RequestScheduler;
   readonly handleRequest: (request: Request) => Promise<HttpResponse>;
   readonly log: { readonly warn: (text: string) => void; readonly info: (text: string) => void };
@@ -134,13 +137,19 @@ export class HttpServer {
       // Move the socket to the end of the set, unless it has been closed.
       if (clients.delete(socket)) clients.add(socket);
     };
-    const connection = new Connection({
-      socket,
-      limits,
-      onResponseSent,
-      answer: (request) => this.handleRequest(request),
-    });
-    this.protocol.emit("connection", connection);
+    const answer = (request: Request) => this.handleRequest(request);
+    const answerPlain = (request: Request) =>
+      this.options.https?.()?.required ? answerProbeOnly(request, answer) : answer(request);
+    const serve = (stream: Socket, answer: typeof answerPlain) =>
+      this.protocol.emit("connection", new Connection({ socket: stream, limits, onResponseSent, answer }));
+    const https = this.options.https?.() ?? null;
+    if (https === null) serve(socket, answerPlain);
+    else
+      detectTls(socket, limits.requestMs, (isTls) => {
+        if (!isTls) serve(socket, answerPlain);
+        else if (https.certificate === null) socket.destroy();
+        else serve(acceptTls(socket, https.certificate, this.options.scheduler), answer);
+      });
   }
 
   private async handleRequest(request: Request): Promise<HttpResponse> {

@@ -22,15 +22,19 @@ const CHECK_INTERVAL_MS = 10_000;
 const WEEK_MS = 7 * 86_400_000;
 const SERVER_FILE = "select case when current_setting('ssl')::bool then current_setting('ssl_cert_file') end as file";
 
+export type Validity = Omit<CertificateValidity, "certificate">;
+
+export function validityOf({ validFrom, validTo }: X509Certificate): Validity {
+  const notAfterMs = Date.parse(validTo);
+  return { notAfterMs, lifetimeMs: notAfterMs - Date.parse(validFrom) };
+}
+
 /** The certificate that expires first, if there is any. */
 function earliest(
   certificate: CertificateValidity["certificate"],
   chain: readonly X509Certificate[],
 ): CertificateValidity[] {
-  const all = chain.map(({ validFrom, validTo }) => {
-    const notAfterMs = Date.parse(validTo);
-    return { certificate, notAfterMs, lifetimeMs: notAfterMs - Date.parse(validFrom) };
-  });
+  const all = chain.map((each) => ({ certificate, ...validityOf(each) }));
   return all.sort((a, b) => a.notAfterMs - b.notAfterMs).slice(0, 1);
 }
 
@@ -44,28 +48,33 @@ export function validitiesOf({ ca, cert }: TlsMaterial): CertificateValidity[] {
 /**
  * The thresholds are those of the alerts. They shrink with the lifetime, or a short-lived certificate would always be
  * reported.
- * @param rejection why the sidecar has not loaded its current TLS files.
  */
+export function expiryCode({ notAfterMs, lifetimeMs }: Validity, nowMs: number) {
+  const leftMs = notAfterMs - nowMs;
+  if (leftMs < Math.min(WEEK_MS, lifetimeMs / 10)) return "certificate_expiring";
+  return leftMs < Math.min(EXPIRY_WARNING_MS, lifetimeMs / 4) ? "certificate_renewal_due" : null;
+}
+
+/** @param rejection why the sidecar has not loaded its current TLS files. */
 export function expiryProblems(
   { certificate, notAfterMs, lifetimeMs }: CertificateValidity,
   nowMs: number,
   rejection: string | null,
 ): Problem[] {
-  const leftMs = notAfterMs - nowMs;
-  if (leftMs >= Math.min(EXPIRY_WARNING_MS, lifetimeMs / 4)) return [];
+  const code = expiryCode({ notAfterMs, lifetimeMs }, nowMs);
+  if (code === null) return [];
   const expiry = describeUpcomingExpiry(notAfterMs, nowMs);
   // No failover depends on it, and many clients do not verify it.
   if (certificate === "postgres") {
     const next = "replace the file; PostgreSQL is reloaded automatically";
     return [{ code: "certificate_renewal_due", text: `the certificate in ssl_cert_file ${expiry}`, next }];
   }
-  const isUrgent = leftMs < Math.min(WEEK_MS, lifetimeMs / 10);
   // `quorate status` itself warns of the certificate that a sidecar presents.
-  if (certificate === "node" && !isUrgent && rejection === null) return [];
+  if (certificate === "node" && code !== "certificate_expiring" && rejection === null) return [];
   const renew = certificate === "ca" ? "rotate the CA, and issue new certificates" : renewalHint();
   return [
     {
-      code: isUrgent ? "certificate_expiring" : "certificate_renewal_due",
+      code,
       text: `the ${certificate === "ca" ? "CA" : "node"} certificate ${expiry}; after that, a sidecar that restarts cannot rejoin`,
       next: rejection === null ? renew : `fix the TLS files, which could not be loaded: ${rejection}`,
     },

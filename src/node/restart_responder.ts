@@ -12,6 +12,7 @@ import { uptime } from "node:os";
 import { join } from "node:path";
 import type { NodeConfig } from "../config/cluster_config.js";
 import { isLoopback } from "../config/hosts.js";
+import { HTTPS_REQUIRED, type Https, PROBE_PATHS, TLS_HANDSHAKE, TLS_OPTIONS } from "../http/https.js";
 import type { HeldChecks } from "../http/listener.js";
 import { childEnvironment } from "../platform/child_environment.js";
 import { hasCode } from "../platform/errors.js";
@@ -30,7 +31,7 @@ const POLL_MS = 5;
 const SCRIPT = `
 const fs = require("node:fs"), http = require("node:http"), os = require("node:os");
 process.on("SIGUSR1", () => {});
-process.once("message", ({ passing, body, marker, postmaster, untilS }, socket) => {
+process.once("message", ({ passing, body, marker, postmaster, untilS, tls, required }, socket) => {
   const exitIfOver = () => {
     // Throws, and so exits, if the process no longer exists.
     const stat = fs.readFileSync("/proc/" + postmaster.pid + "/stat", "utf8").split(") ").pop().split(" ");
@@ -38,12 +39,25 @@ process.once("message", ({ passing, body, marker, postmaster, untilS }, socket) 
     if (!runs || !fs.existsSync(marker) || os.uptime() >= untilS) process.exit();
   };
   setInterval(exitIfOver, 20);
-  const server = http.createServer({ requireHostHeader: false }, ({ method, url }, response) => {
+  const protocol = http.createServer({ requireHostHeader: false }, ({ method, url, socket }, response) => {
     exitIfOver();
+    const probeOnly = required && !socket.encrypted;
+    if (probeOnly && !${JSON.stringify(PROBE_PATHS)}.includes(url.split("?")[0]))
+      return response.writeHead(${HTTPS_REQUIRED.status}, { Connection: "close" }).end();
     const passes = passing.includes(url) && ["GET", "HEAD", "OPTIONS"].includes(method);
     response.statusCode = passes ? 200 : 503;
     response.setHeader("Content-Type", "application/json").setHeader("Connection", "close");
-    response.end(method !== "GET" ? "" : passes ? body : '{"state":"unknown","error":"the sidecar is restarting"}');
+    response.end(method !== "GET" || probeOnly ? "" : passes ? body : '{"state":"unknown","error":"the sidecar is restarting"}');
+  });
+  const secure = tls && require("node:tls").createServer(tls, (client) => protocol.emit("connection", client));
+  const server = require("node:net").createServer({ noDelay: true }, (client) => {
+    setTimeout(() => client.destroy(), 5000);
+    client.on("error", () => client.destroy()).once("data", (chunk) => {
+      client.pause().unshift(chunk);
+      if (secure && chunk[0] === ${TLS_HANDSHAKE}) return secure.emit("connection", client);
+      protocol.emit("connection", client);
+      client.resume();
+    });
   });
   server.maxConnections = 128;
   server.listen(socket, () => process.send("listening"));
@@ -51,6 +65,7 @@ process.once("message", ({ passing, body, marker, postmaster, untilS }, socket) 
 `;
 
 export interface ResponderOptions extends Pick<HeldChecks, "passing" | "body"> {
+  readonly https: Https | null;
   readonly postmaster: ProcessId;
   /** How long PostgreSQL may still run without a sidecar. */
   readonly forMs: number;
@@ -64,7 +79,7 @@ function markerPath({ data_dir }: Pick<NodeConfig, "data_dir">): string {
 export async function startResponder(
   node: Pick<NodeConfig, "data_dir">,
   socket: Server,
-  { passing, body, postmaster, forMs }: ResponderOptions,
+  { passing, body, postmaster, forMs, https }: ResponderOptions,
 ): Promise<void> {
   const [marker, untilS] = [markerPath(node), uptime() + forMs / 1000];
   await writeFile(marker, "", { mode: 0o600 });
@@ -76,7 +91,8 @@ export async function startResponder(
   });
   try {
     await once(child, "spawn");
-    child.send({ passing, body, marker, postmaster, untilS }, socket);
+    const tls = https?.certificate && { ...TLS_OPTIONS, cert: https.certificate.cert, key: https.certificate.key };
+    child.send({ passing, body, marker, postmaster, untilS, tls, required: https?.required }, socket);
     await once(child, "message", { signal: abortAfter(START_MS) });
   } catch (error) {
     child.kill("SIGKILL");

@@ -63,6 +63,7 @@ export const DUTIES = {
   unlogged_tables: { ...MINOR, scope: "leader", action: "count the unlogged tables" },
   membership: { ...MINOR, scope: "leader", action: "compare the members with the configuration" },
   configuration_file: { ...MINOR, scope: "always", action: "check the configuration file for changes" },
+  https_certificate: { ...MINOR, scope: "always", action: "check http.cert for changes, and keep a copy" },
   password_files: { ...MINOR, scope: "always", action: "check the password files for changes" },
   outage_file: { ...MINOR, scope: "always", action: "store when the leader last served" },
   outage_history: { ...MINOR, scope: "leader", action: "record outages in the leadership history" },

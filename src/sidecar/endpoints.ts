@@ -12,6 +12,7 @@ import { mustFenceWithinMs } from "../core/term/lease_deadlines.js";
 import type { KubernetesNode } from "../features/kubernetes/service.js";
 import { renderGauges } from "../http/gauges.js";
 import { passingChecks } from "../http/health.js";
+import type { Https } from "../http/https.js";
 import type { HttpListener } from "../http/listener.js";
 import { memberBody } from "../http/patroni.js";
 import { renderPatroniMetrics } from "../http/patroni_metrics.js";
@@ -20,10 +21,12 @@ import { ResponseCache } from "../http/scheduling.js";
 import type { View, ViewResult } from "../http/view.js";
 import type { Callback } from "../node/callbacks/callback.js";
 import { createCallbacks } from "../node/callbacks/events.js";
+import { HttpsCertificate } from "../node/https_certificate.js";
 import type { LocalNode } from "../node/local_node.js";
 import type { OpenPorts } from "../node/privileges/privileged_ports.js";
 import type { RecentHistory } from "../node/recent_history.js";
 import { httpHost, startResponder, stopResponder } from "../node/restart_responder.js";
+import type { NodeContext } from "../node/service.js";
 import { LoopSource } from "../node/status_source.js";
 import { withTimeout } from "../platform/polling.js";
 import { isRunning, type ProcessId } from "../platform/proc_table.js";
@@ -34,7 +37,7 @@ import type { Logger } from "../telemetry/log.js";
 import type { EventMetrics } from "../telemetry/prometheus.js";
 import type { PageSource } from "./page_source.js";
 
-export interface EndpointsOptions {
+export interface EndpointsOptions extends Pick<NodeContext, "certificates" | "environment" | "duties" | "problems"> {
   readonly config: ClusterConfig;
   readonly node: NodeConfig;
   readonly version: string;
@@ -66,6 +69,7 @@ export class Endpoints {
   private readonly manager: ServiceManager;
   private readonly watchdog: SystemdWatchdog;
   private readonly callbacks: readonly Callback[];
+  private readonly ownCertificate: HttpsCertificate;
   private postgresState: "managed" | "stopping" | "stopped" = "managed";
   /** Set during a planned restart: the server that keeps running, and for how much longer it may. */
   private leftRunning: { readonly postmaster: ProcessId; readonly remainingMs: () => number } | null = null;
@@ -79,6 +83,14 @@ export class Endpoints {
     this.responseCache = new ResponseCache({ scheduler, nowMs: () => options.clock.nowMs() });
     this.manager = new ServiceManager({ env: process.env, pid: process.pid, warn });
     this.watchdog = new SystemdWatchdog(this.manager, () => this.statusLine(), warn);
+    this.ownCertificate = new HttpsCertificate({
+      http: options.node.http,
+      stateDir: options.environment.stateDir,
+      user: options.environment.user,
+      duties: options.duties,
+      log: logger,
+      report: (problems) => options.problems.report("https", problems),
+    });
     this.callbacks = createCallbacks({
       ...options,
       fencedPrimary:
@@ -92,6 +104,7 @@ export class Endpoints {
     const { node, http, openPorts, logger } = this.options;
     // Null if several nodes share this host and the default port, and no port is configured for this one.
     const { port } = node.http;
+    await this.ownCertificate.start();
     await stopResponder(node, httpHost(node));
     await http.serve(
       port === null
@@ -100,6 +113,7 @@ export class Endpoints {
             host: httpHost(node),
             port,
             open: openPorts.get(port) ?? null,
+            https: () => this.https(),
             handleRequest: (request) => routeRequest(request, this.routes()),
             log: { warn: (text) => logger.warn(text), info: (text) => logger.info(text) },
           },
@@ -132,11 +146,19 @@ export class Endpoints {
     };
   }
 
+  private https(): Https | null {
+    const { node, certificates } = this.options;
+    if (node.http.https === "disabled") return null;
+    const certificate = node.http.cert === null ? (certificates?.current() ?? null) : this.ownCertificate.current;
+    return { required: node.http.https === "required", certificate };
+  }
+
   private async startResponder(): Promise<void> {
     const { node, http, logger } = this.options;
     if (http.held === null || http.socket === null || this.leftRunning === null) return;
     const { postmaster, remainingMs } = this.leftRunning;
-    await startResponder(node, http.socket, { ...http.held, postmaster, forMs: remainingMs() }).catch((err: unknown) =>
+    const responder = { ...http.held, postmaster, forMs: remainingMs(), https: this.https() };
+    await startResponder(node, http.socket, responder).catch((err: unknown) =>
       logger.warn({ err }, "could not keep answering health checks; they fail until the sidecar has restarted"),
     );
   }
@@ -164,6 +186,7 @@ export class Endpoints {
   async close(): Promise<void> {
     this.options.recentHistory.close();
     this.options.page.close();
+    this.ownCertificate.close();
     if (this.postgresState === "stopping") this.postgresState = "stopped";
     for (const callback of this.callbacks) callback.close();
     await this.options.http.release();
@@ -209,7 +232,8 @@ export class Endpoints {
       startedUnixSeconds: performance.timeOrigin / 1000,
     };
     const labels = { cluster: config.cluster, node: node.id, version, nodeVersion: process.versions.node };
-    const gauges = await renderGauges(observation, processStats, labels, this.options.readings());
+    const readings = { ...this.options.readings(), https: this.ownCertificate.validity };
+    const gauges = await renderGauges(observation, processStats, labels, readings);
     const patroniSection =
       compat === "patroni" && observation.kind === "current" ? await this.patroniMetrics(observation.view) : "";
     return {
@@ -249,7 +273,8 @@ function httpUrl(node: NodeConfig | undefined, path: string): string | null {
   const bound = node.http.host;
   if (bound !== null && isLoopback(bound) && !isLoopback(node.host)) return null;
   const address = bound === null || ["0.0.0.0", "::"].includes(bound) ? node.host : bound;
-  return `http://${address.includes(":") ? `[${address}]` : address}:${node.http.port}${path}`;
+  const scheme = node.http.https === "required" ? "https" : "http";
+  return `${scheme}://${address.includes(":") ? `[${address}]` : address}:${node.http.port}${path}`;
 }
 
 /** Wraps a store to measure the duration of each write. */

@@ -64,7 +64,7 @@ export interface ExpectedIdentity {
 
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
 const CHAIN_MAX = 5;
-const SERVER_AUTH = "1.3.6.1.5.5.7.3.1";
+export const SERVER_AUTH = "1.3.6.1.5.5.7.3.1";
 const CLIENT_AUTH = "1.3.6.1.5.5.7.3.2";
 
 /** Reads the TLS files and rejects certificates that a peer would reject. */
@@ -143,8 +143,8 @@ function validateMaterial({
 }
 
 /** Applies OpenSSL's own checks, such as the minimum key length, now instead of at the first connection. */
-function checkWithOpenssl(pem: {
-  readonly ca: string;
+export function checkWithOpenssl(pem: {
+  readonly ca?: string;
   readonly cert: string;
   readonly key: string;
 }): string | undefined {
@@ -166,10 +166,7 @@ function checkCertificate(leaf: X509Certificate, { cluster, node, nowMs }: Expec
       : describeNodeMismatch(leaf.subjectAltName, cluster, node);
   if (mismatch !== undefined)
     add("wrong_identity", `${mismatch}; issue a certificate for ${node ?? "an administrator"}`);
-  if (Date.parse(leaf.validTo) <= nowMs)
-    add("expired", `${describeUpcomingExpiry(Date.parse(leaf.validTo), nowMs)}; renew the certificate`);
-  if (Date.parse(leaf.validFrom) > nowMs)
-    add("not_yet_valid", `is not valid before ${new Date(leaf.validFrom).toISOString()}; check the clock of this host`);
+  problems.push(...checkValidityPeriod(leaf, nowMs));
   const needed = node === null ? [CLIENT_AUTH] : [CLIENT_AUTH, SERVER_AUTH];
   const usages = leaf.keyUsage as readonly string[] | undefined;
   if (usages !== undefined && needed.some((use) => !usages.includes(use)))
@@ -178,6 +175,15 @@ function checkCertificate(leaf: X509Certificate, { cluster, node, nowMs }: Expec
       "lacks a required extended key usage; issue the certificate with both clientAuth and serverAuth",
     );
   return problems;
+}
+
+export function checkValidityPeriod({ validFrom, validTo }: X509Certificate, nowMs: number): readonly ProblemDetail[] {
+  if (Date.parse(validTo) <= nowMs)
+    return [
+      { code: "expired", message: `${describeUpcomingExpiry(Date.parse(validTo), nowMs)}; renew the certificate` },
+    ];
+  const message = `is not valid before ${new Date(validFrom).toISOString()}; check the clock of this host`;
+  return Date.parse(validFrom) > nowMs ? [{ code: "not_yet_valid", message }] : [];
 }
 
 /** Parses all certificates in a PEM text. Returns none if any of them is invalid. */
@@ -211,7 +217,7 @@ export function issuersOf(
   return null;
 }
 
-function checkPrivateKey(leaf: X509Certificate, pem: string): ProblemDetail | undefined {
+export function checkPrivateKey(leaf: X509Certificate, pem: string): ProblemDetail | undefined {
   let key: KeyObject;
   try {
     key = createPrivateKey(pem);
@@ -241,7 +247,7 @@ function readFailure(path: string, error: unknown): ProblemDetail {
 }
 
 /** Applies PostgreSQL's rule for its key file: mode 0600, or 0640 if root owns it. */
-function checkKeyPermissions(path: string, { uid, mode }: TlsFile): string | undefined {
+export function checkKeyPermissions(path: string, { uid, mode }: TlsFile): string | undefined {
   const allowed = uid === 0 ? 0o640 : 0o600;
   return (mode & 0o077 & ~allowed) === 0
     ? undefined

@@ -274,6 +274,8 @@ export const LOG_EVENT_MEANINGS: Meanings = {
     untrusted: "The connection to another sidecar failed authentication.",
     stranger_refused: "The node refused a vote request from an unknown node or incarnation.",
     tls_reloaded: "The sidecar loaded a renewed TLS certificate.",
+    https_loaded: "The health port uses a new certificate from `http.cert`.",
+    https_not_loaded: "`http.cert` or `http.key` is invalid. The previous certificate, if any, stays in use.",
     tls_not_reloaded: "Changed TLS files could not be loaded. The previous certificate stays in use.",
     postgres_tls_reloaded: "The sidecar reloaded PostgreSQL because a file such as `ssl_cert_file` changed.",
     tls_expires: "The TLS certificate expires soon or has expired.",

@@ -236,7 +236,9 @@ function renderConfig(config: ClusterConfig, warnings: readonly Problem[], detai
     node.id,
     `${node.host}:${node.port}`,
     `${node.host}:${node.postgres.port}`,
-    node.http.port === null ? "none" : `${node.http.host ?? node.host}:${node.http.port}`,
+    node.http.port === null
+      ? "none"
+      : `${node.http.https === "disabled" ? "" : "https://"}${node.http.host ?? node.host}:${node.http.port}`,
     node.data_dir,
     Object.entries(node.labels)
       .map(([name, value]) => `${name}=${value}`)

@@ -1,11 +1,11 @@
-import { existsSync } from "node:fs";
+import { constants, existsSync } from "node:fs";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { type NodeConfig, type PostgresConfig, postgresDirOf } from "../../config/cluster_config.js";
 import { effectivePostgres } from "../../config/cluster_settings.js";
 import { lookUp } from "../../core/lookup.js";
 import { resolveUserAndBinaries } from "../../node/privileges/command.js";
-import { findUnreadableFiles, resolveNodeUser } from "../../node/privileges/node_user.js";
+import { canOpenAs, findUnreadableFiles, resolveNodeUser } from "../../node/privileges/node_user.js";
 import { buildStartOptions } from "../../node/start_options.js";
 import type { OsUser } from "../../platform/os_user.js";
 import { InvalidBinDir, NoBinaries } from "../../postgres/binaries/binaries.js";
@@ -13,6 +13,7 @@ import { findReattachablePostmaster } from "../../postgres/server/postmaster_rec
 import { type Refusal, validateConfiguration } from "../../postgres/validation/validate_configuration.js";
 import { SUPPORTED_MAJORS } from "../../postgres/versions.js";
 import { checkHost } from "../../repository/host_check.js";
+import { readServerCertificate } from "../../tls/server_certificate.js";
 import { readSettingsCache } from "../settings/cache.js";
 
 /**
@@ -28,7 +29,7 @@ export async function validateNode(
   wholeFile = false,
   running?: NodeConfig,
 ): Promise<readonly Refusal[]> {
-  const unreadable = await checkTlsFileAccess(node);
+  const unreadable = [...(await checkTlsFileAccess(node)), ...(await checkHttpsFiles(node, running))];
   // A witness host may have no PostgreSQL.
   if (unreadable.length > 0 || node.witness) return unreadable;
   const installation = await resolveUserAndBinaries(node).catch(refuseUnsupportedVersion);
@@ -97,6 +98,28 @@ function repositorySections({ backup, restore_from }: Pick<NodeConfig, "backup" 
 function valueAt(postgres: PostgresConfig, [block, name]: Refusal["key"]): unknown {
   if (block === "hba" || block === "ident") return postgres[block];
   return lookUp(postgres.settings, String(name));
+}
+
+/** Skips files that are already in use: a failed renewal must not block a change of other keys. */
+async function checkHttpsFiles(node: NodeConfig, running?: NodeConfig): Promise<readonly Refusal[]> {
+  const { cert, key } = node.http;
+  if (cert === null || key === null || isDeepStrictEqual(node.http, running?.http)) return [];
+  const read = await readServerCertificate({ cert, key }, Date.now());
+  if ("code" in read) {
+    const hintAt = read.message.lastIndexOf("; ");
+    const [text, next] = [read.message.slice(0, hintAt), read.message.slice(hintAt + 2)];
+    return [{ code: read.code, text, next, key: ["http", read.file] }];
+  }
+  if (process.geteuid?.() !== 0) return [];
+  const user = await resolveNodeUser(node);
+  return Object.entries({ cert, key })
+    .filter(([, path]) => !canOpenAs(path, constants.O_RDONLY, user))
+    .map(([name, path]) => ({
+      code: "file_unreadable",
+      text: `sidecar user ${user.name} cannot read ${path}`,
+      next: "grant that user access to the file and its directories",
+      key: ["http", name],
+    }));
 }
 
 async function checkTlsFileAccess(node: NodeConfig): Promise<readonly Refusal[]> {

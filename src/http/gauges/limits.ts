@@ -1,8 +1,20 @@
 /** Gauges of what can run out or expire. */
-import type { Readings } from "../../core/status/readings.js";
+import type { CertificateValidity, Readings } from "../../core/status/readings.js";
 import { type Sample, seconds } from "./sample.js";
 
-export function limitSamples({ ids = [], horizons = [], capacities = [], certificates = [] }: Readings): Sample[] {
+export interface GaugeReadings extends Readings {
+  /** The certificate in `http.cert`. */
+  readonly https?: Omit<CertificateValidity, "certificate"> | undefined;
+}
+
+export function limitSamples({
+  ids = [],
+  horizons = [],
+  capacities = [],
+  certificates = [],
+  https,
+}: GaugeReadings): Sample[] {
+  const inUse = [...certificates, ...(https === undefined ? [] : [{ ...https, certificate: "https" }])];
   return [
     ...ids.map(
       ({ kind, left }): Sample => [
@@ -30,10 +42,10 @@ export function limitSamples({ ids = [], horizons = [], capacities = [], certifi
       ],
       ["quorate_capacity_limit", "Value of the parameter, excluding reserved connections", limit, { parameter }],
     ]),
-    ...certificates.flatMap(({ certificate, notAfterMs, lifetimeMs }): Sample[] => [
+    ...inUse.flatMap(({ certificate, notAfterMs, lifetimeMs }): Sample[] => [
       [
         "quorate_certificate_expiry_timestamp_seconds",
-        "Expiry of a TLS certificate in use (node, ca, postgres) in seconds since the Unix epoch",
+        "Expiry of a TLS certificate in use (node, ca, postgres, https) in seconds since the Unix epoch",
         seconds(notAfterMs),
         { certificate },
       ],

@@ -37,13 +37,21 @@ ${listen("primary", primaryPort, "/primary")}${listen("replicas", replicasPort, 
 /** Runs HAProxy in the foreground until the test ends. */
 export async function startHaproxy(binary: string, nodes: readonly NodePlan[]) {
   const [primary = 0, replicas = 0] = await freePorts(2);
+  await runHaproxy(binary, haproxyConfig(nodes, primary, replicas));
+  return { primary, replicas };
+}
+
+export async function runHaproxy(binary: string, config: string): Promise<void> {
   const file = join(await tempDir(), "haproxy.cfg");
-  await writeFile(file, haproxyConfig(nodes, primary, replicas));
-  const child = spawn(binary, ["-f", file, "-db"], { stdio: "ignore" });
+  await writeFile(file, config);
+  runUntilTestEnds(binary, ["-f", file, "-db"]);
+}
+
+export function runUntilTestEnds(binary: string, args: readonly string[]): void {
+  const child = spawn(binary, args, { stdio: "ignore" });
   const exited = new Promise((resolve) => child.once("exit", resolve));
   onTestFinished(async () => {
     child.kill("SIGKILL");
     await exited;
   });
-  return { primary, replicas };
 }

@@ -58,11 +58,26 @@ const RULES = byName<Rule>([
     under("restapi", "auth authentication.username authentication.password allowlist allowlist_include_members"),
     notNeeded("the REST API is read-only"),
   ],
+  ["restapi.certfile", carried("http.cert")],
   [
-    under("restapi", "certfile keyfile keyfile_password cafile cacert ciphers verify_client https_extra_headers.*"),
-    unsupported("health checks and metrics use plain HTTP; remove check-ssl from HAProxy"),
+    "restapi.keyfile",
+    (_, { config }) =>
+      config.text("restapi.certfile") ? carried("http.key") : notNeeded("it has no effect without restapi.certfile"),
   ],
-  [under("restapi", "http_extra_headers.* server_tokens"), unsupported("HTTP headers are not configurable")],
+  ["restapi.keyfile_password", unsupported("decrypt the key with openssl pkey, and set http.key to the result")],
+  [under("restapi", "cafile cacert"), notNeeded("client certificates are not verified")],
+  [
+    "restapi.verify_client",
+    (key) =>
+      textOf(key) === "required"
+        ? unsupported("any client can read health checks and metrics; restrict the port with a firewall")
+        : notNeeded("the REST API is read-only"),
+  ],
+  ["restapi.ciphers", unsupported("HTTPS uses TLS 1.2 or 1.3 with the default ciphers of Node.js")],
+  [
+    under("restapi", "https_extra_headers.* http_extra_headers.* server_tokens"),
+    unsupported("HTTP headers are not configurable"),
+  ],
   ["restapi.request_queue_size", notNeeded("it tunes the Patroni process")],
 
   ["ttl loop_wait retry_timeout primary_race_backoff", notNeeded("timings.detect determines all timeouts")],

@@ -1,5 +1,5 @@
 /** Translates the configuration of one Patroni node to keys of quorate.yaml. */
-import { isAbsolute } from "node:path";
+import { isAbsolute, resolve } from "node:path";
 import { APPLY_DELAY } from "../../../../config/apply_delay.js";
 import { isLoopback, readHost } from "../../../../config/hosts.js";
 import { DEFAULT_HTTP_PORT, DEFAULT_POSTGRES_PORT } from "../../../../config/resolve.js";
@@ -51,6 +51,7 @@ export function translateNode(node: NodeContext, access: Readonly<Record<AccessK
   if (id !== name)
     warnings.push({ code: "renamed", text: `The name of a member is not valid in Quorate, and becomes ${id}.` });
   setRole(config, own);
+  setHttps(config, shared, warnings);
   const host = setAddresses(config, own, shared, warnings);
   for (const { key, verdict } of verdicts)
     if (verdict === SECRET)
@@ -85,6 +86,21 @@ function setRole(config: EffectiveConfig, own: Values): void {
     own.set(pathKey("observer"), true);
   else if (!mayLead) own.set(pathKey("lead"), false);
   else if (priority > 1) own.set(pathKey("priority"), priority);
+}
+
+/** With a certificate, Patroni serves only HTTPS. Without `keyfile`, the key is in the certificate's file. */
+function setHttps(config: EffectiveConfig, shared: Values, warnings: Warning[]): void {
+  const cert = config.text("restapi.certfile");
+  if (!cert) return;
+  shared.set(pathKey("http", "https"), "required");
+  for (const [name, path] of Object.entries({ cert, key: config.text("restapi.keyfile") || cert })) {
+    shared.set(pathKey("http", name), resolve(path));
+    if (!isAbsolute(path))
+      warnings.push({
+        code: "relative_certificate",
+        text: `A path in restapi is relative, and becomes ${resolve(path)}. Correct http.${name} if Patroni runs in another directory.`,
+      });
+  }
 }
 
 export function readHostOf(config: EffectiveConfig): string {

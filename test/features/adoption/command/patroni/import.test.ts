@@ -382,3 +382,20 @@ test("names an unsupported version, from the data directory or else from bin_dir
   expect(await named({ bin_dir: "/usr/pgsql-19/bin" })).toEqual([]);
   expect(await named({ data_dir: await directory({ PG_VERSION: "99\n" }) })).toEqual(["99"]);
 });
+
+test("carries over each node's REST API certificate, and names what HTTPS lacks", async () => {
+  const { nodes, status, warnings, stdout } = await run(
+    patroni(1, {}, { restapi: { certfile: "/a.crt", keyfile: "/a.key", keyfile_password: "sesame" } }),
+    patroni(2, {}, { restapi: { certfile: "both.pem", verify_client: "required" } }),
+    patroni(3, {}, { restapi: { keyfile: "/unused.key" } }),
+  );
+  const both = join(process.cwd(), "both.pem");
+  expect(nodes.map(({ http }) => http)).toMatchObject([
+    { https: "required", cert: "/a.crt", key: "/a.key" },
+    { https: "required", cert: both, key: both },
+    { https: "disabled", cert: null, key: null },
+  ]);
+  expect([status("restapi.keyfile_password"), status("restapi.verify_client")]).toEqual(["unsupported", "unsupported"]);
+  expect(warnings).toContain("relative_certificate");
+  expect(stdout).not.toContain("sesame");
+});
