@@ -4,7 +4,7 @@ import type { HostCluster } from "./cluster.js";
 import { installSingleNode, installWithNpm, installWithRole, installWithWitness } from "./installations.js";
 import * as playbook from "./playbook_scenarios.js";
 import { FAULTS, leaderLosesPower, type Scenario } from "./scenarios.js";
-import { installWithVirtualIp, VIRTUAL_IP } from "./virtual_ip_scenarios.js";
+import { httpsRequired, installWithVirtualIp, VIRTUAL_IP } from "./virtual_ip_scenarios.js";
 
 export interface Plan {
   readonly name: string;
@@ -48,7 +48,7 @@ export const PLANS: readonly Plan[] = [
   {
     name: "three hosts with proxies and a virtual IP address",
     install: installWithVirtualIp,
-    parts: { "virtual-ip": [playbook.secondRun, ...VIRTUAL_IP] },
+    parts: { https: [httpsRequired], "virtual-ip": [playbook.secondRun, ...VIRTUAL_IP] },
   },
   { name: "a single node", install: installSingleNode, parts: { "single-node": [playbook.secondRun] } },
 ];

@@ -197,6 +197,33 @@ const poolerFirewalled: Scenario = {
   },
 };
 
+export const httpsRequired: Scenario = {
+  name: "the playbook adds an extension, and requires HTTPS in two runs that close no session",
+  async run(cluster) {
+    const { controller } = cluster;
+    const choose = (https: string, checkSsl: boolean) => {
+      Object.assign(controller.vars.quorate_config as object, { http: { https } });
+      controller.vars.quorate_haproxy_check_ssl = checkSsl;
+    };
+    for (const checkSsl of [false, true]) {
+      choose("required", checkSsl);
+      await controller.expectRefusal("https_mismatch");
+    }
+    controller.vars.quorate_postgresql_extra_packages = ["postgresql-15-hll"];
+    await waitForWrite(cluster, HAPROXY);
+    await withClient(cluster, HAPROXY, async (session) => {
+      for (const https of ["optional", "required"]) {
+        choose(https, https === "required");
+        await controller.playbook();
+        await session.query(INSERT);
+      }
+      assert.equal((await session.query("select from pg_available_extensions where name = 'hll'")).rowCount, 1);
+    });
+    for (const { ip } of cluster.nodes.values()) assert.equal((await fetch(`http://${ip}:8008/primary`)).status, 403);
+    await waitForWrite(cluster, HAPROXY);
+  },
+};
+
 const onBothProxies = (port: number) => [
   sessionsSurvive(port),
   primaryDies(port),

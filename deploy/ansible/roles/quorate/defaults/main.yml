@@ -24,6 +24,8 @@ quorate_pooler_options: []
 quorate_haproxy_group: quorate_haproxy
 quorate_haproxy_write_port: 5000
 quorate_haproxy_read_port: 5001
+quorate_haproxy_check_ssl: false
+quorate_haproxy_ca: ""
 quorate_virtual_ip: ""
 quorate_virtual_ip_proxy: haproxy
 quorate_virtual_ip_router_id: 51

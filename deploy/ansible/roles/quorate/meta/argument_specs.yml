@@ -143,6 +143,14 @@ argument_specs:
         description: HAProxy's port for the standbys.
         type: int
         default: 5001
+      quorate_haproxy_check_ssl:
+        description: Whether HAProxy's health checks use HTTPS. Running nodes must serve it already, see docs/security/https.md.
+        type: bool
+        default: false
+      quorate_haproxy_ca:
+        description: CA certificates in PEM format that HAProxy trusts besides the cluster's. Needed with C(http.cert).
+        type: str
+        default: ""
       quorate_virtual_ip:
         description:
           - An unused IPv4 address with its subnet's prefix length, such as C(10.0.0.100/24), for keepalived to assign.

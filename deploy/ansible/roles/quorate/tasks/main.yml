@@ -5,6 +5,21 @@
     - name: Inspect the hosts and check the inventory
       ansible.builtin.import_tasks: inspect.yml
 
+    # Also if --limit excludes the hosts of HAProxy.
+    - name: Check that HAProxy and the nodes agree on HTTPS
+      ansible.builtin.fail:
+        msg: >-
+          HAProxy's health checks would fail. Hint: quorate_haproxy_check_ssl must be false if http.https is disabled, and
+          true if it is required. With http.cert, it also needs quorate_haproxy_ca. error code: https_mismatch
+      run_once: true # noqa: run-once[task]
+      loop: "{{ quorate_haproxy_hosts }}"
+      vars:
+        quorate_checks_ssl: "{{ hostvars[item].quorate_haproxy_check_ssl | default(quorate_haproxy_check_ssl) | bool }}"
+        quorate_has_own_ca: "{{ hostvars[item].quorate_haproxy_ca | default(quorate_haproxy_ca) != '' }}"
+      when:
+        - ('disabled' if quorate_checks_ssl else 'required') in quorate_haproxy_servers | map(attribute='https')
+          or (quorate_checks_ssl and not quorate_has_own_ca and quorate_haproxy_servers | map(attribute='has_http_cert') is any)
+
     - name: Check the hosts of HAProxy and keepalived
       ansible.builtin.include_tasks: proxy_checks.yml
       when: quorate_is_haproxy or quorate_has_virtual_ip
@@ -45,9 +60,7 @@
 
     # Also before the nodes, because a new member may become the leader.
     - name: Set up HAProxy
-      ansible.builtin.include_tasks: proxy_service.yml
-      vars:
-        quorate_service: haproxy
+      ansible.builtin.include_tasks: haproxy.yml
       when: quorate_is_haproxy
 
     - name: Set up the virtual IP address

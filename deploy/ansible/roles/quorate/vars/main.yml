@@ -72,12 +72,19 @@ quorate_endpoints: >-
   {%- set _ = endpoints.append({
         'id': id, 'host': '[' ~ node.host ~ ']' if ':' in node.host else node.host,
         'port': node.postgres.port | default(5432), 'http_port': node.http.port | default(8008),
+        'https': node.http.https | default('disabled'), 'has_http_cert': node.http.cert is defined,
         'witness': node.witness | default(false) | bool, 'observer': node.observer | default(false) | bool}) -%}
   {%- endfor -%}
   {{ endpoints }}
 quorate_haproxy_hosts: "{{ groups[quorate_haproxy_group] | default([]) }}"
 quorate_is_haproxy: "{{ inventory_hostname in quorate_haproxy_hosts }}"
 quorate_haproxy_servers: "{{ quorate_endpoints | rejectattr('witness') | list }}"
+# With --check, the CA of a new cluster does not exist.
+quorate_haproxy_all_cas: |
+  {{ lookup('ansible.builtin.file', quorate_issued.dir ~ '/ca.crt', errors='ignore' if ansible_check_mode else 'strict') or '' }}
+  {{ quorate_haproxy_ca }}
+# The name changes haproxy.cfg whenever the content changes, which causes a reload.
+quorate_haproxy_ca_file: /etc/haproxy/quorate-ca-{{ (quorate_haproxy_all_cas | hash('sha256'))[:12] }}.crt
 quorate_virtual_ip_hosts: "{{ quorate_haproxy_hosts if quorate_virtual_ip_proxy == 'haproxy' else quorate_pooler_hosts }}"
 quorate_has_virtual_ip: "{{ quorate_virtual_ip != '' and inventory_hostname in quorate_virtual_ip_hosts }}"
 quorate_virtual_ip_bare: "{{ quorate_virtual_ip.partition('/')[0] }}"
