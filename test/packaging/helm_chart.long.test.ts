@@ -9,6 +9,7 @@ import { loadConfig } from "../../src/config/load.js";
 import { buildInitialRuleset } from "../../src/core/proposal/decide.js";
 import { faultToleranceOf } from "../../src/core/quorum/fault_tolerance.js";
 import { NO_LEADER_LINE } from "../../src/features/pooler/service/hosts_file.js";
+import { PROBE_PATHS } from "../../src/http/https.js";
 import { scramVerifier } from "../../src/postgres/session/scram_verifier.js";
 import { needsPrograms } from "./prerequisites.js";
 
@@ -56,6 +57,27 @@ describe("the Helm chart", needsPrograms("helm"), () => {
   test("renders the same manifests each time, and no Secret", () => {
     expect(template({}).stdout).toBe(template({}).stdout);
     expect(Object.keys(render({})).filter((name) => name.startsWith("Secret/"))).toEqual([]);
+  });
+
+  test("https.mode replaces no pod, and the PodMonitor verifies a name that all members have", async () => {
+    const values = {
+      replicas: 2,
+      witness: { enabled: true },
+      monitoring: { podMonitor: true },
+      tls: { certManager: { issuerRef: { name: "ca" } } },
+    };
+    const objects = render({ ...values, https: { mode: "required" } });
+    expect(objects["StatefulSet/pg"]).toEqual(render(values)["StatefulSet/pg"]);
+    const { startupProbe, livenessProbe, readinessProbe } = objects["StatefulSet/pg"].spec.template.spec.containers[0];
+    for (const { httpGet } of [startupProbe, livenessProbe, readinessProbe])
+      expect(PROBE_PATHS).toContain(httpGet.path.split("?")[0]);
+    expect((await configOf(objects)).nodes[0]?.http).toMatchObject({ https: "required", cert: null });
+    const [{ scheme, tlsConfig }] = objects["PodMonitor/pg"].spec.podMetricsEndpoints;
+    expect([scheme, tlsConfig.ca.secret.name]).toEqual(["https", "pg-tls"]);
+    for (const name of ["pg-tls", "pg-witness-tls"])
+      expect(objects[`Certificate/${name}`].spec.dnsNames).toContain(tlsConfig.serverName);
+    for (const invalid of [{ https: { mode: true } }, { image: { extensions: ["a b"] } }])
+      expect(template(invalid).status).toBe(1);
   });
 
   test("passes settings to the sidecar and to PgBouncer unchanged", async () => {

@@ -10,6 +10,9 @@ image:
   tag: ""
   pullPolicy: IfNotPresent
   pullSecrets: []
+  # Extensions that the image must contain, such as [vector, postgis]. An image that lacks one is refused before any pod
+  # is replaced. Add their packages with the build argument EXTRA_PACKAGES: docs/operations/extensions.md
+  extensions: []
 
 # Number of data nodes. Change it with helm upgrade, not with kubectl scale. A single node tolerates no failure.
 replicas: 3
@@ -128,6 +131,13 @@ tls:
   # Further DNS names for the certificates of PostgreSQL and PgBouncer.
   dnsNames: []
 
+# HTTPS for health checks and metrics on port 8008. See docs/security/https.md.
+https:
+  # disabled, optional or required. A change replaces no pod.
+  mode: disabled
+  # Secret with tls.crt and tls.key. Default: the node's certificate. Adding or changing the name replaces the pods.
+  existingSecret: ""
+
 # While fewer Kubernetes nodes than this are schedulable, a member stays pending rather than share a node. Use 3 in
 # production: otherwise a drain can leave two members on one node.
 minNodes: 1
@@ -186,6 +196,8 @@ podDisruptionBudget:
 # These require the Prometheus Operator.
 monitoring:
   podMonitor: false
+  # How the PodMonitor verifies HTTPS. Default: the name RELEASE.NAMESPACE.svc, and ca.crt in the certificate's Secret.
+  tlsConfig: {}
   # Further endpoints of the PodMonitor, such as [{ port: exporter }].
   extraEndpoints: []
   prometheusRule: false

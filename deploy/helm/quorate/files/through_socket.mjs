@@ -3,6 +3,7 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, readFileSync } from "node:fs";
+import { get } from "node:https";
 import { createServer, isIPv6 } from "node:net";
 
 const { DATA_PODS, PRIVATE_SOCKET, KUBERNETES_SERVICE_HOST: apiHost, KUBERNETES_SERVICE_PORT: apiPort } = process.env;
@@ -20,8 +21,14 @@ function fail(message) {
 }
 
 async function requirePrimary(pod) {
-  const { ok } = await fetch(`http://${pod}.${namespace}.svc:8008/primary`, { signal: AbortSignal.timeout(10_000) });
-  if (!ok) throw new Error(`${pod} is not the primary`);
+  const [url, signal] = [`${pod}.${namespace}.svc:8008/primary`, AbortSignal.timeout(10_000)];
+  let { status } = await fetch(`http://${url}`, { signal });
+  // The sidecar requires HTTPS. Its response only selects one of our pods, so any certificate will do.
+  if (status === 403) {
+    const [response] = await once(get(`https://${url}`, { signal, rejectUnauthorized: false }), "response");
+    status = response.destroy().statusCode;
+  }
+  if (status !== 200) throw new Error(`${pod} is not the primary`);
   return pod;
 }
 

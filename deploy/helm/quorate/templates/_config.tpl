@@ -23,6 +23,10 @@
 }}
 {{- with .Values.backup }}{{ $_ := set $config "backup" (include "quorate.repository" (list . "backup") | fromJson) }}{{ end }}
 {{- with .Values.restoreFrom }}{{ $_ := set $config "restore_from" (include "quorate.repository" (list . "restore-from") | fromJson) }}{{ end }}
+{{- if ne ((.Values.https).mode | default "disabled") "disabled" }}
+  {{- $own := dict "cert" "/run/quorate/https/tls.crt" "key" "/run/quorate/https/tls.key" }}
+  {{- $_ := set $config "http" (set (ternary dict $own (empty .Values.https.existingSecret)) "https" .Values.https.mode) }}
+{{- end }}
 {{- if .Values.commitGuard }}{{ $_ := set $config.postgres "commit_guard" true }}{{ end }}
 {{- if eq (int .Values.replicas) 1 }}
   {{- $_ := set $config "single_node" true }}
@@ -37,6 +41,13 @@
   {{- end }}
 {{- end }}
 {{- toYaml $config }}
+{{- end }}
+
+{{/* The name that all members' certificates have for HTTPS. Empty if HTTPS is disabled. */}}
+{{- define "quorate.httpsName" -}}
+{{- if ne (include "quorate.config" . | fromYaml | dig "http" "https" "disabled") "disabled" }}
+  {{- include "quorate.name" . }}.{{ .Release.Namespace }}.svc
+{{- end }}
 {{- end }}
 
 {{- define "quorate.pgbouncerConfig" -}}

@@ -88,12 +88,13 @@ app: {{ .Values.app.existingSecret | default (print $name "-app") }}
   {{- $qualified := print $service "." $.Release.Namespace }}
   {{- $_ := set $names . (list $service $qualified (print $qualified ".svc") (print $qualified ".svc.cluster.local")) }}
 {{- end }}
-{{- $all := list (dict "secret" $secrets.tls "identity" "nodes" "dnsNames" (concat $names.rw $names.ro .Values.tls.dnsNames) "existing" .Values.tls.existingSecret "value" "tls.existingSecret") }}
+{{- $https := include "quorate.httpsName" . | list | compact }}
+{{- $all := list (dict "secret" $secrets.tls "identity" "nodes" "dnsNames" (concat $names.rw $names.ro $https .Values.tls.dnsNames) "existing" .Values.tls.existingSecret "value" "tls.existingSecret") }}
 {{- if .Values.pooler.replicas }}
   {{- $all = append $all (dict "secret" $secrets.poolerTls "identity" "pooler" "dnsNames" (concat $names.pooler .Values.tls.dnsNames) "existing" .Values.pooler.existingTlsSecret "value" "pooler.existingTlsSecret") }}
 {{- end }}
 {{- if .Values.witness.enabled }}
-  {{- $all = append $all (dict "secret" $secrets.witnessTls "identity" (print "node/" $name "-witness-0") "dnsNames" list "existing" .Values.witness.existingTlsSecret "value" "witness.existingTlsSecret") }}
+  {{- $all = append $all (dict "secret" $secrets.witnessTls "identity" (print "node/" $name "-witness-0") "dnsNames" $https "existing" .Values.witness.existingTlsSecret "value" "witness.existingTlsSecret") }}
 {{- end }}
 {{- toJson $all }}
 {{- end }}

@@ -65,6 +65,7 @@ spec:
             - { name: postgres, containerPort: 5432 }
             - { name: grpc, containerPort: 7432 }
             - { name: http, containerPort: 8008 }
+          # These paths answer plain HTTP in every https.mode, which can change while the pod runs.
           startupProbe: { httpGet: { path: /liveness, port: http }, periodSeconds: 1, timeoutSeconds: 3, failureThreshold: 600 }
           livenessProbe: { httpGet: { path: /liveness, port: http }, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6 }
           # A standby counts toward the quorum and serves reads even while its replay waits.
@@ -79,6 +80,9 @@ spec:
             - { name: config, mountPath: /etc/quorate }
             - { name: tls, mountPath: /run/quorate/tls }
             - { name: tmp, mountPath: /tmp }
+            {{- if ($.Values.https).existingSecret }}
+            - { name: https, mountPath: /run/quorate/https }
+            {{- end }}
             {{- if $hasData }}
             - { name: superuser, mountPath: /run/quorate/superuser }
             - { name: shm, mountPath: /dev/shm }
@@ -96,6 +100,9 @@ spec:
         - { name: config, configMap: { name: {{ include "quorate.name" $ }} } }
         - { name: tls, secret: { secretName: {{ .tls }}, defaultMode: 288 } } # 0440
         - { name: tmp, emptyDir: {} }
+        {{- with ($.Values.https).existingSecret }}
+        - { name: https, secret: { secretName: {{ . }}, defaultMode: 288 } }
+        {{- end }}
         {{- if $hasData }}
         - { name: superuser, secret: { secretName: {{ $secrets.superuser }}, defaultMode: 288 } }
         # Parallel queries need more than the default of 64 MB.

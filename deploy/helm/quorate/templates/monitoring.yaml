@@ -8,6 +8,11 @@ spec:
   selector: {{- include "quorate.memberSelector" . | nindent 4 }}
   podMetricsEndpoints:
     - port: http
+      {{- with include "quorate.httpsName" . }}
+      {{- $secret := ($.Values.https).existingSecret | default (include "quorate.secrets" $ | fromYaml).tls }}
+      scheme: https
+      tlsConfig: {{ $.Values.monitoring.tlsConfig | default (dict "serverName" . "ca" (dict "secret" (dict "name" $secret "key" "ca.crt"))) | toJson }}
+      {{- end }}
       relabelings:
         - { action: replace, targetLabel: job, replacement: quorate }
         - { action: replace, targetLabel: release, replacement: {{ include "quorate.name" . }} }

@@ -31,12 +31,21 @@
                 echo "If this was helm rollback, roll back to the deployed revision next, or Helm refuses upgrades." >&2
                 exit 78
               fi
+              {{- range .Values.image.extensions }}
+              if [ ! -e /usr/share/postgresql/*/extension/{{ . }}.control ]; then
+                echo "the image lacks extension {{ . }}. Hint: add its package to the build argument EXTRA_PACKAGES." >&2
+                exit 78
+              fi
+              {{- end }}
               # This also checks the whole file. It lacks the section kubernetes, whose certificates belong in Secrets.
               quorate tls init --dir /tmp/tls --node {{ $name }}-0 > /dev/null
               {{- if $startsServers }}
               umask 077
               mkdir /run/quorate/superuser /run/quorate/auth
               cp -r /tmp/tls/nodes/{{ $name }}-0 /run/quorate/tls
+              {{- if (.Values.https).existingSecret }}
+              cp -r /run/quorate/tls /run/quorate/https
+              {{- end }}
               echo unused > /run/quorate/superuser/password
               quorate config check /etc/quorate/server.yaml --node {{ $name }}-0 --json > /dev/null
               {{- if .Values.pooler.replicas }}
