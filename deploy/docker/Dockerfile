@@ -3,6 +3,7 @@
 #   docker build -f deploy/docker/Dockerfile -t quorate .
 #
 # --build-arg POSTGRES=15 selects the major version of PostgreSQL, which must match the data in existing volumes.
+# --build-arg EXTRA_PACKAGES="postgresql-18-pgvector postgresql-18-cron" adds extensions: docs/operations/extensions.md
 # The base stays on Debian 12, because another glibc may sort text differently, which would corrupt existing indexes.
 ARG BASE=node:24-bookworm-slim
 ARG POSTGRES=18
@@ -34,6 +35,9 @@ RUN make PG_CONFIG="/usr/lib/postgresql/${POSTGRES}/bin/pg_config" COPT=-Werror
 
 FROM server
 ARG POSTGRES
+ARG EXTRA_PACKAGES=""
+COPY deploy/docker/install_extra_packages.sh /usr/local/src/
+RUN set -f && sh /usr/local/src/install_extra_packages.sh "${POSTGRES}" ${EXTRA_PACKAGES}
 COPY --from=commit_guard /build/quorate_commit_guard.so /usr/lib/postgresql/${POSTGRES}/lib/
 # Docker and OpenShift give an arbitrary UID the group 0.
 RUN install -d -o postgres -g 0 -m 775 /var/lib/quorate /var/lib/postgresql /var/run/postgresql \
