@@ -150,8 +150,8 @@ insecure: true
       `http: { host: 127.0.0.1 }\n${LOCAL.replace("port: 7001", 'port: 7001, http: { host: "::", port: 8001 }')}`,
     );
     expect(config.nodes.map(({ http }) => http)).toEqual([
-      { host: "::", port: 8001 },
-      { host: "127.0.0.1", port: 8008 },
+      { host: "::", port: 8001, https: "disabled", cert: null, key: null },
+      { host: "127.0.0.1", port: 8008, https: "disabled", cert: null, key: null },
     ]);
     expect(await problemsOf(`http: { host: "10.0.0.1:8008" }\n${LOCAL}`)).toEqual([
       expect.stringMatching(/ http\.host: /),

@@ -26,8 +26,8 @@ const NEEDS_PACKAGES = skipUnless(
 const VISITORS = "select hll_cardinality(visitors) from visits";
 const IS_UPDATED = "select installed_version = default_version from pg_available_extensions where name = 'hll'";
 
-describe("extensions", firstSkip(NEEDS_PACKAGES, await needsRepository("path")), () => {
-  const shared = sharedBackedUpCluster("path");
+describe("extensions", firstSkip(NEEDS_PACKAGES, await needsRepository("directory")), () => {
+  const shared = sharedBackedUpCluster("directory");
 
   test("are preloaded and updated, and work after a failover, a clone and a restore", {
     timeout: 5 * HEAL_MS,

@@ -24,7 +24,7 @@ runs:
         sudo /usr/share/postgresql-common/pgdg/apt.postgresql.org.sh -y
         echo 'create_main_cluster = false' | sudo tee -a /etc/postgresql-common/createcluster.conf
         sudo apt-get install -qq -y --no-install-recommends postgresql-15 "postgresql-$MAJOR" \
-          gcc make libc6-dev "postgresql-server-dev-$MAJOR" \
+          gcc make libc6-dev "postgresql-server-dev-$MAJOR" postgresql-15-cron postgresql-15-hll \
           pgbouncer haproxy pgbackrest patroni python3-etcd etcd-server tcpdump nftables \
           prometheus pyflakes3 rumur spin ruby golang-go golang-github-jackc-pgx-v4-dev default-jdk-headless libhikaricp-java
         echo "QUORATE_TEST_POSTGRES=/usr/lib/postgresql/$MAJOR/bin" >> "$GITHUB_ENV"
