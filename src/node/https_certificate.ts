@@ -15,7 +15,7 @@ import { readServerCertificate, type ServerCertificate, type ServerPaths } from 
 import { expiryCode, type Validity, validityOf } from "./certificate_expiry.js";
 
 const POLL_INTERVAL_MS = 10_000;
-const FIRST_READ_MS = 2_000;
+const FIRST_READ_MS = 5_000;
 const COPY = z.object({ cert: z.string(), key: z.string() });
 
 export interface HttpsCertificateOptions {

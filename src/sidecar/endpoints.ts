@@ -21,7 +21,7 @@ import { ResponseCache } from "../http/scheduling.js";
 import type { View, ViewResult } from "../http/view.js";
 import type { Callback } from "../node/callbacks/callback.js";
 import { createCallbacks } from "../node/callbacks/events.js";
-import { HttpsCertificate } from "../node/https_certificate.js";
+import type { HttpsCertificate } from "../node/https_certificate.js";
 import type { LocalNode } from "../node/local_node.js";
 import type { OpenPorts } from "../node/privileges/privileged_ports.js";
 import type { RecentHistory } from "../node/recent_history.js";
@@ -37,7 +37,7 @@ import type { Logger } from "../telemetry/log.js";
 import type { EventMetrics } from "../telemetry/prometheus.js";
 import type { PageSource } from "./page_source.js";
 
-export interface EndpointsOptions extends Pick<NodeContext, "certificates" | "environment" | "duties" | "problems"> {
+export interface EndpointsOptions extends Pick<NodeContext, "certificates"> {
   readonly config: ClusterConfig;
   readonly node: NodeConfig;
   readonly version: string;
@@ -57,6 +57,7 @@ export interface EndpointsOptions extends Pick<NodeContext, "certificates" | "en
   readonly page: PageSource;
   readonly kubernetes: KubernetesNode | null;
   readonly http: HttpListener;
+  readonly httpsCertificate: HttpsCertificate;
 }
 
 /** After this timeout, the metrics that require a PostgreSQL query are omitted. */
@@ -69,7 +70,6 @@ export class Endpoints {
   private readonly manager: ServiceManager;
   private readonly watchdog: SystemdWatchdog;
   private readonly callbacks: readonly Callback[];
-  private readonly ownCertificate: HttpsCertificate;
   private postgresState: "managed" | "stopping" | "stopped" = "managed";
   /** Set during a planned restart: the server that keeps running, and for how much longer it may. */
   private leftRunning: { readonly postmaster: ProcessId; readonly remainingMs: () => number } | null = null;
@@ -83,14 +83,6 @@ export class Endpoints {
     this.responseCache = new ResponseCache({ scheduler, nowMs: () => options.clock.nowMs() });
     this.manager = new ServiceManager({ env: process.env, pid: process.pid, warn });
     this.watchdog = new SystemdWatchdog(this.manager, () => this.statusLine(), warn);
-    this.ownCertificate = new HttpsCertificate({
-      http: options.node.http,
-      stateDir: options.environment.stateDir,
-      user: options.environment.user,
-      duties: options.duties,
-      log: logger,
-      report: (problems) => options.problems.report("https", problems),
-    });
     this.callbacks = createCallbacks({
       ...options,
       fencedPrimary:
@@ -104,7 +96,6 @@ export class Endpoints {
     const { node, http, openPorts, logger } = this.options;
     // Null if several nodes share this host and the default port, and no port is configured for this one.
     const { port } = node.http;
-    await this.ownCertificate.start();
     await stopResponder(node, httpHost(node));
     await http.serve(
       port === null
@@ -147,9 +138,9 @@ export class Endpoints {
   }
 
   private https(): Https | null {
-    const { node, certificates } = this.options;
+    const { node, certificates, httpsCertificate } = this.options;
     if (node.http.https === "disabled") return null;
-    const certificate = node.http.cert === null ? (certificates?.current() ?? null) : this.ownCertificate.current;
+    const certificate = node.http.cert === null ? (certificates?.current() ?? null) : httpsCertificate.current;
     return { required: node.http.https === "required", certificate };
   }
 
@@ -186,7 +177,7 @@ export class Endpoints {
   async close(): Promise<void> {
     this.options.recentHistory.close();
     this.options.page.close();
-    this.ownCertificate.close();
+    this.options.httpsCertificate.close();
     if (this.postgresState === "stopping") this.postgresState = "stopped";
     for (const callback of this.callbacks) callback.close();
     await this.options.http.release();
@@ -232,7 +223,7 @@ export class Endpoints {
       startedUnixSeconds: performance.timeOrigin / 1000,
     };
     const labels = { cluster: config.cluster, node: node.id, version, nodeVersion: process.versions.node };
-    const readings = { ...this.options.readings(), https: this.ownCertificate.validity };
+    const readings = { ...this.options.readings(), https: this.options.httpsCertificate.validity };
     const gauges = await renderGauges(observation, processStats, labels, readings);
     const patroniSection =
       compat === "patroni" && observation.kind === "current" ? await this.patroniMetrics(observation.view) : "";

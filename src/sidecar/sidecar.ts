@@ -19,6 +19,7 @@ import { HttpListener } from "../http/listener.js";
 import { CoreAccess } from "../node/core_access.js";
 import { checkDataDirLocation } from "../node/data_dir_checks.js";
 import { logStart, type NodeEnvironment, openEnvironment } from "../node/environment.js";
+import { HttpsCertificate } from "../node/https_certificate.js";
 import { JobRegistry } from "../node/jobs.js";
 import { LatencyMonitor, timedPorts } from "../node/latency_monitor.js";
 import type { ShutdownMode, Sidecar } from "../node/local_node.js";
@@ -109,6 +110,7 @@ async function startSidecar(
   const jobs = new JobRegistry(node.id, logEvent);
   const registries = { problems, duties, jobs };
   const context: NodeContext = { config, node, environment, certificates, core, clock, log, logEvent, ...registries };
+  const httpsCertificate = await openHttpsCertificate(context);
   const { failed, fail } = createFailureSignal();
   const services = await createServices(context, { loadStatus, apply, privileged, kubernetes, failed });
   const { local, onDisk, membership } = services;
@@ -153,10 +155,25 @@ async function startSidecar(
     recentHistory,
     page: new PageSource(context, () => historyOf(context, services)),
     http,
+    httpsCertificate,
   });
   await endpoints.start();
   await startServices(services.afterReady, loop);
   return { failed, stop: once((mode) => stopAll({ ...context, services, endpoints, record, kubernetes }, mode)) };
+}
+
+/** Precedes the services, whose first passes would delay these reads while health checks wait for the new sidecar. */
+async function openHttpsCertificate({ node, environment, duties, log, problems }: NodeContext) {
+  const certificate = new HttpsCertificate({
+    http: node.http,
+    stateDir: environment.stateDir,
+    user: environment.user,
+    duties,
+    log: log.logger,
+    report: (found) => problems.report("https", found),
+  });
+  await certificate.start();
+  return certificate;
 }
 
 function createPorts(

@@ -18,10 +18,10 @@ import { HEAL_MS } from "./cluster/cluster.js";
 import { reinitRefusal } from "./cluster/reinit.js";
 import { waitFor } from "./cluster/waiting.js";
 
-const { binDir } = await clusterBinaries();
+const { binDir, major } = await clusterBinaries();
 const NEEDS_PACKAGES = skipUnless(
   ["hll", "pg_cron"].every((name) => existsSync(`${binDir}/../lib/${name}.so`)),
-  "hll and pg_cron are not installed for this PostgreSQL",
+  major === 15 ? "hll and pg_cron are not installed" : "the extension packages are those of PostgreSQL 15",
 );
 const VISITORS = "select hll_cardinality(visitors) from visits";
 const IS_UPDATED = "select installed_version = default_version from pg_available_extensions where name = 'hll'";

@@ -104,6 +104,7 @@ test("sessions survive the change to HTTPS, renewals and a sidecar restart", {
   await writeCertificate(own, { ...renewed, cert: renewed.cert.slice(0, 300) });
   await waitFor("the rejection", HEAL_MS, () => cluster.logEvents(leader, "https_not_loaded").length > 0);
   await cluster.stopSidecar(leader);
+  await session.query("select");
   await delay(THREE_CHECKS_MS);
   expect((await get(httpPort, "/primary", first.ca)).status).toBe(200);
   cluster.start(leader);

@@ -3,6 +3,7 @@ const NOT_APPLICABLE: readonly RegExp[] = [
   /requires PostgreSQL \d+$/,
   /^applies only before PostgreSQL \d+$/,
   /^no 0\.1\.0 build runs on PostgreSQL 17/,
+  /^the extension packages are those of PostgreSQL 15$/,
   /^root can write anywhere$/,
 ];
 
