@@ -41,7 +41,6 @@ describe("extensions", firstSkip(NEEDS_PACKAGES, await needsRepository("director
     const preload = async (libraries: string) => {
       const document = parseDocument(await readFile(cluster.home.config, "utf8"));
       document.setIn(["postgres", "settings", "shared_preload_libraries"], libraries);
-      document.setIn(["postgres", "settings", "cron.use_background_workers"], "on");
       await writeFile(cluster.home.config, document.toString());
     };
     const expectWorking = async () => {
@@ -59,8 +58,9 @@ describe("extensions", firstSkip(NEEDS_PACKAGES, await needsRepository("director
     expect(JSON.parse((await runJson(cluster, "reload", "--all")).stdout)).toMatchObject({ ok: false });
     await preload("pg_cron");
     await succeed("reload", "--all");
+    await succeed("config", "set", "cron.use_background_workers=on", "--yes");
     await succeed("restart", "--all", "--pending");
-    await onLeader(`create extension pg_cron; create extension hll version '2.16';
+    await onLeader(`create extension pg_cron; create extension hll version '2.15';
       create table visits as select hll_add_agg(hll_hash_integer(n % 50)) as visitors from generate_series(1, 500) n;
       create table ticks (at timestamptz);
       select cron.schedule('* * * * *', 'insert into ticks values (now())')`);

@@ -20,7 +20,7 @@ import { enableTls } from "./cluster/tls.js";
 import { waitFor, waitForValue } from "./cluster/waiting.js";
 
 /** Longer than HAProxy needs to close the sessions of a node that fails its checks. */
-const THREE_CHECKS_MS = 2_000;
+const THREE_CHECKS_MS = 2_500;
 
 async function reloadWith(cluster: TestCluster, http: object, expectedCode = 0): Promise<void> {
   const document = parseDocument(await readFile(cluster.home.config, "utf8"));
@@ -38,7 +38,7 @@ async function proxy(cluster: TestCluster, options: string) {
     `${HOST}:${port}`,
     cluster.plan.nodes.map((node) => ({ ...node, host: HOST })),
   );
-  await runHaproxy("haproxy", section.replace("shutdown-sessions", `$& ${options}`));
+  await runHaproxy("haproxy", section.replace("shutdown-sessions", `$& inter 1s fastinter 500ms ${options}`));
   return () =>
     waitForValue("a session on the primary", HEAL_MS, async () => {
       const client = await connect({ host: HOST, port }).catch(() => null);
