@@ -72,7 +72,9 @@ describe("extensions", firstSkip(NEEDS_PACKAGES, await needsRepository("director
     await cluster.crashLeader(former);
     await expectWorking();
 
+    await cluster.stopSidecar(former, "SIGINT");
     expect(await reinitRefusal(cluster, former)).toBeUndefined();
+    cluster.start(former);
     await cluster.untilHealthy();
     await succeed("switchover", "--to", former);
     await expectWorking();
