@@ -27,7 +27,8 @@ var
   end;
 
   terms: array [Term] of record
-    -- Messages. One that was sent can arrive at any later time, repeatedly, or never.
+    -- Messages. One that was sent can arrive at any later time, repeatedly, or never. Of a node's replies in one term,
+    -- only one is kept: a reply that the coordinator ignores has the effect of Stop.
     replies: array [Node] of record attempt: Attempt; wal: Position; discarded: Term end;
     acks: array [Node] of Index;
     -- The result of the election, which Promote and Follow carry.
@@ -114,7 +115,7 @@ function Leading(t: Term): boolean; begin return t != 0 & nodes[terms[t].leader]
 function IsPrimary(n: Node): boolean; begin return nodes[n].active != 0 & terms[nodes[n].active].leader = n end;
 function Established(t: Term): boolean; begin return terms[t].committed != 0 end;
 
--- Whether the replies show that no proposal of another ruleset in this WAL has, or will get, a decided marker.
+-- Whether the replies show that no open proposal of another ruleset was, or will be, decided by its writer.
 function ProvesVoid(t: Term; recruited: NodeSet; wal: Position): boolean;
 var p: Position; writer: Node;
 begin
@@ -223,7 +224,7 @@ begin
   assume "the candidate still has this promise" nodes[n].promise = t & nodes[n].attempt = terms[t].winner;
   assume "a node is promoted once per term" t > nodes[n].promoted;
   assume "the candidate is at exactly the newest position (H14)" nodes[n].wal = terms[t].start;
-  terms[t].start := nodes[n].wal;
+  terms[t].start := nodes[n].wal; -- PostgreSQL branches where its WAL ends
   terms[t].promotions := terms[t].promotions = 0 ? 1 : 2;
   nodes[n].promoted := t; nodes[n].active := t
 end;
