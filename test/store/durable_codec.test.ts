@@ -32,6 +32,12 @@ describe("durable state codec", () => {
     expect(durableCodec.decode(JSON.stringify(rewritten), 3)).toEqual(STATE);
   });
 
+  test("stores the term up to which WAL was discarded, and rejects another type", () => {
+    const text = durableCodec.encode({ ...STATE, discardedTerm: 6n });
+    expect(durableCodec.decode(text, 3).discardedTerm).toBe(6n);
+    expect(() => durableCodec.decode(JSON.stringify({ ...JSON.parse(text), discardedTerm: "6" }), 3)).toThrow();
+  });
+
   test("survives a round trip", () => {
     const parsed = parseState("f", serializeState(IDENTITY, STATE, durableCodec), durableCodec);
     expect(parsed).toMatchObject({ kind: "ok", value: STATE });
