@@ -13,6 +13,7 @@ export const SMALL: readonly Scenario[] = [
 
 /** The published run. */
 export const FULL: readonly Scenario[] = [
+  { policy: "replace_node", search: "serial", nodes: 4, terms: 4, records: 6, rulesets: 2 },
   { policy: "majority", search: "actions", nodes: 3, terms: 2, records: 3, attempts: 2 },
   { policy: "majority", search: "actions", nodes: 3, terms: 2, records: 2, wipes: true },
   { policy: "majority", search: "concurrent", nodes: 3, terms: 4, records: 6 },
@@ -25,11 +26,10 @@ export const FULL: readonly Scenario[] = [
   { policy: "witness", search: "concurrent", nodes: 3, terms: 4, records: 6 },
   { policy: "every", search: "actions", nodes: 3, terms: 2, records: 2 },
   { policy: "every", search: "concurrent", nodes: 3, terms: 3, records: 4 },
-  { policy: "every", search: "serial", nodes: 3, terms: 2, records: 4, rulesets: 2 },
+  { policy: "change_policy", search: "serial", nodes: 4, terms: 3, records: 5, rulesets: 2 },
   { policy: "single", search: "actions", nodes: 2, terms: 2, records: 4, rulesets: 2, attempts: 2 },
   { policy: "single", search: "concurrent", nodes: 3, terms: 3, records: 7, rulesets: 3 },
   { policy: "replace_node", search: "concurrent", nodes: 4, terms: 3, records: 5, rulesets: 2 },
-  { policy: "replace_node", search: "serial", nodes: 4, terms: 4, records: 6, rulesets: 2 },
 ];
 
 /** Both checkers must find the same number of states. Only the first is compared for every change. */
