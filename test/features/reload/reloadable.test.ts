@@ -31,7 +31,7 @@ test("starts the next sidecar after responding to the request, and a stop waits 
   expect(events).toEqual(["start old.yaml"]);
   expect(await reload()).toMatchObject({ kind: "refused", refusal: { code: "reload_under_way" } });
   await sidecar.stop("detach");
-  expect(events).toEqual(["start old.yaml", "stop old.yaml: reload", "start new.yaml", "stop new.yaml: leave"]);
+  expect(events).toEqual(["start old.yaml", "stop old.yaml: reload", "start new.yaml", "stop new.yaml: detach"]);
 });
 
 test("restores the old configuration and reports the reason if the new one fails to start", async () => {
