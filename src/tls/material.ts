@@ -230,7 +230,7 @@ export function checkPrivateKey(leaf: X509Certificate, pem: string): ProblemDeta
   if (leaf.checkPrivateKey(key)) return undefined;
   return {
     code: "key_mismatch",
-    message: "does not match the certificate; use the key and the certificate from the same directory",
+    message: "does not match the certificate; use the key for which the certificate was issued",
   };
 }
 

@@ -106,6 +106,8 @@ function changeFields({ change, enforced }: StatusJson): (readonly [string, stri
   return fields;
 }
 
+const UNDECIDED_CHANGE = "(a change of the policy or members is undecided, and may be rolled back)";
+
 /** The fields above the node table, except for the cluster state. */
 export function summaryFields(status: StatusJson): (readonly [string, string])[] {
   const { ruleset, leader, term, established, survives, uri } = status;
@@ -116,7 +118,7 @@ export function summaryFields(status: StatusJson): (readonly [string, string])[]
   return [
     ["leader", leader === null ? "none" : `${leader}, term ${term}${established ? "" : ", not established yet"}`],
     ...leaseField(status),
-    ["policy", policy],
+    ["policy", ruleset?.also === undefined ? policy : `${policy} ${UNDECIDED_CHANGE}`],
     ...commitGuardFields(status),
     ...homeFields(status),
     [

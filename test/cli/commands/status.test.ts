@@ -4,7 +4,7 @@ import { afterEach, describe, expect, test } from "vitest";
 import { statusWithWarnings } from "../../../src/admin/analysis/warnings.js";
 import { type StatusJson, statusShape } from "../../../src/api/schemas.js";
 import { registerStatus } from "../../../src/cli/commands/status.js";
-import { renderStatus } from "../../../src/cli/output/status_text.js";
+import { renderStatus, summaryFields } from "../../../src/cli/output/status_text.js";
 import { paintFor } from "../../../src/cli/output/terminal.js";
 import type { ClusterConfig } from "../../../src/config/cluster_config.js";
 import { freePorts } from "../../../src/local_cluster/free_ports.js";
@@ -34,6 +34,17 @@ async function cluster(): Promise<Cluster> {
 const status = (...args: string[]) => cli(["status", ...args], [registerStatus]);
 
 describe("quorate status", () => {
+  test("does not present an undecided policy as the current one", { tags: ["wording"] }, () => {
+    const cohort = ["n1", "n2", "n3"];
+    const policyOf = (change: object) => {
+      const ruleset = { number: [3, 1], decided: false, policy: "all", cohort, ...change };
+      return new Map(summaryFields(statusShape.parse({ ...statusOf(), ruleset }))).get("policy");
+    };
+    expect(policyOf({ also: [{ policy: "majority", cohort, members: [] }] })).toContain("undecided");
+    // Every new leader repeats the ruleset.
+    expect(policyOf({})).toBe("all");
+  });
+
   test("if no sidecar responds, prints the reason for each node and the next step", async () => {
     const { file, ports } = await cluster();
     const { code, stdout } = await status("-c", file);
