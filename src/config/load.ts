@@ -45,6 +45,8 @@ export type LoadResult =
 
 /** A process parses few files, so compiling the schema would cost more than it saves. */
 const PARSE_OPTIONS = { jitless: true } as const;
+/** Limits the time to find a suggestion. No known key is nearly this long. */
+const COMPARED_KEY_CHARS = 200;
 
 /** Reads and validates a quorate.yaml and applies defaults. On failure it returns all errors, not only the first. */
 export async function loadConfig(options: LoadOptions): Promise<LoadResult> {
@@ -141,7 +143,7 @@ function checkSchema(source: ConfigSource, { value, ...written }: ExpandedValues
     for (const key of keys) {
       remove(value, [...path, key]);
       // Do not also report the misspelled key as missing.
-      const intended = nearestWord(key, knownKeys(path));
+      const intended = nearestWord(key.slice(0, COMPARED_KEY_CHARS), knownKeys(path));
       if (intended !== undefined) refused.push([...path, intended]);
     }
     if (keys.length > 0) continue;
@@ -171,7 +173,7 @@ function unknownKeyHint(path: Path, key: string): string {
   const known = knownKeys(path);
   // This file is on every host and in every backup, so it must not contain passwords.
   if (key === "password") return "store the password in a separate file and set password_file to its path";
-  const intended = nearestWord(key, known);
+  const intended = nearestWord(key.slice(0, COMPARED_KEY_CHARS), known);
   if (intended !== undefined) return `did you mean ${intended}?`;
   const owningBlock = Object.entries(KNOWN_KEYS).find(([, keys]) => keys.includes(key))?.[0];
   if (owningBlock === "node") return "move this key into a node";
