@@ -72,7 +72,10 @@ function sampleView() {
     troubles: [{ code: "library_missing", text: "", next: "" }],
     takeover: { state: "unfit", risks: [{ code: "library_missing", subject: "", effect: "errors" }] },
   });
-  return leader({ status, leaseLeftMs: 1 }, { nodes: [own, row("n2"), row("n3")], backup: BACKUP_STATUS });
+  return leader(
+    { status, leaseLeftMs: 1 },
+    { nodes: [own, row("n2"), row("n3")], backup: { ...BACKUP_STATUS, second: BACKUP_STATUS } },
+  );
 }
 
 /** The body of `/metrics` of a sidecar that has a value for every metric. */

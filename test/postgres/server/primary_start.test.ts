@@ -17,11 +17,12 @@ async function stoppedPrimary() {
     await mkdir(join(dataDir, dir), { recursive: true, mode: 0o700 });
   await mkdir(stateDir);
   const control = Buffer.alloc(8192);
-  // The version, the state "shut down", the timeline and the segment size.
+  // The version, the state "shut down", the timeline, and the sizes of WAL pages and segments.
   for (const [offset, value] of [
     [8, 1300],
     [16, 1],
     [48, 2],
+    [224, 8192],
     [228, 2 ** 24],
   ] as const)
     control.writeUInt32LE(value, offset);
