@@ -31,6 +31,8 @@ export async function measureRestart(
   const { nodes } = cluster.plan;
   const leader = await leaderIn(cluster);
   const standbys = nodes.filter((node) => node !== leader);
+  // A new cluster has its leader before the nodes accept clients.
+  for (const node of nodes) await runOnAny(bench, [node], "select 1");
   const backlog_bytes = await writeBacklog(bench, leader, standbys, rows);
   const others = restart === "leader" ? [] : standbys;
   await kill(cluster, [leader, ...others]);
