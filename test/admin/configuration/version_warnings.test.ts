@@ -20,7 +20,9 @@ test.each([
   ["2.999.0", 1],
   ["unknown", 1],
 ])("config check succeeds with pgBackRest %s, and has %d warnings about it", async (version, count) => {
-  const { directory } = await loadText(`${VALID_CONFIG}backup: { tool: pgbackrest, repository: { path: /mnt/backups } }\n`);
+  const { directory } = await loadText(
+    `${VALID_CONFIG}backup: { tool: pgbackrest, repository: { path: /mnt/backups } }\n`,
+  );
   if (version !== null)
     await writeFile(join(directory, "pgbackrest"), `#!/bin/sh\necho pgBackRest ${version}\n`, { mode: 0o755 });
   vi.stubEnv("PATH", directory);

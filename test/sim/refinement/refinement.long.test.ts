@@ -34,15 +34,17 @@ describe("the model", skipUnless(missingPrograms().length === 0, "needs rumur, s
   });
 
   test.each([
-    ["quorum-lsn-of-fastest-node", "a quorum has a record of this term"],
-    ["setting-one-ack-short", "a quorum has the commit"],
-  ])("rejects the core mutant %s", async (name, rule) => {
+    ["quorum-lsn-of-fastest-node", "Establish"],
+    ["setting-one-ack-short", "Commit"],
+  ])("rejects the core mutant %s", async (name, action) => {
     const verdicts = await verdictsOf(
       1,
       MUTANT_SEEDS,
       MUTANTS.find((mutant) => mutant.name === name),
     );
-    expect(verdicts.map(({ rejection }) => rejection?.rule)).toContain(rule);
+    expect(verdicts.map(({ lines, rejection }) => rejection && lines[rejection.line - 1]?.split(" ")[0])).toContain(
+      action,
+    );
   });
 
   test("does not skip a step that it has no action for", () => {
