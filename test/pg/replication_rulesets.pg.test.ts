@@ -42,8 +42,8 @@ const SECOND: RulesetRow = {
 };
 /** The same two rulesets in their stored format, which the first releases can also read. */
 const STORED = {
-  first: { ...RULESET, policy: { kind: "at_least", copies: 2 } },
-  second: { ...RULESET, policy: { kind: "majority" } },
+  first: { cohort: RULESET.members, policy: { kind: "at_least", copies: 2 } },
+  second: { cohort: RULESET.members, policy: { kind: "majority" } },
 };
 const DECIDED: RulesetRow = { ...SECOND, state: "decided", ruleset: null };
 
