@@ -7,6 +7,7 @@ import { registerHistory } from "../../src/cli/commands/history.js";
 import { withLastAsWitness } from "../../src/local_cluster/plan.js";
 import { readEntry, sendSignal } from "../../src/local_cluster/proc_files.js";
 import { expireKeptTails } from "../../src/node/diverged_wal.js";
+import { EMIT_MESSAGE } from "../../src/postgres/rulesets/wal_message.js";
 import { findStartupProcess } from "../../src/postgres/server/startup_process.js";
 import { listKeptTails } from "../../src/postgres/truncation/kept_tails.js";
 import { cli } from "../cli/cli_run.js";
@@ -111,4 +112,22 @@ test("with rejoin.truncate off, the node is cloned, and the history keeps the re
   cluster.startAll();
   await cluster.untilHealthy();
   expect(await divergedWal(cluster)).toContainEqual(expect.objectContaining({ node: diverged, code: "disabled" }));
+});
+
+test("a tail with ruleset records is not truncated, even if they cancel each other", async (context) => {
+  const cluster = await dedicatedCluster(context, await TestCluster.bootstrap());
+  const load = await loadOn(cluster);
+  await cluster.queryValue(await cluster.leader(), "checkpoint");
+  const proposeAndVoid = `
+    insert into quorate.ruleset_history (seq, term, subterm, state, ruleset, written_by, cause)
+    select 1000 + n, term, 1, state, case n when 1 then ruleset end, written_by, cause
+      from quorate.current_ruleset, (values (1, 'proposed'), (2, 'void')) as records (n, state)`;
+  const message = `(
+    select json_agg(json_build_object('term', term::text, 'subterm', subterm, 'state', state,
+                                      'ruleset', ruleset::text, 'written_by', written_by) order by seq)
+      from quorate.ruleset_history)`;
+  const diverged = await diverge(cluster, load, `${proposeAndVoid}; ${EMIT_MESSAGE.replace("$1", message)}`);
+  cluster.start(diverged);
+  await load.stopAndVerify();
+  expect(cluster.logEvents(diverged, "truncation_refused")).toMatchObject([{ data: { code: "ruleset_in_tail" } }]);
 });

@@ -12,7 +12,7 @@ import { readControlData } from "../data_directory/control_data.js";
 import { isRewindIncomplete } from "../data_directory/data_dir.js";
 import { realHistoriesAbove } from "../data_directory/history_file.js";
 import { checkDisksMounted } from "../data_directory/missing_disks.js";
-import { findRulesetMessageQuickly, readRulesetsInWal } from "../rulesets/rulesets_in_wal.js";
+import { findRulesetMessageQuickly, mayHaveChanged, readRulesetsInWal } from "../rulesets/rulesets_in_wal.js";
 import type { SafeStartOptions } from "../server/start_options.js";
 import { checkTail, controlObstacle } from "../truncation/check.js";
 import { truncateTail } from "../truncation/truncate.js";
@@ -28,8 +28,8 @@ export class UnreplayedTail {
   private constructor(
     private readonly start: SafeStartOptions,
     public wal: WalOnDisk & { readonly rulesets: readonly RulesetRecord[] },
-    /** The end of the last ruleset message. */
-    private readonly rulesetsAt: Lsn,
+    /** The end of the last ruleset message, and the file of the ruleset table. */
+    private readonly message: { readonly at: Lsn; readonly table: string },
     readonly redoLsn: Lsn,
   ) {}
 
@@ -65,7 +65,7 @@ export class UnreplayedTail {
       files.sync(position.lsn),
     ]);
     if (message === null) return { code: "rulesets_unknown", detail: "the WAL does not show the cluster's members" };
-    return new UnreplayedTail(start, { ...wal, rulesets: message.rulesets }, message.at, redoLsn);
+    return new UnreplayedTail(start, { ...wal, rulesets: message.rulesets }, message, redoLsn);
   }
 
   async check(branch: Position, closing: AbortSignal): Promise<Omit<TailChecked, "kind" | "op">> {
@@ -76,7 +76,12 @@ export class UnreplayedTail {
     const signal = abortAfter(CHECK_DEADLINE_MS, closing);
     const obstacle = await checkTail({ dataDir, major: binaries.major, branch, end: position.lsn, signal });
     if (obstacle !== null) return { branch, obstacle, rulesets: [] };
-    const isInTail = this.rulesetsAt > branch.lsn;
+    const isInTail = this.message.at > branch.lsn;
+    // The core compares the rulesets at both ends, which are equal if the tail has a proposal and its void record.
+    if (isInTail && (await mayHaveChanged(files, this.message.table, branch.lsn, position.lsn, binaries.major))) {
+      const detail = "the diverged WAL contains a record of the membership and durability policy";
+      return { branch, obstacle: { code: "ruleset_in_tail", detail }, rulesets: [] };
+    }
     const rulesets = isInTail
       ? ((await readRulesetsInWal(files, branch.lsn, binaries.major)) ?? [])
       : this.wal.rulesets;

@@ -40,7 +40,7 @@ export async function findRulesetMessageQuickly(files: WalFiles, end: Lsn, major
   const { stored, table } = (from === null ? null : await walkMessages(files, from, end, until)) ?? {};
   if (stored === undefined || table == null || (await mentions(files, table, BigInt(stored.at), end)))
     return findRulesetMessage(files, end, major);
-  return { rulesets: parseStoredRulesets(stored), at: BigInt(stored.at) };
+  return { rulesets: parseStoredRulesets(stored), at: BigInt(stored.at), table };
 }
 
 /** Like `readRulesetsInWal`. `at` is the end of the message's commit record. */
@@ -48,7 +48,7 @@ async function findRulesetMessage(
   files: WalFiles,
   end: Lsn,
   major: number,
-): Promise<{ readonly rulesets: readonly RulesetRecord[]; readonly at: Lsn } | null> {
+): Promise<{ readonly rulesets: readonly RulesetRecord[]; readonly at: Lsn; readonly table: string } | null> {
   const last = (end - 1n) / files.segmentBytes;
   const hint = (await lastPrefix(files, end)) ?? end - 1n;
   for (let count = last - hint / files.segmentBytes + 1n; ; count *= 4n) {
@@ -58,7 +58,7 @@ async function findRulesetMessage(
     const { stored, table } = message;
     if (stored.text !== "") {
       const isCurrent = table !== null && !(await mayHaveChanged(files, table, BigInt(stored.at), end, major));
-      return isCurrent ? { rulesets: parseStoredRulesets(stored), at: BigInt(stored.at) } : null;
+      return isCurrent ? { rulesets: parseStoredRulesets(stored), at: BigInt(stored.at), table } : null;
     }
     if (last - first + 1n < count) return null;
   }
@@ -100,8 +100,17 @@ async function walkMessages(files: WalFiles, from: Lsn, end: Lsn, until?: Lsn) {
   return { ...found, reached };
 }
 
-/** A sidecar before 0.3.0 writes records without a message, and so would a user. */
-async function mayHaveChanged(files: WalFiles, table: string, from: Lsn, end: Lsn, major: number): Promise<boolean> {
+/**
+ * Whether this range commits a write to the table. A sidecar before 0.3.0 writes records without a message, and so would
+ * a user.
+ */
+export async function mayHaveChanged(
+  files: WalFiles,
+  table: string,
+  from: Lsn,
+  end: Lsn,
+  major: number,
+): Promise<boolean> {
   if (!(await mentions(files, table, from, end))) return false;
   const writers = new Set<number>();
   let hasChanged = false;
@@ -111,7 +120,7 @@ async function mayHaveChanged(files: WalFiles, table: string, from: Lsn, end: Ls
     const ended = writers.size === 0 ? null : transactionEnd(record, major);
     if (ended?.committed === true && writers.has(ended.xid)) hasChanged = true;
   };
-  // `lastMessage` has verified the checksums.
+  // The caller has verified the checksums.
   const options = { onRecord, keeps: (rmgr: number) => rmgr === RMGR.heap, checked: false };
   await files.walk(from, (end - 1n) / files.segmentBytes, options);
   return hasChanged;

@@ -19,7 +19,7 @@ export const RESTORE_POINT = "quorate rules";
  * line for the restore point. `synchronous_commit` keeps a standalone statement from waiting for the witness that it is
  * meant for.
  */
-const EMIT_MESSAGE = `
+export const EMIT_MESSAGE = `
   select pg_current_xact_id(),
          set_config('log_min_messages', 'fatal', true),
          set_config('synchronous_commit', 'local', true),

@@ -14,6 +14,7 @@ import {
   truncateAt,
 } from "./wal.js";
 
+const RULESET_IN_TAIL: TailObstacle = { code: "ruleset_in_tail", detail: "the tail writes to the ruleset table" };
 const PAGE_WRITTEN: TailObstacle = { code: "page_written", detail: "a page has reached the disk" };
 
 /**
@@ -64,7 +65,10 @@ export class UnreplayedTail {
 
   check(branch: Position) {
     const tip = this.tipAt(branch);
-    return { branch, obstacle: holds(tip, this.written) ? null : PAGE_WRITTEN, rulesets: rulesetsOf(tip) };
+    const rulesets = rulesetsOf(tip);
+    if (!holds(tip, this.written)) return { branch, obstacle: PAGE_WRITTEN, rulesets };
+    const writesTable = rulesets.length < rulesetsOf(this.postgres.flushed).length;
+    return { branch, obstacle: writesTable ? RULESET_IN_TAIL : null, rulesets };
   }
 
   /** Removes some records from the end, so that a crash can interrupt the truncation. Returns whether it is complete. */
