@@ -26,7 +26,9 @@ afterEach(() => void vi.useRealTimers());
 async function pass(seconds: number): Promise<void> {
   for (let i = 0; i < seconds; i++) {
     await vi.advanceTimersByTimeAsync(1000);
-    await turn();
+    // A poll reads files, which takes real time.
+    do await turn();
+    while (process.getActiveResourcesInfo().some((kind) => kind.startsWith("FSReq")));
   }
 }
 
