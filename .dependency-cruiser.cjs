@@ -1,153 +1,135 @@
+/** The import rules (see docs/development/code-layout.md). */
+
+/** The directories of src, lowest first. Each may import only those before it, so no two import each other. */
+const TOP_LEVEL = [
+  "core",
+  "platform",
+  "json_output",
+  "grpc",
+  "postgres",
+  "witness",
+  "config",
+  "sidecar",
+  "admin_client",
+  "cli",
+  "features",
+  "local_cluster",
+  "commands",
+];
+
+const COMMAND_LINE = [
+  "core",
+  "config",
+  "json_output",
+  "platform",
+  "platform/(telemetry|tls)",
+  "grpc/admin_(request_)?client",
+];
+
 /**
- * The import rules (see docs/development/code-layout.md).
- * Each directory of src lists the other parts of src that it may import. Any other import is an error,
- * so a new directory needs an entry here before it can be used.
+ * The components of src, and the other parts of src that each may import. A new directory needs an entry.
+ * A subdirectory with its own entry is not part of its parent, on either side.
  */
 const MAY_IMPORT = {
   core: [],
-  runtime: ["core"],
-  // The adapter for the backup repository, from which standbys also clone and fetch WAL.
-  repository: [
+  platform: [],
+  "platform/tls": ["platform"],
+  "platform/telemetry": ["core"],
+  json_output: ["core"],
+  grpc: ["core", "platform/(deployment|tls)"],
+  postgres: ["core", "no_debugger", "platform", "postgres/(backup_repository|data_replacement)"],
+  "postgres/backup_repository": [
     "core/(wal|lookup|messages/(forks|postgres_facts)|ruleset/ruleset)",
     "platform",
     "postgres/data_directory/(segment_name|wal_scan)",
   ],
-  // Swaps, keeps, lists and deletes a node's data. It starts no process.
-  datadir: ["core", "platform", "postgres/data_directory/(data_dir|external_dirs|missing_disks)"],
-  postgres: ["repository", "core", "datadir", "runtime/ports", "platform", "no_debugger"],
-  // The operating system: processes, users, files, systemd.
-  platform: [],
-  // Certificate identities, loading and generation, shared by the configuration and the transport.
-  tls: ["platform"],
-  transport: ["core", "platform/deployment", "runtime/ports", "tls"],
-  store: ["core", "platform/(durable_files|os_user)", "runtime/ports"],
-  telemetry: ["core", "runtime/ports"],
-  config: [
-    "repository/settings",
-    "core",
-    "platform/(deployment|shell_quote)",
-    "postgres/(ident_lines|managed_settings)",
-    "tls",
-  ],
-  // Pure functions from data to SVG, shared by the sidecar's web page and reports.
-  drawing: ["core"],
-  http: ["core", "drawing", "telemetry", "api/(schemas|status_snapshot)"],
-  // The public JSON schemas, and the status snapshot that fills them.
-  api: ["features/[^/]+/schema", "core", "runtime/(fault_tolerance|failover_estimate|voter_status)"],
-  // The logic of the administrative commands, without argument parsing.
-  admin: [
-    "api",
-    "features",
-    "core",
-    "config",
-    "datadir/deletion",
-    "platform",
-    "telemetry",
-    "tls",
-    "transport/admin_(request_)?client",
-  ],
-  // Argument parsing and output.
-  cli: [
-    "admin",
-    "api",
-    "features",
-    "core",
-    "config",
-    "drawing",
-    "platform",
-    "telemetry",
-    "tls",
-    "transport/admin_(request_)?client",
-  ],
-  // The adapter for a witness, which stores recent WAL and runs no PostgreSQL server.
+  // It starts no process.
+  "postgres/data_replacement": ["core", "platform", "postgres/data_directory/(data_dir|external_dirs|missing_disks)"],
   witness: [
     "core",
-    "datadir",
-    "runtime/ports",
-    "postgres/data_directory",
     "platform",
+    "platform/tls/(certificate_reloader|channel_binding)",
+    "postgres/(data_directory|data_replacement|session|wal_stream)",
+    "postgres/monitoring/disk_space",
     "postgres/replication/(connection|slots)",
     "postgres/rulesets/(ruleset_tracker|wal_message)",
     "postgres/server/timeouts",
-    "postgres/session",
-    "postgres/wal_stream",
-    "postgres/monitoring/disk_space",
-    "tls/(certificate_reloader|channel_binding)",
   ],
-  // What every service needs of its node, and the parts of a node that belong to no feature.
-  node: [
-    "api/status_snapshot(_parts)?",
+  config: [
+    "core",
+    "platform/(deployment|shell_quote|tls)",
+    "postgres/(backup_repository/settings|ident_lines|managed_settings)",
+  ],
+  "sidecar/event_loop": ["core"],
+  "sidecar/state_files": ["core", "platform/(durable_files|os_user)"],
+  "sidecar/charts": ["core"],
+  "sidecar/http": ["core", "json_output/(schemas|status_snapshot)", "platform/telemetry", "sidecar/charts"],
+  "sidecar/node": [
     "config",
     "core",
-    "datadir",
-    "http",
+    "grpc",
+    "json_output/(status|status_snapshot|status_snapshot_parts)",
     "no_debugger",
-    "platform",
-    "postgres",
-    "repository",
-    "runtime",
-    "store",
-    "telemetry",
-    "tls",
-    "transport",
+    "(platform|postgres)/[^/]+",
+    "sidecar/(event_loop|http|state_files)",
   ],
-  // Everything but the composition root and the local clusters. FEATURE_RULES restricts this further.
-  features: ["(?!sidecar|main|demo|local_cluster|testing)[^/]+"],
-  // The composition root of a node, and the only directory that imports all adapters.
-  sidecar: [
-    // The web page shows the output of `quorate status` and `quorate history`.
-    "admin/(analysis/(history|warnings)|sidecars/status_query)",
-    "api/(inspection_)?schemas",
-    "cli/output/(status_text|terminal)",
-    "api/status_snapshot(_parts)?",
-    "repository",
-    "core",
-    "runtime",
-    "config",
-    "datadir",
-    "http",
-    "features",
-    "no_debugger",
-    "node",
-    "postgres",
-    "store",
-    "platform",
-    "telemetry",
-    "tls",
-    "transport",
-    "witness",
-  ],
-  demo: [
-    "local_cluster",
-    "core/ruleset/policy",
-    "admin/(context|errors)",
-    "api/schemas",
-    "cli/(context|output/render)",
-  ],
-  // A cluster on one machine, for the demo, the tests and the benchmarks.
+  admin_client: [...COMMAND_LINE, "postgres/data_replacement/deletion"],
+  cli: [...COMMAND_LINE, "admin_client"],
+  // TOP_LEVEL and FEATURE_RULES restrict this further.
+  features: ["(?!main)[^/]+"],
   local_cluster: [
-    "platform/run_as_user",
     "config",
     "core/ruleset/(read_)?policy",
     "core/status/cluster_state",
-    "transport/(admin_)?client",
-    "api/schemas",
+    "grpc/admin_client",
+    "json_output/schemas",
+    "platform/run_as_user",
   ],
-  // `quorate/testing`: local clusters for application tests.
-  testing: [
-    "local_cluster",
-    "no_debugger",
-    "features/pooler/agent",
+  "local_cluster/testing": [
     "config/(units|load)",
     "core/(messages/admin_requests|ruleset/policy)",
+    "features/pooler/agent",
+    "grpc/admin_request_client",
+    "local_cluster",
+    "no_debugger",
     "platform/os_user",
     "postgres/binaries/binaries",
-    "transport/admin_request_client",
+  ],
+  commands: [...COMMAND_LINE, "admin_client", "cli", "features", "sidecar/charts"],
+  "commands/demo": [
+    "admin_client/(context|errors)",
+    "cli/(context|output/render)",
+    "core/ruleset/policy",
+    "json_output/schemas",
+    "local_cluster",
+  ],
+  // The composition root of a sidecar, and the only directory that imports all adapters.
+  "commands/run": [
+    // The web page shows the output of `quorate status` and `quorate history`.
+    "admin_client/(analysis/(history|warnings)|sidecars/status_query)",
+    "cli/output/terminal",
+    "commands/output/status_text",
+    "(config|core|features|grpc|json_output|no_debugger|platform|postgres|sidecar|witness)",
   ],
 };
 
-/** A module is either a file or a directory: runtime/ports.ts or runtime/ports/. */
-const target = (module) => `^src/${module}(/|[.]ts$)`;
+/** Matches the rest of a path that is in no component below the module. */
+const outsideComponents = (module) =>
+  Object.keys(MAY_IMPORT)
+    .filter((component) => component.startsWith(`${module}/`))
+    .map((component) => `(?!${component.slice(module.length + 1)}/)`)
+    .join("");
+
+/** A module is either a file or a directory: core/timings.ts or core/wal/. */
+const target = (module) => `^src/${module}(/${outsideComponents(module)}|[.]ts$)`;
+
+const topLevelRules = TOP_LEVEL.map((directory, i) => ({
+  name: `top-level-${directory}`,
+  severity: "error",
+  comment: `src/${directory} may import only the directories before it in TOP_LEVEL`,
+  from: { path: `^src/${directory}/` },
+  to: { path: "^src/[^/]+/", pathNot: TOP_LEVEL.slice(0, i + 1).map((allowed) => `^src/${allowed}/`) },
+}));
 
 /** The layers of the core, lowest first. A module may import lower layers, but not other modules of its own layer. */
 const CORE_LAYERS = [
@@ -176,7 +158,7 @@ const CORE_LAYERS = [
   ["sidecar_restart"],
   ["status"],
   ["invariants", "polling"],
-  ["step", "next_tick"],
+  ["step", "next_tick", "ports"],
 ];
 
 /** The layers of src/postgres, lowest first. The same rule applies. */
@@ -202,7 +184,7 @@ const layerRules = (directory, layers) =>
       comment: `src/${directory}/${moduleName} may import itself and the lower layers: ${layers.slice(0, i).flat().join(", ")}`,
       from: { path: target(`${directory}/${moduleName}`) },
       to: {
-        path: `^src/${directory}/`,
+        path: target(directory),
         pathNot: [moduleName, ...layers.slice(0, i).flat()].map((allowed) => target(`${directory}/${allowed}`)),
       },
     })),
@@ -216,7 +198,7 @@ const directoryRules = Object.entries(MAY_IMPORT).map(([directory, allowed]) => 
   name: `${directory}-imports`,
   severity: "error",
   comment: `src/${directory} may import ${["itself", ...allowed].join(", ")} and nothing else in src`,
-  from: { path: `^src/${directory}/` },
+  from: { path: `^src/${directory}/${outsideComponents(directory)}` },
   to: { path: "^src/", pathNot: [directory, SHARED, ...allowed].map(target) },
 }));
 
@@ -231,17 +213,18 @@ const STANDALONE = {
     "postgres/session/scram_verifier",
     "postgres/sql/(authentication|migration_state)",
   ],
-  pooler: ["core", "config", "platform", "telemetry/log", "tls", "transport/route_client"],
+  pooler: ["core", "config", "platform", "platform/(telemetry/log|tls)", "grpc/route_client"],
 };
 
 const part = (names) => target(`features/[^/]+/(${names})`);
 /** Modules outside the core that perform no I/O. */
 const PURE_HELPERS = [
-  "admin/(refusal|analysis/(pending_settings|takeover_summary|what_if))",
+  "json_output/(backup|membership|restore|restored_copy|settings)",
+  "admin_client/(refusal|analysis/(home_region|pending_settings|takeover_summary|what_if))",
   "config/(automatic_zone|cron|desired_ruleset)",
-  "http/health",
+  "sidecar/http/health",
   "postgres/(ident_lines|managed_settings)",
-  "repository/choose_backup",
+  "postgres/backup_repository/choose_backup",
 ];
 const FEATURE_INTERNALS = "^src/features/[^/]+/[^/]+/";
 
@@ -269,7 +252,7 @@ const FEATURE_RULES = [
       pathNot: [
         part("decide|schema"),
         ...PURE_HELPERS.map(target),
-        target("(core|admin/errors|platform/(errors|format|shell_quote))"),
+        target("(core|admin_client/errors|platform/(errors|format|shell_quote))"),
       ],
     },
   },
@@ -295,15 +278,16 @@ const MAY_SPAWN = [
   // Synchronous calls: the process list for fencing, and the wrapper of restore_command.
   "platform/run_as_user|postgres/server/guarded_fetch",
   // Processes that must outlive their parent.
-  "postgres/private_server/launch|node/restart_responder|features/pooler/service/guard",
+  "postgres/private_server/launch|sidecar/node/restart_responder|features/pooler/service/guard",
   // Processes that exchange messages with their parent.
   "platform/root_shell|postgres/clone/base_backup",
   // The daemons of local clusters.
-  "local_cluster/(pgbouncer|sidecars)|testing/(pooler|pooler_main|supervisor)",
+  "local_cluster/(pgbouncer|sidecars|testing/(pooler|pooler_main|supervisor))",
 ];
 
 module.exports = {
   forbidden: [
+    ...topLevelRules,
     ...directoryRules,
     ...FEATURE_RULES,
     ...layerRules("core", CORE_LAYERS),
@@ -325,16 +309,16 @@ module.exports = {
     {
       name: "admin-parses-no-arguments",
       severity: "error",
-      comment: "src/admin and src/api must not depend on the command-line parser",
-      from: { path: "^src/(admin|api)/" },
+      comment: "src/admin_client and src/json_output must not depend on the command-line parser",
+      from: { path: "^src/(admin_client|json_output)/" },
       to: { path: "node_modules/commander/" },
     },
     {
-      name: "sim-imports-core-and-runtime",
+      name: "simulator-imports-no-adapter",
       severity: "error",
-      comment: "the simulator runs the real core and runtime, and must not import any adapter",
-      from: { path: "^test/sim/" },
-      to: { path: "^src/", pathNot: ["core", "runtime"].map(target) },
+      comment: "the simulator runs the real core and event loop, and must not import any adapter",
+      from: { path: "^test/simulation/" },
+      to: { path: "^src/", pathNot: ["core", "sidecar/event_loop"].map(target) },
     },
     {
       name: "unlisted-directory",
@@ -344,11 +328,18 @@ module.exports = {
       to: {},
     },
     {
+      name: "unordered-directory",
+      severity: "error",
+      comment: "a new directory in src needs a position in TOP_LEVEL",
+      from: { path: "^src/[^/]+/", pathNot: TOP_LEVEL.map((directory) => `^src/${directory}/`) },
+      to: {},
+    },
+    {
       name: "src-imports-no-tests",
       severity: "error",
       comment: "src must not depend on tests or benchmarks",
       from: { path: "^src/" },
-      to: { path: "^(test|bench)/" },
+      to: { path: "^(test|tools|bench)/" },
     },
     {
       name: "no-cycles",
@@ -358,7 +349,12 @@ module.exports = {
       from: { path: "^src/" },
       to: { circular: true },
     },
-    { name: "resolvable", severity: "error", from: { path: "^(src|test|bench)/" }, to: { couldNotResolve: true } },
+    {
+      name: "resolvable",
+      severity: "error",
+      from: { path: "^(src|test|tools|bench)/" },
+      to: { couldNotResolve: true },
+    },
   ],
   options: {
     doNotFollow: { path: "node_modules" },

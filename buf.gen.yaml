@@ -1,11 +1,11 @@
-# `npm run generate:proto` writes src/transport/gen from proto/. The output is committed, so a build needs no generator.
+# `npm run generate:proto` writes src/grpc/gen from proto/. The output is committed, so a build needs no generator.
 version: v2
 clean: true
 inputs:
   - directory: proto
 plugins:
   - local: protoc-gen-ts_proto
-    out: src/transport/gen
+    out: src/grpc/gen
     strategy: all
     opt:
       - env=node

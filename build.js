@@ -28,10 +28,10 @@ const ENTRIES = {
   main: "main.ts",
   no_debugger: "no_debugger.ts",
   base_backup_child: "postgres/clone/base_backup_child.ts",
-  pooler_main: "testing/pooler_main.ts",
-  supervisor_main: "testing/supervisor_main.ts",
+  pooler_main: "local_cluster/testing/pooler_main.ts",
+  supervisor_main: "local_cluster/testing/supervisor_main.ts",
   feed: "features/feed/index.ts",
-  testing: "testing/index.ts",
+  testing: "local_cluster/testing/index.ts",
 };
 /** A nested npm inherits options such as --global through the environment. These options override them. */
 const NESTED_NPM_OPTIONS = [

@@ -1,10 +1,10 @@
 import { availableParallelism } from "node:os";
 import { defineConfig, type TestProjectInlineConfiguration } from "vitest/config";
-import { bundledTests } from "./test/setup/bundled.js";
-import { reusedWorkers } from "./test/setup/reused_workers.js";
-import { Sequencer } from "./test/setup/sequencer.js";
-import { SummaryReporter } from "./test/setup/summary.js";
-import { V8_FLAGS } from "./test/sim/running/v8_flags.js";
+import { V8_FLAGS } from "./test/simulation/running/v8_flags.js";
+import { bundledTests } from "./test/support/runner/bundled.js";
+import { reusedWorkers } from "./test/support/runner/reused_workers.js";
+import { Sequencer } from "./test/support/runner/sequencer.js";
+import { SummaryReporter } from "./test/support/runner/summary.js";
 
 /** A backstop against a hang. The waits inside the tests have their own deadlines. */
 const PG_TIMEOUT_MS = 600_000;
@@ -26,7 +26,7 @@ type Options = NonNullable<TestProjectInlineConfiguration["test"]>;
 
 const withoutPostgres: Options = {
   tags,
-  setupFiles: ["test/setup/seed.ts"],
+  setupFiles: ["test/support/runner/seed.ts"],
   testTimeout: UNIT_TIMEOUT_MS,
   hookTimeout: UNIT_TIMEOUT_MS,
   expect: { poll: { timeout: UNIT_TIMEOUT_MS } },
@@ -34,7 +34,7 @@ const withoutPostgres: Options = {
 };
 const withPostgres: Options = {
   tags,
-  globalSetup: ["test/setup/postgres.ts"],
+  globalSetup: ["test/support/runner/postgres.ts"],
   testTimeout: PG_TIMEOUT_MS,
   hookTimeout: PG_TIMEOUT_MS,
 };
@@ -48,7 +48,7 @@ const PROJECTS: readonly Options[] = [
     exclude: ["test/**/*.{smoke,long,pg,alone,container,kubernetes}.test.ts"],
     isolate: false,
     pool: reusedWorkers,
-    setupFiles: ["test/setup/reset_worker.ts", "test/setup/seed.ts"],
+    setupFiles: ["test/support/runner/reset_worker.ts", "test/support/runner/seed.ts"],
     maxWorkers: WORKERS_THAT_WAIT,
   },
   {
@@ -70,7 +70,7 @@ const PROJECTS: readonly Options[] = [
     ...withPostgres,
     name: "pg",
     include: ["test/**/*.pg.test.ts"],
-    setupFiles: ["test/setup/extra_ca.ts"],
+    setupFiles: ["test/support/runner/extra_ca.ts"],
     maxWorkers: WORKERS_THAT_WAIT,
   },
   // These compare failover times within one run, so nothing else may run beside them.
@@ -86,7 +86,7 @@ const PROJECTS: readonly Options[] = [
   {
     tags,
     name: "kubernetes",
-    include: ["test/kubernetes/**/*.kubernetes.test.ts"],
+    include: ["test/deployment/kubernetes/**/*.kubernetes.test.ts"],
     maxWorkers: 1,
     testTimeout: KUBERNETES_TIMEOUT_MS,
     hookTimeout: KUBERNETES_TIMEOUT_MS,

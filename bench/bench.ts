@@ -1,8 +1,8 @@
 import { availableParallelism } from "node:os";
 import { resolve } from "node:path";
+import { catchInterruption } from "../src/commands/demo/run_demo.js";
 import { DETECT_DEFAULT_MS } from "../src/config/derive.js";
 import type { Policy } from "../src/core/ruleset/policy.js";
-import { catchInterruption } from "../src/demo/run_demo.js";
 import { destroyLocalCluster } from "../src/local_cluster/cleanup.js";
 import { LocalCluster } from "../src/local_cluster/cluster.js";
 import { type ClusterPaths, createClusterDir } from "../src/local_cluster/cluster_dir.js";

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { DRIVERS } from "../src/admin/connection/driver_settings.js";
+import { DRIVERS } from "../src/admin_client/connection/driver_settings.js";
 import { DETECT_DEFAULT_MS } from "../src/config/derive.js";
 import { type Bench, describeMachine, runBench } from "./bench.js";
 import { measureColumn } from "./drivers/column.js";

@@ -1,5 +1,5 @@
 import * as z from "zod";
-import { phases } from "../src/api/schemas.js";
+import { phases } from "../src/json_output/schemas.js";
 
 /** Schemas of the output of `npm run bench:… -- -o json`. */
 

@@ -1,9 +1,9 @@
 /** Measures write downtime and client errors on Kubernetes, for the events of `npm run test:kubernetes`. */
 import { availableParallelism } from "node:os";
 import Table from "cli-table3";
-import { type ClusterEvent, EVENTS } from "../test/kubernetes/cluster/events.js";
-import { IMAGE, NO_IMAGE, Release } from "../test/kubernetes/cluster/release.js";
-import { type Outcome, Testbed, VALUES } from "../test/kubernetes/cluster/testbed.js";
+import { type ClusterEvent, EVENTS } from "../test/deployment/kubernetes/cluster/events.js";
+import { IMAGE, NO_IMAGE, Release } from "../test/deployment/kubernetes/cluster/release.js";
+import { type Outcome, Testbed, VALUES } from "../test/deployment/kubernetes/cluster/testbed.js";
 import { flag, integerFlag, readFlags, UsageError } from "./options.js";
 import { quantile } from "./statistics.js";
 

@@ -1,6 +1,6 @@
 import { DETECT_DEFAULT_MS } from "../src/config/derive.js";
 import { errorMessage } from "../src/platform/errors.js";
-import type { Topology } from "../test/features/regions/harness/region_examples.js";
+import type { Topology } from "../test/cluster/features/regions/harness/region_examples.js";
 import { type Bench, describeMachine, runBench } from "./bench.js";
 import { choicesFlag, flag, integerFlag, millisecondsFlag } from "./options.js";
 import { SiteCluster } from "./regions/cluster.js";

@@ -4,7 +4,7 @@ import type { LocalCluster } from "../src/local_cluster/cluster.js";
 import { HOST, type NodePlan } from "../src/local_cluster/plan.js";
 import { pause, until } from "../src/local_cluster/waiting.js";
 import { releaseSharedMemory } from "../src/postgres/server/fence.js";
-import { killAll, listNode } from "../test/pg/cluster/processes.js";
+import { killAll, listNode } from "../test/cluster/harness/processes.js";
 import { type Bench, leaderIn } from "./bench.js";
 import { LIMIT_MS } from "./rto/cluster.js";
 

@@ -1,5 +1,6 @@
 import type { ChangeResult, RulesetChangeRequest } from "../src/core/messages/admin_requests.js";
 import type { Policy } from "../src/core/ruleset/policy.js";
+import { ADMIN_CALLS, sendAdminRequest } from "../src/grpc/admin_request_client.js";
 import type { LocalCluster } from "../src/local_cluster/cluster.js";
 import type { LocalStatus } from "../src/local_cluster/cluster_status.js";
 import { injectFault } from "../src/local_cluster/fault.js";
@@ -9,7 +10,6 @@ import { listPostgres } from "../src/local_cluster/processes.js";
 import { createTable } from "../src/local_cluster/verify.js";
 import { LocalClusterError, pause, wallMs } from "../src/local_cluster/waiting.js";
 import { Writer } from "../src/local_cluster/writer.js";
-import { ADMIN_CALLS, sendAdminRequest } from "../src/transport/admin_request_client.js";
 import { type Bench, describeMachine, leaderIn, runBench, startCluster } from "./bench.js";
 import { integerFlag } from "./options.js";
 import { longestPause, quantile, rounded } from "./statistics.js";

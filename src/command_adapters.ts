@@ -12,19 +12,19 @@ export async function loadValidators() {
 }
 
 async function dropRoot(node: NodeConfig): Promise<void> {
-  await (await import("./node/privileges/command.js")).dropPrivilegesForNode(node);
+  await (await import("./sidecar/node/privileges/command.js")).dropPrivilegesForNode(node);
 }
 
 export async function loadRun() {
-  const { registerRun } = await import("./cli/commands/run.js");
+  const { registerRun } = await import("./commands/run.js");
   return registerRun(async (config, node, options) =>
-    (await import("./sidecar/sidecar.js")).prepareSidecar(config, node, options),
+    (await import("./commands/run/sidecar.js")).prepareSidecar(config, node, options),
   );
 }
 
 /** @param mainUrl the URL of the entry point, from which the source of the C module is found. */
 export async function loadCommitGuard(mainUrl: string) {
-  const { registerCommitGuard } = await import("./cli/commands/commit_guard.js");
+  const { registerCommitGuard } = await import("./commands/commit_guard.js");
   const load = () => import("./postgres/commit_guard/install.js");
   return registerCommitGuard({
     install: async (binDir) => (await load()).installCommitGuard(fileURLToPath(mainUrl), binDir),
@@ -33,21 +33,21 @@ export async function loadCommitGuard(mainUrl: string) {
 }
 
 export async function loadFetchWal() {
-  const { registerFetchWal } = await import("./cli/commands/fetch_wal.js");
+  const { registerFetchWal } = await import("./commands/fetch_wal.js");
   return registerFetchWal((await import("./postgres/server/guarded_fetch.js")).guardedFetch);
 }
 
 export async function loadReload() {
-  const { registerReload } = await import("./cli/commands/reload.js");
+  const { registerReload } = await import("./commands/reload.js");
   return registerReload(async (node) => (await loadValidators()).postgresRestartReason(node));
 }
 
 export async function loadReinit() {
   const [{ registerReinit }, { lockDirectory }, { readStoredState }, { findPostmaster }, { listExternalDirs }] =
     await Promise.all([
-      import("./cli/commands/reinit.js"),
-      import("./store/lock.js"),
-      import("./store/stored_state.js"),
+      import("./commands/reinit.js"),
+      import("./sidecar/state_files/lock.js"),
+      import("./sidecar/state_files/stored_state.js"),
       import("./postgres/data_directory/postmaster_pid.js"),
       import("./postgres/data_directory/external_dirs.js"),
     ]);
@@ -61,12 +61,12 @@ export async function loadReinit() {
 }
 
 export async function loadPsql() {
-  const { registerPsql } = await import("./cli/commands/psql.js");
-  return registerPsql(async (request) => (await import("./node/local_login.js")).prepareLocalLogin(request));
+  const { registerPsql } = await import("./commands/psql.js");
+  return registerPsql(async (request) => (await import("./sidecar/node/local_login.js")).prepareLocalLogin(request));
 }
 
 export async function loadPassword() {
-  const { registerPassword } = await import("./cli/commands/password.js");
+  const { registerPassword } = await import("./commands/password.js");
   return registerPassword({
     acceptsPassword: async (...login) =>
       (await import("./postgres/roles/superuser_login.js")).canSuperuserLogIn(...login),

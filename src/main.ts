@@ -4,7 +4,6 @@ import "./no_debugger.js";
 import { readFile } from "node:fs/promises";
 import { hostname, networkInterfaces } from "node:os";
 import { commandModule } from "./cli/command_modules.js";
-import { runCli } from "./cli/main.js";
 import { flushed, streamOutput } from "./cli/output/stream_output.js";
 import { TERMINAL_PROMPTER } from "./cli/prompter.js";
 import {
@@ -17,6 +16,7 @@ import {
   loadRun,
   loadValidators,
 } from "./command_adapters.js";
+import { runCli } from "./commands/program.js";
 import { removeClientSettings } from "./platform/child_environment.js";
 
 /** How long the process may take to exit on its own after the command has finished. */
@@ -80,45 +80,45 @@ process.exitCode = await runCli(
     hosts: localHostNames(),
     version: await readVersion(),
     nodeVersion: process.versions.node,
-    readNodeFile: async (node, path) => (await import("./node/privileges/command.js")).readNodeFile(node, path),
+    readNodeFile: async (node, path) => (await import("./sidecar/node/privileges/command.js")).readNodeFile(node, path),
     validateNode: async (node, wholeFile) => (await loadValidators()).validateNode(node, wholeFile),
   },
   [
     commandModule(["run"], loadRun),
     commandModule(["setup"], async () => (await import("./features/installation/command.js")).registerSetup()),
     commandModule(["commit-guard"], () => loadCommitGuard(import.meta.url)),
-    commandModule(["status", "list"], async () => (await import("./cli/commands/status.js")).registerStatus),
-    commandModule(["watch"], async () => (await import("./cli/commands/watch.js")).registerWatch(onSignal)),
-    commandModule(["history"], async () => (await import("./cli/commands/history.js")).registerHistory),
-    commandModule(["explain"], async () => (await import("./cli/commands/explain.js")).registerExplain),
-    commandModule(["report"], async () => (await import("./cli/commands/report.js")).registerReport),
-    commandModule(["switchover"], async () => (await import("./cli/commands/switchover.js")).registerSwitchover),
-    commandModule(["failover"], async () => (await import("./cli/commands/switchover.js")).registerFailover),
+    commandModule(["status", "list"], async () => (await import("./commands/status.js")).registerStatus),
+    commandModule(["watch"], async () => (await import("./commands/watch.js")).registerWatch(onSignal)),
+    commandModule(["history"], async () => (await import("./commands/history.js")).registerHistory),
+    commandModule(["explain"], async () => (await import("./commands/explain.js")).registerExplain),
+    commandModule(["report"], async () => (await import("./commands/report.js")).registerReport),
+    commandModule(["switchover"], async () => (await import("./commands/switchover.js")).registerSwitchover),
+    commandModule(["failover"], async () => (await import("./commands/switchover.js")).registerFailover),
     commandModule(["give-up"], async () => (await import("./features/regions/command.js")).registerForceRemove),
     commandModule(["lost"], async () => (await import("./features/regions/command.js")).registerLost),
     commandModule(["adopt"], async () => (await import("./features/adoption/command.js")).registerAdopt),
     commandModule(["backup"], async () => (await import("./features/backup/command.js")).registerBackup),
     commandModule(["restore"], async () => (await import("./features/restore/command.js")).registerRestore),
     commandModule(["fetch-wal"], loadFetchWal),
-    commandModule(["restart"], async () => (await import("./cli/commands/restart.js")).registerRestart),
+    commandModule(["restart"], async () => (await import("./commands/restart.js")).registerRestart),
     commandModule(["reload"], loadReload),
-    commandModule(["maintenance"], async () => (await import("./cli/commands/maintenance.js")).registerMaintenance),
-    commandModule(["pause"], async () => (await import("./cli/commands/pause.js")).registerPause),
-    commandModule(["resume"], async () => (await import("./cli/commands/pause.js")).registerResume),
+    commandModule(["maintenance"], async () => (await import("./commands/maintenance.js")).registerMaintenance),
+    commandModule(["pause"], async () => (await import("./commands/pause.js")).registerPause),
+    commandModule(["resume"], async () => (await import("./commands/pause.js")).registerResume),
     commandModule(["join"], async () => (await import("./features/membership/command.js")).registerJoin),
     commandModule(["rejoin"], async () => (await import("./features/regions/command.js")).registerRejoin),
     commandModule(["remove"], async () => (await import("./features/membership/command.js")).registerRemove),
     commandModule(["policy"], async () => (await import("./features/membership/command.js")).registerPolicy),
     commandModule(["reinit"], loadReinit),
     commandModule(["leave"], async () => (await import("./features/adoption/command.js")).registerLeave()),
-    commandModule(["cancel"], async () => (await import("./cli/commands/cancel.js")).registerCancel),
+    commandModule(["cancel"], async () => (await import("./commands/cancel.js")).registerCancel),
     commandModule(["password"], loadPassword),
-    commandModule(["uri"], async () => (await import("./cli/commands/uri.js")).registerUri),
+    commandModule(["uri"], async () => (await import("./commands/uri.js")).registerUri),
     commandModule(["psql"], loadPsql),
     commandModule(["feed"], async () => (await import("./features/feed/command.js")).registerFeed({ abandonReader })),
     commandModule(["move"], async () => (await import("./features/migration/command.js")).registerMigration),
     commandModule(["pooler"], async () => (await import("./features/pooler/command.js")).registerPooler()),
-    commandModule(["demo"], async () => (await import("./demo/command.js")).registerDemo),
+    commandModule(["demo"], async () => (await import("./commands/demo/command.js")).registerDemo),
   ],
 );
 

@@ -74,6 +74,6 @@ jobs:
       - run: git archive 0ae1c980 | docker build -f deploy/docker/Dockerfile -t "$QUORATE_TEST_KUBERNETES_RELEASED_IMAGE" -
       # Four nodes on one kernel can exceed the default limits.
       - run: sudo sysctl fs.inotify.max_user_instances=1024 fs.inotify.max_user_watches=524288
-      - run: kind create cluster --config test/kubernetes/cluster/kind.yaml --wait 5m
+      - run: kind create cluster --config test/deployment/kubernetes/cluster/kind.yaml --wait 5m
       - run: kind load docker-image --name quorate "$QUORATE_TEST_KUBERNETES_IMAGE" "$QUORATE_TEST_KUBERNETES_RELEASED_IMAGE"
       - run: npm run -s test:kubernetes

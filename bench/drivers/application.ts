@@ -1,5 +1,5 @@
 import { createInterface } from "node:readline";
-import type { Driver } from "../../src/admin/connection/driver_settings.js";
+import type { Driver } from "../../src/admin_client/connection/driver_settings.js";
 import type { Route } from "./matrix.js";
 import type { Service } from "./services.js";
 

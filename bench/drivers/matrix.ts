@@ -1,4 +1,4 @@
-import type { Driver } from "../../src/admin/connection/driver_settings.js";
+import type { Driver } from "../../src/admin_client/connection/driver_settings.js";
 import { quantile } from "../statistics.js";
 
 export const ROUTES = ["haproxy", "pooler", "virtual-ip", "direct"] as const;

@@ -4,7 +4,7 @@ import { readFile, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import type { Driver } from "../../src/admin/connection/driver_settings.js";
+import type { Driver } from "../../src/admin_client/connection/driver_settings.js";
 import { UsageError } from "../options.js";
 
 const run = promisify(execFile);

@@ -5,7 +5,7 @@ import { hostsFile, prepareBouncer } from "../../src/local_cluster/pgbouncer.js"
 import { quorateCommand } from "../../src/local_cluster/sidecars.js";
 import { until } from "../../src/local_cluster/waiting.js";
 import { chooseOsUser } from "../../src/platform/os_user.js";
-import { haproxySection, keepalivedConfig, VIRTUAL_IP_CHECK } from "../../test/reference/proxy_configs.js";
+import { haproxySection, keepalivedConfig, VIRTUAL_IP_CHECK } from "../../tools/reference/proxy_configs.js";
 import { ROLE } from "../rto/clients.js";
 import { type NamespaceCluster, PG_PORT } from "../rto/cluster.js";
 import { type Host, VIRTUAL_IP } from "../rto/network.js";

@@ -6,13 +6,13 @@ import { isHealthy, type LocalStatus } from "../../src/local_cluster/cluster_sta
 import { configText, LOW_MEMORY_SETTINGS, planNodes, portsNeeded } from "../../src/local_cluster/plan.js";
 import { sendSignal } from "../../src/local_cluster/proc_files.js";
 import { quorateCommand } from "../../src/local_cluster/sidecars.js";
-import { readMaterial } from "../../src/tls/material.js";
+import { readMaterial } from "../../src/platform/tls/material.js";
 import {
   readExample,
   type Topology,
   tlsFilesIn,
   withLayout,
-} from "../../test/features/regions/harness/region_examples.js";
+} from "../../test/cluster/features/regions/harness/region_examples.js";
 import type { Bench } from "../bench.js";
 import { flag } from "../options.js";
 import { NamespaceCluster, type Node } from "../rto/cluster.js";

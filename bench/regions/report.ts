@@ -1,4 +1,4 @@
-import { EXAMPLE_FILES, type Topology } from "../../test/features/regions/harness/region_examples.js";
+import { EXAMPLE_FILES, type Topology } from "../../test/cluster/features/regions/harness/region_examples.js";
 import { quantile } from "../statistics.js";
 import type { ForcedPromotion } from "./forced_promotion.js";
 import type { Latency } from "./load.js";

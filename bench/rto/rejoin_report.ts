@@ -3,7 +3,7 @@ import {
   describeOutcome,
   type RejoinOutcome,
   summarizeOutcomes,
-} from "../../test/pg/truncation/outcome.js";
+} from "../../test/cluster/truncation/outcome.js";
 import { quantile } from "../statistics.js";
 import { megabytes, seconds } from "./matrix.js";
 

@@ -1,6 +1,6 @@
 import type { Command } from "commander";
-import type { AdminContext, Output } from "../admin/context.js";
-import type { ExitCode } from "../admin/errors.js";
+import type { AdminContext, Output } from "../admin_client/context.js";
+import type { ExitCode } from "../admin_client/errors.js";
 
 /** The process resources that a command may use. Tests inject their own. */
 export interface CliContext extends AdminContext {

@@ -3,10 +3,10 @@
  * render, set the exit code.
  */
 
-import { type Confirmation, requireConfirmation } from "../admin/confirmation.js";
-import { type Cluster, writeLines } from "../admin/context.js";
-import { EXIT, type ExitCode } from "../admin/errors.js";
-import { exitCodeOf } from "../admin/refusal.js";
+import { type Confirmation, requireConfirmation } from "../admin_client/confirmation.js";
+import { type Cluster, writeLines } from "../admin_client/context.js";
+import { EXIT, type ExitCode } from "../admin_client/errors.js";
+import { exitCodeOf } from "../admin_client/refusal.js";
 import type { CommonOptions } from "./arguments/options.js";
 import type { CliContext } from "./context.js";
 import { writeJson } from "./output/render.js";

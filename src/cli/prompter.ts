@@ -1,4 +1,4 @@
-import type { Prompter } from "../admin/context.js";
+import type { Prompter } from "../admin_client/context.js";
 
 async function readLine(question: string): Promise<string> {
   const { createInterface } = await import("node:readline/promises");

@@ -1,8 +1,8 @@
 /** The frame of a command that changes nothing: load the configuration, fetch, render, set the exit code. */
 
-import type { Cluster } from "../admin/context.js";
-import { EXIT, type ExitCode } from "../admin/errors.js";
-import { requireClientTlsForNode } from "../admin/sidecars/certificates.js";
+import type { Cluster } from "../admin_client/context.js";
+import { EXIT, type ExitCode } from "../admin_client/errors.js";
+import { requireClientTlsForNode } from "../admin_client/sidecars/certificates.js";
 import { type CommonOptions, requireConfig } from "./arguments/options.js";
 import type { CliContext } from "./context.js";
 import { printResult } from "./output/render.js";

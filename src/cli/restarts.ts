@@ -1,10 +1,10 @@
-import { stderrLines } from "../admin/context.js";
-import { confirmLosses } from "../admin/leadership/consent.js";
-import { formatRefusal } from "../admin/refusal.js";
-import { type NodeRestartOptions, restartNode } from "../admin/restart/restart.js";
-import { restartAll } from "../admin/restart/rolling_restart.js";
-import { requireClientTls } from "../admin/sidecars/certificates.js";
-import type { RestartAllJson, RestartJson } from "../api/operation_schemas.js";
+import { stderrLines } from "../admin_client/context.js";
+import { confirmLosses } from "../admin_client/leadership/consent.js";
+import { formatRefusal } from "../admin_client/refusal.js";
+import { type NodeRestartOptions, restartNode } from "../admin_client/restart/restart.js";
+import { restartAll } from "../admin_client/restart/rolling_restart.js";
+import { requireClientTls } from "../admin_client/sidecars/certificates.js";
+import type { RestartAllJson, RestartJson } from "../json_output/operation_schemas.js";
 
 export async function rollingRestart(request: NodeRestartOptions): Promise<RestartAllJson> {
   const { context, config, deadlineMs } = request;

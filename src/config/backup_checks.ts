@@ -1,7 +1,7 @@
 /** Checks of `backup` and `restore_from` that involve more than one value. */
 import { sep } from "node:path";
 import { lookUp } from "../core/lookup.js";
-import { describeRepository, type RepositoryConfig } from "../repository/settings.js";
+import { describeRepository, type RepositoryConfig } from "../postgres/backup_repository/settings.js";
 import type { FileBackup, FileRepository } from "./backup_schema.js";
 import { type CheckInput, isRejected } from "./check_input.js";
 import { nodeDirectories } from "./cluster_config.js";

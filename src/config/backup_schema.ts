@@ -1,7 +1,7 @@
 /** The sections `backup` and `restore_from` of the schema in schema.ts. */
 
 import * as z from "zod";
-import { TOOLS } from "../repository/settings.js";
+import { TOOLS } from "../postgres/backup_repository/settings.js";
 import { cronError } from "./cron.js";
 import { key } from "./key.js";
 import { booleanKey, integerInRange, invalidValue, settingValue, withForm } from "./value_types.js";

@@ -2,8 +2,8 @@ import { join } from "node:path";
 import type { SettingsDocument } from "../core/messages/cluster_settings.js";
 import type { Policy } from "../core/ruleset/policy.js";
 import type { RegionSettings } from "../core/ruleset/ruleset.js";
-import type { BackupConfig, RepositoryConfig } from "../repository/settings.js";
-import type { TlsPaths } from "../tls/material.js";
+import type { TlsPaths } from "../platform/tls/material.js";
+import type { BackupConfig, RepositoryConfig } from "../postgres/backup_repository/settings.js";
 import type { Timings } from "./derive.js";
 import type { LogLevel } from "./value_types.js";
 

@@ -2,7 +2,7 @@ import { stat } from "node:fs/promises";
 import { lookUp } from "../core/lookup.js";
 import { errorMessage } from "../platform/errors.js";
 import { shellQuote } from "../platform/shell_quote.js";
-import { readAtMost } from "../tls/files.js";
+import { readAtMost } from "../platform/tls/files.js";
 import type { Problem } from "./problems.js";
 import { type Passwords, passwordKey, type RoleName, resolvePath } from "./resolve.js";
 import type { FileConfig } from "./schema.js";

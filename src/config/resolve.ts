@@ -2,7 +2,7 @@ import { dirname, join, resolve } from "node:path";
 import { lookUp } from "../core/lookup.js";
 import type { Policy } from "../core/ruleset/policy.js";
 import { PRIORITY_DEFAULT, type RegionSettings } from "../core/ruleset/ruleset.js";
-import type { TlsPaths } from "../tls/material.js";
+import type { TlsPaths } from "../platform/tls/material.js";
 import type { ClusterConfig, NodeConfig, RejoinConfig } from "./cluster_config.js";
 import { credentials } from "./cluster_config.js";
 import { DETECT_DEFAULT_MS, deriveTimings } from "./derive.js";

@@ -7,7 +7,7 @@ import {
   type RepoNumber,
   type RepositoryConfig,
   TOOLS,
-} from "../repository/settings.js";
+} from "../postgres/backup_repository/settings.js";
 import { DEFAULT_FULL_BACKUPS, DEFAULT_SCHEDULE, type FileBackup, type FileRepository } from "./backup_schema.js";
 
 type Absolute = (path: string) => string;

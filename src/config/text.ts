@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { lookUp } from "../core/lookup.js";
-import { readAtMost } from "../tls/files.js";
+import { readAtMost } from "../platform/tls/files.js";
 
 /** A larger file was certainly specified by mistake. */
 export const BYTES_MAX = 1_000_000;

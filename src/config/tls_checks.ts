@@ -1,4 +1,4 @@
-import { describeUpcomingExpiry, readMaterial } from "../tls/material.js";
+import { describeUpcomingExpiry, readMaterial } from "../platform/tls/material.js";
 import { type CheckInput, isNodeKeyRejected } from "./check_input.js";
 import { isOnThisHost } from "./hosts.js";
 import type { Problem } from "./problems.js";

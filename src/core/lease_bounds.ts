@@ -15,7 +15,7 @@ export const CLOCK_RATIO_MAX = 1.001;
 
 /**
  * Maximum lag of a clock after the host was suspended, in ms. A suspension under 200 ms is not detected, a longer one
- * is detected up to 100 ms late, and the system uptime has a resolution of 10 ms at both ends (`runtime/clock.ts`).
+ * is detected up to 100 ms late, and the system uptime has a resolution of 10 ms at both ends (`sidecar/event_loop/clock.ts`).
  */
 export const CLOCK_LAG_MAX_MS = 320;
 

@@ -1,7 +1,7 @@
 import * as z from "zod";
-import { statusShape } from "../api/schemas.js";
 import { follows } from "../core/status/cluster_state.js";
-import { type AdminQuery, fetchStatus } from "../transport/admin_client.js";
+import { type AdminQuery, fetchStatus } from "../grpc/admin_client.js";
+import { statusShape } from "../json_output/schemas.js";
 import { HOST } from "./plan.js";
 
 const phases = z.looseObject({

@@ -1,7 +1,7 @@
 /**
  * Whether this process works on a cluster in Kubernetes, which decides the advice that messages give: a pod has no
  * systemd, no sudo and no editable configuration. It is process-wide because every layer writes hints. Use it for
- * wording only. test/tidy/host_advice.ts finds hints that ignore it.
+ * wording only. tools/lint/host_advice.ts finds hints that ignore it.
  */
 let isKubernetes = false;
 

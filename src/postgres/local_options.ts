@@ -3,12 +3,12 @@ import type { OpId, PostgresAction, PostgresReport, RunningPostgres, ServerRepor
 import type { MigrationStatus, ReportProblems, RuleDigests, StartupData } from "../core/messages/postgres_facts.js";
 import type { ProbeReport } from "../core/messages/probes.js";
 import type { KeepPrevious } from "../core/messages/restore.js";
+import type { BootstrapCredentials } from "../core/ports.js";
 import type { Incarnation, NodeId } from "../core/ruleset/ruleset.js";
 import type { KeptSlot } from "../core/status/kept_slots.js";
 import type { TermEvidence } from "../core/status/term_evidence.js";
 import type { History } from "../core/wal/history.js";
 import type { Duties } from "../platform/duties.js";
-import type { BootstrapCredentials } from "../runtime/ports.js";
 import type { CloneLimits } from "./clone/clone_job.js";
 import type { LocalCopy } from "./clone/local_copy.js";
 import type { Passwords } from "./roles/role_manager.js";

@@ -4,8 +4,8 @@ import type { Incarnation, NodeId } from "../core/ruleset/ruleset.js";
 import type { Lsn } from "../core/wal/lsn.js";
 import type { Duties } from "../platform/duties.js";
 import type { OsUser } from "../platform/os_user.js";
+import type { TlsSource } from "../platform/tls/certificate_reloader.js";
 import type { ServerAddress } from "../postgres/session/server_address.js";
-import type { TlsSource } from "../tls/certificate_reloader.js";
 
 export interface WitnessTls {
   readonly certificates: Pick<TlsSource, "current">;

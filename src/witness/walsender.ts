@@ -10,9 +10,9 @@ import { createSecureContext, type SecureContext, TLSSocket } from "node:tls";
 import { formatLsn, type Lsn, parseLsn } from "../core/wal/lsn.js";
 import type { Term } from "../core/wal/position.js";
 import { Periodic } from "../platform/periodic.js";
+import { channelBindingData } from "../platform/tls/channel_binding.js";
 import { formatHistoryFile, historyFileName } from "../postgres/data_directory/history_file.js";
 import { type ServedWal, trackBufferGarbage } from "../postgres/wal_stream/stream.js";
-import { channelBindingData } from "../tls/channel_binding.js";
 import {
   commandComplete,
   dataRow,

@@ -6,15 +6,15 @@
 import { existsSync } from "node:fs";
 import type { OpId, PostgresAction, PostgresReport } from "../core/messages/postgres.js";
 import type { StartupData } from "../core/messages/postgres_facts.js";
+import type { PostgresPort } from "../core/ports.js";
 import type { RulesetRecord } from "../core/ruleset/ruleset.js";
 import { historyOfTimeline } from "../core/wal/history.js";
-import { KeptDataMonitor } from "../datadir/monitor.js";
-import { WitnessDirectories } from "../datadir/witness_swap.js";
 import { errorMessage } from "../platform/errors.js";
 import { Periodic } from "../platform/periodic.js";
 import { SerialQueue } from "../platform/serial_queue.js";
+import { KeptDataMonitor } from "../postgres/data_replacement/monitor.js";
+import { WitnessDirectories } from "../postgres/data_replacement/witness_swap.js";
 import { parseStoredRulesets } from "../postgres/rulesets/ruleset_tracker.js";
-import type { PostgresPort } from "../runtime/ports.js";
 import type { WitnessOptions } from "./options.js";
 import { Receiver } from "./receiver.js";
 import { Retention } from "./retention.js";

@@ -1,7 +1,7 @@
 /** Passwords and libpq settings of commands that log in to PostgreSQL on the user's behalf. */
 
-import { writeLines } from "../../admin/context.js";
-import { redactText } from "../../telemetry/redact.js";
+import { writeLines } from "../../admin_client/context.js";
+import { redactText } from "../../platform/telemetry/redact.js";
 import type { CliContext } from "../context.js";
 
 /** The format of a password file entry, for help and warnings. */

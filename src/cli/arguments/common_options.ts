@@ -1,6 +1,6 @@
 /** Preprocesses the common options before a command is loaded or run. */
 import type { Command } from "commander";
-import { CONFIG_FILE_NAMES, findConfig } from "../../admin/configuration/lookup.js";
+import { CONFIG_FILE_NAMES, findConfig } from "../../admin_client/configuration/lookup.js";
 import type { CliContext } from "../context.js";
 
 /** The options that nearly all commands accept. Each takes a value. */

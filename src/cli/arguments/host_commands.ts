@@ -1,7 +1,7 @@
 /** Refuses the commands that need a host with systemd, if the configuration is that of a cluster in Kubernetes. */
 import type { Command } from "commander";
-import { findConfig } from "../../admin/configuration/lookup.js";
-import { CommandFailed, EXIT } from "../../admin/errors.js";
+import { findConfig } from "../../admin_client/configuration/lookup.js";
+import { CommandFailed, EXIT } from "../../admin_client/errors.js";
 import type { ClusterConfig } from "../../config/cluster_config.js";
 import type { CliContext } from "../context.js";
 

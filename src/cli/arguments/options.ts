@@ -1,8 +1,8 @@
 import { existsSync, statSync } from "node:fs";
 import { resolve } from "node:path";
 import { type Command, Option } from "commander";
-import { CONFIG_OPTION_HELP, missingConfigMessage } from "../../admin/configuration/lookup.js";
-import { CommandFailed, EXIT } from "../../admin/errors.js";
+import { CONFIG_OPTION_HELP, missingConfigMessage } from "../../admin_client/configuration/lookup.js";
+import { CommandFailed, EXIT } from "../../admin_client/errors.js";
 import type { ClusterConfig } from "../../config/cluster_config.js";
 import { type LoadOptions, type LoadResult, loadConfig } from "../../config/load.js";
 import { formatProblem } from "../../config/problems.js";

@@ -1,7 +1,7 @@
 /** Advice for unknown commands. */
 
 import type { Command } from "commander";
-import { CommandFailed, EXIT } from "../../admin/errors.js";
+import { CommandFailed, EXIT } from "../../admin_client/errors.js";
 import { nearestWord } from "../../core/nearest_word.js";
 import { inKubernetes } from "../../platform/deployment.js";
 

@@ -1,7 +1,7 @@
 /** Parses the values of options and arguments. */
 
 import { InvalidArgumentError } from "commander";
-import { CommandFailed, EXIT } from "../../admin/errors.js";
+import { CommandFailed, EXIT } from "../../admin_client/errors.js";
 import { parseDuration } from "../../config/units.js";
 import { isNodeName, NODE_NAME_HINT } from "../../core/ruleset/node_names.js";
 

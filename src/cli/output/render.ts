@@ -1,5 +1,5 @@
 import Table from "cli-table3";
-import { type Output, writeLines } from "../../admin/context.js";
+import { type Output, writeLines } from "../../admin_client/context.js";
 
 const NO_BORDER = {
   top: "",

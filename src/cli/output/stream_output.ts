@@ -1,6 +1,6 @@
 /** Output to a pipe, whose reader can be arbitrarily slow. Node.js queues the unread text in memory. */
 import type { Writable } from "node:stream";
-import type { Output } from "../../admin/context.js";
+import type { Output } from "../../admin_client/context.js";
 
 /** Resolves once the queue is empty, or the reader has closed the pipe. Errors go to the stream's listeners. */
 export async function flushed(stream: Writable): Promise<void> {

@@ -1,5 +1,5 @@
 import picocolors from "picocolors";
-import type { Output } from "../../admin/context.js";
+import type { Output } from "../../admin_client/context.js";
 
 /** The terminal operations that `quorate watch` needs. Tests inject their own. */
 export interface Terminal {

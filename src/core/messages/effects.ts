@@ -16,7 +16,7 @@ import type { CommitRestoreResult } from "./restore.js";
 
 /**
  * An action that the main loop executes for the core. Effects wait until their step's state file is on disk, except
- * those that only restrict the local node (`runtime/loop.ts`).
+ * those that only restrict the local node (`sidecar/event_loop/loop.ts`).
  */
 export type Effect =
   | Request

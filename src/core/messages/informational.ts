@@ -69,7 +69,7 @@ export interface ElectionPhases {
  * Default results of the informational checks on the primary.
  *
  * To add a finding, add a field here, the check that reports it, a field in `cluster.proto` and in
- * `transport/wire/status.ts`, and its JSON name in `api/schemas.ts`. All other code passes it through.
+ * `grpc/wire/status.ts`, and its JSON name in `json_output/schemas.ts`. All other code passes it through.
  */
 export const NO_FINDINGS = Object.freeze({
   /** Number of non-empty unlogged tables. The next start of PostgreSQL truncates them. */

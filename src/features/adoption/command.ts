@@ -1,7 +1,7 @@
 import type { Command } from "commander";
-import { CONFIG_OPTION_HELP, requireNode } from "../../admin/configuration/lookup.js";
-import { CommandFailed, EXIT, errorCodeOf } from "../../admin/errors.js";
-import { DEFAULT_REASON } from "../../admin/sidecars/requests.js";
+import { CONFIG_OPTION_HELP, requireNode } from "../../admin_client/configuration/lookup.js";
+import { CommandFailed, EXIT, errorCodeOf } from "../../admin_client/errors.js";
+import { DEFAULT_REASON } from "../../admin_client/sidecars/requests.js";
 import { PASSFILE_LINE, restoreClientSettings, warnAboutPassword } from "../../cli/arguments/client_login.js";
 import {
   addCommonOptions,

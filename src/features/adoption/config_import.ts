@@ -1,7 +1,7 @@
 import { resolve } from "node:path";
 import type { Command } from "commander";
-import { writeLines } from "../../admin/context.js";
-import { CommandFailed, EXIT } from "../../admin/errors.js";
+import { writeLines } from "../../admin_client/context.js";
+import { CommandFailed, EXIT } from "../../admin_client/errors.js";
 import { addOutputOption, type OutputFormat } from "../../cli/arguments/options.js";
 import { collect } from "../../cli/arguments/values.js";
 import type { CliContext } from "../../cli/context.js";

@@ -1,9 +1,9 @@
 /** Decides from the statuses of the other nodes whether the local node may leave the cluster. */
 
-import type { StatusResponse } from "../../admin/sidecars/status_query.js";
-import type { StatusJson } from "../../api/schemas.js";
+import type { StatusResponse } from "../../admin_client/sidecars/status_query.js";
 import type { LeaveRefusal, ReachableNode } from "../../core/proposal/last_leader.js";
 import { parseLsn } from "../../core/wal/lsn.js";
+import type { StatusJson } from "../../json_output/schemas.js";
 import type { LeaveRequest } from "./command/leave/steps.js";
 
 export interface LeaveSettings {

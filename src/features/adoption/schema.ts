@@ -1,8 +1,8 @@
 /** The JSON of `quorate adopt`, `leave` and `config import`. */
 
 import * as z from "zod";
-import { refusal } from "../../api/operation_schemas.js";
-import { parts } from "../../api/parts.js";
+import { refusal } from "../../json_output/operation_schemas.js";
+import { parts } from "../../json_output/parts.js";
 
 const { id, count } = parts;
 

@@ -1,11 +1,11 @@
 /** Wires up the adapter between the core and a PostgreSQL server that predates Quorate. */
 
 import { initialRuleset } from "../../config/initial_ruleset.js";
+import type { PostgresPort } from "../../core/ports.js";
 import { buildInitialRuleset } from "../../core/proposal/decide.js";
-import type { DataNodeContext } from "../../node/service.js";
-import { buildStartOptions } from "../../node/start_options.js";
 import type { StartupInspection } from "../../postgres/local_options.js";
-import type { PostgresPort } from "../../runtime/ports.js";
+import type { DataNodeContext } from "../../sidecar/node/service.js";
+import { buildStartOptions } from "../../sidecar/node/start_options.js";
 import { AdoptedPostgres } from "./service/adopted_postgres.js";
 import { isUnmanagedServerRunning } from "./service/take_over.js";
 

@@ -1,6 +1,6 @@
 /** The output of `quorate adopt` and `quorate leave`. */
 
-import { formatRefusal } from "../../admin/refusal.js";
+import { formatRefusal } from "../../admin_client/refusal.js";
 import type { AdoptionPlan } from "../../core/messages/admin_requests.js";
 import { psqlCommand, sql } from "../../core/sql_hint.js";
 import { inKubernetes } from "../../platform/deployment.js";

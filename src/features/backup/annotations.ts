@@ -11,9 +11,9 @@ import { lookUp } from "../../core/lookup.js";
 import type { SettingsVersion } from "../../core/messages/cluster_settings.js";
 import type { Removal } from "../../core/messages/forks.js";
 import type { Ruleset } from "../../core/ruleset/ruleset.js";
-import { removalAnnotations } from "../../repository/forks.js";
-import { ownerAnnotations, readCopyId } from "../../repository/ownership.js";
-import type { BaseBackup } from "../../repository/repository.js";
+import { removalAnnotations } from "../../postgres/backup_repository/forks.js";
+import { ownerAnnotations, readCopyId } from "../../postgres/backup_repository/ownership.js";
+import type { BaseBackup } from "../../postgres/backup_repository/repository.js";
 
 /** Stored in the repository, so the name must not change. */
 const CONFIGURATION = "quorate-configuration";

@@ -1,13 +1,13 @@
 /** Selects the sidecar for a request of `quorate backup`, and sends the request. */
 
-import type { Cluster } from "../../admin/context.js";
-import { CommandFailed, EXIT } from "../../admin/errors.js";
-import { sendJsonRequest } from "../../admin/sidecars/json_request.js";
-import { fetchAllStatuses, mostCurrentStatus } from "../../admin/sidecars/status_query.js";
-import type { StatusJson } from "../../api/schemas.js";
+import type { Cluster } from "../../admin_client/context.js";
+import { CommandFailed, EXIT } from "../../admin_client/errors.js";
+import { sendJsonRequest } from "../../admin_client/sidecars/json_request.js";
+import { fetchAllStatuses, mostCurrentStatus } from "../../admin_client/sidecars/status_query.js";
 import type { NodeConfig } from "../../config/cluster_config.js";
-import type { RepoNumber } from "../../repository/settings.js";
-import { BACKUP_RPC, type BackupRequest, type BackupResponse } from "./schema.js";
+import { BACKUP_RPC, type BackupRequest, type BackupResponse } from "../../json_output/backup.js";
+import type { StatusJson } from "../../json_output/schemas.js";
+import type { RepoNumber } from "../../postgres/backup_repository/settings.js";
 
 /** A listing waits for the repository. */
 const DEADLINE_MS = 90_000;

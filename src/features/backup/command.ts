@@ -1,13 +1,14 @@
 import { type Command, Option } from "commander";
-import { requireNode } from "../../admin/configuration/lookup.js";
-import type { Cluster } from "../../admin/context.js";
-import { CommandFailed, EXIT } from "../../admin/errors.js";
-import { withInterrupt } from "../../admin/waiting.js";
+import { requireNode } from "../../admin_client/configuration/lookup.js";
+import type { Cluster } from "../../admin_client/context.js";
+import { CommandFailed, EXIT } from "../../admin_client/errors.js";
+import { withInterrupt } from "../../admin_client/waiting.js";
 import { addCommonOptions, type CommonOptions } from "../../cli/arguments/options.js";
 import type { CliContext } from "../../cli/context.js";
 import { printResult } from "../../cli/output/render.js";
 import { openCluster, runQuery } from "../../cli/query.js";
-import type { RepoNumber } from "../../repository/settings.js";
+import type { BackupJobJson, BackupJson, BackupListJson } from "../../json_output/backup.js";
+import type { RepoNumber } from "../../postgres/backup_repository/settings.js";
 import { parseRepo, requireSecondRepository } from "./client.js";
 import {
   awaitJob,
@@ -18,7 +19,6 @@ import {
   startOnLeader,
   startVerification,
 } from "./command/operations.js";
-import type { BackupJobJson, BackupJson, BackupListJson } from "./schema.js";
 import { renderBackupList, renderJob, renderStoredConfiguration } from "./text.js";
 
 const EXIT_CODES = `

@@ -7,10 +7,10 @@ import { lastRunMs, nextRunMs } from "../../config/cron.js";
 import { lookUp } from "../../core/lookup.js";
 import type { History } from "../../core/wal/history.js";
 import type { Term } from "../../core/wal/position.js";
-import { usableBackups } from "../../repository/choose_backup.js";
-import type { Gap } from "../../repository/continuity.js";
-import type { BackupType, BaseBackup } from "../../repository/repository.js";
-import type { BackupConfig } from "../../repository/settings.js";
+import { usableBackups } from "../../postgres/backup_repository/choose_backup.js";
+import type { Gap } from "../../postgres/backup_repository/continuity.js";
+import type { BackupType, BaseBackup } from "../../postgres/backup_repository/repository.js";
+import type { BackupConfig } from "../../postgres/backup_repository/settings.js";
 
 /** The annotations of a backup. They are stored in the repository, so the names must not change. */
 export const ANNOTATION = {

@@ -3,25 +3,7 @@
 import { lookUp } from "../../core/lookup.js";
 import { ownRemoval } from "../../core/view/forks.js";
 import { isSwitchingOver } from "../../core/view/leadership.js";
-import type { ShutdownMode } from "../../node/local_node.js";
-import { ledTermOf, nodeViewOf } from "../../node/node_view.js";
-import { repositoriesOf } from "../../node/repositories.js";
-import { handleRpc, type NodeContext, type Service } from "../../node/service.js";
-import { Periodic } from "../../platform/periodic.js";
-import { abortAfter } from "../../platform/polling.js";
-import { historyFileName } from "../../postgres/data_directory/history_file.js";
-import { changeStatus, filesWithStatus } from "../../postgres/server/archive_status.js";
-import type { Instance } from "../../postgres/server/instance.js";
-import { oneRow } from "../../postgres/session/runner.js";
-import { recordPresence } from "../../repository/presence.js";
-import { describeFailed, highestTimelineOf, ownRepositories, readEach } from "../../repository/read_each.js";
-import type { Repository } from "../../repository/repository.js";
-import type { Loop } from "../../runtime/loop.js";
-import { fetchStatus } from "../../transport/admin_client.js";
-import type { ReplicatedSettings } from "../settings/service.js";
-import { RecoveryAnnotations } from "./annotations.js";
-import { LEADER_LACKS_SECOND } from "./decide/problems.js";
-import { withAge } from "./decide/summary.js";
+import { fetchStatus } from "../../grpc/admin_client.js";
 import {
   BACKUP_RPC,
   type BackupRequest,
@@ -29,7 +11,30 @@ import {
   type BackupStatusJson,
   backupStatusShape,
   type RepositoryStatusJson,
-} from "./schema.js";
+} from "../../json_output/backup.js";
+import { Periodic } from "../../platform/periodic.js";
+import { abortAfter } from "../../platform/polling.js";
+import { recordPresence } from "../../postgres/backup_repository/presence.js";
+import {
+  describeFailed,
+  highestTimelineOf,
+  ownRepositories,
+  readEach,
+} from "../../postgres/backup_repository/read_each.js";
+import type { Repository } from "../../postgres/backup_repository/repository.js";
+import { historyFileName } from "../../postgres/data_directory/history_file.js";
+import { changeStatus, filesWithStatus } from "../../postgres/server/archive_status.js";
+import type { Instance } from "../../postgres/server/instance.js";
+import { oneRow } from "../../postgres/session/runner.js";
+import type { Loop } from "../../sidecar/event_loop/loop.js";
+import type { ShutdownMode } from "../../sidecar/node/local_node.js";
+import { ledTermOf, nodeViewOf } from "../../sidecar/node/node_view.js";
+import { repositoriesOf } from "../../sidecar/node/repositories.js";
+import { handleRpc, type NodeContext, type Service } from "../../sidecar/node/service.js";
+import type { ReplicatedSettings } from "../settings/service.js";
+import { RecoveryAnnotations } from "./annotations.js";
+import { LEADER_LACKS_SECOND } from "./decide/problems.js";
+import { withAge } from "./decide/summary.js";
 import { BackupLock } from "./service/backup_lock.js";
 import { reportRepositoryState } from "./service/bootstrap_hold.js";
 import { ArchiveCatchUp } from "./service/catch_up.js";

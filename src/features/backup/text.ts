@@ -2,7 +2,6 @@
 
 import { stringify } from "yaml";
 import { renderFields, renderTable } from "../../cli/output/render.js";
-import { formatBytes, formatDuration } from "../../platform/format.js";
 import type {
   BackupConfigurationJson,
   BackupListJson,
@@ -11,7 +10,8 @@ import type {
   ListingJson,
   RecoverableJson,
   RepositoryStatusJson,
-} from "./schema.js";
+} from "../../json_output/backup.js";
+import { formatBytes, formatDuration } from "../../platform/format.js";
 
 /** In a form that `quorate restore --to` accepts. */
 function formatTime(iso: string): string {

@@ -1,10 +1,10 @@
 import { createInterface } from "node:readline";
 import type { Readable, Writable } from "node:stream";
 import { type Command, Option } from "commander";
-import { CONFIG_OPTION_HELP } from "../../admin/configuration/lookup.js";
-import { clientUri, requireClusterUri } from "../../admin/connection/client_uri.js";
-import { localReplicationPassword, localSuperuserPassword } from "../../admin/connection/passwords.js";
-import { CommandFailed, EXIT } from "../../admin/errors.js";
+import { CONFIG_OPTION_HELP } from "../../admin_client/configuration/lookup.js";
+import { clientUri, requireClusterUri } from "../../admin_client/connection/client_uri.js";
+import { localReplicationPassword, localSuperuserPassword } from "../../admin_client/connection/passwords.js";
+import { CommandFailed, EXIT } from "../../admin_client/errors.js";
 import { restoreClientSettings, warnAboutPassword } from "../../cli/arguments/client_login.js";
 import { requireConfig } from "../../cli/arguments/options.js";
 import type { CliContext, RegisterCommand } from "../../cli/context.js";

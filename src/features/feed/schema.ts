@@ -1,5 +1,5 @@
 import * as z from "zod";
-import { parts } from "../../api/parts.js";
+import { parts } from "../../json_output/parts.js";
 
 /**
  * The output lines of `quorate feed`. As in all JSON output, fields and kinds of lines may be added, but never renamed

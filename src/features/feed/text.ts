@@ -1,6 +1,6 @@
 /** Reports the progress of a CDC stream, as a terminal line and as Prometheus metrics. */
 import { createServer, type Server } from "node:http";
-import { CommandFailed, EXIT } from "../../admin/errors.js";
+import { CommandFailed, EXIT } from "../../admin_client/errors.js";
 import type { CliContext } from "../../cli/context.js";
 import { Periodic } from "../../platform/periodic.js";
 import type { Feed, Progress } from "./api.js";

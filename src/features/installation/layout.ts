@@ -1,6 +1,6 @@
 /** The names of the files that `quorate init` writes and `quorate setup` reads. */
 import { join } from "node:path";
-import type { TlsPaths } from "../../tls/material.js";
+import type { TlsPaths } from "../../platform/tls/material.js";
 
 export const CONFIG_FILE = "quorate.yaml";
 /** The CA and all certificates, next to the configuration file. */

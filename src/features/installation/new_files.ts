@@ -2,8 +2,8 @@
 import { randomBytes } from "node:crypto";
 import { chmod, link, mkdir, open, readFile, rename, rm, rmdir, stat, symlink } from "node:fs/promises";
 import { dirname } from "node:path";
-import type { AdminContext } from "../../admin/context.js";
-import { CommandFailed, EXIT } from "../../admin/errors.js";
+import type { AdminContext } from "../../admin_client/context.js";
+import { CommandFailed, EXIT } from "../../admin_client/errors.js";
 import { syncDirectory } from "../../platform/durable_files.js";
 import { errorMessage, hasCode } from "../../platform/errors.js";
 import { exists } from "../../platform/exists.js";

@@ -1,6 +1,6 @@
 /** Converts the arguments of `quorate init` to a list of nodes. */
 
-import { CommandFailed, EXIT } from "../../admin/errors.js";
+import { CommandFailed, EXIT } from "../../admin_client/errors.js";
 import { readHost, sameAddress } from "../../config/hosts.js";
 import { isNodeName, NAME_CONFLICT_HINT, NODE_NAME_HINT, nameInPostgres } from "../../core/ruleset/node_names.js";
 

@@ -1,5 +1,5 @@
 import * as z from "zod";
-import { parts } from "../../api/parts.js";
+import { parts } from "../../json_output/parts.js";
 
 const { id } = parts;
 

@@ -1,6 +1,6 @@
 import { type Command, Option } from "commander";
-import { writeLines } from "../../admin/context.js";
-import { CommandFailed, EXIT, errorCodeOf } from "../../admin/errors.js";
+import { writeLines } from "../../admin_client/context.js";
+import { CommandFailed, EXIT, errorCodeOf } from "../../admin_client/errors.js";
 import { addOutputOption, type OutputFormat } from "../../cli/arguments/options.js";
 import { parseCertificateDays, parseDurationOption } from "../../cli/arguments/values.js";
 import type { CliContext } from "../../cli/context.js";

@@ -3,13 +3,13 @@
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
 import type { ReloadRequest, ReloadResult } from "../../core/messages/admin_requests.js";
 import type { Durable } from "../../core/state/durable.js";
-import type { StatusSource } from "../../http/view.js";
-import { StartRefused } from "../../node/state.js";
 import type { Duties, Duty } from "../../platform/duties.js";
 import type { CodedError } from "../../platform/errors.js";
-import type { Loop } from "../../runtime/loop.js";
-import type { ProblemRegistry } from "../../runtime/problem_registry.js";
-import type { Log } from "../../telemetry/log.js";
+import type { Log } from "../../platform/telemetry/log.js";
+import type { Loop } from "../../sidecar/event_loop/loop.js";
+import type { ProblemRegistry } from "../../sidecar/event_loop/problem_registry.js";
+import type { StatusSource } from "../../sidecar/http/view.js";
+import { StartRefused } from "../../sidecar/node/state.js";
 import { KubernetesApi } from "./api.js";
 import { hasRole, nodeStateOf, roleOf } from "./decide/roles.js";
 import { KubernetesAdapter } from "./service/adapter.js";

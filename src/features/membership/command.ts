@@ -1,7 +1,7 @@
 import type { Command } from "commander";
-import { EXIT } from "../../admin/errors.js";
-import { exitCodeOf } from "../../admin/refusal.js";
-import { DEFAULT_REASON, requestCause } from "../../admin/sidecars/requests.js";
+import { EXIT } from "../../admin_client/errors.js";
+import { exitCodeOf } from "../../admin_client/refusal.js";
+import { DEFAULT_REASON, requestCause } from "../../admin_client/sidecars/requests.js";
 import {
   addCommonOptions,
   type CommonOptions,
@@ -12,9 +12,9 @@ import {
 import { requireDuration, requireNodeName } from "../../cli/arguments/values.js";
 import type { CliContext } from "../../cli/context.js";
 import { runOperation } from "../../cli/operation.js";
+import type { MembershipJson } from "../../json_output/membership.js";
 import { changeMembership, type MembershipAction } from "./command/membership.js";
 import { changePolicy, type PolicyOptions, readPolicyArgument } from "./command/policy.js";
-import type { MembershipJson } from "./schema.js";
 import { formatMembershipChange } from "./text/changes.js";
 
 const JOIN = {

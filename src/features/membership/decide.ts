@@ -3,16 +3,16 @@
  * docs/development/automatic-membership.md
  */
 
-import { CommandFailed, EXIT } from "../../admin/errors.js";
-import type { StatusJson } from "../../api/schemas.js";
+import { CommandFailed, EXIT } from "../../admin_client/errors.js";
 import { dependsOnZones, ZONE_LABEL } from "../../config/automatic_zone.js";
 import type { ClusterConfig } from "../../config/cluster_config.js";
 import { type DesiredRuleset, desiredRulesetText } from "../../config/desired_ruleset.js";
 import { sufficesForAny } from "../../core/quorum/sufficiency.js";
 import { allowsLeader } from "../../core/ruleset/policy.js";
 import { memberOf, type NodeId, type Ruleset, sameRuleset } from "../../core/ruleset/ruleset.js";
+import type { MembershipJson } from "../../json_output/membership.js";
+import type { StatusJson } from "../../json_output/schemas.js";
 import { type Blocker, findHazard, isRunning, listNodes, nodeOf, type Step, targetOf } from "./decide/step.js";
-import type { MembershipJson } from "./schema.js";
 import type { Observation, ObservedNode } from "./service/observation.js";
 
 export type Action =

@@ -3,12 +3,12 @@
 import { ZONE_LABEL } from "../../config/automatic_zone.js";
 import { type DesiredRuleset, desiredRuleset, desiredRulesetText } from "../../config/desired_ruleset.js";
 import type { NodeStatus } from "../../core/messages/nodes.js";
-import type { ShutdownMode } from "../../node/local_node.js";
-import { LocalRequests } from "../../node/local_requests.js";
-import type { NodeContext, Service } from "../../node/service.js";
+import { fetchConfiguration } from "../../grpc/admin_client.js";
 import { errorMessage } from "../../platform/errors.js";
-import type { Loop } from "../../runtime/loop.js";
-import { fetchConfiguration } from "../../transport/admin_client.js";
+import type { Loop } from "../../sidecar/event_loop/loop.js";
+import type { ShutdownMode } from "../../sidecar/node/local_node.js";
+import { LocalRequests } from "../../sidecar/node/local_requests.js";
+import type { NodeContext, Service } from "../../sidecar/node/service.js";
 import { KubernetesApi } from "../kubernetes/api.js";
 import { readZone } from "../kubernetes/zone.js";
 import { type MembershipReport, parseReport } from "./service/observation.js";

@@ -1,6 +1,5 @@
 /** The plan of a ruleset change: the required replicas and tolerated failures before, during and after it. */
 
-import { homeJson } from "../../api/home_json.js";
 import { renderFields, renderTable } from "../../cli/output/render.js";
 import type { RulesetChangePlan } from "../../core/messages/admin_requests.js";
 import type { EnforcedSetting } from "../../core/messages/informational.js";
@@ -13,7 +12,8 @@ import {
 import { regionSettingsOf } from "../../core/ruleset/home.js";
 import { type Member, type NodeId, priorityOf, type Ruleset } from "../../core/ruleset/ruleset.js";
 import { formatMemberSettings, formatPolicyYaml } from "../../core/status/config_drift.js";
-import type { PolicyJson } from "./schema.js";
+import { homeJson } from "../../json_output/home_json.js";
+import type { PolicyJson } from "../../json_output/membership.js";
 
 type PlanJson = NonNullable<PolicyJson["plan"]>;
 

@@ -1,5 +1,5 @@
 import { type Command, Option } from "commander";
-import { CommandFailed, EXIT, errorCodeOf } from "../../admin/errors.js";
+import { CommandFailed, EXIT, errorCodeOf } from "../../admin_client/errors.js";
 import { restoreClientSettings, warnAboutPassword } from "../../cli/arguments/client_login.js";
 import { addCommonOptions } from "../../cli/arguments/options.js";
 import { collect } from "../../cli/arguments/values.js";

@@ -7,15 +7,15 @@ import type { ClusterConfig } from "../../config/cluster_config.js";
 import { lookUp } from "../../core/lookup.js";
 import { NO_POOLER_RESPONSE } from "../../core/messages/poolers.js";
 import type { Problem } from "../../core/messages/postgres_facts.js";
-import { Periodic } from "../../platform/periodic.js";
-import type { TlsMaterial } from "../../tls/material.js";
 import {
   type PeerAddress,
   type PoolerIdentity,
   RouteClient,
   type RouteClientOptions,
   type RouteUpdate,
-} from "../../transport/route_client.js";
+} from "../../grpc/route_client.js";
+import { Periodic } from "../../platform/periodic.js";
+import type { TlsMaterial } from "../../platform/tls/material.js";
 import { reportedMembers, sidecarsOf } from "./decide/members.js";
 import type { HostPort } from "./decide/node_view.js";
 import { isReplaced } from "./decide/replaced_side.js";

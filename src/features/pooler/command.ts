@@ -1,9 +1,9 @@
 import { hostname } from "node:os";
 import { join, resolve } from "node:path";
 import { type Command, Option } from "commander";
-import { missingConfigMessage } from "../../admin/configuration/lookup.js";
-import { stderrLines } from "../../admin/context.js";
-import { CommandFailed, EXIT } from "../../admin/errors.js";
+import { missingConfigMessage } from "../../admin_client/configuration/lookup.js";
+import { stderrLines } from "../../admin_client/context.js";
+import { CommandFailed, EXIT } from "../../admin_client/errors.js";
 import { addCommonOptions, type CommonOptions, requireConfig } from "../../cli/arguments/options.js";
 import { invalidOption, requireDuration } from "../../cli/arguments/values.js";
 import type { CliContext } from "../../cli/context.js";

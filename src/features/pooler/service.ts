@@ -1,7 +1,7 @@
 /** Runs the agent as a systemd service, with a watchdog that restarts it if it hangs. */
 import { isJournal } from "../../platform/systemd/journal.js";
 import { ServiceManager, SystemdWatchdog } from "../../platform/systemd/notify.js";
-import { createLog } from "../../telemetry/log.js";
+import { createLog } from "../../platform/telemetry/log.js";
 import { Agent, type AgentOptions } from "./agent.js";
 
 const STDERR = 2;

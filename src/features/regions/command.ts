@@ -1,8 +1,8 @@
 import { type Command, Option } from "commander";
-import { CONFIG_OPTION_HELP } from "../../admin/configuration/lookup.js";
-import { CommandFailed, EXIT } from "../../admin/errors.js";
-import { requireClientTlsForNode } from "../../admin/sidecars/certificates.js";
-import { DEFAULT_REASON, requestCause } from "../../admin/sidecars/requests.js";
+import { CONFIG_OPTION_HELP } from "../../admin_client/configuration/lookup.js";
+import { CommandFailed, EXIT } from "../../admin_client/errors.js";
+import { requireClientTlsForNode } from "../../admin_client/sidecars/certificates.js";
+import { DEFAULT_REASON, requestCause } from "../../admin_client/sidecars/requests.js";
 import { addCommonOptions, addOutputOption, type CommonOptions, requireConfig } from "../../cli/arguments/options.js";
 import { parseDurationOption, requireDuration, requireNodeName } from "../../cli/arguments/values.js";
 import type { CliContext } from "../../cli/context.js";

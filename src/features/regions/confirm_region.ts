@@ -1,12 +1,12 @@
 /** Confirms that a restarted region was not force-removed, so that it can elect a leader alone. */
 
-import { requireConfirmation } from "../../admin/confirmation.js";
-import { type AdminContext, type Cluster, writeLines } from "../../admin/context.js";
-import { CommandFailed, EXIT } from "../../admin/errors.js";
-import { transferLeadership } from "../../admin/leadership/handover.js";
-import { fetchAllStatuses } from "../../admin/sidecars/status_query.js";
-import type { HandoverJson } from "../../api/operation_schemas.js";
+import { requireConfirmation } from "../../admin_client/confirmation.js";
+import { type AdminContext, type Cluster, writeLines } from "../../admin_client/context.js";
+import { CommandFailed, EXIT } from "../../admin_client/errors.js";
+import { transferLeadership } from "../../admin_client/leadership/handover.js";
+import { fetchAllStatuses } from "../../admin_client/sidecars/status_query.js";
 import { regionOf } from "../../core/ruleset/regions.js";
+import type { HandoverJson } from "../../json_output/operation_schemas.js";
 
 interface ConfirmationOptions {
   readonly confirmRegion: string;

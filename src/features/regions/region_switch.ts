@@ -3,18 +3,18 @@
  * skipped if it is done already, so an interrupted switch is completed by running the command again.
  */
 
-import type { AdminContext, Cluster } from "../../admin/context.js";
-import { type Consent, confirmLosses } from "../../admin/leadership/consent.js";
-import { transferLeadership } from "../../admin/leadership/handover.js";
-import { findLeader, requestRulesetChange } from "../../admin/leadership/ruleset_change.js";
-import { describeChangeFailure } from "../../admin/refusal.js";
-import { requestCause } from "../../admin/sidecars/requests.js";
-import type { HandoverJson } from "../../api/operation_schemas.js";
-import type { StatusJson } from "../../api/schemas.js";
+import { memberRegion } from "../../admin_client/analysis/home_region.js";
+import type { AdminContext, Cluster } from "../../admin_client/context.js";
+import { type Consent, confirmLosses } from "../../admin_client/leadership/consent.js";
+import { transferLeadership } from "../../admin_client/leadership/handover.js";
+import { findLeader, requestRulesetChange } from "../../admin_client/leadership/ruleset_change.js";
+import { describeChangeFailure } from "../../admin_client/refusal.js";
+import { requestCause } from "../../admin_client/sidecars/requests.js";
 import type { HomeSwitch } from "../../core/ruleset/home.js";
-import { ADMIN_CALLS, sendAdminRequest } from "../../transport/admin_request_client.js";
+import { ADMIN_CALLS, sendAdminRequest } from "../../grpc/admin_request_client.js";
+import type { HandoverJson } from "../../json_output/operation_schemas.js";
+import type { StatusJson } from "../../json_output/schemas.js";
 import { checkRegionSwitch, chooseRegionLeader } from "./decide/region_switch.js";
-import { memberRegion } from "./decide.js";
 
 export interface RegionSwitchOptions extends Consent {
   readonly region: string;

@@ -1,9 +1,9 @@
 /** The JSON of `quorate give-up`. That of `lost` and `rejoin` is in schema/. */
 
 import * as z from "zod";
-import { refusal } from "../../api/operation_schemas.js";
-import { parts } from "../../api/parts.js";
-import { policy } from "../../api/schemas.js";
+import { refusal } from "../../json_output/operation_schemas.js";
+import { parts } from "../../json_output/parts.js";
+import { policy } from "../../json_output/schemas.js";
 
 const { id, count } = parts;
 

@@ -1,10 +1,10 @@
 /** The sidecar's side of `quorate lost` and `quorate rejoin`, on data nodes and witnesses. */
 
-import type { DataNodeEnvironment } from "../../node/environment.js";
-import type { LocalNode } from "../../node/local_node.js";
-import { handleRpc, type NodeContext, type Service } from "../../node/service.js";
 import { CodedError } from "../../platform/errors.js";
 import { historyAt } from "../../postgres/data_directory/history_file.js";
+import type { DataNodeEnvironment } from "../../sidecar/node/environment.js";
+import type { LocalNode } from "../../sidecar/node/local_node.js";
+import { handleRpc, type NodeContext, type Service } from "../../sidecar/node/service.js";
 import type { Witness } from "../../witness/witness.js";
 import { LOST_RPC } from "./schema/lost.js";
 import { REJOIN_RPC } from "./schema/rejoin.js";

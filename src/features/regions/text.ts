@@ -1,7 +1,7 @@
 /** The text output of `quorate give-up`, `lost` and `rejoin`. */
 
-import { describeSets } from "../../admin/analysis/what_if.js";
-import { formatRefusal } from "../../admin/refusal.js";
+import { describeSets } from "../../admin_client/analysis/what_if.js";
+import { formatRefusal } from "../../admin_client/refusal.js";
 import { renderTable } from "../../cli/output/render.js";
 import { formatPolicyYaml } from "../../core/status/config_drift.js";
 import { describeFaultTolerance } from "../../core/status/fault_tolerance_summary.js";

@@ -1,8 +1,8 @@
 /** Decides when a data node protects its WAL from restartpoints (`features/regions/service/lost_wal/held_wal.ts`). */
 
 import { regionOf } from "../../core/ruleset/regions.js";
-import type { NodeContext, Service } from "../../node/service.js";
 import { errorMessage } from "../../platform/errors.js";
+import type { NodeContext, Service } from "../../sidecar/node/service.js";
 import { holdWal, releaseWal } from "./service/lost_wal/held_wal.js";
 
 /**

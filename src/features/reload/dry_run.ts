@@ -4,16 +4,16 @@ import { isDeepStrictEqual } from "node:util";
 import { type NodeConfig, type PostgresConfig, postgresDirOf } from "../../config/cluster_config.js";
 import { effectivePostgres } from "../../config/cluster_settings.js";
 import { lookUp } from "../../core/lookup.js";
-import { resolveUserAndBinaries } from "../../node/privileges/command.js";
-import { canOpenAs, findUnreadableFiles, resolveNodeUser } from "../../node/privileges/node_user.js";
-import { buildStartOptions } from "../../node/start_options.js";
 import type { OsUser } from "../../platform/os_user.js";
+import { readServerCertificate } from "../../platform/tls/server_certificate.js";
+import { checkHost } from "../../postgres/backup_repository/host_check.js";
 import { InvalidBinDir, NoBinaries } from "../../postgres/binaries/binaries.js";
 import { findReattachablePostmaster } from "../../postgres/server/postmaster_record.js";
 import { type Refusal, validateConfiguration } from "../../postgres/validation/validate_configuration.js";
 import { SUPPORTED_MAJORS } from "../../postgres/versions.js";
-import { checkHost } from "../../repository/host_check.js";
-import { readServerCertificate } from "../../tls/server_certificate.js";
+import { resolveUserAndBinaries } from "../../sidecar/node/privileges/command.js";
+import { canOpenAs, findUnreadableFiles, resolveNodeUser } from "../../sidecar/node/privileges/node_user.js";
+import { buildStartOptions } from "../../sidecar/node/start_options.js";
 import { readSettingsCache } from "../settings/cache.js";
 
 /**

@@ -6,11 +6,11 @@ import { formatProblem } from "../../config/problems.js";
 import { loadProblemLocator } from "../../config/source.js";
 import type { AdminRefusal, AdminRefusalCode } from "../../core/messages/admin_requests.js";
 import { checkReloadSafety, type ReloadClusterStatus } from "../../core/status/reload_refusal.js";
-import type { PrivilegedResources } from "../../node/privileges/drop_privileges.js";
-import { reasonReloadNeedsRoot } from "../../node/privileges/drop_privileges.js";
-import { checkNewPort } from "../../node/privileges/privileged_ports.js";
 import { inKubernetes } from "../../platform/deployment.js";
 import { shellQuote } from "../../platform/shell_quote.js";
+import type { PrivilegedResources } from "../../sidecar/node/privileges/drop_privileges.js";
+import { reasonReloadNeedsRoot } from "../../sidecar/node/privileges/drop_privileges.js";
+import { checkNewPort } from "../../sidecar/node/privileges/privileged_ports.js";
 import { postgresRestartReason, validateNode } from "./dry_run.js";
 
 export interface NodeConfiguration {

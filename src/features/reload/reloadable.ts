@@ -13,10 +13,10 @@ import { loadConfig } from "../../config/load.js";
 import { readText } from "../../config/text.js";
 import type { AdminRefusal, ReloadRequest, ReloadResult } from "../../core/messages/admin_requests.js";
 import type { ReloadClusterStatus } from "../../core/status/reload_refusal.js";
-import type { HttpListener } from "../../http/listener.js";
-import type { ShutdownMode, Sidecar } from "../../node/local_node.js";
 import { errorMessage } from "../../platform/errors.js";
-import { redactText } from "../../telemetry/redact.js";
+import { redactText } from "../../platform/telemetry/redact.js";
+import type { HttpListener } from "../../sidecar/http/listener.js";
+import type { ShutdownMode, Sidecar } from "../../sidecar/node/local_node.js";
 import type { NodeConfiguration, RereadResult } from "./read_configuration.js";
 
 /** The load status of the configuration file, as reported by `Admin/Configuration`. */

@@ -1,20 +1,20 @@
 /** Implements `automatic.reload`: polls the file and the core's state, and executes the decisions of decide.ts. */
 
 import { randomUUID } from "node:crypto";
-import { buildSnapshot } from "../../api/status_snapshot.js";
 import type { ClusterConfig } from "../../config/cluster_config.js";
 import type { Event } from "../../core/messages/events.js";
 import { type Problem, requiresPrimaryFirst } from "../../core/messages/postgres_facts.js";
 import { step } from "../../core/step.js";
 import { pendingSettingsOf } from "../../core/view/postgres.js";
-import type { ShutdownMode } from "../../node/local_node.js";
-import type { PrivilegedResources } from "../../node/privileges/drop_privileges.js";
-import { backgroundService, type NodeContext, type Service } from "../../node/service.js";
-import { snapshotOptions } from "../../node/status_source.js";
+import { buildSnapshot } from "../../json_output/status_snapshot.js";
 import { errorMessage } from "../../platform/errors.js";
 import { Periodic } from "../../platform/periodic.js";
 import { deadlineAfter, pollUntil } from "../../platform/polling.js";
-import type { Loop } from "../../runtime/loop.js";
+import type { Loop } from "../../sidecar/event_loop/loop.js";
+import type { ShutdownMode } from "../../sidecar/node/local_node.js";
+import type { PrivilegedResources } from "../../sidecar/node/privileges/drop_privileges.js";
+import { backgroundService, type NodeContext, type Service } from "../../sidecar/node/service.js";
+import { snapshotOptions } from "../../sidecar/node/status_source.js";
 import {
   type Action,
   type ClusterView,

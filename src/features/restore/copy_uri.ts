@@ -2,11 +2,11 @@
 
 import { access } from "node:fs/promises";
 import { join } from "node:path";
-import { requireNode } from "../../admin/configuration/lookup.js";
-import type { ClientOptions } from "../../admin/connection/client_uri.js";
-import type { AdminContext } from "../../admin/context.js";
-import { CommandFailed, EXIT } from "../../admin/errors.js";
-import { requireClientTls } from "../../admin/sidecars/certificates.js";
+import { requireNode } from "../../admin_client/configuration/lookup.js";
+import type { ClientOptions } from "../../admin_client/connection/client_uri.js";
+import type { AdminContext } from "../../admin_client/context.js";
+import { CommandFailed, EXIT } from "../../admin_client/errors.js";
+import { requireClientTls } from "../../admin_client/sidecars/certificates.js";
 import type { ClusterConfig } from "../../config/cluster_config.js";
 import { selectNode } from "../../config/select_node.js";
 import { hasCode } from "../../platform/errors.js";

@@ -3,12 +3,12 @@
  * determines the outcome.
  */
 
-import { newRefusal } from "../../admin/refusal.js";
-import type { Refusal } from "../../api/operation_schemas.js";
+import { newRefusal } from "../../admin_client/refusal.js";
 import type { RestoreSource } from "../../core/messages/restore.js";
 import { parseLsn } from "../../core/wal/lsn.js";
 import { comparePositions, POSITION_EMPTY, type Position } from "../../core/wal/position.js";
-import type { DiscardedJson, RestoreCommitJson, RestoreStateJson } from "./schema/commit.js";
+import type { Refusal } from "../../json_output/operation_schemas.js";
+import type { DiscardedJson, RestoreCommitJson, RestoreStateJson } from "./schema.js";
 
 export type CommitAction = "commit" | "undo";
 

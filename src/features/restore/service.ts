@@ -2,19 +2,24 @@
 
 import { previousDataDeletionOf } from "../../core/retention/facts.js";
 import { isRestoreSettled } from "../../core/view/restore.js";
-import { ledTermOf, nodeViewOf } from "../../node/node_view.js";
-import { repositoriesOf } from "../../node/repositories.js";
-import { type DataNodeContext, handleRpc, type Service } from "../../node/service.js";
+import type { RecoverableJson } from "../../json_output/backup.js";
+import {
+  type CopyRequest,
+  type CopyResponse,
+  RESTORED_COPY_RPC,
+  type RestorePlan,
+} from "../../json_output/restored_copy.js";
 import { CodedError, errorMessage } from "../../platform/errors.js";
 import { abortAfter } from "../../platform/polling.js";
+import { chooseSource } from "../../postgres/backup_repository/source.js";
 import type { LocalPostgresOptions, RestoreHost } from "../../postgres/local_options.js";
 import { readRestores } from "../../postgres/rulesets/restore_table.js";
-import { chooseSource } from "../../repository/source.js";
-import type { RecoverableJson } from "../backup/schema.js";
+import { ledTermOf, nodeViewOf } from "../../sidecar/node/node_view.js";
+import { repositoriesOf } from "../../sidecar/node/repositories.js";
+import { type DataNodeContext, handleRpc, type Service } from "../../sidecar/node/service.js";
 import type { BackupService } from "../backup/service.js";
 import type { ReplicatedSettings } from "../settings/service.js";
-import { RESTORE_STATE_RPC } from "./schema/commit.js";
-import { type CopyRequest, type CopyResponse, RESTORED_COPY_RPC, type RestorePlan } from "./schema/shapes.js";
+import { RESTORE_STATE_RPC } from "./schema.js";
 import { ClusterRecovery } from "./service/commit/cluster_recovery.js";
 import { RestoreCommitter } from "./service/commit/committer.js";
 import { CommitRequests } from "./service/commit/requests.js";

@@ -1,8 +1,8 @@
 /** The text output of `quorate restore` for restored copies, and their lines in `quorate status`. */
 
 import { renderFields } from "../../cli/output/render.js";
-import { type CommitJson, type CopyJson, describeTarget } from "./schema/shapes.js";
-import type { RestoredCopyJson, RestoreJson } from "./schema.js";
+import type { RestoredCopyJson, RestoreJson } from "../../json_output/restore.js";
+import { type CommitJson, type CopyJson, describeTarget } from "../../json_output/restored_copy.js";
 import { describePreparation } from "./text/progress.js";
 
 type Field = [string, string];

@@ -2,7 +2,7 @@
 
 import { lookUp } from "../../core/lookup.js";
 import type { SettingsDocument } from "../../core/messages/cluster_settings.js";
-import type { SettingsChangesJson } from "./schema.js";
+import type { SettingsChangesJson } from "../../json_output/settings.js";
 
 export const LINE_KEYS = ["hba", "ident"] as const;
 

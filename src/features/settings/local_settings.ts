@@ -9,10 +9,10 @@ import type {
   SettingsVersion,
 } from "../../core/messages/cluster_settings.js";
 import type { Problem } from "../../core/messages/postgres_facts.js";
-import type { LocalSettings } from "../../node/local_node.js";
 import type { Reconfiguration } from "../../postgres/operations/reconfiguration.js";
 import type { SafeStartOptions } from "../../postgres/server/start_options.js";
 import type { Refusal } from "../../postgres/validation/validate_configuration.js";
+import type { LocalSettings } from "../../sidecar/node/local_node.js";
 import { findIgnoredEdits } from "./service/ignored_edits.js";
 
 export interface NodeSettingsOptions {

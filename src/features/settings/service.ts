@@ -13,18 +13,18 @@ import type {
 import type { Problem } from "../../core/messages/postgres_facts.js";
 import type { NodeId } from "../../core/ruleset/ruleset.js";
 import { stampOf } from "../../core/view/cluster_settings.js";
-import type { LocalNode } from "../../node/local_node.js";
-import type { NodeContext, Service } from "../../node/service.js";
+import { SIDECAR_CALLS, sendAdminRequest } from "../../grpc/admin_request_client.js";
+import type { Call } from "../../grpc/calls.js";
 import { errorMessage } from "../../platform/errors.js";
 import { withTimeout } from "../../platform/polling.js";
 import { appendSettings, readNewestSettings, readSettingsHistory } from "../../postgres/rulesets/settings_table.js";
 import type { Instance } from "../../postgres/server/instance.js";
-import type { Done, SettingsPorts } from "../../runtime/cluster_settings/ports.js";
-import { notLeader } from "../../runtime/cluster_settings/refusals.js";
-import { SettingsStore } from "../../runtime/cluster_settings/store.js";
-import type { Loop } from "../../runtime/loop.js";
-import { SIDECAR_CALLS, sendAdminRequest } from "../../transport/admin_request_client.js";
-import type { Call } from "../../transport/calls.js";
+import type { Done, SettingsPorts } from "../../sidecar/event_loop/cluster_settings/ports.js";
+import { notLeader } from "../../sidecar/event_loop/cluster_settings/refusals.js";
+import { SettingsStore } from "../../sidecar/event_loop/cluster_settings/store.js";
+import type { Loop } from "../../sidecar/event_loop/loop.js";
+import type { LocalNode } from "../../sidecar/node/local_node.js";
+import type { NodeContext, Service } from "../../sidecar/node/service.js";
 import {
   type CachedSettings,
   type CacheOwner,

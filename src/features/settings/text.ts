@@ -1,9 +1,14 @@
 /** The text output of the commands for cluster-wide settings. */
 
-import { formatRefusal } from "../../admin/refusal.js";
+import { formatRefusal } from "../../admin_client/refusal.js";
+import type {
+  SettingsChangeJson,
+  SettingsChangesJson,
+  SettingsHistoryJson,
+  SettingsShowJson,
+} from "../../json_output/settings.js";
 import type { Base } from "./command/change.js";
 import { diffLines, LINE_KEYS } from "./decide.js";
-import type { SettingsChangeJson, SettingsChangesJson, SettingsHistoryJson, SettingsShowJson } from "./schema.js";
 import { formatDocument, formatValue } from "./text/document.js";
 
 type Validation = SettingsChangeJson["validations"][number];

@@ -5,17 +5,6 @@ import { constants } from "node:fs";
 import { access, mkdir, rename, rm, symlink } from "node:fs/promises";
 import { dirname, extname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
-import {
-  type BackupRange,
-  type CloneMarkerOptions,
-  markComplete,
-  markIncomplete,
-  newTablespacesDir,
-  parseBackupRange,
-  readCloneMarker,
-  removeCloneMarker,
-} from "../../datadir/clone_marker.js";
-import { discardStaged, removeIfEmpty } from "../../datadir/part_exchange.js";
 import { childEnvironment } from "../../platform/child_environment.js";
 import { KEEP_FREE_BYTES } from "../../platform/disk_space.js";
 import { syncDirectory } from "../../platform/durable_files.js";
@@ -25,6 +14,17 @@ import { chownToUser, type OsUser } from "../../platform/os_user.js";
 import { isMountPoint } from "../data_directory/data_dir.js";
 import { listExternalDirs, listOtherLinks } from "../data_directory/external_dirs.js";
 import { CLONE_LABEL } from "../data_directory/restored_backup.js";
+import {
+  type BackupRange,
+  type CloneMarkerOptions,
+  markComplete,
+  markIncomplete,
+  newTablespacesDir,
+  parseBackupRange,
+  readCloneMarker,
+  removeCloneMarker,
+} from "../data_replacement/clone_marker.js";
+import { discardStaged, removeIfEmpty } from "../data_replacement/part_exchange.js";
 import { killPrivateServer } from "../private_server/launch.js";
 import { DNS_HINT } from "../session/server_address.js";
 import { isRequiredPath } from "./backup_notices.js";

@@ -1,4 +1,4 @@
-import type { BackupRangeText } from "../../datadir/clone_marker.js";
+import type { BackupRangeText } from "../data_replacement/clone_marker.js";
 import type { ServerAddress } from "../session/server_address.js";
 import type { CloneLayout } from "./clone_locations.js";
 

@@ -9,14 +9,14 @@
 import { accessSync, constants, mkdirSync, readdirSync, symlinkSync } from "node:fs";
 import { userInfo } from "node:os";
 import { dirname, isAbsolute, join } from "node:path";
-import { isTablespacesDir } from "../../datadir/clone_marker.js";
-import { isStaged, stagedName } from "../../datadir/part_exchange.js";
 import { privileged } from "../../platform/deployment.js";
 import { hasCode } from "../../platform/errors.js";
 import { shellQuote } from "../../platform/shell_quote.js";
 import { type ExternalDir, isInside, tablespaceLink, WAL_LINK } from "../data_directory/external_dirs.js";
 import { isTablespaceVersionDir } from "../data_directory/missing_disks.js";
 import { directoryKeyAt, tablespacesOfOtherServers } from "../data_directory/other_postgres.js";
+import { isTablespacesDir } from "../data_replacement/clone_marker.js";
+import { isStaged, stagedName } from "../data_replacement/part_exchange.js";
 import { CloneRefused } from "./clone_refused.js";
 
 /** A tablespace as listed by the source. */

@@ -1,10 +1,10 @@
 import { dirname } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import type { Client } from "pg";
-import { type BackupRange, formatBackupRange } from "../../datadir/clone_marker.js";
 import { checkDiskSpace } from "../../platform/disk_space.js";
 import { errorMessage, hasCode } from "../../platform/errors.js";
 import { WAL_LINK } from "../data_directory/external_dirs.js";
+import { type BackupRange, formatBackupRange } from "../data_replacement/clone_marker.js";
 import { replicationClient } from "../replication/connection.js";
 import { backupOptions } from "../server/timeouts.js";
 import { connectRemote } from "../session/connect_remote.js";

@@ -12,7 +12,7 @@ import { parseLsn } from "../../core/wal/lsn.js";
 import { errorMessage } from "../../platform/errors.js";
 import { chownToUser } from "../../platform/os_user.js";
 import { abortAfter } from "../../platform/polling.js";
-import { describeFailed, ownRepositories, readEach } from "../../repository/read_each.js";
+import { describeFailed, ownRepositories, readEach } from "../backup_repository/read_each.js";
 import { readControlData } from "../data_directory/control_data.js";
 import { historyFileName, type TimelineFile, timelineFiles } from "../data_directory/history_file.js";
 import { maintainArchiveSlot } from "../replication/slots.js";

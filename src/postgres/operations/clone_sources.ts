@@ -3,9 +3,9 @@
 import { errorMessage } from "../../platform/errors.js";
 import { deadlineAfter, pollUntil } from "../../platform/polling.js";
 import { readRequestedSource } from "../../platform/requested_source.js";
-import { chooseBackup } from "../../repository/choose_backup.js";
-import { ownRepositories } from "../../repository/read_each.js";
-import type { Repository } from "../../repository/repository.js";
+import { chooseBackup } from "../backup_repository/choose_backup.js";
+import { ownRepositories } from "../backup_repository/read_each.js";
+import type { Repository } from "../backup_repository/repository.js";
 import type { RepositoryContext } from "../clone/archive_replay.js";
 import { cloneFromBackup, recoverInPlace } from "../clone/backup_clone.js";
 import type { BuildContext, BuiltClone } from "../clone/built_clone.js";

@@ -1,10 +1,10 @@
 import { EventEmitter } from "node:events";
 import { join } from "node:path";
-import { finishSwap } from "../../datadir/swap.js";
 import { syncFile } from "../../platform/durable_files.js";
 import { readDataMajorVersion } from "../binaries/selection.js";
 import { grantRewindPrivileges } from "../clone/rewind_job.js";
 import { checkNotRestored } from "../data_directory/wal_damage.js";
+import { finishSwap } from "../data_replacement/swap.js";
 import type { LocalPostgresOptions } from "../local_options.js";
 import { startHealthProbes } from "../monitoring/health_probes.js";
 import { type Serializer, SettingsMonitor } from "../monitoring/settings_monitor.js";

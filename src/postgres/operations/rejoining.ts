@@ -1,16 +1,5 @@
 import type { OpId } from "../../core/messages/postgres.js";
 import type { WalDamage } from "../../core/messages/postgres_facts.js";
-import { DAMAGED_SUBDIR, damagedDirOf, newDiscardedPaths } from "../../datadir/kept_data.js";
-import { damagedDataBlocker, KeptDataMonitor } from "../../datadir/monitor.js";
-import { markPreviousData } from "../../datadir/previous_data.js";
-import {
-  checkOldDirNotOnlyCopy,
-  discardOld,
-  type SwapPaths,
-  swap,
-  swapDirectory,
-  swapMarkerPath,
-} from "../../datadir/swap.js";
 import { exists } from "../../platform/exists.js";
 import type { OsUser } from "../../platform/os_user.js";
 import { setRequestedSource } from "../../platform/requested_source.js";
@@ -22,6 +11,17 @@ import { readControlData } from "../data_directory/control_data.js";
 import { hasData } from "../data_directory/data_dir.js";
 import { clearRecoveryMarker } from "../data_directory/restored_backup.js";
 import { DamagedWal } from "../data_directory/wal_damage.js";
+import { DAMAGED_SUBDIR, damagedDirOf, newDiscardedPaths } from "../data_replacement/kept_data.js";
+import { damagedDataBlocker, KeptDataMonitor } from "../data_replacement/monitor.js";
+import { markPreviousData } from "../data_replacement/previous_data.js";
+import {
+  checkOldDirNotOnlyCopy,
+  discardOld,
+  type SwapPaths,
+  swap,
+  swapDirectory,
+  swapMarkerPath,
+} from "../data_replacement/swap.js";
 import type { ActionOf, LocalPostgresOptions, RestoreHost, Restores } from "../local_options.js";
 import type { Sources } from "../session/sources.js";
 import { CloneSources } from "./clone_sources.js";

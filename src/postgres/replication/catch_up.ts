@@ -1,10 +1,10 @@
 import { setTimeout as sleep } from "node:timers/promises";
+import type { Credentials } from "../../core/ports.js";
 import type { Lsn } from "../../core/wal/lsn.js";
 import { maxLsn } from "../../core/wal/lsn.js";
 import type { Position } from "../../core/wal/position.js";
 import { formatPosition } from "../../core/wal/position.js";
 import { deadlineAfter } from "../../platform/polling.js";
-import type { Credentials } from "../../runtime/ports.js";
 import type { Instance } from "../server/instance.js";
 import { walsenderOptions } from "../server/timeouts.js";
 import { conninfo } from "../session/conninfo.js";

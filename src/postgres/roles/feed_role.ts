@@ -3,7 +3,7 @@
  * superuser privileges to the owner of every table that is read.
  */
 import { createHmac } from "node:crypto";
-import type { Credentials } from "../../runtime/ports.js";
+import type { Credentials } from "../../core/ports.js";
 
 export const FEED_ROLE = "quorate_feed";
 

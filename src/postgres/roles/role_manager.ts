@@ -5,11 +5,11 @@
  */
 
 import type { Problem } from "../../core/messages/postgres_facts.js";
+import type { Credentials } from "../../core/ports.js";
 import { psqlCommand } from "../../core/sql_hint.js";
 import type { Duties } from "../../platform/duties.js";
 import { errorMessage } from "../../platform/errors.js";
 import { Periodic } from "../../platform/periodic.js";
-import type { Credentials } from "../../runtime/ports.js";
 import { localTransaction } from "../rulesets/ruleset_table.js";
 import type { Instance } from "../server/instance.js";
 import { SIDECAR_ROLE } from "../session/local_connector.js";

@@ -1,7 +1,7 @@
 import type { PostgresAction } from "../../core/messages/postgres.js";
 import { PASSWORD_NOT_KNOWN } from "../../core/messages/unmanaged.js";
+import type { BootstrapCredentials } from "../../core/ports.js";
 import type { Lsn } from "../../core/wal/lsn.js";
-import type { BootstrapCredentials } from "../../runtime/ports.js";
 import type { SqlRunner } from "../session/runner.js";
 import { type BootstrapOptions, bootstrapCluster, writeRuleset } from "./ruleset_table.js";
 

@@ -1,11 +1,11 @@
 import { mkdir } from "node:fs/promises";
 import { join, resolve } from "node:path";
-import { clearForBootstrap } from "../../datadir/set_aside.js";
 import { writeFileDurably } from "../../platform/durable_files.js";
 import { readIfExists } from "../../platform/exists.js";
 import { readControlData } from "../data_directory/control_data.js";
 import { hasData } from "../data_directory/data_dir.js";
 import { listExternalDirs } from "../data_directory/external_dirs.js";
+import { clearForBootstrap } from "../data_replacement/set_aside.js";
 import { releaseSharedMemory } from "./fence.js";
 import { type InitdbOptions, initdb } from "./initdb.js";
 import { commandLine } from "./settings.js";

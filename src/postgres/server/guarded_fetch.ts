@@ -1,6 +1,6 @@
 /** The rule of `guardedRestoreCommand` for a manual recovery, whose history is not known in advance. */
 import { spawnSync } from "node:child_process";
-import { isSegmentInHistory } from "../../repository/restore_command.js";
+import { isSegmentInHistory } from "../backup_repository/restore_command.js";
 import { readControlData } from "../data_directory/control_data.js";
 import { readHistory, realHistoriesAbove } from "../data_directory/history_file.js";
 

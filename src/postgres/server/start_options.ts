@@ -1,7 +1,7 @@
 import { chmod, mkdir, stat } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { chownToUser, findInaccessibleDirectory, type OsUser } from "../../platform/os_user.js";
-import type { Archiver, ReadOnlyRepository, Repository } from "../../repository/repository.js";
+import type { Archiver, ReadOnlyRepository, Repository } from "../backup_repository/repository.js";
 import type { Binaries } from "../binaries/binaries.js";
 import { socketDirFor } from "../session/socket_dir.js";
 import type { HbaOptions } from "./client_access.js";

@@ -1,4 +1,4 @@
-import type { Credentials } from "../../runtime/ports.js";
+import type { Credentials } from "../../core/ports.js";
 import { connectRemote } from "./connect_remote.js";
 import { ScramClient } from "./scram_client.js";
 import { type ServerAddress, sameServerAddress } from "./server_address.js";

@@ -1,6 +1,6 @@
+import type { Credentials } from "../../core/ports.js";
 import type { NodeId } from "../../core/ruleset/ruleset.js";
 import type { Term } from "../../core/wal/position.js";
-import type { Credentials } from "../../runtime/ports.js";
 import type { ServerAddress } from "./server_address.js";
 
 /** Another node's server, as the source of a clone or a rewind. */

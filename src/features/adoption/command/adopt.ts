@@ -1,16 +1,16 @@
 /** Adopts an existing primary as the first leader. */
 
-import { type Cluster, writeLines } from "../../../admin/context.js";
-import { handoverOutcome, outcomeFromStatus } from "../../../admin/leadership/handover.js";
-import { sendInterruptibly } from "../../../admin/sidecars/cancellation.js";
-import { requestCause, requestTarget } from "../../../admin/sidecars/requests.js";
-import { fetchAllStatuses, noSidecarAnswered } from "../../../admin/sidecars/status_query.js";
+import { type Cluster, writeLines } from "../../../admin_client/context.js";
+import { handoverOutcome, outcomeFromStatus } from "../../../admin_client/leadership/handover.js";
+import { sendInterruptibly } from "../../../admin_client/sidecars/cancellation.js";
+import { requestCause, requestTarget } from "../../../admin_client/sidecars/requests.js";
+import { fetchAllStatuses, noSidecarAnswered } from "../../../admin_client/sidecars/status_query.js";
 import type { CliContext } from "../../../cli/context.js";
 import { type ApprovalOptions, approvePlan, printText } from "../../../cli/operation.js";
 import type { ClusterConfig, NodeConfig } from "../../../config/cluster_config.js";
 import type { AdoptionPlan, AdoptRequest, AdoptResult } from "../../../core/messages/admin_requests.js";
-import type { TlsMaterial } from "../../../tls/material.js";
-import { ADMIN_CALLS, type AdminRequestReply, sendAdminRequest } from "../../../transport/admin_request_client.js";
+import { ADMIN_CALLS, type AdminRequestReply, sendAdminRequest } from "../../../grpc/admin_request_client.js";
+import type { TlsMaterial } from "../../../platform/tls/material.js";
 import type { AdoptJson } from "../schema.js";
 import { formatPlan } from "../text.js";
 

@@ -5,10 +5,10 @@
 
 import type { OpId, PostgresAction, PostgresReport } from "../../../core/messages/postgres.js";
 import type { UnmanagedPostgres } from "../../../core/messages/unmanaged.js";
+import type { PostgresPort } from "../../../core/ports.js";
 import type { NodeIdentity } from "../../../core/ruleset/members.js";
 import { errorMessage } from "../../../platform/errors.js";
 import { Periodic } from "../../../platform/periodic.js";
-import type { PostgresPort } from "../../../runtime/ports.js";
 import { UnmanagedInspector } from "./inspector.js";
 import type { AdoptionOptions } from "./session.js";
 import { isUnmanagedServerRunning, takeOver } from "./take_over.js";

@@ -5,6 +5,7 @@
 import { randomBytes } from "node:crypto";
 import type { AdoptionBlocker } from "../../../core/messages/unmanaged.js";
 import { PASSWORD_NOT_KNOWN } from "../../../core/messages/unmanaged.js";
+import type { BootstrapCredentials } from "../../../core/ports.js";
 import type { PostmasterPid } from "../../../postgres/data_directory/postmaster_pid.js";
 import { FEED_ROLE } from "../../../postgres/roles/feed_role.js";
 import {
@@ -20,7 +21,6 @@ import { bootstrapRoles } from "../../../postgres/rulesets/write_record.js";
 import { SIDECAR_ROLE } from "../../../postgres/session/local_connector.js";
 import type { SqlRunner } from "../../../postgres/session/runner.js";
 import { type FactsRow, ROLE_FACTS } from "../../../postgres/sql/roles.js";
-import type { BootstrapCredentials } from "../../../runtime/ports.js";
 import type { AdoptionOptions } from "./session.js";
 import { openUnmanagedSession } from "./session.js";
 

@@ -1,14 +1,14 @@
 /** `quorate backup now`, `expire`, `list` and `verify`. A sidecar runs the job, so the command may exit at any time. */
 
 import { randomUUID } from "node:crypto";
-import { type AdminContext, type Cluster, writeLines } from "../../../admin/context.js";
-import { CommandFailed, EXIT } from "../../../admin/errors.js";
-import { NO_RESPONSE } from "../../../admin/sidecars/json_request.js";
-import { requestOrigin } from "../../../admin/sidecars/requests.js";
-import { followJob } from "../../../admin/waiting.js";
+import { type AdminContext, type Cluster, writeLines } from "../../../admin_client/context.js";
+import { CommandFailed, EXIT } from "../../../admin_client/errors.js";
+import { NO_RESPONSE } from "../../../admin_client/sidecars/json_request.js";
+import { requestOrigin } from "../../../admin_client/sidecars/requests.js";
+import { followJob } from "../../../admin_client/waiting.js";
 import type { NodeConfig } from "../../../config/cluster_config.js";
+import type { BackupJson, BackupListJson, JobJson } from "../../../json_output/backup.js";
 import { findCandidates, firstAccepting, sendBackupRequest } from "../client.js";
-import type { BackupJson, BackupListJson, JobJson } from "../schema.js";
 
 const POLL_MS = 500;
 /** How long the sidecar that runs the job may be unreachable. */

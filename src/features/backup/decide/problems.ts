@@ -2,9 +2,9 @@
 
 import type { Problem } from "../../../core/messages/postgres_facts.js";
 import { formatDuration } from "../../../platform/format.js";
-import type { Gap } from "../../../repository/continuity.js";
-import type { BaseBackup } from "../../../repository/repository.js";
-import type { RepoNumber } from "../../../repository/settings.js";
+import type { Gap } from "../../../postgres/backup_repository/continuity.js";
+import type { BaseBackup } from "../../../postgres/backup_repository/repository.js";
+import type { RepoNumber } from "../../../postgres/backup_repository/settings.js";
 import type { DueBackup } from "../decide.js";
 import { isoTime } from "./summary.js";
 

@@ -2,10 +2,10 @@
 
 import { lookUp } from "../../../core/lookup.js";
 import { formatLsn, type Lsn, maxLsn } from "../../../core/wal/lsn.js";
-import type { Gap } from "../../../repository/continuity.js";
-import type { BaseBackup } from "../../../repository/repository.js";
+import type { BackupJson, BackupStatusJson, RecoverableJson } from "../../../json_output/backup.js";
+import type { Gap } from "../../../postgres/backup_repository/continuity.js";
+import type { BaseBackup } from "../../../postgres/backup_repository/repository.js";
 import { ANNOTATION, gapAfter, type Situation, slotOf, upcoming, usable } from "../decide.js";
-import type { BackupJson, BackupStatusJson, RecoverableJson } from "../schema.js";
 
 /** The WAL archive, as far as its continuity has been checked. */
 export interface CheckedArchive {

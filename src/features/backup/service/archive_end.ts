@@ -2,8 +2,8 @@
 
 import type { History } from "../../../core/wal/history.js";
 import { type Lsn, minLsn } from "../../../core/wal/lsn.js";
+import type { RepositoryContents } from "../../../postgres/backup_repository/repository.js";
 import { parseSegmentName } from "../../../postgres/data_directory/segment_name.js";
-import type { RepositoryContents } from "../../../repository/repository.js";
 
 /** The leader's flush LSN is polled once a second, and published to the followers after that. */
 const SAMPLE_AGE_MS = 3_000;

@@ -3,10 +3,10 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import type { History } from "../../../core/wal/history.js";
 import type { Lsn } from "../../../core/wal/lsn.js";
+import type { BaseBackup } from "../../../postgres/backup_repository/repository.js";
+import { isSegmentInHistory } from "../../../postgres/backup_repository/restore_command.js";
 import { parseSegmentName, segmentName } from "../../../postgres/data_directory/segment_name.js";
 import { segmentTimeline } from "../../../postgres/data_directory/wal_scan.js";
-import type { BaseBackup } from "../../../repository/repository.js";
-import { isSegmentInHistory } from "../../../repository/restore_command.js";
 
 /** The sidecar's event loop runs between two batches. */
 const BATCH = 5000;

@@ -2,7 +2,7 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 import type { RepositoryState } from "../../../core/ruleset/ruleset.js";
-import type { Loop } from "../../../runtime/loop.js";
+import type { Loop } from "../../../sidecar/event_loop/loop.js";
 import type { Catalog } from "./catalog.js";
 
 type Listable = Pick<Catalog, "refresh">;

@@ -1,9 +1,9 @@
 /** The last known contents of the repository. Status and metrics read only this, and never wait for the repository. */
 
-import { codeOf } from "../../../node/jobs.js";
 import { CodedError, errorMessage } from "../../../platform/errors.js";
-import type { ReadOnlyRepository, RepositoryContents } from "../../../repository/repository.js";
-import { describeRepository } from "../../../repository/settings.js";
+import type { ReadOnlyRepository, RepositoryContents } from "../../../postgres/backup_repository/repository.js";
+import { describeRepository } from "../../../postgres/backup_repository/settings.js";
+import { codeOf } from "../../../sidecar/node/jobs.js";
 
 const LIST_DEADLINE_MS = 60_000;
 /** `commands.list` prints every archived file. If it never completed, no backup would be taken, and none would expire. */

@@ -6,13 +6,13 @@
 import { join } from "node:path";
 import * as z from "zod";
 import { formatLsn, maxLsn, parseLsn } from "../../../core/wal/lsn.js";
-import type { NodeView } from "../../../node/node_view.js";
-import type { NodeContext } from "../../../node/service.js";
+import { type BackupFailureJson, type BackupStatusJson, backupFailureShape } from "../../../json_output/backup.js";
 import { BackgroundFile } from "../../../platform/background_file.js";
-import type { BaseBackup } from "../../../repository/repository.js";
-import type { RepoNumber } from "../../../repository/settings.js";
+import type { BaseBackup } from "../../../postgres/backup_repository/repository.js";
+import type { RepoNumber } from "../../../postgres/backup_repository/settings.js";
+import type { NodeView } from "../../../sidecar/node/node_view.js";
+import type { NodeContext } from "../../../sidecar/node/service.js";
 import { failureProblem } from "../decide/problems.js";
-import { type BackupFailureJson, type BackupStatusJson, backupFailureShape } from "../schema.js";
 
 const SCHEMA = z.object({
   /** The failures do not apply to another repository. */

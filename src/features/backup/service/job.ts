@@ -1,8 +1,8 @@
 /** One backup, verification or expiration, with the results that clients poll. */
 
-import { Job } from "../../../node/jobs.js";
+import type { BackupJson, CheckJson, JobJson } from "../../../json_output/backup.js";
+import { Job } from "../../../sidecar/node/jobs.js";
 import { withRepoOption } from "../decide/problems.js";
-import type { BackupJson, CheckJson, JobJson } from "../schema.js";
 
 const NAMES = { backup: "backup", verify: "backup verification", expire: "backup expiration" };
 

@@ -4,15 +4,21 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { Blocked } from "../../../core/messages/nodes.js";
 import { whyKeep } from "../../../core/retention/rule.js";
 import type { Term } from "../../../core/wal/position.js";
-import { codeOf, type JobRegistry } from "../../../node/jobs.js";
-import { isOtherSystem, type NodeView, ownBackups } from "../../../node/node_view.js";
+import type { BackupRequest } from "../../../json_output/backup.js";
 import { CodedError, errorMessage, hasCode } from "../../../platform/errors.js";
-import type { Gap } from "../../../repository/continuity.js";
-import { refuseIfReplaced } from "../../../repository/forks.js";
-import { type BackupType, type BaseBackup, type Repository, RepositoryError } from "../../../repository/repository.js";
-import { describeRepository } from "../../../repository/settings.js";
-import { VERDICT } from "../../../repository/verdicts.js";
-import type { Logger } from "../../../telemetry/log.js";
+import type { Logger } from "../../../platform/telemetry/log.js";
+import type { Gap } from "../../../postgres/backup_repository/continuity.js";
+import { refuseIfReplaced } from "../../../postgres/backup_repository/forks.js";
+import {
+  type BackupType,
+  type BaseBackup,
+  type Repository,
+  RepositoryError,
+} from "../../../postgres/backup_repository/repository.js";
+import { describeRepository } from "../../../postgres/backup_repository/settings.js";
+import { VERDICT } from "../../../postgres/backup_repository/verdicts.js";
+import { codeOf, type JobRegistry } from "../../../sidecar/node/jobs.js";
+import { isOtherSystem, type NodeView, ownBackups } from "../../../sidecar/node/node_view.js";
 import type { RecoveryAnnotations } from "../annotations.js";
 import { damageProblem } from "../decide/problems.js";
 import { backupJson } from "../decide/summary.js";
@@ -26,7 +32,6 @@ import {
   usable,
   whyFullIsRequired,
 } from "../decide.js";
-import type { BackupRequest } from "../schema.js";
 import type { BackupLock } from "./backup_lock.js";
 import type { Catalog } from "./catalog.js";
 import type { BackupFailures } from "./failures.js";

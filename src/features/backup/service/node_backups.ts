@@ -3,14 +3,15 @@
 import type { Problem } from "../../../core/messages/postgres_facts.js";
 import { isOnlyWarning } from "../../../core/status/cluster_state.js";
 import type { Term } from "../../../core/wal/position.js";
-import { codeOf } from "../../../node/jobs.js";
+import type { BackupListJson, BackupRequest, BackupResponse, BackupStatusJson } from "../../../json_output/backup.js";
 import type { Duty } from "../../../platform/duties.js";
 import { CodedError, errorMessage } from "../../../platform/errors.js";
 import { Periodic } from "../../../platform/periodic.js";
-import { severalRepositories } from "../../../repository/pgbackrest/setup.js";
-import { aboutRepository } from "../../../repository/read_each.js";
-import { repositoryId } from "../../../repository/settings.js";
-import type { Logger } from "../../../telemetry/log.js";
+import type { Logger } from "../../../platform/telemetry/log.js";
+import { severalRepositories } from "../../../postgres/backup_repository/pgbackrest/setup.js";
+import { aboutRepository } from "../../../postgres/backup_repository/read_each.js";
+import { repositoryId } from "../../../postgres/backup_repository/settings.js";
+import { codeOf } from "../../../sidecar/node/jobs.js";
 import {
   damageProblem,
   failureProblem,
@@ -20,7 +21,6 @@ import {
   withRepoOption,
 } from "../decide/problems.js";
 import { damagedBackup, openGap, usable } from "../decide.js";
-import type { BackupListJson, BackupRequest, BackupResponse, BackupStatusJson } from "../schema.js";
 import type { Catalog } from "./catalog.js";
 import { BackupFailures, type FailureFile } from "./failures.js";
 import { BackupJob } from "./job.js";

@@ -2,14 +2,14 @@
 
 import type { NodeConfig } from "../../../config/cluster_config.js";
 import { asFileKeys } from "../../../config/stored_configuration.js";
-import type { NodeEnvironment } from "../../../node/environment.js";
-import { codeOf } from "../../../node/jobs.js";
-import { repositoriesOf } from "../../../node/repositories.js";
+import type { BackupResponse } from "../../../json_output/backup.js";
 import { errorMessage } from "../../../platform/errors.js";
-import { describeRepository } from "../../../repository/settings.js";
-import { chooseSource, listAllBackups } from "../../../repository/source.js";
+import { describeRepository } from "../../../postgres/backup_repository/settings.js";
+import { chooseSource, listAllBackups } from "../../../postgres/backup_repository/source.js";
+import type { NodeEnvironment } from "../../../sidecar/node/environment.js";
+import { codeOf } from "../../../sidecar/node/jobs.js";
+import { repositoriesOf } from "../../../sidecar/node/repositories.js";
 import { storedConfigurationIn } from "../annotations.js";
-import type { BackupResponse } from "../schema.js";
 
 /** @param label null for the newest configuration. */
 export async function readStoredConfiguration(

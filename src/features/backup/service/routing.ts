@@ -1,10 +1,11 @@
 /** Passes a request of `quorate backup` to the repository that it concerns. */
-import { codeOf } from "../../../node/jobs.js";
+
+import type { BackupRequest, BackupResponse } from "../../../json_output/backup.js";
 import { errorMessage } from "../../../platform/errors.js";
-import { readEach } from "../../../repository/read_each.js";
-import { type BackupConfig, describeRepository } from "../../../repository/settings.js";
+import { readEach } from "../../../postgres/backup_repository/read_each.js";
+import { type BackupConfig, describeRepository } from "../../../postgres/backup_repository/settings.js";
+import { codeOf } from "../../../sidecar/node/jobs.js";
 import { withRepoOption } from "../decide/problems.js";
-import type { BackupRequest, BackupResponse } from "../schema.js";
 import type { NodeBackups } from "./node_backups.js";
 
 type Request = Exclude<BackupRequest, { kind: "configuration" | "timelines" }>;

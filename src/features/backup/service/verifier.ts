@@ -2,11 +2,11 @@
 
 import type { Problem } from "../../../core/messages/postgres_facts.js";
 import type { History } from "../../../core/wal/history.js";
-import { codeOf } from "../../../node/jobs.js";
 import { CodedError, errorMessage } from "../../../platform/errors.js";
 import { withTimeout } from "../../../platform/polling.js";
-import type { BaseBackup } from "../../../repository/repository.js";
-import type { Logger } from "../../../telemetry/log.js";
+import type { Logger } from "../../../platform/telemetry/log.js";
+import type { BaseBackup } from "../../../postgres/backup_repository/repository.js";
+import { codeOf } from "../../../sidecar/node/jobs.js";
 import { verificationProblem } from "../decide/problems.js";
 import { backupJson } from "../decide/summary.js";
 import { usable } from "../decide.js";

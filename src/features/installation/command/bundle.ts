@@ -2,8 +2,8 @@
 
 import { lstat, stat } from "node:fs/promises";
 import { join } from "node:path";
-import type { AdminContext } from "../../../admin/context.js";
-import { CommandFailed, EXIT } from "../../../admin/errors.js";
+import type { AdminContext } from "../../../admin_client/context.js";
+import { CommandFailed, EXIT } from "../../../admin_client/errors.js";
 import type { ClusterConfig, NodeConfig } from "../../../config/cluster_config.js";
 import { findSecrets, isWorldReadable } from "../../../config/exposed_secrets.js";
 import { loadConfig } from "../../../config/load.js";
@@ -11,7 +11,7 @@ import { formatProblem } from "../../../config/problems.js";
 import { ConfigSource } from "../../../config/source.js";
 import { readText } from "../../../config/text.js";
 import { errorMessage } from "../../../platform/errors.js";
-import { readMaterial, type TlsMaterial } from "../../../tls/material.js";
+import { readMaterial, type TlsMaterial } from "../../../platform/tls/material.js";
 import { CONFIG_FILE, NODE_FILE, NODE_TLS_DIR, nodeOfEnvironmentFile, tlsPathsIn } from "../layout.js";
 import { requireTrustedPath } from "../new_files.js";
 import { requireBundledTls } from "./init.js";

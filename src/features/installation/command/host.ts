@@ -1,5 +1,5 @@
 /** The parts of a host that `quorate setup` uses. Tests substitute their own. */
-import { SYSTEM_CONFIG_DIR } from "../../../admin/configuration/lookup.js";
+import { SYSTEM_CONFIG_DIR } from "../../../admin_client/configuration/lookup.js";
 import type { NodeConfig } from "../../../config/cluster_config.js";
 import { errorMessage } from "../../../platform/errors.js";
 import { runProgram } from "../../../platform/run_program.js";
@@ -29,7 +29,7 @@ export interface SetupHost {
 const COMMAND_TIMEOUT_MS = 120_000;
 
 export function systemdHost(): SetupHost {
-  const nodeUser = () => import("../../../node/privileges/node_user.js");
+  const nodeUser = () => import("../../../sidecar/node/privileges/node_user.js");
   const quorate = [...process.execArgv, process.argv[1] ?? ""];
   return {
     isRoot: process.geteuid?.() === 0,

@@ -2,7 +2,7 @@
 import { lookup } from "node:dns/promises";
 import { createServer, isIP } from "node:net";
 import { join } from "node:path";
-import { CommandFailed, EXIT, errorCodeOf } from "../../../admin/errors.js";
+import { CommandFailed, EXIT, errorCodeOf } from "../../../admin_client/errors.js";
 import { type ClusterConfig, type NodeConfig, postgresDirOf } from "../../../config/cluster_config.js";
 import { isLoopback, isOnThisHost } from "../../../config/hosts.js";
 import { errorMessage, hasCode } from "../../../platform/errors.js";

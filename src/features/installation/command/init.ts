@@ -5,16 +5,16 @@
 import { realpath } from "node:fs/promises";
 import { dirname, isAbsolute, join, relative, resolve } from "node:path";
 import { isDeepStrictEqual } from "node:util";
-import type { AdminContext } from "../../../admin/context.js";
-import { CommandFailed, EXIT } from "../../../admin/errors.js";
+import type { AdminContext } from "../../../admin_client/context.js";
+import { CommandFailed, EXIT } from "../../../admin_client/errors.js";
 import type { ClusterConfig } from "../../../config/cluster_config.js";
 import { loadConfig } from "../../../config/load.js";
 import { formatProblem, type Problem } from "../../../config/problems.js";
 import { CLUSTER_NAME } from "../../../config/schema.js";
 import { errorMessage } from "../../../platform/errors.js";
 import { exists } from "../../../platform/exists.js";
-import type { Identity } from "../../../tls/identity.js";
-import { readMaterial } from "../../../tls/material.js";
+import type { Identity } from "../../../platform/tls/identity.js";
+import { readMaterial } from "../../../platform/tls/material.js";
 import {
   BUNDLES_DIR,
   CERTIFICATE_DAYS,
@@ -145,7 +145,9 @@ export function requireBundledTls({ nodes, file }: ClusterConfig, dir: string): 
 
 async function writeCertificates(context: Context, files: NewFiles, config: ClusterConfig, dir: string): Promise<void> {
   // Imported lazily, because the module is large and help does not need it.
-  const { CertificateDirError, identityDir, writeCertificateDir } = await import("../../../tls/certificate_dir.js");
+  const { CertificateDirError, identityDir, writeCertificateDir } = await import(
+    "../../../platform/tls/certificate_dir.js"
+  );
   const { cluster } = config;
   const ca = tlsPathsIn(dir).ca;
   if (config.founded && !(await exists(ca)))

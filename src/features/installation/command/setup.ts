@@ -1,9 +1,9 @@
 /** `quorate setup`: installs a bundle on this host and starts the sidecar. Every step can be repeated. */
 import { realpath } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { type AdminContext, writeLines } from "../../../admin/context.js";
-import { CommandFailed, EXIT } from "../../../admin/errors.js";
-import { fetchNodeStatus, type StatusResponse } from "../../../admin/sidecars/status_query.js";
+import { type AdminContext, writeLines } from "../../../admin_client/context.js";
+import { CommandFailed, EXIT } from "../../../admin_client/errors.js";
+import { fetchNodeStatus, type StatusResponse } from "../../../admin_client/sidecars/status_query.js";
 import { isLoopback } from "../../../config/hosts.js";
 import { loadConfig } from "../../../config/load.js";
 import { exists } from "../../../platform/exists.js";

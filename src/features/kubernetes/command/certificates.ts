@@ -3,9 +3,9 @@
 import { createPrivateKey, type X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
 import { CodedError } from "../../../platform/errors.js";
-import { type CertificatePair, canIssue, issue, newAuthority } from "../../../tls/authority.js";
-import { type Identity, uriOf } from "../../../tls/identity.js";
-import { parseCertificates } from "../../../tls/material.js";
+import { type CertificatePair, canIssue, issue, newAuthority } from "../../../platform/tls/authority.js";
+import { type Identity, uriOf } from "../../../platform/tls/identity.js";
+import { parseCertificates } from "../../../platform/tls/material.js";
 import type { StringMap } from "../api.js";
 import { isDueForRenewal } from "../decide.js";
 import type { SecretResult, SecretStore } from "./store.js";

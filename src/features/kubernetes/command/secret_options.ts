@@ -2,7 +2,7 @@
 
 import { isIP } from "node:net";
 import { InvalidArgumentError } from "commander";
-import { parseIdentity } from "../../../tls/identity.js";
+import { parseIdentity } from "../../../platform/tls/identity.js";
 import type { CertificateSecret } from "./certificates.js";
 import type { ConnectionSecret, PasswordSecret } from "./passwords.js";
 

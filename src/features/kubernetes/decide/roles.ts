@@ -12,8 +12,8 @@ import { hasFullDisk } from "../../../core/view/blocked.js";
 import { reportsFailingProbe } from "../../../core/view/health.js";
 import { isFresh, isNonVoter } from "../../../core/view/peers.js";
 import { switchoverRisks } from "../../../core/view/takeover.js";
-import { isHealthy } from "../../../http/health.js";
-import type { ViewResult } from "../../../http/view.js";
+import { isHealthy } from "../../../sidecar/http/health.js";
+import type { ViewResult } from "../../../sidecar/http/view.js";
 import type { NodeState, Role } from "../service/node_state.js";
 
 export function hasRole({ volatile }: State): boolean {

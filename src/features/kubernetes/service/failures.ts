@@ -2,7 +2,7 @@
 
 import type { Problem } from "../../../core/messages/postgres_facts.js";
 import { errorMessage } from "../../../platform/errors.js";
-import type { Logger } from "../../../telemetry/log.js";
+import type { Logger } from "../../../platform/telemetry/log.js";
 import { hasStatus } from "../api.js";
 import { isOutage } from "./reconciler.js";
 

@@ -1,5 +1,5 @@
 import type { ClusterConfig, KubernetesConfig, NodeConfig } from "../../../config/cluster_config.js";
-import type { Logger } from "../../../telemetry/log.js";
+import type { Logger } from "../../../platform/telemetry/log.js";
 import type { KubernetesApi } from "../api.js";
 
 export type Role = "primary" | "replica" | "witness" | "none";

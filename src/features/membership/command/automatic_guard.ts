@@ -1,13 +1,13 @@
 /** Refuses a manual ruleset change that `automatic.membership` would revert. */
 
 import * as z from "zod";
-import { fetchRunningConfig } from "../../../admin/configuration/running_config.js";
-import type { Cluster } from "../../../admin/context.js";
+import { fetchRunningConfig } from "../../../admin_client/configuration/running_config.js";
+import type { Cluster } from "../../../admin_client/context.js";
 import type { NodeConfig } from "../../../config/cluster_config.js";
 import type { RulesetChangeRequest } from "../../../core/messages/admin_requests.js";
 import { policyText } from "../../../core/ruleset/policy.js";
 import { readPolicy } from "../../../core/ruleset/read_policy.js";
-import type { MembershipJson } from "../schema.js";
+import type { MembershipJson } from "../../../json_output/membership.js";
 
 const automaticShape = z.object({
   automatic: z.object({ membership: z.literal(true) }),

@@ -1,20 +1,20 @@
 /** Adds or removes a member, after checking its name and the consequences. */
 
-import { bootstrappedHint } from "../../../admin/analysis/warnings.js";
-import { requireConfirmation } from "../../../admin/confirmation.js";
-import type { AdminContext, Cluster } from "../../../admin/context.js";
-import { confirmLosses, refuseUnfitSuccessors } from "../../../admin/leadership/consent.js";
+import { bootstrappedHint } from "../../../admin_client/analysis/warnings.js";
+import { requireConfirmation } from "../../../admin_client/confirmation.js";
+import type { AdminContext, Cluster } from "../../../admin_client/context.js";
+import { confirmLosses, refuseUnfitSuccessors } from "../../../admin_client/leadership/consent.js";
 import {
   EMPTY_CHANGE_OUTCOME,
   findLeader,
   type Outcome,
   requestRulesetChange,
-} from "../../../admin/leadership/ruleset_change.js";
-import { fetchAllStatuses, mostCurrentStatus } from "../../../admin/sidecars/status_query.js";
+} from "../../../admin_client/leadership/ruleset_change.js";
+import { fetchAllStatuses, mostCurrentStatus } from "../../../admin_client/sidecars/status_query.js";
 import { hasPostgres } from "../../../core/status/cluster_state.js";
-import { ADMIN_CALLS, sendAdminRequest } from "../../../transport/admin_request_client.js";
+import { ADMIN_CALLS, sendAdminRequest } from "../../../grpc/admin_request_client.js";
+import type { MembershipJson } from "../../../json_output/membership.js";
 import { isMember, refuseUnknownNode } from "../decide.js";
-import type { MembershipJson } from "../schema.js";
 import { consequencesOfRemoval } from "../text/changes.js";
 import { checkAutomaticMembership } from "./automatic_guard.js";
 

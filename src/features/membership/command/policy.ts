@@ -1,9 +1,9 @@
 import { existsSync } from "node:fs";
 import { parse } from "yaml";
-import { writeLines } from "../../../admin/context.js";
-import { CommandFailed, EXIT } from "../../../admin/errors.js";
-import { requireClientTlsForNode } from "../../../admin/sidecars/certificates.js";
-import { DEFAULT_REASON } from "../../../admin/sidecars/requests.js";
+import { writeLines } from "../../../admin_client/context.js";
+import { CommandFailed, EXIT } from "../../../admin_client/errors.js";
+import { requireClientTlsForNode } from "../../../admin_client/sidecars/certificates.js";
+import { DEFAULT_REASON } from "../../../admin_client/sidecars/requests.js";
 import { type CommonOptions, requireConfig } from "../../../cli/arguments/options.js";
 import { requireDuration } from "../../../cli/arguments/values.js";
 import type { CliContext } from "../../../cli/context.js";
@@ -13,8 +13,8 @@ import type { RulesetChangePlan } from "../../../core/messages/admin_requests.js
 import type { Policy } from "../../../core/ruleset/policy.js";
 import { readPolicy } from "../../../core/ruleset/read_policy.js";
 import { formatPolicyYaml } from "../../../core/status/config_drift.js";
+import type { PolicyJson } from "../../../json_output/membership.js";
 import { inKubernetes } from "../../../platform/deployment.js";
-import type { PolicyJson } from "../schema.js";
 import { formatPolicyChange } from "../text/changes.js";
 import { planJson, planText } from "../text.js";
 import { setPolicy } from "./policy_change.js";

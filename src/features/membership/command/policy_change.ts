@@ -1,19 +1,19 @@
 /** Changes the durability policy, optionally together with the members. */
 
-import { type AdminContext, type Cluster, writeLines } from "../../../admin/context.js";
-import { confirmLosses, refuseUnfitSuccessors } from "../../../admin/leadership/consent.js";
+import { type AdminContext, type Cluster, writeLines } from "../../../admin_client/context.js";
+import { confirmLosses, refuseUnfitSuccessors } from "../../../admin_client/leadership/consent.js";
 import {
   EMPTY_CHANGE_OUTCOME,
   findLeader,
   type Outcome,
   type RulesetChangeOptions,
   requestRulesetChange,
-} from "../../../admin/leadership/ruleset_change.js";
-import { requestCause } from "../../../admin/sidecars/requests.js";
+} from "../../../admin_client/leadership/ruleset_change.js";
+import { requestCause } from "../../../admin_client/sidecars/requests.js";
 import { type ClusterConfig, membersOf } from "../../../config/cluster_config.js";
 import type { RulesetChangePlan, RulesetChangeRequest } from "../../../core/messages/admin_requests.js";
 import { allowsLeader } from "../../../core/ruleset/policy.js";
-import { ADMIN_CALLS, sendAdminRequest } from "../../../transport/admin_request_client.js";
+import { ADMIN_CALLS, sendAdminRequest } from "../../../grpc/admin_request_client.js";
 import { requireKnownNodes } from "../decide.js";
 import { checkAutomaticMembership } from "./automatic_guard.js";
 

@@ -2,7 +2,7 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import { errorMessage } from "../../../platform/errors.js";
-import type { Log } from "../../../telemetry/log.js";
+import type { Log } from "../../../platform/telemetry/log.js";
 
 const RETRY_MIN_MS = 1_000;
 const RETRY_MAX_MS = 60_000;

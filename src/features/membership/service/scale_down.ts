@@ -6,8 +6,8 @@ import { effectiveRulesetsOf } from "../../../core/ruleset/effective_rulesets.js
 import { memberAmong } from "../../../core/ruleset/ruleset.js";
 import type { State } from "../../../core/state/state.js";
 import { errorMessage } from "../../../platform/errors.js";
-import type { ProblemRegistry } from "../../../runtime/problem_registry.js";
-import type { Log } from "../../../telemetry/log.js";
+import type { Log } from "../../../platform/telemetry/log.js";
+import type { ProblemRegistry } from "../../../sidecar/event_loop/problem_registry.js";
 import { reachablePeers } from "./observation.js";
 
 /** Leaves time for an ordinary shutdown within a grace period of 120 s. */

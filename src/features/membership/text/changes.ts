@@ -1,10 +1,10 @@
 /** The prompts and results of `quorate join`, `remove` and `policy`. */
 
-import { describeChangeFailure } from "../../../admin/refusal.js";
-import type { StatusJson } from "../../../api/schemas.js";
+import { describeChangeFailure } from "../../../admin_client/refusal.js";
 import { validateRuleset } from "../../../core/quorum/validate_ruleset.js";
 import { describeFaultTolerance, rulesetFromStatus } from "../../../core/status/fault_tolerance_summary.js";
-import type { MembershipJson, PolicyJson } from "../schema.js";
+import type { MembershipJson, PolicyJson } from "../../../json_output/membership.js";
+import type { StatusJson } from "../../../json_output/schemas.js";
 
 /** The consequences to show before the confirmation prompt. Empty if the node is not a member. */
 export function consequencesOfRemoval(status: StatusJson, id: string): string[] {

@@ -1,10 +1,10 @@
 /** The commands of `quorate move`, except `verify`. */
 import { setTimeout as sleep } from "node:timers/promises";
-import { requireConfirmation } from "../../../admin/confirmation.js";
-import { type Cluster, stderrLines, writeLines } from "../../../admin/context.js";
-import { CommandFailed, EXIT } from "../../../admin/errors.js";
-import { requireClientTlsForNode } from "../../../admin/sidecars/certificates.js";
-import { fetchAllStatuses, mostCurrentStatus } from "../../../admin/sidecars/status_query.js";
+import { requireConfirmation } from "../../../admin_client/confirmation.js";
+import { type Cluster, stderrLines, writeLines } from "../../../admin_client/context.js";
+import { CommandFailed, EXIT } from "../../../admin_client/errors.js";
+import { requireClientTlsForNode } from "../../../admin_client/sidecars/certificates.js";
+import { fetchAllStatuses, mostCurrentStatus } from "../../../admin_client/sidecars/status_query.js";
 import { invalidOption } from "../../../cli/arguments/values.js";
 import type { CliContext } from "../../../cli/context.js";
 import { printResult } from "../../../cli/output/render.js";

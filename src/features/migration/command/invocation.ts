@@ -1,8 +1,8 @@
 import { stripVTControlCharacters } from "node:util";
-import { clientUri, requireClusterUri } from "../../../admin/connection/client_uri.js";
-import { localSuperuserPassword } from "../../../admin/connection/passwords.js";
-import { type Output, stderrLines } from "../../../admin/context.js";
-import { CommandFailed, EXIT } from "../../../admin/errors.js";
+import { clientUri, requireClusterUri } from "../../../admin_client/connection/client_uri.js";
+import { localSuperuserPassword } from "../../../admin_client/connection/passwords.js";
+import { type Output, stderrLines } from "../../../admin_client/context.js";
+import { CommandFailed, EXIT } from "../../../admin_client/errors.js";
 import { type CommonOptions, requireConfig } from "../../../cli/arguments/options.js";
 import type { CliContext } from "../../../cli/context.js";
 import type { ClusterConfig } from "../../../config/cluster_config.js";

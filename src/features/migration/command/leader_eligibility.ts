@@ -3,14 +3,14 @@
  * would silently lose them.
  */
 
-import type { AdminContext, Cluster } from "../../../admin/context.js";
-import { CommandFailed, EXIT } from "../../../admin/errors.js";
-import { findLeader, requestRulesetChange } from "../../../admin/leadership/ruleset_change.js";
-import { describeChangeFailure } from "../../../admin/refusal.js";
-import { requestCause } from "../../../admin/sidecars/requests.js";
-import type { StatusJson } from "../../../api/schemas.js";
+import type { AdminContext, Cluster } from "../../../admin_client/context.js";
+import { CommandFailed, EXIT } from "../../../admin_client/errors.js";
+import { findLeader, requestRulesetChange } from "../../../admin_client/leadership/ruleset_change.js";
+import { describeChangeFailure } from "../../../admin_client/refusal.js";
+import { requestCause } from "../../../admin_client/sidecars/requests.js";
 import type { RulesetChangeRequest } from "../../../core/messages/admin_requests.js";
-import { ADMIN_CALLS, sendAdminRequest } from "../../../transport/admin_request_client.js";
+import { ADMIN_CALLS, sendAdminRequest } from "../../../grpc/admin_request_client.js";
+import type { StatusJson } from "../../../json_output/schemas.js";
 
 const WAIT_MS = 10_000;
 

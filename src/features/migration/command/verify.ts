@@ -1,6 +1,6 @@
 /** The progress bar and report of `quorate move verify`. */
 
-import { EXIT } from "../../../admin/errors.js";
+import { EXIT } from "../../../admin_client/errors.js";
 import { printResult } from "../../../cli/output/render.js";
 import { printable } from "../../../cli/output/terminal.js";
 import type { VerifyOptions, VerifyProgress } from "../schema.js";

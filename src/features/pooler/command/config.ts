@@ -1,12 +1,12 @@
 /** The configuration files and certificates of `quorate pooler`, which are read again while it runs. */
 
-import { requireClientTls } from "../../../admin/sidecars/certificates.js";
+import { requireClientTls } from "../../../admin_client/sidecars/certificates.js";
 import { requireConfig } from "../../../cli/arguments/options.js";
 import type { CliContext } from "../../../cli/context.js";
 import type { ClusterConfig } from "../../../config/cluster_config.js";
 import { CHECK_TLS_SECRET, inKubernetes } from "../../../platform/deployment.js";
 import { errorMessage } from "../../../platform/errors.js";
-import type { TlsMaterial } from "../../../tls/material.js";
+import type { TlsMaterial } from "../../../platform/tls/material.js";
 
 const certificateHint = () =>
   inKubernetes()

@@ -1,6 +1,6 @@
 /** The members that the sidecars of one cluster report. The agent's configuration may not list all of them yet. */
 import type { ClusterConfig } from "../../../config/cluster_config.js";
-import type { PeerAddress } from "../../../transport/route_client.js";
+import type { PeerAddress } from "../../../grpc/route_client.js";
 
 export interface SidecarAddress extends PeerAddress {
   readonly dataDir: string;

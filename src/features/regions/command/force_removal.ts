@@ -1,20 +1,20 @@
 /** Force-removes lost members, so that the remaining ones can elect a leader. */
 
-import type { Confirmation } from "../../../admin/confirmation.js";
-import type { AdminContext, Cluster } from "../../../admin/context.js";
-import { CommandFailed, EXIT } from "../../../admin/errors.js";
-import { handoverOutcome, outcomeFromStatus, responseMarginMs } from "../../../admin/leadership/handover.js";
-import { sendInterruptibly } from "../../../admin/sidecars/cancellation.js";
-import { requestCause, requestTarget } from "../../../admin/sidecars/requests.js";
-import { fetchAllStatuses, type StatusResponse } from "../../../admin/sidecars/status_query.js";
+import type { Confirmation } from "../../../admin_client/confirmation.js";
+import type { AdminContext, Cluster } from "../../../admin_client/context.js";
+import { CommandFailed, EXIT } from "../../../admin_client/errors.js";
+import { handoverOutcome, outcomeFromStatus, responseMarginMs } from "../../../admin_client/leadership/handover.js";
+import { sendInterruptibly } from "../../../admin_client/sidecars/cancellation.js";
+import { requestCause, requestTarget } from "../../../admin_client/sidecars/requests.js";
+import { fetchAllStatuses, type StatusResponse } from "../../../admin_client/sidecars/status_query.js";
 import type { CliContext } from "../../../cli/context.js";
 import { type ApprovalOptions, approvePlan } from "../../../cli/operation.js";
 import { applyDelayOf } from "../../../config/apply_delay.js";
 import { type ClusterConfig, membersOf } from "../../../config/cluster_config.js";
 import type { Policy } from "../../../core/ruleset/policy.js";
 import type { Term } from "../../../core/wal/position.js";
+import { ADMIN_CALLS, sendAdminRequest } from "../../../grpc/admin_request_client.js";
 import { inKubernetes } from "../../../platform/deployment.js";
-import { ADMIN_CALLS, sendAdminRequest } from "../../../transport/admin_request_client.js";
 import { sendBackupRequest } from "../../backup/client.js";
 import { requireKnownNodes } from "../../membership/decide.js";
 import { type ForceRemovalPlan, planForceRemoval } from "../decide/force_removal.js";

@@ -1,5 +1,5 @@
-import { type Output, stderrLines, writeLines } from "../../../admin/context.js";
-import { EXIT } from "../../../admin/errors.js";
+import { type Output, stderrLines, writeLines } from "../../../admin_client/context.js";
+import { EXIT } from "../../../admin_client/errors.js";
 import type { CommonOptions } from "../../../cli/arguments/options.js";
 import { invalidOption } from "../../../cli/arguments/values.js";
 import type { CliContext } from "../../../cli/context.js";

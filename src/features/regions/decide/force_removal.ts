@@ -1,16 +1,16 @@
 /** Checks the preconditions of a force-removal and determines which commits may be lost. Performs no I/O. */
 
-import { rulesetsFromStatus } from "../../../admin/analysis/what_if.js";
-import { newRefusal } from "../../../admin/refusal.js";
-import type { StatusResponse } from "../../../admin/sidecars/status_query.js";
-import type { Refusal } from "../../../api/operation_schemas.js";
-import type { StatusJson } from "../../../api/schemas.js";
+import { rulesetsFromStatus } from "../../../admin_client/analysis/what_if.js";
+import { newRefusal } from "../../../admin_client/refusal.js";
+import type { StatusResponse } from "../../../admin_client/sidecars/status_query.js";
 import { buildRemainingRuleset } from "../../../core/proposal/force_remove.js";
 import { equivalenceClasses, findExtremalSets } from "../../../core/quorum/equivalence_classes.js";
 import { satisfied } from "../../../core/quorum/policy.js";
 import type { Policy } from "../../../core/ruleset/policy.js";
 import type { NodeId, Ruleset } from "../../../core/ruleset/ruleset.js";
 import { parseLsn } from "../../../core/wal/lsn.js";
+import type { Refusal } from "../../../json_output/operation_schemas.js";
+import type { StatusJson } from "../../../json_output/schemas.js";
 import type { ForceRemovalJson } from "../schema.js";
 
 export type PlanJson = NonNullable<ForceRemovalJson["plan"]>;

@@ -1,9 +1,8 @@
 /** The checks before a region switch. They change nothing. */
 
-import { unfitRank } from "../../../admin/analysis/takeover_summary.js";
-import { newRefusal } from "../../../admin/refusal.js";
-import type { Refusal } from "../../../api/operation_schemas.js";
-import type { StatusJson } from "../../../api/schemas.js";
+import { activeMembers, memberRegion, possibleLeadersIn } from "../../../admin_client/analysis/home_region.js";
+import { unfitRank } from "../../../admin_client/analysis/takeover_summary.js";
+import { newRefusal } from "../../../admin_client/refusal.js";
 import { LAG_CAUGHT_UP_BYTES } from "../../../core/limits.js";
 import { satisfied } from "../../../core/quorum/policy.js";
 import { revokes } from "../../../core/quorum/sufficiency.js";
@@ -11,7 +10,8 @@ import { validateRuleset } from "../../../core/quorum/validate_ruleset.js";
 import { withHome } from "../../../core/ruleset/home.js";
 import { regionOf } from "../../../core/ruleset/regions.js";
 import type { Ruleset } from "../../../core/ruleset/ruleset.js";
-import { activeMembers, memberRegion, possibleLeadersIn } from "../decide.js";
+import type { Refusal } from "../../../json_output/operation_schemas.js";
+import type { StatusJson } from "../../../json_output/schemas.js";
 
 /** The node that is to lead, which is the current leader if that is in the region already. */
 export function chooseRegionLeader(status: StatusJson, region: string, to: string | undefined): string | Refusal {

@@ -1,14 +1,14 @@
 /** Decides the steps of each returning node, and the policies to try, under which the leader must remain the leader. */
 
-import { newRefusal } from "../../../admin/refusal.js";
-import type { Refusal } from "../../../api/operation_schemas.js";
-import type { StatusJson } from "../../../api/schemas.js";
+import { newRefusal } from "../../../admin_client/refusal.js";
 import type { NodeConfig } from "../../../config/cluster_config.js";
 import type { RulesetChangeRequest } from "../../../core/messages/admin_requests.js";
 import type { Policy } from "../../../core/ruleset/policy.js";
 import { readPolicy } from "../../../core/ruleset/read_policy.js";
 import { REGION_LABEL, regionOf } from "../../../core/ruleset/regions.js";
 import { formatPolicyYaml } from "../../../core/status/config_drift.js";
+import type { Refusal } from "../../../json_output/operation_schemas.js";
+import type { StatusJson } from "../../../json_output/schemas.js";
 import type { SavedLoss } from "../command/lost/save.js";
 import type { RejoinReply } from "../command/rejoin/requests.js";
 import type { RejoinStateJson } from "../schema/rejoin.js";

@@ -1,6 +1,6 @@
 /** `quorate lost`, the files that it saves on a node, and what it asks each sidecar. */
 import * as z from "zod";
-import { parts } from "../../../api/parts.js";
+import { parts } from "../../../json_output/parts.js";
 
 const { id, lsn, count } = parts;
 const time = z.iso.datetime();

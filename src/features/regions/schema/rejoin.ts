@@ -1,8 +1,8 @@
 /** `quorate rejoin`, and what the command asks each sidecar. The compatibility rules in schemas.ts apply. */
 import * as z from "zod";
-import { refusal } from "../../../api/operation_schemas.js";
-import { parts } from "../../../api/parts.js";
-import { policy } from "../../../api/schemas.js";
+import { refusal } from "../../../json_output/operation_schemas.js";
+import { parts } from "../../../json_output/parts.js";
+import { policy } from "../../../json_output/schemas.js";
 
 const { id, count, ms } = parts;
 

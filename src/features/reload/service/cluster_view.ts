@@ -1,15 +1,15 @@
 /** Builds the input of decide.ts from the core's state and the running configuration of the peers. */
 
 import * as z from "zod";
-import type { Snapshot } from "../../../api/status_snapshot.js";
 import type { ClusterConfig, NodeConfig } from "../../../config/cluster_config.js";
 import { lookUp } from "../../../core/lookup.js";
 import { restartRecordOf } from "../../../core/sidecar_restart/restart_record.js";
 import type { State } from "../../../core/state/state.js";
 import { clusterState, hasPostgres } from "../../../core/status/cluster_state.js";
-import { redactText } from "../../../telemetry/redact.js";
-import type { TlsMaterial } from "../../../tls/material.js";
-import { fetchConfiguration } from "../../../transport/admin_client.js";
+import { fetchConfiguration } from "../../../grpc/admin_client.js";
+import type { Snapshot } from "../../../json_output/status_snapshot.js";
+import { redactText } from "../../../platform/telemetry/redact.js";
+import type { TlsMaterial } from "../../../platform/tls/material.js";
 import type { ClusterView, NodeView } from "../decide.js";
 import { QUEUED, RELOAD_PENDING_CODES, RUNNING } from "./problems.js";
 

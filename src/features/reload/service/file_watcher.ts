@@ -6,7 +6,7 @@ import { formatProblem } from "../../../config/problems.js";
 import { readText, type TextRead } from "../../../config/text.js";
 import type { Problem } from "../../../core/messages/postgres_facts.js";
 import { errorMessage } from "../../../platform/errors.js";
-import { redactText } from "../../../telemetry/redact.js";
+import { redactText } from "../../../platform/telemetry/redact.js";
 import type { NodeConfiguration, RereadResult } from "../read_configuration.js";
 import type { LoadStatus } from "../reloadable.js";
 import { refusedFile } from "./problems.js";

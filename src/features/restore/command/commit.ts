@@ -1,17 +1,17 @@
 /** `quorate restore --commit` and `--undo`: confirms, sends the request, and verifies its effect on the new leader. */
 import { setTimeout as delay } from "node:timers/promises";
-import type { Confirmation } from "../../../admin/confirmation.js";
-import type { Cluster } from "../../../admin/context.js";
-import { CommandFailed, EXIT } from "../../../admin/errors.js";
-import { refusalJson } from "../../../admin/refusal.js";
-import { sendInterruptibly } from "../../../admin/sidecars/cancellation.js";
-import { requestCause, requestTarget } from "../../../admin/sidecars/requests.js";
-import type { Refusal } from "../../../api/operation_schemas.js";
+import type { Confirmation } from "../../../admin_client/confirmation.js";
+import type { Cluster } from "../../../admin_client/context.js";
+import { CommandFailed, EXIT } from "../../../admin_client/errors.js";
+import { refusalJson } from "../../../admin_client/refusal.js";
+import { sendInterruptibly } from "../../../admin_client/sidecars/cancellation.js";
+import { requestCause, requestTarget } from "../../../admin_client/sidecars/requests.js";
 import type { CliContext } from "../../../cli/context.js";
 import { type ApprovalOptions, approvePlan } from "../../../cli/operation.js";
 import type { CommitRestoreRequest, CommitRestoreResult } from "../../../core/messages/restore.js";
+import { ADMIN_CALLS, type AdminRequestReply, sendAdminRequest } from "../../../grpc/admin_request_client.js";
+import type { Refusal } from "../../../json_output/operation_schemas.js";
 import { deadlineAfter } from "../../../platform/polling.js";
-import { ADMIN_CALLS, type AdminRequestReply, sendAdminRequest } from "../../../transport/admin_request_client.js";
 import {
   type CommitAction,
   type CommitPlan,
@@ -22,7 +22,7 @@ import {
   statesOf,
   UNCHANGED,
 } from "../decide.js";
-import type { RestoreCommitJson, RestoreStateJson } from "../schema/commit.js";
+import type { RestoreCommitJson, RestoreStateJson } from "../schema.js";
 import { formatCommitPlan } from "../text/commit.js";
 import { fetchRestoreStates, requireAnyResponse } from "./restore_states.js";
 

@@ -1,19 +1,19 @@
 /** Requests to the sidecars about their restored copies. */
 
-import { type AdminContext, type Cluster, writeLines } from "../../../admin/context.js";
-import { CommandFailed } from "../../../admin/errors.js";
-import { NO_RESPONSE, sendJsonRequest } from "../../../admin/sidecars/json_request.js";
-import { requestOrigin } from "../../../admin/sidecars/requests.js";
-import { abortableSleep } from "../../../admin/waiting.js";
+import { type AdminContext, type Cluster, writeLines } from "../../../admin_client/context.js";
+import { CommandFailed } from "../../../admin_client/errors.js";
+import { NO_RESPONSE, sendJsonRequest } from "../../../admin_client/sidecars/json_request.js";
+import { requestOrigin } from "../../../admin_client/sidecars/requests.js";
+import { abortableSleep } from "../../../admin_client/waiting.js";
 import type { NodeConfig } from "../../../config/cluster_config.js";
+import type { NodeCopyJson, RestoreJson } from "../../../json_output/restore.js";
 import {
   type CopyRequest,
   type CopyResponse,
   type CopySocket,
   RESTORED_COPY_RPC,
   type RestorePlan,
-} from "../schema/shapes.js";
-import type { NodeCopyJson, RestoreJson } from "../schema.js";
+} from "../../../json_output/restored_copy.js";
 
 /** A plan waits for the repository and the archiver, and a removal for the disk. */
 const DEADLINE_MS = { status: 10_000, open: 60_000, plan: 180_000, prepare: 180_000, discard: 3_600_000 };

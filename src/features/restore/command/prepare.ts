@@ -1,16 +1,16 @@
 /** `quorate restore --to`. The sidecars do the work, so the command may exit at any time and attach again. */
 
 import { isDeepStrictEqual } from "node:util";
-import { type AdminContext, type Cluster, writeLines } from "../../../admin/context.js";
-import { CommandFailed, EXIT } from "../../../admin/errors.js";
-import { NO_RESPONSE } from "../../../admin/sidecars/json_request.js";
-import { requestOrigin } from "../../../admin/sidecars/requests.js";
-import { followJob } from "../../../admin/waiting.js";
+import { type AdminContext, type Cluster, writeLines } from "../../../admin_client/context.js";
+import { CommandFailed, EXIT } from "../../../admin_client/errors.js";
+import { NO_RESPONSE } from "../../../admin_client/sidecars/json_request.js";
+import { requestOrigin } from "../../../admin_client/sidecars/requests.js";
+import { followJob } from "../../../admin_client/waiting.js";
 import type { NodeConfig } from "../../../config/cluster_config.js";
+import type { RestoreJson } from "../../../json_output/restore.js";
+import { describeTarget, type RestorePlan, type RestoreRequest } from "../../../json_output/restored_copy.js";
 import { formatMegabytes } from "../../../platform/format.js";
 import { findCandidates, firstAccepting, requireSecondRepository } from "../../backup/client.js";
-import { describeTarget, type RestorePlan, type RestoreRequest } from "../schema/shapes.js";
-import type { RestoreJson } from "../schema.js";
 import { describePreparation } from "../text/progress.js";
 import {
   askNode,

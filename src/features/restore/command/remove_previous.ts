@@ -1,11 +1,11 @@
 /** `quorate restore --remove-previous` deletes the data that restores have replaced. */
 
-import type { Cluster } from "../../../admin/context.js";
+import type { Cluster } from "../../../admin_client/context.js";
 import type { CliContext } from "../../../cli/context.js";
 import { approvePlan } from "../../../cli/operation.js";
 import { formatBytes } from "../../../platform/format.js";
 import { type StateResponse, statesOf } from "../decide.js";
-import type { RemovePreviousJson } from "../schema/commit.js";
+import type { RemovePreviousJson } from "../schema.js";
 import { type CommitOptions, typeClusterName } from "./commit.js";
 import { fetchRestoreState, requireAnyResponse } from "./restore_states.js";
 

@@ -1,11 +1,11 @@
 /** Asks the sidecars what `quorate restore --commit` and `--undo` could use and would discard. */
 
-import type { Cluster } from "../../../admin/context.js";
-import { callJsonRpc } from "../../../admin/sidecars/json_request.js";
-import { noSidecarAnswered } from "../../../admin/sidecars/status_query.js";
+import type { Cluster } from "../../../admin_client/context.js";
+import { callJsonRpc } from "../../../admin_client/sidecars/json_request.js";
+import { noSidecarAnswered } from "../../../admin_client/sidecars/status_query.js";
 import type { NodeConfig } from "../../../config/cluster_config.js";
 import type { StateResponse } from "../decide.js";
-import { RESTORE_STATE_RPC } from "../schema/commit.js";
+import { RESTORE_STATE_RPC } from "../schema.js";
 
 /** A node without data also lists the repository. */
 const INSPECT_DEADLINE_MS = 75_000;

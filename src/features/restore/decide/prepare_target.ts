@@ -1,8 +1,8 @@
 /** Parses the recovery target of `quorate restore`. */
 
-import { CommandFailed, EXIT } from "../../../admin/errors.js";
+import { CommandFailed, EXIT } from "../../../admin_client/errors.js";
 import { formatLsn, parseLsn } from "../../../core/wal/lsn.js";
-import type { RecoveryTarget } from "../schema/shapes.js";
+import type { RecoveryTarget } from "../../../json_output/restored_copy.js";
 import { parseTime } from "./target_time.js";
 
 export interface TargetFlags {

@@ -1,6 +1,6 @@
 /** Parses a time as PostgreSQL's log, `date` and RFC 3339 write it. */
 
-import { CommandFailed, EXIT } from "../../../admin/errors.js";
+import { CommandFailed, EXIT } from "../../../admin_client/errors.js";
 import { lookUp } from "../../../core/lookup.js";
 import { formatMicros } from "../../../platform/format.js";
 

@@ -1,9 +1,9 @@
 /** The output of `quorate restore --commit`, `--undo` and `--remove-previous`. */
 
-import { formatRefusal } from "../../../admin/refusal.js";
+import { formatRefusal } from "../../../admin_client/refusal.js";
 import { formatBytes, formatSeconds } from "../../../platform/format.js";
 import type { CommitPlan } from "../decide.js";
-import type { RemovePreviousJson, RestoreCommitJson } from "../schema/commit.js";
+import type { RemovePreviousJson, RestoreCommitJson } from "../schema.js";
 
 /** The text of the confirmation and of a dry run. */
 export function formatCommitPlan(

@@ -1,5 +1,5 @@
+import type { PreparationJson } from "../../../json_output/restored_copy.js";
 import { formatDuration } from "../../../platform/format.js";
-import type { PreparationJson } from "../schema/shapes.js";
 
 const PHASES: Readonly<Record<PreparationJson["phase"], string>> = {
   searching: "searching the WAL archive",

@@ -1,19 +1,19 @@
 /** The actions of the commands in command.ts. */
 
-import { requireTerminal } from "../../../admin/confirmation.js";
-import { stderrLines, writeLines } from "../../../admin/context.js";
-import { CommandFailed, EXIT, type ExitCode } from "../../../admin/errors.js";
-import { requestOrigin } from "../../../admin/sidecars/requests.js";
-import { withInterrupt } from "../../../admin/waiting.js";
+import { requireTerminal } from "../../../admin_client/confirmation.js";
+import { stderrLines, writeLines } from "../../../admin_client/context.js";
+import { CommandFailed, EXIT, type ExitCode } from "../../../admin_client/errors.js";
+import { requestOrigin } from "../../../admin_client/sidecars/requests.js";
+import { withInterrupt } from "../../../admin_client/waiting.js";
 import type { CommonOptions } from "../../../cli/arguments/options.js";
 import type { CliContext } from "../../../cli/context.js";
 import { printText } from "../../../cli/operation.js";
 import { printResult, writeJson } from "../../../cli/output/render.js";
 import { openCluster } from "../../../cli/query.js";
 import { formatAllResults, rollingRestart } from "../../../cli/restarts.js";
+import type { SettingsChangeJson, SettingsHistoryJson, SettingsShowJson } from "../../../json_output/settings.js";
 import { shellQuote } from "../../../platform/shell_quote.js";
-import { redactText } from "../../../telemetry/redact.js";
-import type { SettingsChangeJson, SettingsHistoryJson, SettingsShowJson } from "../schema.js";
+import { redactText } from "../../../platform/telemetry/redact.js";
 import * as text from "../text.js";
 import { parseAssignments } from "./assignments.js";
 import { type Base, changeSettings, type Proposer } from "./change.js";

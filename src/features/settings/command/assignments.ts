@@ -1,6 +1,6 @@
 /** Parses the arguments of `quorate config set`. */
 
-import { CommandFailed, EXIT } from "../../../admin/errors.js";
+import { CommandFailed, EXIT } from "../../../admin_client/errors.js";
 import { KNOWN_KEYS } from "../../../config/schema.js";
 import { lookUp } from "../../../core/lookup.js";
 

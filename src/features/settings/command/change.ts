@@ -2,8 +2,8 @@
 
 import { checkSize } from "../../../config/cluster_settings.js";
 import type { SettingsDocument, SettingsVersion } from "../../../core/messages/cluster_settings.js";
+import type { SettingsChangeJson } from "../../../json_output/settings.js";
 import { diffDocuments, isSameDocument, mergeDocuments } from "../decide.js";
-import type { SettingsChangeJson } from "../schema.js";
 import { announceConsequences } from "./consequences.js";
 import { type FileSettings, readFileSettings } from "./file_settings.js";
 import { leaderRefusal, requireApplied, validationsJson } from "./outcome.js";

@@ -1,7 +1,7 @@
 /** Confirms a version, which cancels its automatic rollback. */
 
 import type { SettingsVersion } from "../../../core/messages/cluster_settings.js";
-import type { SettingsChangeJson } from "../schema.js";
+import type { SettingsChangeJson } from "../../../json_output/settings.js";
 import { leaderRefusal, requireApplied } from "./outcome.js";
 import { readVersion, requireStatuses, type Session, SettingsRefused } from "./session.js";
 import { submit } from "./submit.js";

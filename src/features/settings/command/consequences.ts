@@ -4,7 +4,7 @@ import type { ClusterConfig } from "../../../config/cluster_config.js";
 import { implausibleSettings } from "../../../config/implausible_settings.js";
 import { remoteApplyWarning } from "../../../config/witness_checks.js";
 import type { SettingsDocument } from "../../../core/messages/cluster_settings.js";
-import type { SettingsChangeJson } from "../schema.js";
+import type { SettingsChangeJson } from "../../../json_output/settings.js";
 import type { Session } from "./session.js";
 
 export function announceConsequences(

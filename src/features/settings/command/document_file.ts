@@ -1,12 +1,12 @@
 /** Reads the settings of `config apply` and `config edit` from a file or from standard input. */
 
-import type { AdminContext } from "../../../admin/context.js";
+import type { AdminContext } from "../../../admin_client/context.js";
 import type { ClusterConfig } from "../../../config/cluster_config.js";
 import { documentOf } from "../../../config/cluster_settings.js";
 import { loadConfig } from "../../../config/load.js";
 import { BYTES_MAX, decodeText } from "../../../config/text.js";
 import type { SettingsDocument } from "../../../core/messages/cluster_settings.js";
-import { readAtMost } from "../../../tls/files.js";
+import { readAtMost } from "../../../platform/tls/files.js";
 import { invalidFile, parseDocumentText } from "../text/document.js";
 
 export interface DocumentFile {

@@ -3,8 +3,8 @@
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import type { AdminContext } from "../../../admin/context.js";
-import { CommandFailed, EXIT } from "../../../admin/errors.js";
+import type { AdminContext } from "../../../admin_client/context.js";
+import { CommandFailed, EXIT } from "../../../admin_client/errors.js";
 import { runProgram } from "../../../platform/run_program.js";
 import { isSameDocument } from "../decide.js";
 import { formatDocument, parseDocumentText } from "../text/document.js";

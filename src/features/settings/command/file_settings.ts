@@ -1,6 +1,6 @@
 /** The settings that the sidecars have loaded from their files, from which the first version starts. */
 
-import { CommandFailed, EXIT } from "../../../admin/errors.js";
+import { CommandFailed, EXIT } from "../../../admin_client/errors.js";
 import type { NodeConfig } from "../../../config/cluster_config.js";
 import { lookUp } from "../../../core/lookup.js";
 import type { SettingsDocument } from "../../../core/messages/cluster_settings.js";

@@ -1,10 +1,10 @@
 /** Reads the cluster-wide settings and their history. Works without a leader, too. */
 
-import { CommandFailed, EXIT } from "../../../admin/errors.js";
+import { CommandFailed, EXIT } from "../../../admin_client/errors.js";
 import type { NodeConfig } from "../../../config/cluster_config.js";
 import type { SettingsVersion } from "../../../core/messages/cluster_settings.js";
+import type { SettingsHistoryJson, SettingsShowJson } from "../../../json_output/settings.js";
 import { diffDocuments, documentJson } from "../decide.js";
-import type { SettingsHistoryJson, SettingsShowJson } from "../schema.js";
 import { readFileSettings } from "./file_settings.js";
 import { unknownVersion } from "./proposers.js";
 import { leaderIn, olderSidecar, requireStatuses, type Session } from "./session.js";

@@ -1,9 +1,9 @@
 /** Collects the result of a command that changes the cluster-wide settings. */
 
-import { CommandFailed, EXIT, type ExitCode } from "../../../admin/errors.js";
+import { CommandFailed, EXIT, type ExitCode } from "../../../admin_client/errors.js";
 import type { SettingsDocument, SettingsValidation } from "../../../core/messages/cluster_settings.js";
+import type { SettingsChangeJson } from "../../../json_output/settings.js";
 import { retainedSettings, unusedSettings } from "../decide/running_values.js";
-import type { SettingsChangeJson } from "../schema.js";
 import { pendingRestarts, untilApplied } from "./propagation.js";
 import { type Session, SettingsRefused } from "./session.js";
 import { OutcomeUnknown, type Refused } from "./submit.js";

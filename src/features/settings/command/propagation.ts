@@ -1,10 +1,10 @@
 /** Waits until the data nodes have applied a version. */
 
-import { pendingSettings } from "../../../admin/analysis/pending_settings.js";
-import { mostCurrentStatus, type StatusResponse } from "../../../admin/sidecars/status_query.js";
-import type { StatusJson } from "../../../api/schemas.js";
+import { pendingSettings } from "../../../admin_client/analysis/pending_settings.js";
+import { mostCurrentStatus, type StatusResponse } from "../../../admin_client/sidecars/status_query.js";
 import type { ClusterConfig } from "../../../config/cluster_config.js";
 import { hasPostgres } from "../../../core/status/cluster_state.js";
+import type { StatusJson } from "../../../json_output/schemas.js";
 import { deadlineAfter, pollUntil } from "../../../platform/polling.js";
 import { POLL_INTERVAL_MS, type Session } from "./session.js";
 

@@ -1,6 +1,6 @@
 /** How `config set`, `config apply` and `config rollback` derive the new document. */
 
-import { pendingSettings } from "../../../admin/analysis/pending_settings.js";
+import { pendingSettings } from "../../../admin_client/analysis/pending_settings.js";
 import { walSendersNeeded } from "../../../config/derive.js";
 import { lookUp } from "../../../core/lookup.js";
 import type { SettingsDocument } from "../../../core/messages/cluster_settings.js";

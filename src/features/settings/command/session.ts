@@ -1,11 +1,14 @@
 /** What the commands for cluster-wide settings share: the calls to the sidecars, and finding the leader. */
 
-import { fetchRunningConfig, type RunningConfigResult } from "../../../admin/configuration/running_config.js";
-import type { Cluster } from "../../../admin/context.js";
-import { CommandFailed, EXIT } from "../../../admin/errors.js";
-import { requestTarget } from "../../../admin/sidecars/requests.js";
-import { fetchAllStatuses, mostCurrentStatus, type StatusResponse } from "../../../admin/sidecars/status_query.js";
-import type { Refusal } from "../../../api/operation_schemas.js";
+import { fetchRunningConfig, type RunningConfigResult } from "../../../admin_client/configuration/running_config.js";
+import type { Cluster } from "../../../admin_client/context.js";
+import { CommandFailed, EXIT } from "../../../admin_client/errors.js";
+import { requestTarget } from "../../../admin_client/sidecars/requests.js";
+import {
+  fetchAllStatuses,
+  mostCurrentStatus,
+  type StatusResponse,
+} from "../../../admin_client/sidecars/status_query.js";
 import type { ClusterConfig, NodeConfig } from "../../../config/cluster_config.js";
 import type {
   ChangeSettingsRequest,
@@ -14,8 +17,9 @@ import type {
   ReadSettingsResult,
   SettingsVersion,
 } from "../../../core/messages/cluster_settings.js";
+import { type AdminRequestReply, SIDECAR_CALLS, sendAdminRequest } from "../../../grpc/admin_request_client.js";
+import type { Refusal } from "../../../json_output/operation_schemas.js";
 import { type Deadline, deadlineAfter, poll } from "../../../platform/polling.js";
-import { type AdminRequestReply, SIDECAR_CALLS, sendAdminRequest } from "../../../transport/admin_request_client.js";
 
 /** No call rejects. */
 export interface SettingsSidecars {

@@ -1,6 +1,6 @@
 /** Sends a request to the leader, and determines its outcome even if the leader fails. */
 
-import { CommandFailed, EXIT } from "../../../admin/errors.js";
+import { CommandFailed, EXIT } from "../../../admin_client/errors.js";
 import type {
   ChangeSettingsRequest,
   ChangeSettingsResult,

@@ -1,10 +1,10 @@
 /** Compares the cluster-wide settings with what the nodes report about their running servers. */
 
-import { formatHeld, type HeldJson } from "../../../admin/analysis/pending_settings.js";
-import type { StatusJson } from "../../../api/schemas.js";
+import { formatHeld, type HeldJson } from "../../../admin_client/analysis/pending_settings.js";
 import { lookUp } from "../../../core/lookup.js";
 import type { SettingsDocument } from "../../../core/messages/cluster_settings.js";
 import { HIDDEN_VALUE, HOT_STANDBY_SETTINGS } from "../../../core/messages/postgres_facts.js";
+import type { StatusJson } from "../../../json_output/schemas.js";
 
 type NodeJson = StatusJson["nodes"][number];
 

@@ -1,7 +1,7 @@
 /** The YAML form of cluster-wide settings, as `config show` prints it and `config apply` reads it. */
 
 import { stringify } from "yaml";
-import { CommandFailed, EXIT } from "../../../admin/errors.js";
+import { CommandFailed, EXIT } from "../../../admin_client/errors.js";
 import { explainPasteArtifacts } from "../../../config/load.js";
 import { formatProblem, type Problem, sortProblems } from "../../../config/problems.js";
 import { settingText } from "../../../config/resolve.js";

@@ -1,10 +1,10 @@
 /** Converts the local node into a standalone PostgreSQL server, if that is safe for the cluster. */
 
-import { requireConfirmation } from "../../../../admin/confirmation.js";
-import { type AdminContext, stderrLines } from "../../../../admin/context.js";
-import { CommandFailed, EXIT, errorCodeOf } from "../../../../admin/errors.js";
-import { requireClientTls } from "../../../../admin/sidecars/certificates.js";
-import { fetchAllStatuses, mostCurrentStatus } from "../../../../admin/sidecars/status_query.js";
+import { requireConfirmation } from "../../../../admin_client/confirmation.js";
+import { type AdminContext, stderrLines } from "../../../../admin_client/context.js";
+import { CommandFailed, EXIT, errorCodeOf } from "../../../../admin_client/errors.js";
+import { requireClientTls } from "../../../../admin_client/sidecars/certificates.js";
+import { fetchAllStatuses, mostCurrentStatus } from "../../../../admin_client/sidecars/status_query.js";
 import type { ClusterConfig, NodeConfig } from "../../../../config/cluster_config.js";
 import type { LeaveRefusal } from "../../../../core/proposal/last_leader.js";
 import { type LeaveSettings, refuseIfNeeded, targetRole } from "../../decide.js";

@@ -1,6 +1,6 @@
 /** Detects passwords in values that would otherwise be copied to quorate.yaml. */
 import { isSecretSetting } from "../../../../config/secrets.js";
-import { redactText } from "../../../../telemetry/redact.js";
+import { redactText } from "../../../../platform/telemetry/redact.js";
 import type { EffectiveConfig } from "./effective.js";
 
 /** Forms that occur only in commands. */

@@ -10,7 +10,7 @@ import { MigrationRefused } from "../error.js";
 import { hasSidecar } from "../replication/leadership.js";
 import { firstValue } from "../session.js";
 
-/** Written by src/node/client_routing.ts. */
+/** Written by src/sidecar/node/client_routing.ts. */
 const HELD = "held";
 /** A sidecar polls four times a second. One without pooler support never responds. */
 const RESPONSE_LIMIT_MS = 3_000;

@@ -1,7 +1,7 @@
 /** `quorate lost` lists the commits that a forced removal discarded. */
 
-import type { Cluster } from "../../../../admin/context.js";
-import { CommandFailed, EXIT } from "../../../../admin/errors.js";
+import type { Cluster } from "../../../../admin_client/context.js";
+import { CommandFailed, EXIT } from "../../../../admin_client/errors.js";
 import { parseLsn } from "../../../../core/wal/lsn.js";
 import {
   type LostJson,

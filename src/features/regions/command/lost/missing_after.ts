@@ -1,7 +1,7 @@
 /** Determines the time after which a forced removal may lose commits: docs/development/regions.md#lost-commits */
 
-import type { Cluster } from "../../../../admin/context.js";
-import { CommandFailed } from "../../../../admin/errors.js";
+import type { Cluster } from "../../../../admin_client/context.js";
+import { CommandFailed } from "../../../../admin_client/errors.js";
 import type { ForceRemovalJson } from "../../schema.js";
 import { askSidecar } from "./requests.js";
 

@@ -2,10 +2,10 @@
 
 import { StringDecoder } from "node:string_decoder";
 import type * as z from "zod";
-import type { Cluster } from "../../../../admin/context.js";
-import { CommandFailed, EXIT } from "../../../../admin/errors.js";
-import { sendJsonRequest } from "../../../../admin/sidecars/json_request.js";
-import { parseResponse } from "../../../../admin/sidecars/status_query.js";
+import type { Cluster } from "../../../../admin_client/context.js";
+import { CommandFailed, EXIT } from "../../../../admin_client/errors.js";
+import { sendJsonRequest } from "../../../../admin_client/sidecars/json_request.js";
+import { parseResponse } from "../../../../admin_client/sidecars/status_query.js";
 import { LOST_RPC, type LostRequest, type LostResponse, type SavedReport } from "../../schema/lost.js";
 
 const DEADLINE_MS = 30_000;

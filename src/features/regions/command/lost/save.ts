@@ -1,9 +1,9 @@
 /** Has force-removed nodes save their discarded WAL, transactions and rows. */
 import { setTimeout as delay } from "node:timers/promises";
-import type { Cluster } from "../../../../admin/context.js";
-import { CommandFailed, EXIT } from "../../../../admin/errors.js";
-import { fetchAllStatuses, mostCurrentStatus } from "../../../../admin/sidecars/status_query.js";
-import { progressPrinter } from "../../../../admin/waiting.js";
+import type { Cluster } from "../../../../admin_client/context.js";
+import { CommandFailed, EXIT } from "../../../../admin_client/errors.js";
+import { fetchAllStatuses, mostCurrentStatus } from "../../../../admin_client/sidecars/status_query.js";
+import { progressPrinter } from "../../../../admin_client/waiting.js";
 import { deadlineAfter } from "../../../../platform/polling.js";
 import { type LostRequest, lostRowShape, type SavedReport } from "../../schema/lost.js";
 import { askSidecar, type Response, readLines } from "./requests.js";

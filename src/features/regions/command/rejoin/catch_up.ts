@@ -1,14 +1,14 @@
 /** Waits until the returning nodes have cloned, and has the leader add them. */
 import { setTimeout as sleep } from "node:timers/promises";
-import { rejoinProgress } from "../../../../admin/analysis/rejoin_progress.js";
-import { type AdminContext, type Cluster, stderrLines } from "../../../../admin/context.js";
-import { CommandFailed, EXIT } from "../../../../admin/errors.js";
-import { withHint } from "../../../../admin/refusal.js";
-import { progressPrinter } from "../../../../admin/waiting.js";
-import type { StatusJson } from "../../../../api/schemas.js";
+import { rejoinProgress } from "../../../../admin_client/analysis/rejoin_progress.js";
+import { type AdminContext, type Cluster, stderrLines } from "../../../../admin_client/context.js";
+import { CommandFailed, EXIT } from "../../../../admin_client/errors.js";
+import { withHint } from "../../../../admin_client/refusal.js";
+import { progressPrinter } from "../../../../admin_client/waiting.js";
 import { OBSERVERS_MAX } from "../../../../core/limits.js";
 import { policyText } from "../../../../core/ruleset/policy.js";
 import { readPolicy } from "../../../../core/ruleset/read_policy.js";
+import type { StatusJson } from "../../../../json_output/schemas.js";
 import { deadlineAfter } from "../../../../platform/polling.js";
 import type { RejoinPlan, ReturningNode } from "../../decide/rejoin.js";
 import { askLeader, fetchLeader } from "./requests.js";

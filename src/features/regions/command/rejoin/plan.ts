@@ -1,13 +1,13 @@
 /** Determines the steps that each returning node still needs, so that a repeated command resumes an interrupted one. */
 
-import type { Cluster } from "../../../../admin/context.js";
-import { newRefusal, refusalJson } from "../../../../admin/refusal.js";
-import type { Refusal } from "../../../../api/operation_schemas.js";
-import type { StatusJson } from "../../../../api/schemas.js";
+import type { Cluster } from "../../../../admin_client/context.js";
+import { newRefusal, refusalJson } from "../../../../admin_client/refusal.js";
 import type { NodeConfig } from "../../../../config/cluster_config.js";
 import { allowsLeader, type Policy } from "../../../../core/ruleset/policy.js";
 import { readPolicy } from "../../../../core/ruleset/read_policy.js";
 import { memberOf } from "../../../../core/ruleset/ruleset.js";
+import type { Refusal } from "../../../../json_output/operation_schemas.js";
+import type { StatusJson } from "../../../../json_output/schemas.js";
 import { isMember } from "../../../membership/decide.js";
 import {
   candidates,

@@ -1,8 +1,8 @@
 /** Makes force-removed nodes members again: docs/development/regions.md#returning-nodes */
 import { setTimeout as sleep } from "node:timers/promises";
-import { type Cluster, stderrLines } from "../../../../admin/context.js";
-import { CommandFailed, EXIT } from "../../../../admin/errors.js";
-import { findLeader } from "../../../../admin/leadership/ruleset_change.js";
+import { type Cluster, stderrLines } from "../../../../admin_client/context.js";
+import { CommandFailed, EXIT } from "../../../../admin_client/errors.js";
+import { findLeader } from "../../../../admin_client/leadership/ruleset_change.js";
 import type { CliContext } from "../../../../cli/context.js";
 import { type ApprovalOptions, approvePlan } from "../../../../cli/operation.js";
 import type { NodeConfig } from "../../../../config/cluster_config.js";

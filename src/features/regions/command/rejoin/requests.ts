@@ -1,13 +1,13 @@
 /** The calls that `quorate rejoin` makes. */
 
-import type { Cluster } from "../../../../admin/context.js";
-import { CommandFailed } from "../../../../admin/errors.js";
-import { sendJsonRequest } from "../../../../admin/sidecars/json_request.js";
-import { requestTarget } from "../../../../admin/sidecars/requests.js";
-import { fetchAllStatuses, mostCurrentStatus } from "../../../../admin/sidecars/status_query.js";
+import type { Cluster } from "../../../../admin_client/context.js";
+import { CommandFailed } from "../../../../admin_client/errors.js";
+import { sendJsonRequest } from "../../../../admin_client/sidecars/json_request.js";
+import { requestTarget } from "../../../../admin_client/sidecars/requests.js";
+import { fetchAllStatuses, mostCurrentStatus } from "../../../../admin_client/sidecars/status_query.js";
 import type { NodeConfig } from "../../../../config/cluster_config.js";
 import type { ChangeResult, RulesetChangeRequest } from "../../../../core/messages/admin_requests.js";
-import { ADMIN_CALLS, type AdminRequestReply, sendAdminRequest } from "../../../../transport/admin_request_client.js";
+import { ADMIN_CALLS, type AdminRequestReply, sendAdminRequest } from "../../../../grpc/admin_request_client.js";
 import { REJOIN_RPC, type RejoinRequest, type RejoinStateJson } from "../../schema/rejoin.js";
 
 const DEADLINE_MS = 120_000;

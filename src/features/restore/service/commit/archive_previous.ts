@@ -5,14 +5,14 @@
 import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Position } from "../../../../core/wal/position.js";
+import { describeFailed, ownRepositories, readEach } from "../../../../postgres/backup_repository/read_each.js";
+import type { Repository } from "../../../../postgres/backup_repository/repository.js";
 import { readControlData } from "../../../../postgres/data_directory/control_data.js";
 import { readHistory } from "../../../../postgres/data_directory/history_file.js";
 import { parseSegmentName } from "../../../../postgres/data_directory/segment_name.js";
 import { archiveContent, archiveHistory } from "../../../../postgres/monitoring/archive_files.js";
 import { isInHistory } from "../../../../postgres/server/archive_status.js";
 import type { SafeStartOptions } from "../../../../postgres/server/start_options.js";
-import { describeFailed, ownRepositories, readEach } from "../../../../repository/read_each.js";
-import type { Repository } from "../../../../repository/repository.js";
 
 const STAGING_DIR = "quorate_abandoned";
 

@@ -7,14 +7,14 @@ import type { OpId, PostgresReport } from "../../../../core/messages/postgres.js
 import type { PromoteCopy, RestoreSource, SwapCopy } from "../../../../core/messages/restore.js";
 import { contains, type History } from "../../../../core/wal/history.js";
 import type { Position, Term } from "../../../../core/wal/position.js";
-import { swapMarkerPath } from "../../../../datadir/swap.js";
-import { Job } from "../../../../node/jobs.js";
 import { errorMessage } from "../../../../platform/errors.js";
 import { exists } from "../../../../platform/exists.js";
 import { readDataMajorVersion } from "../../../../postgres/binaries/selection.js";
 import { readHistory } from "../../../../postgres/data_directory/history_file.js";
+import { swapMarkerPath } from "../../../../postgres/data_replacement/swap.js";
 import type { LocalPostgresOptions, RestoreHost, Restores } from "../../../../postgres/local_options.js";
 import type { Session } from "../../../../postgres/session/session.js";
+import { Job } from "../../../../sidecar/node/jobs.js";
 import type { ClusterRecovery } from "./cluster_recovery.js";
 import { PreviousDataManager } from "./previous_data_manager.js";
 import { type PromotedDirectory, promoteDirectory } from "./promote_directory.js";

@@ -3,25 +3,25 @@
 import type { Problem } from "../../../../core/messages/postgres_facts.js";
 import type { PreviousDataDeletion } from "../../../../core/retention/facts.js";
 import { whyKeep } from "../../../../core/retention/rule.js";
-import { requireDeletable } from "../../../../datadir/deletion.js";
-import {
-  finishRemovals,
-  listPreviousData,
-  type PreviousData,
-  removePreviousData,
-  writePreviousMarker,
-} from "../../../../datadir/previous_data.js";
-import type { Job } from "../../../../node/jobs.js";
 import { CodedError, errorMessage } from "../../../../platform/errors.js";
 import { formatBytes } from "../../../../platform/format.js";
 import { Periodic } from "../../../../platform/periodic.js";
 import { abortAfter, deadlineAfter, pollUntil } from "../../../../platform/polling.js";
 import { directorySize } from "../../../../postgres/clone/rejoin_check.js";
 import { listExternalDirs } from "../../../../postgres/data_directory/external_dirs.js";
+import { requireDeletable } from "../../../../postgres/data_replacement/deletion.js";
+import {
+  finishRemovals,
+  listPreviousData,
+  type PreviousData,
+  removePreviousData,
+  writePreviousMarker,
+} from "../../../../postgres/data_replacement/previous_data.js";
 import type { LocalPostgresOptions, RestoreHost } from "../../../../postgres/local_options.js";
 import { killPrivateServer } from "../../../../postgres/private_server/launch.js";
 import { readRestores } from "../../../../postgres/rulesets/restore_table.js";
 import type { Instance } from "../../../../postgres/server/instance.js";
+import type { Job } from "../../../../sidecar/node/jobs.js";
 import { archivePreviousWal } from "./archive_previous.js";
 
 const CHECK_INTERVAL_MS = 2_000;

@@ -4,21 +4,21 @@ import type { AdminRefusal } from "../../../../core/messages/admin_requests.js";
 import type { CommitRestoreRequest } from "../../../../core/messages/restore.js";
 import { formatLsn } from "../../../../core/wal/lsn.js";
 import type { Term } from "../../../../core/wal/position.js";
-import type { CoreAccess } from "../../../../node/core_access.js";
 import { errorMessage } from "../../../../platform/errors.js";
 import { abortAfter, deadlineAfter, pollUntil } from "../../../../platform/polling.js";
-import { checkpoint } from "../../../../postgres/replication/promote.js";
-import type { Instance } from "../../../../postgres/server/instance.js";
 import {
   describeFailed,
   highestTimelineOf,
   ownRepositories,
   readEach,
   unknownHistoryError,
-} from "../../../../repository/read_each.js";
-import { positionJson, restoreJson } from "../../../../runtime/history_json.js";
+} from "../../../../postgres/backup_repository/read_each.js";
+import { checkpoint } from "../../../../postgres/replication/promote.js";
+import type { Instance } from "../../../../postgres/server/instance.js";
+import { positionJson, restoreJson } from "../../../../sidecar/event_loop/history_json.js";
+import type { CoreAccess } from "../../../../sidecar/node/core_access.js";
 import { type RecoveryRefusal, reportsMigration } from "../../decide/interlocks.js";
-import type { RestoreStateJson } from "../../schema/commit.js";
+import type { RestoreStateJson } from "../../schema.js";
 import type { ClusterRecovery } from "./cluster_recovery.js";
 import type { RestoreCommitter } from "./committer.js";
 import { inspectDatabase, sharedEnd } from "./inspection.js";

@@ -4,6 +4,7 @@
  */
 import { escapeIdentifier } from "pg";
 import { PASSWORD_NOT_KNOWN } from "../../../../core/messages/unmanaged.js";
+import type { BootstrapCredentials } from "../../../../core/ports.js";
 import { compact } from "../../../../core/ruleset/effective_rulesets.js";
 import { compareNumbers, type RulesetRecord } from "../../../../core/ruleset/ruleset.js";
 import type { RestoreRecord } from "../../../../core/status/leaderships.js";
@@ -33,7 +34,6 @@ import { SIDECAR_ROLE } from "../../../../postgres/session/local_connector.js";
 import { oneRow, type SqlRunner } from "../../../../postgres/session/runner.js";
 import { passwordMatches } from "../../../../postgres/session/scram_verifier.js";
 import { createSidecarRole, type FactsRow, ROLE_FACTS } from "../../../../postgres/sql/roles.js";
-import type { BootstrapCredentials } from "../../../../runtime/ports.js";
 
 /** These tables describe the cluster rather than its data, so a restore does not turn them back. */
 const CLUSTER_TABLES = new Map([

@@ -1,4 +1,6 @@
 /** Plans a restore from the better of two repositories. Each copy is then made from that one alone. */
+
+import type { RestorePlan } from "../../../../json_output/restored_copy.js";
 import { hasCode } from "../../../../platform/errors.js";
 import {
   describeFailed,
@@ -6,9 +8,8 @@ import {
   highestTimelineOf,
   readEach,
   unknownHistoryError,
-} from "../../../../repository/read_each.js";
-import type { ReadOnlyRepository } from "../../../../repository/repository.js";
-import type { RestorePlan } from "../../schema/shapes.js";
+} from "../../../../postgres/backup_repository/read_each.js";
+import type { ReadOnlyRepository } from "../../../../postgres/backup_repository/repository.js";
 import type { LeaderPoint } from "./flush_archive.js";
 import { type PlanOptions, planRestore } from "./plan.js";
 

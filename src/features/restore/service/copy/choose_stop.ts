@@ -1,13 +1,18 @@
 /** Reads the WAL before a recovery target, and chooses the record at which replay stops. */
 
 import { formatLsn, type Lsn, maxLsn, parseLsn } from "../../../../core/wal/lsn.js";
+import {
+  describeTarget,
+  type ExactTarget,
+  parseMicros,
+  type RestorePlan,
+} from "../../../../json_output/restored_copy.js";
 import { CodedError } from "../../../../platform/errors.js";
+import type { BaseBackup } from "../../../../postgres/backup_repository/repository.js";
+import { isSegmentInHistory } from "../../../../postgres/backup_repository/restore_command.js";
 import { parseSegmentName } from "../../../../postgres/data_directory/segment_name.js";
 import { scanWal, transactionEnd, type WalSource } from "../../../../postgres/data_directory/wal_scan.js";
 import type { WalkedRecord } from "../../../../postgres/data_directory/wal_walk.js";
-import type { BaseBackup } from "../../../../repository/repository.js";
-import { isSegmentInHistory } from "../../../../repository/restore_command.js";
-import { describeTarget, type ExactTarget, parseMicros, type RestorePlan } from "../../schema/shapes.js";
 import type { CopyMarker } from "./copy_marker.js";
 import { OpenTransactions } from "./open_transactions.js";
 

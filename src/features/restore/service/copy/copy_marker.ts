@@ -5,14 +5,14 @@ import { dirname, join } from "node:path";
 import * as z from "zod";
 import { parseLsn } from "../../../../core/wal/lsn.js";
 import type { Position } from "../../../../core/wal/position.js";
-import { swapMarkerPath } from "../../../../datadir/swap.js";
+import { exactTargetShape, planShape, reachedShape } from "../../../../json_output/restored_copy.js";
 import { syncDirectory } from "../../../../platform/durable_files.js";
 import { CodedError, errorMessage, hasCode } from "../../../../platform/errors.js";
 import { exists } from "../../../../platform/exists.js";
 import { readIntactJsonFile, writeJsonFile } from "../../../../platform/json_file.js";
 import type { OsUser } from "../../../../platform/os_user.js";
 import { readControlData } from "../../../../postgres/data_directory/control_data.js";
-import { exactTargetShape, planShape, reachedShape } from "../../schema/shapes.js";
+import { swapMarkerPath } from "../../../../postgres/data_replacement/swap.js";
 import { removeRestored } from "./restore_backup.js";
 
 const MARKER = z.object({

@@ -4,7 +4,10 @@
  */
 
 import { formatLsn, type Lsn, minLsn, parseLsn } from "../../../../core/wal/lsn.js";
+import { describeTarget, type ExactTarget, type RestorePlan } from "../../../../json_output/restored_copy.js";
 import { CodedError } from "../../../../platform/errors.js";
+import type { BaseBackup } from "../../../../postgres/backup_repository/repository.js";
+import { isSegmentInHistory } from "../../../../postgres/backup_repository/restore_command.js";
 import { parseSegmentName } from "../../../../postgres/data_directory/segment_name.js";
 import {
   restorePointName,
@@ -13,9 +16,6 @@ import {
   type WalSource,
 } from "../../../../postgres/data_directory/wal_scan.js";
 import type { WalkedRecord } from "../../../../postgres/data_directory/wal_walk.js";
-import type { BaseBackup } from "../../../../repository/repository.js";
-import { isSegmentInHistory } from "../../../../repository/restore_command.js";
-import { describeTarget, type ExactTarget, type RestorePlan } from "../../schema/shapes.js";
 
 /** Returns null if the target must be searched for. */
 export function exactTargetOf({ request: { target }, leader }: RestorePlan): ExactTarget | null {

@@ -1,8 +1,8 @@
 /** Checks a running restored copy for databases and tables that cannot be read. */
 
+import type { RestoreWarning } from "../../../../json_output/restored_copy.js";
 import { errorMessage } from "../../../../platform/errors.js";
 import type { PrivateServer } from "../../../../postgres/private_server/private_server.js";
-import type { RestoreWarning } from "../../schema/shapes.js";
 
 const LOCK_TIMEOUT_MS = 2_000;
 const NAMES_MAX = 10;

@@ -4,11 +4,6 @@ import type { RestoreRecord } from "../../../../core/status/leaderships.js";
 import type { History } from "../../../../core/wal/history.js";
 import { formatLsn, type Lsn, parseLsn } from "../../../../core/wal/lsn.js";
 import type { Term } from "../../../../core/wal/position.js";
-import { CodedError } from "../../../../platform/errors.js";
-import { formatMicros } from "../../../../platform/format.js";
-import { parseHistoryFile } from "../../../../postgres/data_directory/history_file.js";
-import { usableBackups } from "../../../../repository/choose_backup.js";
-import type { BaseBackup, ReadOnlyRepository } from "../../../../repository/repository.js";
 import {
   describeTarget,
   historyJson,
@@ -16,7 +11,12 @@ import {
   type RecoveryTarget,
   type RestorePlan,
   type RestoreRequest,
-} from "../../schema/shapes.js";
+} from "../../../../json_output/restored_copy.js";
+import { CodedError } from "../../../../platform/errors.js";
+import { formatMicros } from "../../../../platform/format.js";
+import { usableBackups } from "../../../../postgres/backup_repository/choose_backup.js";
+import type { BaseBackup, ReadOnlyRepository } from "../../../../postgres/backup_repository/repository.js";
+import { parseHistoryFile } from "../../../../postgres/data_directory/history_file.js";
 import type { LeaderPoint } from "./flush_archive.js";
 
 export interface RestoreSource {

@@ -5,9 +5,21 @@ import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { contains } from "../../../../core/wal/history.js";
 import { formatLsn, maxLsn, parseLsn } from "../../../../core/wal/lsn.js";
-import { checkFreeSpace } from "../../../../node/free_space.js";
+import {
+  describeTarget,
+  type ExactTarget,
+  historyOf,
+  parseMicros,
+  type Reached,
+  type RestorePlan,
+  type RestoreWarning,
+} from "../../../../json_output/restored_copy.js";
 import { CodedError, hasCode } from "../../../../platform/errors.js";
 import { exists } from "../../../../platform/exists.js";
+import { ArchiveContinuity } from "../../../../postgres/backup_repository/continuity.js";
+import { markAsCopy } from "../../../../postgres/backup_repository/ownership.js";
+import type { BaseBackup, ReadOnlyRepository } from "../../../../postgres/backup_repository/repository.js";
+import { guardedRestoreCommand } from "../../../../postgres/backup_repository/restore_command.js";
 import { readControlData } from "../../../../postgres/data_directory/control_data.js";
 import { hasData } from "../../../../postgres/data_directory/data_dir.js";
 import { historyAt } from "../../../../postgres/data_directory/history_file.js";
@@ -22,19 +34,7 @@ import {
   startPrivateServer,
 } from "../../../../postgres/private_server/private_server.js";
 import { markDone } from "../../../../postgres/server/archive_status.js";
-import { ArchiveContinuity } from "../../../../repository/continuity.js";
-import { markAsCopy } from "../../../../repository/ownership.js";
-import type { BaseBackup, ReadOnlyRepository } from "../../../../repository/repository.js";
-import { guardedRestoreCommand } from "../../../../repository/restore_command.js";
-import {
-  describeTarget,
-  type ExactTarget,
-  historyOf,
-  parseMicros,
-  type Reached,
-  type RestorePlan,
-  type RestoreWarning,
-} from "../../schema/shapes.js";
+import { checkFreeSpace } from "../../../../sidecar/node/free_space.js";
 import { withArchive } from "./archive_reader.js";
 import { type ChosenStop, chooseStop } from "./choose_stop.js";
 import { type CopyMarker, type CopyStore, copyDirOf, positionOf } from "./copy_marker.js";

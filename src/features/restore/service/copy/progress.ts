@@ -1,8 +1,13 @@
 /** The progress of a restore, and the estimate of its remaining time. */
 
 import { type Lsn, parseLsn } from "../../../../core/wal/lsn.js";
-import type { BaseBackup } from "../../../../repository/repository.js";
-import { type ExactTarget, type PreparationJson, parseMicros, type RestorePlan } from "../../schema/shapes.js";
+import {
+  type ExactTarget,
+  type PreparationJson,
+  parseMicros,
+  type RestorePlan,
+} from "../../../../json_output/restored_copy.js";
+import type { BaseBackup } from "../../../../postgres/backup_repository/repository.js";
 
 /** An estimate from a shorter time would mostly measure the start of the tool. */
 const MEASURED_MS_MIN = 2_000;

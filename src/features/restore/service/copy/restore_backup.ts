@@ -2,12 +2,12 @@
 import { accessSync, constants, readdirSync } from "node:fs";
 import { readdir, rm, symlink } from "node:fs/promises";
 import { basename, dirname, isAbsolute, join } from "node:path";
-import { isTablespacesDir, newTablespacesDir } from "../../../../datadir/clone_marker.js";
-import { removeIfEmpty } from "../../../../datadir/part_exchange.js";
 import { syncDirectory } from "../../../../platform/durable_files.js";
 import { CodedError } from "../../../../platform/errors.js";
 import { exists } from "../../../../platform/exists.js";
 import type { OsUser } from "../../../../platform/os_user.js";
+import { recordOriginalCommand } from "../../../../postgres/backup_repository/ownership.js";
+import type { ReadOnlyRepository, Tablespace, Transfer } from "../../../../postgres/backup_repository/repository.js";
 import { readAutoConf, writeAutoConf } from "../../../../postgres/data_directory/auto_conf.js";
 import {
   type ExternalDir,
@@ -19,11 +19,11 @@ import {
 } from "../../../../postgres/data_directory/external_dirs.js";
 import { isTablespaceVersionDir } from "../../../../postgres/data_directory/missing_disks.js";
 import { directoryKeyAt, tablespacesOfOtherServers } from "../../../../postgres/data_directory/other_postgres.js";
+import { isTablespacesDir, newTablespacesDir } from "../../../../postgres/data_replacement/clone_marker.js";
+import { removeIfEmpty } from "../../../../postgres/data_replacement/part_exchange.js";
 import { killPrivateServer } from "../../../../postgres/private_server/launch.js";
 import { makeOwnDirectory, RESTORED_SUBDIR_PREFIX } from "../../../../postgres/private_server/tablespaces.js";
 import { archiveCommandOf } from "../../../../postgres/server/archiving.js";
-import { recordOriginalCommand } from "../../../../repository/ownership.js";
-import type { ReadOnlyRepository, Tablespace, Transfer } from "../../../../repository/repository.js";
 
 export interface RestoreBackupOptions extends Transfer {
   readonly repository: ReadOnlyRepository;

@@ -2,15 +2,6 @@
 
 import type { History } from "../../../../core/wal/history.js";
 import type { Position } from "../../../../core/wal/position.js";
-import { checkFreeSpace, whileSpaceRemains } from "../../../../node/free_space.js";
-import { codeOf, Job, type JobRegistry } from "../../../../node/jobs.js";
-import { CodedError, errorMessage, hasCode } from "../../../../platform/errors.js";
-import { exists } from "../../../../platform/exists.js";
-import { withTimeout } from "../../../../platform/polling.js";
-import { hasData } from "../../../../postgres/data_directory/data_dir.js";
-import { historyAt } from "../../../../postgres/data_directory/history_file.js";
-import { killPrivateServer } from "../../../../postgres/private_server/launch.js";
-import type { PrivateServer } from "../../../../postgres/private_server/private_server.js";
 import {
   type CommitJson,
   type CopySocket,
@@ -20,7 +11,16 @@ import {
   type PreparationJson,
   type Reached,
   type RestorePlan,
-} from "../../schema/shapes.js";
+} from "../../../../json_output/restored_copy.js";
+import { CodedError, errorMessage, hasCode } from "../../../../platform/errors.js";
+import { exists } from "../../../../platform/exists.js";
+import { withTimeout } from "../../../../platform/polling.js";
+import { hasData } from "../../../../postgres/data_directory/data_dir.js";
+import { historyAt } from "../../../../postgres/data_directory/history_file.js";
+import { killPrivateServer } from "../../../../postgres/private_server/launch.js";
+import type { PrivateServer } from "../../../../postgres/private_server/private_server.js";
+import { checkFreeSpace, whileSpaceRemains } from "../../../../sidecar/node/free_space.js";
+import { codeOf, Job, type JobRegistry } from "../../../../sidecar/node/jobs.js";
 import { type CopyMarker, CopyStore, copyDirOf, positionOf } from "./copy_marker.js";
 import { inspectCopy } from "./inspect_copy.js";
 import type { RestoreSource } from "./plan.js";

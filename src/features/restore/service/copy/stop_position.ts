@@ -1,6 +1,7 @@
 /** PostgreSQL does not store where it stopped at a recovery target. This finds that record, and the commits around it. */
 
 import { formatLsn, type Lsn, maxLsn } from "../../../../core/wal/lsn.js";
+import type { CommitJson, Reached } from "../../../../json_output/restored_copy.js";
 import { CodedError } from "../../../../platform/errors.js";
 import { formatMicros } from "../../../../platform/format.js";
 import type { ControlData } from "../../../../postgres/data_directory/control_data.js";
@@ -14,7 +15,6 @@ import {
 } from "../../../../postgres/data_directory/wal_scan.js";
 import { PAGE_HEADER_LONG_BYTES, type WalkedRecord } from "../../../../postgres/data_directory/wal_walk.js";
 import type { StopPoint } from "../../../../postgres/private_server/options.js";
-import type { CommitJson, Reached } from "../../schema/shapes.js";
 
 /** How far the commits before and after the target are searched for. */
 const NEARBY_SEGMENTS = 32n;

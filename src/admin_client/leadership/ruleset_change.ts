@@ -1,0 +1,186 @@
+/** Sends a ruleset change to the leader, prints its progress, and returns the outcome. */
+
+import { setTimeout as sleep } from "node:timers/promises";
+import type { NodeConfig } from "../../config/cluster_config.js";
+import type { ChangeResult, RulesetChangePlan } from "../../core/messages/admin_requests.js";
+import type { AdminRequestReply, AdminRequestTarget } from "../../grpc/admin_request_client.js";
+import type { MembershipJson } from "../../json_output/membership.js";
+import type { StatusJson } from "../../json_output/schemas.js";
+import { deadlineAfter } from "../../platform/polling.js";
+import { rejoinProgress } from "../analysis/rejoin_progress.js";
+import { type AdminContext, type Cluster, stderrLines } from "../context.js";
+import { CommandFailed, EXIT } from "../errors.js";
+import { refusalJson, withHint } from "../refusal.js";
+import { sendInterruptibly } from "../sidecars/cancellation.js";
+import { requestTarget } from "../sidecars/requests.js";
+import { fetchAllStatuses, mostCurrentStatus, noSidecarAnswered } from "../sidecars/status_query.js";
+import { abortableSleep, progressPrinter } from "../waiting.js";
+
+/** Longer than a leader needs to finish a change that can no longer be rolled back. */
+const RESPONSE_MARGIN_MS = 120_000;
+const LEADER_TIMEOUT_MS = 10_000;
+const POLL_INTERVAL_MS = 500;
+
+export interface RulesetChangeOptions extends Cluster {
+  /** Describes the change in the progress message. Null suppresses the message. */
+  readonly description: string | null;
+  readonly waitMs: number;
+  readonly cause: string;
+  /** The joining node, whose clone progress is printed. */
+  readonly joiningNode: string | null;
+  readonly send: (to: AdminRequestTarget, signal: AbortSignal) => Promise<AdminRequestReply<ChangeResult>>;
+}
+
+export type Outcome = Pick<MembershipJson, "ok" | "asked" | "number" | "took_ms" | "refusal" | "reason">;
+
+interface ChangeResponse {
+  readonly outcome: Outcome;
+  /** The result of a dry run. */
+  readonly plan: RulesetChangePlan | null;
+}
+
+/**
+ * Sends the request to the leader. A node that lost leadership in the meantime changes nothing, so the request is
+ * retried on its successor. Returns null if interrupted by Ctrl-C.
+ */
+export async function requestRulesetChange(
+  context: AdminContext,
+  options: RulesetChangeOptions,
+): Promise<ChangeResponse | null> {
+  const startedMs = performance.now();
+  for (;;) {
+    const { leader } = await findLeader(options);
+    if (options.description !== null)
+      context.stderr.write(`requesting leader ${leader.id} to ${options.description}\n`);
+    const reply = await sendWithProgress(context, options, leader);
+    if (reply === null) return null;
+    const leaderChanged = reply.ok && reply.result.kind === "refused" && reply.result.refusal.code === "not_leader";
+    const took_ms = Math.round(performance.now() - startedMs);
+    if (!leaderChanged || took_ms > LEADER_TIMEOUT_MS) {
+      const plan = reply.ok && reply.result.kind === "planned" ? reply.result.plan : null;
+      return { outcome: { asked: leader.id, took_ms, ...outcomeOf(reply) }, plan };
+    }
+    await sleep(POLL_INTERVAL_MS);
+  }
+}
+
+export async function findLeader({ config, tls }: Cluster): Promise<{ leader: NodeConfig; status: StatusJson }> {
+  const deadline = deadlineAfter(LEADER_TIMEOUT_MS);
+  for (;;) {
+    const responses = await fetchAllStatuses(config, tls);
+    const observed = mostCurrentStatus(responses);
+    if (observed === null) throw noSidecarAnswered(responses);
+    if (observed.leader !== null && observed.established) {
+      const leaderNode = config.nodes.find(({ id }) => id === observed.leader);
+      if (leaderNode !== undefined) return { leader: leaderNode, status: observed };
+      throw new CommandFailed(
+        EXIT.failed,
+        "leader_not_in_config",
+        `leader ${observed.leader} is not listed in ${config.file}. Hint: add it to the file.`,
+      );
+    }
+    if (deadline.hasPassed())
+      throw new CommandFailed(
+        EXIT.refused,
+        "no_leader",
+        "cannot change the members or the policy: there is no leader. Hint: run quorate explain to see why.",
+      );
+    await sleep(POLL_INTERVAL_MS);
+  }
+}
+
+/**
+ * Waits for the leader's response and prints the progress of the change to stderr. Returns null if interrupted by
+ * Ctrl-C.
+ */
+async function sendWithProgress(
+  context: AdminContext,
+  { config, tls, waitMs, cause, joiningNode, send }: RulesetChangeOptions,
+  leader: NodeConfig,
+): Promise<AdminRequestReply<ChangeResult> | null> {
+  const to = requestTarget(config, leader, tls);
+  const finished = new AbortController();
+  const reply = sendInterruptibly({
+    context,
+    to,
+    cause,
+    send: (signal) => send({ ...to, deadlineMs: waitMs + RESPONSE_MARGIN_MS }, signal),
+  }).finally(() => finished.abort());
+  const print = progressPrinter(stderrLines(context));
+  while (!finished.signal.aborted) {
+    await abortableSleep(POLL_INTERVAL_MS, finished.signal);
+    const status = finished.signal.aborted
+      ? null
+      : mostCurrentStatus(await fetchAllStatuses(config, tls, finished.signal));
+    if (!finished.signal.aborted) print(formatProgress(status, joiningNode));
+  }
+  return reply;
+}
+
+function formatProgress(status: StatusJson | null, joiningNode: string | null): string {
+  const change = status?.change;
+  if (change == null) return "";
+  const { line } = rejoinProgress(status?.nodes.find(({ id }) => id === joiningNode)?.rejoin);
+  return [`${change.stage}${change.waits_for === null ? "" : `: ${change.waits_for}`}`, line]
+    .filter((part) => part !== null)
+    .join("; ");
+}
+
+export const EMPTY_CHANGE_OUTCOME = { ok: false, number: null, refusal: null, reason: null };
+
+function outcomeOf(reply: AdminRequestReply<ChangeResult>): Omit<Outcome, "asked" | "took_ms"> {
+  const refusal = reply.ok ? null : olderLeaderRefusal(reply);
+  if (refusal !== null) return { ...EMPTY_CHANGE_OUTCOME, refusal };
+  if (!reply.ok)
+    return {
+      ...EMPTY_CHANGE_OUTCOME,
+      reason: `the leader did not report the outcome of the change: ${reply.reason}. ${CHECK_STATUS_HINT}`,
+    };
+  return { ...EMPTY_CHANGE_OUTCOME, ...resultOf(reply.result) };
+}
+
+const CHECK_STATUS_HINT =
+  "Hint: check with quorate status whether the change was applied, and run the command again if not.";
+
+function resultOf(result: ChangeResult): Partial<Outcome> {
+  switch (result.kind) {
+    case "done":
+      return { ok: true, number: [Number(result.number.term), result.number.subterm] };
+    case "refused":
+      return { refusal: refusalJson(result.refusal) };
+    case "voided":
+      return { reason: withHint(result.refusal) };
+    case "unknown":
+      return { reason: withHint(result) };
+    case "planned": {
+      const { refusal } = result.plan;
+      return refusal === null ? { ok: true } : { refusal: refusalJson(refusal) };
+    }
+  }
+}
+
+/**
+ * Recognizes the errors of a leader that runs an older version: it does not implement policy changes, and it rejects
+ * node names that only newer versions allow. The command has already validated the name, so there is no other cause.
+ */
+export function olderLeaderRefusal({
+  reason,
+  unimplemented,
+}: Extract<AdminRequestReply<never>, { ok: false }>): MembershipJson["refusal"] {
+  if (unimplemented)
+    return {
+      code: "earlier_version",
+      reason: "the leader runs an older version of Quorate that does not support policy changes",
+      missing: [],
+      next_step: "upgrade all nodes, then try again",
+    };
+  // This matches the error text of 0.1.0 sidecars, which send no code. Do not reword the pattern.
+  const name = /(?:join|remove)\[\d+\] is no node id: "(.*)"/.exec(reason)?.[1];
+  if (name === undefined) return null;
+  return {
+    code: "invalid_ruleset",
+    reason: `the leader runs an older version of Quorate that does not allow the node name ${name}`,
+    missing: [],
+    next_step: "upgrade all nodes, then try again",
+  };
+}

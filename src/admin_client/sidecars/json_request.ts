@@ -1,0 +1,65 @@
+/** Calls the RPC of a feature, whose request and response are JSON. */
+
+import type { NodeConfig } from "../../config/cluster_config.js";
+import { type AdminRequestReply, type JsonRpc, jsonCall, sendAdminRequest } from "../../grpc/admin_request_client.js";
+import type { Cluster } from "../context.js";
+import { CommandFailed, EXIT } from "../errors.js";
+import { requestTarget } from "./requests.js";
+import { parseResponse } from "./status_query.js";
+
+/** The sidecar did not respond, so the outcome of the request is unknown. */
+export const NO_RESPONSE = "no_response";
+
+interface Refused {
+  readonly kind: "refused";
+  readonly code: string;
+  readonly message: string;
+}
+
+/** Never rejects. The result is undefined if the response does not match the schema. */
+export async function callJsonRpc<Request, Response>(
+  { config, tls }: Cluster,
+  node: NodeConfig,
+  rpc: JsonRpc<Request, Response>,
+  request: NoInfer<Request>,
+  deadlineMs: number,
+): Promise<AdminRequestReply<Response | undefined>> {
+  const target = { ...requestTarget(config, node, tls), deadlineMs };
+  const reply = await sendAdminRequest(target, jsonCall(rpc.method), JSON.stringify(request));
+  return reply.ok ? { ok: true, result: parseResponse(rpc.response, reply.result).data } : reply;
+}
+
+/**
+ * For an RPC whose responses are distinguished by `kind`.
+ * @throws CommandFailed with the sidecar's code if it refuses, or with `NO_RESPONSE`.
+ */
+export async function sendJsonRequest<
+  Request,
+  Response extends { readonly kind: string },
+  Kind extends Response["kind"],
+>(
+  cluster: Cluster,
+  node: NodeConfig,
+  rpc: JsonRpc<Request, Response>,
+  request: NoInfer<Request>,
+  { expected, deadlineMs }: { readonly expected: Kind | readonly Kind[]; readonly deadlineMs: number },
+): Promise<Extract<Response, { kind: Kind }>> {
+  const reply = await callJsonRpc(cluster, node, rpc, request, deadlineMs);
+  if (!reply.ok && reply.unimplemented === true)
+    throw new CommandFailed(
+      EXIT.refused,
+      "old_sidecar",
+      `the sidecar of ${node.id} does not support ${rpc.command}. Hint: upgrade Quorate on ${node.id}.`,
+    );
+  if (!reply.ok)
+    throw new CommandFailed(EXIT.unreachable, NO_RESPONSE, `request to ${node.id} failed: ${reply.reason}`);
+  const response = reply.result;
+  if (isRefused(response)) throw new CommandFailed(EXIT.refused, response.code, response.message);
+  if (![expected].flat().some((kind) => kind === response?.kind))
+    throw new CommandFailed(EXIT.failed, "invalid_response", `unrecognized response format from ${node.id}`);
+  return response as Extract<Response, { kind: Kind }>;
+}
+
+function isRefused(response: { readonly kind: string } | undefined): response is Refused {
+  return response?.kind === "refused";
+}

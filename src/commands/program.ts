@@ -1,0 +1,156 @@
+import { existsSync } from "node:fs";
+import { Command, CommanderError } from "commander";
+import { CommandFailed, EXIT, type ExitCode } from "../admin_client/errors.js";
+import { applyDefaultConfig, reorderCommonOptions } from "../cli/arguments/common_options.js";
+import { optionalConfig, refuseHostCommand } from "../cli/arguments/host_commands.js";
+import { handleUnknownCommands } from "../cli/arguments/unknown_command.js";
+import {
+  type CommandModule,
+  commandModule,
+  commandNames,
+  modulesFor,
+  registerModules,
+} from "../cli/command_modules.js";
+import type { CliContext } from "../cli/context.js";
+import { printableOutput } from "../cli/output/terminal.js";
+import { shellQuote } from "../platform/shell_quote.js";
+import { redactText } from "../platform/telemetry/redact.js";
+
+const EXAMPLES = `
+Examples:
+  quorate init --cluster shop db1 db2 db3       write the configuration and certificates of a new cluster
+  quorate config check quorate.yaml             validate the configuration
+  quorate config set work_mem=64MB              change a PostgreSQL parameter on all nodes
+  quorate run -c quorate.yaml --node n1         run the sidecar of n1
+  quorate status -c quorate.yaml -o json        show the leader, replication lag and problems
+  quorate watch -c quorate.yaml                 show the status continuously
+  quorate explain -c quorate.yaml               show why writes are blocked, or which failures are tolerated
+  quorate history -c quorate.yaml               list failovers and switchovers
+  quorate report -c quorate.yaml                create a support bundle, without secrets
+  quorate tls init -c quorate.yaml              create TLS certificates for a cluster on several hosts
+  quorate switchover -c quorate.yaml --to n2    make n2 the leader, with no data loss
+  quorate restart n2 --pending -c quorate.yaml  restart PostgreSQL on n2 if a parameter requires it
+  quorate policy set zones:2 -c quorate.yaml    require each commit in two zones, without downtime
+  quorate pause -c quorate.yaml                 pause automatic failover until quorate resume
+
+Exit codes: 0 success, 1 failure, 3 no sidecar responded, 4 refused as currently unsafe, 64 usage error,
+78 invalid configuration, 130 interrupted. For status: 0 healthy, 1 degraded, 2 no leader.`;
+
+/** Commands that need no adapters. */
+const BUILTIN_COMMANDS: readonly CommandModule[] = [
+  commandModule(["init"], async () => (await import("../features/installation/command.js")).registerInit),
+  commandModule(["config"], async () => (await import("./config_check.js")).registerConfigCheck),
+  commandModule(["tls"], async () => (await import("./tls_init.js")).registerTlsInit),
+  commandModule(
+    ["kubernetes"],
+    async () => (await import("../features/kubernetes/command.js")).registerKubernetesSecrets,
+  ),
+  commandModule(["completion"], async () => (await import("./completion.js")).registerCompletion, {
+    describesAll: true,
+  }),
+  commandModule(["man"], async () => (await import("./completion.js")).registerMan, { describesAll: true }),
+  commandModule(["version"], async () => (await import("./version.js")).registerVersion),
+];
+
+/** The context that main.ts injects; `runCli` adds the rest. */
+export type CliDependencies = Omit<CliContext, "exitWith" | "screen">;
+
+/**
+ * Runs one command and resolves to its exit code. Never exits the process. The caller passes the commands that need
+ * adapters (`run`, `status`, `demo`) in `more`.
+ */
+export async function runCli(
+  argv: readonly string[],
+  dependencies: CliDependencies,
+  more: readonly CommandModule[] = [],
+): Promise<number> {
+  let code: ExitCode = EXIT.done;
+  const context: CliContext = {
+    ...dependencies,
+    screen: dependencies.stdout,
+    stdout: printableOutput(dependencies.stdout),
+    stderr: printableOutput(dependencies.stderr),
+    exitWith: (exitCode) => {
+      code = exitCode;
+    },
+  };
+  const program = newProgram(context);
+  const modules = modulesFor(argv, [...more, ...BUILTIN_COMMANDS]);
+  await registerModules(program, context, modules);
+  // The advice for an unknown command depends on the configuration.
+  if (modules.length > 1 && !commandNames(program).includes(argv[0] ?? "")) await optionalConfig(context);
+  inheritSettings(program);
+  handleUnknownCommands(program);
+  try {
+    await program.parseAsync(reorderCommonOptions(argv, program), { from: "user" });
+    return code;
+  } catch (error) {
+    const errorCode = reportError(error, context);
+    if (errorCode === EXIT.usage) await printSuggestion(argv, program, context);
+    return errorCode;
+  }
+}
+
+/** Prints a corrected command line after a usage error, if there is one. */
+async function printSuggestion(argv: readonly string[], program: Command, context: CliContext): Promise<void> {
+  const { suggestCommand } = await import("../cli/arguments/suggestions.js");
+  const at = argv.findIndex((word) => word === "-c" || word === "--config");
+  const configArgument = at === -1 ? undefined : argv[at + 1];
+  // After `psql`, the value of -c may be a SQL statement.
+  const config = await optionalConfig(
+    context,
+    configArgument !== undefined && existsSync(configArgument) ? configArgument : undefined,
+  );
+  const names = { cluster: config?.cluster ?? null, nodes: config?.nodes.map(({ id }) => id) ?? [] };
+  const suggestion = suggestCommand(argv, names, program);
+  if (suggestion === null || suggestion === ["quorate", ...argv.map(shellQuote)].join(" ")) return;
+  context.stderr.write(`did you mean: ${redactText(suggestion)}\n`);
+}
+
+function newProgram(context: CliContext): Command {
+  const program = new Command("quorate")
+    .description("High availability for PostgreSQL: quorum-based synchronous replication and automatic failover.")
+    .version(context.version, "-V, --version", "print the version number")
+    .addHelpText("after", EXAMPLES)
+    .exitOverride()
+    .configureOutput({
+      writeOut: (text) => context.stdout.write(text),
+      writeErr: (text) => context.stderr.write(redactText(text)),
+    })
+    .showSuggestionAfterError()
+    .hook("preAction", (_, command) => applyDefaultConfig(command, context))
+    .hook("preAction", (_, command) => refuseHostCommand(pathOf(command).replace("quorate ", ""), command, context))
+    .showHelpAfterError("(quorate --help lists the commands and examples)");
+  return program;
+}
+
+/**
+ * Applies the parent's settings to all subcommands. commander does so only for those that it creates, and the others
+ * would exit the process themselves.
+ */
+function inheritSettings(command: Command): void {
+  for (const child of command.commands) {
+    child.copyInheritedSettings(command);
+    child.showHelpAfterError(`(${pathOf(child)} --help shows its options and examples)`);
+    inheritSettings(child);
+  }
+}
+
+function pathOf(command: Command): string {
+  return command.parent === null ? command.name() : `${pathOf(command.parent)} ${command.name()}`;
+}
+
+function reportError(error: unknown, context: CliContext): number {
+  // commander has already printed its message. --help and --version exit with 0.
+  if (error instanceof CommanderError) return error.exitCode === 0 ? EXIT.done : EXIT.usage;
+  if (error instanceof CommandFailed) {
+    // The message may quote an argument that contains a password.
+    context.stderr.write(`${redactText(error.message)}\nerror code: ${error.code}\n`);
+    return error.exitCode;
+  }
+  const detail = error instanceof Error ? (error.stack ?? error.message) : String(error);
+  context.stderr.write(
+    `internal error, please report it as a bug: ${redactText(detail)}\nerror code: internal_error\n`,
+  );
+  return EXIT.failed;
+}

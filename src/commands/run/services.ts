@@ -1,0 +1,107 @@
+/** Creates the services of a node, and lists them in the order of their start and of their `afterStep`. */
+
+import { failoverAgeMs } from "../../core/status/readings.js";
+import { BackupService } from "../../features/backup/service.js";
+import type { KubernetesNode } from "../../features/kubernetes/service.js";
+import { AutomaticMembership } from "../../features/membership/service.js";
+import { regionsService } from "../../features/regions/service.js";
+import { type AutomaticReloadOptions, automaticReloadService } from "../../features/reload/service.js";
+import { ReplicatedSettings } from "../../features/settings/service.js";
+import { ReplayStaleness } from "../../sidecar/event_loop/replay_staleness.js";
+import { BackgroundChecks, dutyRoleOf } from "../../sidecar/node/background_checks.js";
+import { certificateExpiryService } from "../../sidecar/node/certificate_expiry.js";
+import { ClientRouting } from "../../sidecar/node/client_routing.js";
+import { DivergedWalService } from "../../sidecar/node/diverged_wal.js";
+import type { LocalNode } from "../../sidecar/node/local_node.js";
+import { OutageService } from "../../sidecar/node/outages/service.js";
+import { watchPasswordFiles } from "../../sidecar/node/password_watcher.js";
+import { ReplicationTls } from "../../sidecar/node/replication_tls/replication_tls.js";
+import { backgroundService, type NodeContext, type Service } from "../../sidecar/node/service.js";
+import { KnownPositionsFile } from "../../sidecar/state_files/known_positions_file.js";
+import { startClientPathProbes } from "./client_paths.js";
+import { createDataNode } from "./data_node.js";
+import { publishRoute } from "./postgres.js";
+import { createWitnessNode } from "./witness_node.js";
+
+interface Options extends Pick<AutomaticReloadOptions, "loadStatus" | "apply" | "privileged"> {
+  readonly kubernetes: KubernetesNode | null;
+  /** Resolves if the sidecar fails. */
+  readonly failed: Promise<unknown>;
+}
+
+export type NodeServices = Awaited<ReturnType<typeof createServices>>;
+
+export async function createServices(context: NodeContext, options: Options) {
+  const { node, environment, certificates, core, problems, duties, log } = context;
+  const { kubernetes, privileged } = options;
+  const warn = (text: string, err?: unknown) => log.logger.warn({ err }, text);
+  const settings = await ReplicatedSettings.open(context, () => local);
+  const backups = await BackupService.open(context, () => local.instance(), settings);
+  const tls = certificates && (await ReplicationTls.open({ ...context, certificates, report: core.report, warn }));
+  const adapterContext = { ...context, tls: tls ?? undefined, clients: new ClientRouting() };
+  const { programs } = environment;
+  const adapter = await (programs === null
+    ? createWitnessNode(adapterContext)
+    : createDataNode({ ...adapterContext, environment: { ...environment, programs } }, settings, backups));
+  const local: LocalNode = adapter.local;
+  const { restore, walHold, wal } = adapter;
+  tls?.on("offer", (peer) => local.onPeerAddressChanged(peer));
+  const positions = new KnownPositionsFile(environment, warn);
+  const positionsDuty = duties.add("positions");
+  const onDisk = { ...local.onDisk, known: await positions.read(), clusterSettings: settings.initialStatus };
+  const membership = new AutomaticMembership(context, options.failed);
+  const role = () => (node.witness || local.instance() !== null ? core.read(dutyRoleOf) : null);
+  const checks = await BackgroundChecks.open({ ...context, role, logger: log.logger });
+  const outages = await OutageService.open(context, local);
+
+  // These start before the sidecar answers health checks and reports that it is ready.
+  const beforeReady = withoutNull([
+    restore,
+    { start: (loop) => local.begin(loop) },
+    { afterStep: (state) => publishRoute(adapterContext, state) },
+    // It publishes the result of the health checks, so the endpoints start and stop it.
+    kubernetes && { afterStep: () => kubernetes.afterStep() },
+    settings,
+    tls,
+    walHold,
+  ]);
+  // The service of a new feature belongs at the end of this list, before `checks`.
+  const afterReady = withoutNull([
+    membership,
+    backgroundService("first", (loop) => startClientPathProbes(adapterContext, loop, local)),
+    backgroundService("before_switchover", (loop) =>
+      positions.keepCurrent(() => [loop.state.durable, loop.state.volatile.postgres.known], positionsDuty),
+    ),
+    backgroundService("first", () =>
+      watchPasswordFiles(node, environment.credentials, problems.report, privileged !== null, duties),
+    ),
+    backups,
+    automaticReloadService({ ...context, ...options }),
+    regionsService(context, local, wal, () => options.apply(context, null)),
+    outages,
+    coreReadings(context),
+    { readings: () => local.readings() },
+    certificateExpiryService(context, local, tls?.files.certificateFile),
+    node.witness ? null : new DivergedWalService(context, local),
+    // It stores only the duties that have been added.
+    checks,
+  ]);
+  const all = [...beforeReady, ...afterReady];
+  return { beforeReady, afterReady, all, local, onDisk, settings, membership, restore, checks, outages };
+}
+
+function coreReadings({ core, clock }: NodeContext): Service {
+  const staleness = new ReplayStaleness();
+  return {
+    afterStep: ({ volatile }) => staleness.record(volatile.postgres, volatile.nowMs),
+    readings: () => ({
+      replayStalenessMs: staleness.ms(clock.nowMs()),
+      failoverAgeMs: failoverAgeMs(core.loop.state, clock.nowMs()),
+    }),
+  };
+}
+
+/** Null stands for a service that this node's role or configuration excludes. */
+function withoutNull(services: readonly (Service | null)[]): readonly Service[] {
+  return services.filter((service) => service !== null);
+}

@@ -1,0 +1,143 @@
+import { dirname, join, relative, resolve } from "node:path";
+import type { Command } from "commander";
+import { CONFIG_OPTION_HELP } from "../admin_client/configuration/lookup.js";
+import { CommandFailed, EXIT, errorCodeOf } from "../admin_client/errors.js";
+import { addOutputOption, type OutputFormat, requireConfig } from "../cli/arguments/options.js";
+import { parseCertificateDays } from "../cli/arguments/values.js";
+import type { CliContext } from "../cli/context.js";
+import { printResult, renderTable } from "../cli/output/render.js";
+import type { ClusterConfig } from "../config/cluster_config.js";
+import { isNodeName, NODE_NAME_HINT } from "../core/ruleset/node_names.js";
+import { CERTIFICATE_DAYS, TLS_DIR } from "../features/installation/layout.js";
+import { errorMessage } from "../platform/errors.js";
+import type { CertificateDirResult, IssuedCertificate } from "../platform/tls/certificate_dir.js";
+
+const EXAMPLES = `
+Examples:
+  quorate tls init -c quorate.yaml                  create a CA, and certificates for all nodes and one administrator
+  quorate tls init -c quorate.yaml --node n4        create a certificate for a new node
+  quorate tls init -c quorate.yaml --pooler         create a certificate for quorate pooler on application hosts
+  quorate tls init -c quorate.yaml --renew          renew all certificates with the same CA
+  quorate tls init -c quorate.yaml --renew --node n1 --days 90
+
+Writes DIR/ca.crt, DIR/ca.key, DIR/nodes/ID and DIR/admin. Copy DIR/nodes/n1 to n1, into the directory that \`tls\` in
+quorate.yaml refers to (\`tls: { ca: tls/ca.crt, cert: tls/tls.crt, key: tls/tls.key }\` is relative to the file). Copy
+DIR/admin to the hosts where administrators run quorate. Do not store DIR itself on a node: anyone with ca.key can
+impersonate any node.
+
+An existing CA is never overwritten, and an existing certificate only with --renew. Sidecars reload their certificates
+within 10 s, without a restart.`;
+
+interface InitOptions {
+  readonly config: string;
+  readonly dir?: string;
+  readonly node?: readonly string[];
+  readonly pooler?: true;
+  readonly renew?: true;
+  readonly days: number;
+  readonly output: OutputFormat;
+}
+
+export function registerTlsInit(program: Command, context: CliContext): void {
+  const tls = program.command("tls").description("manage the TLS certificates for connections between sidecars");
+  const init = tls
+    .command("init")
+    .description("create a certificate authority (CA) and TLS certificates")
+    .option("-c, --config <file>", CONFIG_OPTION_HELP)
+    .option("--dir <dir>", `output directory (default: ${TLS_DIR} next to the configuration file)`)
+    .option("--node <id...>", "create certificates only for these nodes")
+    .option("--pooler", "create only a certificate for quorate pooler, without administrative privileges")
+    .option("--renew", "replace existing certificates")
+    .option("--days <n>", "certificate validity in days", parseCertificateDays, CERTIFICATE_DAYS);
+  addOutputOption(init)
+    .addHelpText("after", EXAMPLES)
+    .action((options: InitOptions) => tlsInit(context, options));
+}
+
+async function tlsInit(context: CliContext, options: InitOptions): Promise<void> {
+  const config = await requireConfig(context, { config: options.config, secrets: "skip" });
+  const dir = resolve(options.dir ?? join(dirname(options.config), TLS_DIR));
+  const pooler = options.pooler === true ? [{ identity: { kind: "pooler" as const }, hosts: [] }] : [];
+  const nodes = options.node ?? (options.pooler === true ? [] : undefined);
+  const members = [...certificateSubjects(context, config, nodes), ...pooler];
+  // Imported lazily, because the module is large and no other command needs it.
+  const { writeCertificateDir } = await import("../platform/tls/certificate_dir.js");
+  const { cluster } = config;
+  const { renew = false, days } = options;
+  const result = await writeCertificateDir({ dir, cluster, members, renew, days, nowMs: Date.now() }).catch(
+    (error: unknown) => {
+      throw new CommandFailed(
+        EXIT.failed,
+        errorCodeOf(error, "tls_init_failed"),
+        `could not create certificates: ${errorMessage(error)}`,
+      );
+    },
+  );
+  printResult(context, options, resultJson(config, dir, result), () => render(config, dir, result));
+}
+
+/** Returns all nodes and an administrator, or only the nodes given with --node, which need not be configured yet. */
+function certificateSubjects(context: CliContext, config: ClusterConfig, nodeNames: readonly string[] | undefined) {
+  const ids = nodeNames ?? config.nodes.map(({ id }) => id);
+  const nodes = ids.map((id) => {
+    if (!isNodeName(id))
+      throw new CommandFailed(
+        EXIT.usage,
+        "invalid_node_id",
+        `invalid node name ${JSON.stringify(id)} in --node; ${NODE_NAME_HINT}`,
+      );
+    const host = config.nodes.find((node) => node.id === id)?.host;
+    if (host === undefined)
+      context.stderr.write(`${id} is not in ${config.file} yet, so its certificate contains no host name\n`);
+    return { identity: { kind: "node" as const, node: id }, hosts: host === undefined ? [] : [host] };
+  });
+  return nodeNames === undefined ? [...nodes, { identity: { kind: "admin" as const }, hosts: [] }] : nodes;
+}
+
+const nameOf = ({ identity }: IssuedCertificate): string => (identity.kind === "node" ? identity.node : identity.kind);
+const formatDate = (ms: number): string => new Date(ms).toISOString().slice(0, 10);
+
+function resultJson({ cluster }: ClusterConfig, dir: string, { authority, members }: CertificateDirResult): object {
+  return {
+    schema: "quorate.tls/1",
+    cluster,
+    dir,
+    ca: {
+      cert: authority.cert,
+      key: authority.key,
+      written: authority.written,
+      until: formatDate(authority.notAfterMs),
+    },
+    certificates: members.map((member) => ({
+      node: member.identity.kind === "node" ? member.identity.node : null,
+      folder: member.directory,
+      written: member.written,
+      until: formatDate(member.notAfterMs),
+    })),
+  };
+}
+
+function render(config: ClusterConfig, dir: string, { authority, members }: CertificateDirResult): string {
+  const rows = members.map((member) => [
+    nameOf(member),
+    relative(process.cwd(), member.directory) || ".",
+    formatDate(member.notAfterMs),
+    member.written ? "written" : "kept (use --renew to replace)",
+  ]);
+  const tlsConfigured = config.nodes.every(({ tls }) => tls !== null);
+  const [whatToCopy, reader] = members.every(({ identity }) => identity.kind === "pooler")
+    ? ["the directory to each PgBouncer host", "PgBouncer's user"]
+    : ["each node's directory to its host", "the sidecar's user"];
+  return [
+    `CA of cluster ${config.cluster}: ${authority.cert}, valid until ` +
+      `${formatDate(authority.notAfterMs)}${authority.written ? "" : " (kept)"}`,
+    "",
+    renderTable(["identity", "directory", "valid until", ""], rows),
+    "",
+    `next: copy ${whatToCopy}, at the path that \`tls\` in the configuration refers to, readable only by ${reader}`,
+    ...(tlsConfigured
+      ? []
+      : ["      and add to the configuration: tls: { ca: tls/ca.crt, cert: tls/tls.crt, key: tls/tls.key }"]),
+    `      do not store ${join(dir, "ca.key")} on a node: anyone with this key can impersonate any node`,
+  ].join("\n");
+}

@@ -1,0 +1,98 @@
+import { type Command, InvalidArgumentError, Option } from "commander";
+import { type ClientOptions, clientUri, requireClusterUri, splitUri } from "../admin_client/connection/client_uri.js";
+import { type Address, type Destination, driverSettings } from "../admin_client/connection/driver_settings.js";
+import { CLIENT_NAMES, type ClientName, clientSettings } from "../admin_client/connection/framework_settings.js";
+import { writeLines } from "../admin_client/context.js";
+import { CommandFailed, EXIT } from "../admin_client/errors.js";
+import { addClientOptions, addCommonOptions, type CommonOptions, requireConfig } from "../cli/arguments/options.js";
+import type { CliContext } from "../cli/context.js";
+import { printResult } from "../cli/output/render.js";
+import { processTerminal } from "../cli/output/terminal.js";
+import type { ClusterConfig } from "../config/cluster_config.js";
+import { readHost } from "../config/hosts.js";
+
+const EXAMPLES = `
+Examples:
+  quorate uri                                    list all members, among which libpq finds the primary
+  quorate uri --driver psycopg -U shop -d shop   settings for an application, with timeouts and keepalives
+  quorate uri --driver jdbc --pgbouncer 127.0.0.1:6432
+  pg_dump "$(quorate uri -d shop)"               with PGPASSWORD or ~/.pgpass
+
+The URI contains no password; quorate password prints the superuser password.
+Exit codes: 0 success, 1 the cluster is not bootstrapped yet, 3 no sidecar responded.`;
+
+const DRIVER_HINT =
+  "Hint: this URI has no timeouts, so a client can hang after a host crash. For an application, add --driver with " +
+  `one of: ${CLIENT_NAMES.join(", ")}.`;
+
+const PORT_MAX = 65_535;
+
+interface UriOptions extends CommonOptions, ClientOptions {
+  readonly driver?: ClientName;
+  readonly proxy?: Address;
+  readonly pgbouncer?: Address;
+}
+
+export function registerUri(program: Command, context: CliContext, isTty = processTerminal().isTty): void {
+  const command = program
+    .command("uri")
+    .description("print the multi-host connection string (DSN) for the primary")
+    .addOption(
+      new Option(
+        "--driver <name>",
+        "print the settings for this driver or framework, with timeouts and keepalives",
+      ).choices(CLIENT_NAMES),
+    )
+    .addOption(
+      new Option("--proxy <host:port>", "connect through HAProxy at this address or virtual IP; requires --driver")
+        .argParser(parseAddress)
+        .conflicts("pgbouncer"),
+    )
+    .addOption(
+      new Option(
+        "--pgbouncer <host:port>",
+        "connect through PgBouncer at this address or virtual IP; requires --driver",
+      )
+        .argParser(parseAddress)
+        .conflicts("preferStandby"),
+    )
+    .addHelpText("after", EXAMPLES);
+  addCommonOptions(addClientOptions(command), "node whose certificate to use; all nodes are queried").action(
+    async (options: UriOptions) => {
+      const { driver } = options;
+      if (driver === undefined && (options.proxy ?? options.pgbouncer) !== undefined)
+        throw new CommandFailed(EXIT.usage, "driver_required", "--proxy and --pgbouncer require --driver.");
+      const config = await requireConfig(context, { config: options.config, secrets: "skip" });
+      const print = (text: string, fields: object) =>
+        printResult(context, options, { schema: "quorate.uri/1", cluster: config.cluster, ...fields }, () => text);
+      if (driver === undefined) {
+        const uri = clientUri(await requireClusterUri(context, config, options.node), options);
+        print(uri, { uri });
+        if (isTty && options.output !== "json") writeLines(context.stderr, DRIVER_HINT);
+      } else {
+        const to = await destination(context, config, options);
+        const settings = clientSettings(driver, to);
+        print(settings, { uri: driverSettings("libpq", to), driver, settings });
+      }
+    },
+  );
+}
+
+/** Queries the sidecars only for what the options leave open. */
+async function destination(context: CliContext, config: ClusterConfig, options: UriOptions): Promise<Destination> {
+  const { user, database, preferStandby, proxy, pgbouncer } = options;
+  const address = proxy ?? pgbouncer;
+  const route = address === undefined ? "direct" : proxy === undefined ? "pgbouncer" : "proxy";
+  if (address !== undefined && user !== undefined)
+    return { route, addresses: [address], user, database, preferStandby };
+  const { superuser, hosts } = splitUri(await requireClusterUri(context, config, options.node));
+  const addresses = address === undefined ? hosts.split(",").map(parseAddress) : [address];
+  return { route, addresses, user: user ?? decodeURIComponent(superuser), database, preferStandby };
+}
+
+function parseAddress(text: string): Address {
+  const [, name, digits] = /^(\[.*\]|[^:]*):(\d+)$/.exec(text) ?? [];
+  const [parsed, port] = [readHost(name), Number(digits)];
+  if ("host" in parsed && port >= 1 && port <= PORT_MAX) return { host: parsed.host, port };
+  throw new InvalidArgumentError("Expected one host and port, such as 10.0.0.9:6432 or [fd00::9]:6432.");
+}

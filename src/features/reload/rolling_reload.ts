@@ -1,0 +1,140 @@
+/** Reloads the configuration of every sidecar, one at a time. Each reads its own file. */
+
+import { pendingSettings, unavailableMembers } from "../../admin_client/analysis/pending_settings.js";
+import { diffConfigs } from "../../admin_client/configuration/differences.js";
+import { fetchRunningConfig } from "../../admin_client/configuration/running_config.js";
+import { refusalJson } from "../../admin_client/refusal.js";
+import {
+  ignoredEditsWarning,
+  SIDECAR_RESTART_TIMEOUT_MS,
+  waitForSidecarRestart,
+} from "../../admin_client/restart/reload.js";
+import { requestTarget } from "../../admin_client/sidecars/requests.js";
+import {
+  fetchAllStatuses,
+  fetchNodeStatus,
+  mostCurrentStatus,
+  noSidecarAnswered,
+} from "../../admin_client/sidecars/status_query.js";
+import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
+import { SIDECAR_CALLS, sendAdminRequest } from "../../grpc/admin_request_client.js";
+import type { ReloadAllJson } from "../../json_output/operation_schemas.js";
+import { inKubernetes } from "../../platform/deployment.js";
+import { deadlineAfter, pollUntil } from "../../platform/polling.js";
+import type { TlsMaterial } from "../../platform/tls/material.js";
+import { diffDocuments } from "../settings/decide.js";
+
+/** The sidecar responds only after PostgreSQL has validated all parameters. */
+const RESPONSE_TIMEOUT_MS = 60_000;
+/** How long to wait for the followers to stream again before reloading the leader. */
+const SETTLE_MS = 20_000;
+const POLL_INTERVAL_MS = 300;
+
+export interface RollingReloadOptions {
+  readonly config: ClusterConfig;
+  readonly tls: TlsMaterial | null;
+  /** Null for all nodes. */
+  readonly only: string | null;
+  readonly force: boolean;
+  readonly cause: string;
+  /** Prints a progress message. */
+  readonly report: (line: string) => void;
+  /** Whether the node's running configuration differs from the local file. */
+  readonly differs: (node: NodeConfig) => Promise<boolean>;
+}
+
+export type NodeReloadResult = ReloadAllJson["nodes"][number];
+
+/** The leader goes last, because it depends on the followers while its sidecar restarts. */
+export async function reloadAll(options: RollingReloadOptions): Promise<ReloadAllJson> {
+  const { config, tls, report } = options;
+  const responses = await fetchAllStatuses(config, tls);
+  const status = mostCurrentStatus(responses);
+  if (status === null) throw noSidecarAnswered(responses);
+  const isLeader = ({ id }: NodeConfig) => id === status.leader;
+  const nodes: NodeReloadResult[] = [];
+  const selected = config.nodes.filter(({ id }) => options.only === null || id === options.only);
+  for (const node of [...selected.filter((entry) => !isLeader(entry)), ...selected.filter(isLeader)]) {
+    const unreachableReason = responses.find(({ id }) => id === node.id)?.reason ?? null;
+    if (isLeader(node) && unavailableMembers(status).length === 0) await waitForFollowers(options);
+    if (unreachableReason === null) report(`${node.id}: reading and validating the configuration file`);
+    nodes.push(
+      unreachableReason === null
+        ? await reloadNode(options, node)
+        : { ...emptyResult(node), reason: unreachableReason },
+    );
+  }
+  return { schema: "quorate.reload_all/1", ok: nodes.every(({ ok }) => ok), nodes };
+}
+
+async function waitForFollowers({ config, tls, report }: RollingReloadOptions): Promise<void> {
+  report("waiting for the followers to stream again: the leader needs them while its sidecar restarts");
+  await pollUntil(deadlineAfter(SETTLE_MS), POLL_INTERVAL_MS, async () => {
+    const status = mostCurrentStatus(await fetchAllStatuses(config, tls));
+    return status !== null && unavailableMembers(status).length === 0;
+  });
+}
+
+function emptyResult({ id }: NodeConfig): NodeReloadResult {
+  return { node: id, ok: false, changed: [], pending: [], postgres_restarted: false, refusal: null, reason: null };
+}
+
+async function reloadNode(
+  { config, tls, only, force, cause, report, differs }: RollingReloadOptions,
+  node: NodeConfig,
+): Promise<NodeReloadResult> {
+  const { id } = node;
+  const before = await fetchRunningConfig(config, node, tls);
+  const { status } = await fetchNodeStatus(config, node, tls);
+  const pidBefore = status?.nodes.find((entry) => entry.id === id)?.postmaster_pid ?? null;
+  const to = { ...requestTarget(config, node, tls), deadlineMs: RESPONSE_TIMEOUT_MS };
+  const reply = await sendAdminRequest(to, SIDECAR_CALLS.reload, { force, cause });
+  if (!reply.ok)
+    return { ...emptyResult(node), reason: reply.unimplemented ? unsupportedVersionMessage(node) : reply.reason };
+  if (reply.result.kind === "refused") return { ...emptyResult(node), refusal: refusalJson(reply.result.refusal) };
+  if (!before.ok) return { ...emptyResult(node), reason: before.reason };
+  report(`${id}: configuration accepted; restarting the sidecar`);
+  const { read_at, reload_failed, values } = before.running;
+  let after = before.running;
+  const { row } = await waitForSidecarRestart(config, node, tls, status, async () => {
+    const now = await fetchRunningConfig(config, node, tls);
+    if (now.ok) after = now.running;
+    return after.read_at !== read_at || after.reload_failed?.at !== reload_failed?.at;
+  });
+  if (row === null)
+    return {
+      ...emptyResult(node),
+      reason: `${id} did not become ready within ${SIDECAR_RESTART_TIMEOUT_MS / 1000} s. Hint: run quorate status.`,
+    };
+  const pending = [...pendingSettings(row)];
+  const warning = ignoredEditsWarning(row);
+  if (warning !== null) report(warning);
+  const [was, is] = [before.running, after].map(({ cluster_settings }) => cluster_settings?.document);
+  const ignored = warning !== null && was !== undefined && is !== undefined ? diffDocuments(was, is).settings : [];
+  const notApplied = new Set([...pending, ...ignored].map(({ name }) => `postgres.settings.${name}`));
+  const differences = diffConfigs(after.values, values);
+  const changed = differences
+    .map(({ path, in_force, file }) => ({ path: path.replace(`nodes.${id}.`, ""), from: in_force, to: file }))
+    .filter(({ path }) => !notApplied.has(path));
+  const failed = after.read_at === read_at ? (after.reload_failed?.reason ?? null) : null;
+  const result = { ...emptyResult(node), changed, pending, postgres_restarted: row.postmaster_pid !== pidBefore };
+  if (failed !== null)
+    return { ...result, reason: `could not apply the new configuration, so the previous one was restored: ${failed}` };
+  const file_differs = await differs(node);
+  // The node has not received the local file yet. A single node is usually reloaded after editing only its own file.
+  if (file_differs && differences.length === 0 && only === null)
+    return {
+      ...result,
+      file_differs,
+      reason: "the reload changed nothing, and this node's file differs from the local one",
+    };
+  return { ...result, file_differs, ok: true };
+}
+
+function unsupportedVersionMessage({ id, host }: NodeConfig): string {
+  if (inKubernetes()) return `the sidecar runs an older version of Quorate. Hint: run kubectl delete pod ${id}`;
+  return (
+    `the sidecar runs an older version of Quorate that can only be reloaded locally. Hint: on ${host}, run sudo ` +
+    `quorate reload --node ${id}`
+  );
+}

@@ -1,0 +1,282 @@
+import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
+import { createSecureContext } from "node:tls";
+import { CHECK_TLS_SECRET, inKubernetes } from "../deployment.js";
+import { errorMessage } from "../errors.js";
+import { DISK_TLS_FILES, type TlsFile, type TlsFiles } from "./files.js";
+import { describeClusterMismatch, describeNodeMismatch, type Identity, identityOf } from "./identity.js";
+
+/** Absolute paths of the TLS files. */
+export interface TlsPaths {
+  /** CA certificates in PEM format. There are two during a CA rotation. */
+  readonly ca: string;
+  /** The leaf certificate in PEM format, followed by any intermediate certificates. */
+  readonly cert: string;
+  readonly key: string;
+}
+
+/**
+ * The certificates that one endpoint presents and trusts. The key is not enumerable, so it never appears in logs or
+ * JSON.
+ */
+export interface TlsMaterial {
+  readonly ca: string;
+  readonly cert: string;
+  readonly key: string;
+  readonly identity: Identity;
+  /** Expiry of the leaf certificate, as Unix time in ms. */
+  readonly notAfterMs: number;
+}
+
+export type TlsProblemCode =
+  | "file_missing"
+  | "file_unreadable"
+  | "key_permissions"
+  | "key_invalid"
+  | "key_mismatch"
+  | "no_authority"
+  | "no_certificate"
+  | "unknown_issuer"
+  | "rejected_by_openssl"
+  | "wrong_identity"
+  | "wrong_key_usage"
+  | "expired"
+  | "not_yet_valid";
+
+export interface TlsProblem {
+  readonly code: TlsProblemCode;
+  readonly file: keyof TlsPaths;
+  /** The problem, a semicolon, and a hint. */
+  readonly message: string;
+}
+
+type ProblemDetail = Omit<TlsProblem, "file">;
+
+export type MaterialRead =
+  | { readonly kind: "read"; readonly material: TlsMaterial }
+  | { readonly kind: "refused"; readonly problems: readonly TlsProblem[] };
+
+export interface ExpectedIdentity {
+  readonly cluster: string;
+  /** The node that the certificate must identify. Null for the CLI, which may use any certificate of this cluster. */
+  readonly node: string | null;
+  readonly nowMs: number;
+}
+
+const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
+const CHAIN_MAX = 5;
+export const SERVER_AUTH = "1.3.6.1.5.5.7.3.1";
+const CLIENT_AUTH = "1.3.6.1.5.5.7.3.2";
+
+/** Reads the TLS files and rejects certificates that a peer would reject. */
+export async function readMaterial(
+  paths: TlsPaths,
+  expected: ExpectedIdentity,
+  files: TlsFiles = DISK_TLS_FILES,
+): Promise<MaterialRead> {
+  const problems: TlsProblem[] = [];
+  const read = async (file: keyof TlsPaths) => {
+    const result = await files.read(paths[file]).catch((error: unknown) => readFailure(paths[file], error));
+    if (!("code" in result)) return result;
+    problems.push({ file, ...result });
+    return null;
+  };
+  const [ca, cert, key] = [await read("ca"), await read("cert"), await read("key")];
+  const permissionProblem = key === null ? undefined : checkKeyPermissions(paths.key, key);
+  if (permissionProblem !== undefined)
+    problems.push({ file: "key", code: "key_permissions", message: permissionProblem });
+  if (ca === null || cert === null || key === null) return { kind: "refused", problems };
+  return validateMaterial({ paths, ca: ca.text, cert: cert.text, key: key.text, expected, problems });
+}
+
+interface ValidationInput {
+  readonly paths: TlsPaths;
+  readonly ca: string;
+  readonly cert: string;
+  readonly key: string;
+  readonly expected: ExpectedIdentity;
+  readonly problems: readonly TlsProblem[];
+}
+
+function validateMaterial({
+  paths,
+  ca,
+  cert,
+  key,
+  expected,
+  problems: earlierProblems,
+}: ValidationInput): MaterialRead {
+  const authorities = parseCertificates(ca);
+  const chain = parseCertificates(cert);
+  const leaf = chain[0];
+  const problems = [...earlierProblems];
+  if (authorities.length === 0 || authorities.some((a) => !a.ca))
+    problems.push({
+      file: "ca",
+      code: "no_authority",
+      message: `${paths.ca} is not a valid CA certificate file; specify a PEM file that contains only CA certificates`,
+    });
+  if (leaf === undefined) {
+    problems.push({
+      file: "cert",
+      code: "no_certificate",
+      message: `${paths.cert} contains no valid certificate; specify a certificate file in PEM format`,
+    });
+    return { kind: "refused", problems };
+  }
+  const keyProblem = checkPrivateKey(leaf, key);
+  if (keyProblem !== undefined)
+    problems.push({ file: "key", code: keyProblem.code, message: `${paths.key} ${keyProblem.message}` });
+  if (authorities.length > 0 && issuersOf(leaf, chain.slice(1), authorities) === null)
+    problems.push({
+      file: "cert",
+      code: "unknown_issuer",
+      message: `${paths.cert} is not signed by a CA in ${paths.ca}; use a certificate and a CA file that belong together`,
+    });
+  for (const { code, message } of checkCertificate(leaf, expected))
+    problems.push({ file: "cert", code, message: `${paths.cert} ${message}` });
+  const unusable = problems.length === 0 ? checkWithOpenssl({ ca, cert, key }) : undefined;
+  if (unusable !== undefined)
+    problems.push({ file: "cert", code: "rejected_by_openssl", message: `${paths.cert} ${unusable}` });
+  const identity = identityOf(leaf.subjectAltName, expected.cluster);
+  if (problems.length > 0 || identity === null) return { kind: "refused", problems };
+  return { kind: "read", material: withHiddenKey({ ca, cert, identity, notAfterMs: Date.parse(leaf.validTo) }, key) };
+}
+
+/** Applies OpenSSL's own checks, such as the minimum key length, now instead of at the first connection. */
+export function checkWithOpenssl(pem: {
+  readonly ca?: string;
+  readonly cert: string;
+  readonly key: string;
+}): string | undefined {
+  try {
+    createSecureContext(pem);
+    return undefined;
+  } catch (error) {
+    return `was rejected by OpenSSL (${errorMessage(error)}); issue a certificate with a stronger key`;
+  }
+}
+
+/** Lists the reasons, other than its signature, for which a peer would reject this certificate. */
+function checkCertificate(leaf: X509Certificate, { cluster, node, nowMs }: ExpectedIdentity): readonly ProblemDetail[] {
+  const problems: ProblemDetail[] = [];
+  const add = (code: TlsProblemCode, message: string) => problems.push({ code, message });
+  const mismatch =
+    node === null
+      ? describeClusterMismatch(leaf.subjectAltName, cluster)
+      : describeNodeMismatch(leaf.subjectAltName, cluster, node);
+  if (mismatch !== undefined)
+    add("wrong_identity", `${mismatch}; issue a certificate for ${node ?? "an administrator"}`);
+  problems.push(...checkValidityPeriod(leaf, nowMs));
+  const needed = node === null ? [CLIENT_AUTH] : [CLIENT_AUTH, SERVER_AUTH];
+  const usages = leaf.keyUsage as readonly string[] | undefined;
+  if (usages !== undefined && needed.some((use) => !usages.includes(use)))
+    add(
+      "wrong_key_usage",
+      "lacks a required extended key usage; issue the certificate with both clientAuth and serverAuth",
+    );
+  return problems;
+}
+
+export function checkValidityPeriod({ validFrom, validTo }: X509Certificate, nowMs: number): readonly ProblemDetail[] {
+  if (Date.parse(validTo) <= nowMs)
+    return [
+      { code: "expired", message: `${describeUpcomingExpiry(Date.parse(validTo), nowMs)}; renew the certificate` },
+    ];
+  const message = `is not valid before ${new Date(validFrom).toISOString()}; check the clock of this host`;
+  return Date.parse(validFrom) > nowMs ? [{ code: "not_yet_valid", message }] : [];
+}
+
+/** Parses all certificates in a PEM text. Returns none if any of them is invalid. */
+export function parseCertificates(pem: string): readonly X509Certificate[] {
+  try {
+    return (pem.match(CERTIFICATE) ?? []).map((text) => new X509Certificate(text));
+  } catch {
+    return [];
+  }
+}
+
+/** The intermediate certificates and the CA that vouch for `leaf`; null if no trusted CA does. */
+export function issuersOf(
+  leaf: X509Certificate,
+  intermediates: readonly X509Certificate[],
+  authorities: readonly X509Certificate[],
+): readonly X509Certificate[] | null {
+  const isIssuerOf = (subject: X509Certificate) => (issuer: X509Certificate) =>
+    issuer.ca && subject.checkIssued(issuer) && subject.verify(issuer.publicKey);
+  // A CA that was renewed with the same key may be listed twice.
+  const newestFirst = authorities.toSorted((a, b) => Date.parse(b.validTo) - Date.parse(a.validTo));
+  const issuers: X509Certificate[] = [];
+  while (issuers.length < CHAIN_MAX) {
+    const isIssuer = isIssuerOf(issuers.at(-1) ?? leaf);
+    const authority = newestFirst.find(isIssuer);
+    if (authority !== undefined) return [...issuers, authority];
+    const next = intermediates.find(isIssuer);
+    if (next === undefined) return null;
+    issuers.push(next);
+  }
+  return null;
+}
+
+export function checkPrivateKey(leaf: X509Certificate, pem: string): ProblemDetail | undefined {
+  let key: KeyObject;
+  try {
+    key = createPrivateKey(pem);
+  } catch {
+    return {
+      code: "key_invalid",
+      message: "contains no readable private key; specify a key file in PEM format without a passphrase",
+    };
+  }
+  if (leaf.checkPrivateKey(key)) return undefined;
+  return {
+    code: "key_mismatch",
+    message: "does not match the certificate; use the key for which the certificate was issued",
+  };
+}
+
+function readFailure(path: string, error: unknown): ProblemDetail {
+  const { code, message } = error as NodeJS.ErrnoException;
+  const create = inKubernetes()
+    ? CHECK_TLS_SECRET
+    : "create certificates with `quorate tls init` and copy the node's directory to its host";
+  const detail =
+    code === "ENOENT"
+      ? `does not exist; ${create}`
+      : `could not be read (${message}); run as the owner of the file, or specify another file`;
+  return { code: code === "ENOENT" ? "file_missing" : "file_unreadable", message: `${path} ${detail}` };
+}
+
+/** Applies PostgreSQL's rule for its key file: mode 0600, or 0640 if root owns it. */
+export function checkKeyPermissions(path: string, { uid, mode }: TlsFile): string | undefined {
+  const allowed = uid === 0 ? 0o640 : 0o600;
+  return (mode & 0o077 & ~allowed) === 0
+    ? undefined
+    : `${path} has group or world access (mode ${mode.toString(8)}); run \`chmod 600 ${path}\``;
+}
+
+function withHiddenKey(visible: Omit<TlsMaterial, "key">, key: string): TlsMaterial {
+  return Object.freeze(Object.defineProperty({ ...visible }, "key", { value: key, enumerable: false })) as TlsMaterial;
+}
+
+const DAY_MS = 86_400_000;
+/** Leaves enough time to renew during working hours. */
+export const EXPIRY_WARNING_MS = 30 * DAY_MS;
+
+export function renewalHint(): string {
+  return inKubernetes()
+    ? "check the job that renews its Secret, with kubectl get cronjobs,jobs or in cert-manager"
+    : "renew it with `quorate tls init --renew`";
+}
+
+/**
+ * Returns a phrase that follows "the certificate", such as "expires in 12 days (2027-01-31)". Null if expiry is not
+ * near.
+ */
+export function describeUpcomingExpiry(notAfterMs: number, nowMs: number): string | null {
+  const remainingMs = notAfterMs - nowMs;
+  if (remainingMs >= EXPIRY_WARNING_MS) return null;
+  const day = new Date(notAfterMs).toISOString().slice(0, 10);
+  if (remainingMs <= 0) return `expired on ${day}`;
+  const days = Math.floor(remainingMs / DAY_MS);
+  return `expires ${days === 0 ? "within a day" : `in ${days} ${days === 1 ? "day" : "days"}`} (${day})`;
+}

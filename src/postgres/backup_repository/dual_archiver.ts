@@ -1,0 +1,67 @@
+/**
+ * Archives WAL to two repositories, with one pgBackRest call for each. A single call for both would stop at the first
+ * file that either rejects: docs/development/postgres.md#two-repositories
+ */
+import { join } from "node:path";
+import type { OsUser } from "../../platform/os_user.js";
+import { shellQuote } from "../../platform/shell_quote.js";
+import type { Archiver, Repository } from "./repository.js";
+import { commandText } from "./restore_command.js";
+import { type RepositoryConfig, repositoryId } from "./settings.js";
+import { makePrivateDirectory, writeIfChanged } from "./tool_files.js";
+
+/** A push may take this long, plus a second per MB. A backup to the other repository waits 60 s for its WAL. */
+const PUSH_SECONDS = 20;
+
+export const pushLimitMs = (bytes: bigint): number => (PUSH_SECONDS + Number(bytes >> 20n)) * 1000;
+
+/** While this file exists, `archive_command` skips the repository. It has the name of the first skipped file. */
+export function suspensionPath(stateDir: string, config: RepositoryConfig): string {
+  return join(stateDir, "backup", `suspended.${repositoryId(config)}`);
+}
+
+type Target = Archiver & Pick<Repository, "config">;
+
+export function dualArchiver(first: Target, second: Target, node: { stateDir: string; user: OsUser }): Archiver {
+  const directory = join(node.stateDir, "backup");
+  // pgBackRest refuses a backup unless archive_command contains its name.
+  const script = join(directory, "pgbackrest_push.sh");
+  const variables = [first, second].flatMap(({ archiveCommand, config }, index) => [
+    `push${index + 1}=${shellQuote(archiveCommand.replace(/%[p%]/g, (key) => (key === "%p" ? '"$1"' : "%")))}`,
+    `suspended${index + 1}=${shellQuote(suspensionPath(node.stateDir, config))}`,
+  ]);
+  return {
+    archiveCommand: `${commandText(["test", "-e", script])} && ${commandText(["sh", script])} %p`,
+    configure: async () => {
+      await makePrivateDirectory(directory, node.user);
+      const results = await Promise.allSettled([first.configure(), second.configure()]);
+      await writeIfChanged(script, [...variables, SCRIPT].join("\n"), node.user);
+      for (const result of results) if (result.status === "rejected") throw result.reason;
+    },
+  };
+}
+
+/** Succeeds only if a repository has stored the file. A suspended one is still tried if the other fails. */
+const SCRIPT = `file=$1
+bytes=$(wc -c <"$file") || exit 1
+push() { timeout -s KILL $((${PUSH_SECONDS} + bytes / 1048576)) sh -c "$1" sh "$file"; }
+suspend_one() { rm -f "$2"; basename "$file" >"$1"; exit 0; }
+if [ -e "$suspended1" ]; then
+  push "$push2" && exit 0
+  push "$push1" && suspend_one "$suspended2" "$suspended1"
+elif [ -e "$suspended2" ]; then
+  push "$push1" && exit 0
+  push "$push2" && suspend_one "$suspended1" "$suspended2"
+else
+  push "$push1" &
+  push "$push2"
+  status2=$?
+  wait $!
+  case $?:$status2 in
+    0:0) exit 0 ;;
+    0:*) suspend_one "$suspended2" "$suspended1" ;;
+    *:0) suspend_one "$suspended1" "$suspended2" ;;
+  esac
+fi
+exit 1
+`;

@@ -1,0 +1,136 @@
+/** The pgBackRest commands that change a repository. */
+
+import { setTimeout as sleep } from "node:timers/promises";
+import { hasCode } from "../../../platform/errors.js";
+import {
+  type BackupRequest,
+  type BaseBackup,
+  type LocalServer,
+  type Repository,
+  RepositoryError,
+  type ToolHost,
+} from "../repository.js";
+import { commandText } from "../restore_command.js";
+import { type BackupConfig, describeRepository } from "../settings.js";
+import { PROGRAM } from "./cli.js";
+import { BackrestReader } from "./reader.js";
+
+const TYPES = { full: "full", differential: "diff", incremental: "incr" } as const;
+
+export class BackrestRepository extends BackrestReader implements Repository {
+  declare readonly config: BackupConfig;
+
+  constructor(
+    config: BackupConfig,
+    host: ToolHost,
+    private readonly server: LocalServer,
+  ) {
+    super(config, host);
+  }
+
+  get archiveCommand(): string {
+    // Above this limit, pgBackRest discards the whole queue and reports success. A new leader queues all its WAL again.
+    const unlimited = this.config.repository.kind === "config_file" ? ["--reset-archive-push-queue-max"] : [];
+    const args = [...this.cli.commonArgs, `--pg1-path=${this.server.dataDir}`, ...unlimited];
+    const variables = Object.entries(this.cli.environment).map(([name, value]) => `${name}=${value}`);
+    const prefix = variables.length === 0 ? [] : ["env", ...variables];
+    return `${commandText([...prefix, PROGRAM, ...args, "archive-push"])} %p`;
+  }
+
+  configure(): Promise<void> {
+    return this.cli.configure();
+  }
+
+  async initialize(signal: AbortSignal): Promise<void> {
+    await this.cli.run("stanza-create", this.serverArgs, signal);
+  }
+
+  async backup(request: BackupRequest): Promise<BaseBackup> {
+    const { type, annotations = {}, signal } = request;
+    const info = await this.cli.info(signal);
+    const before = new Set(info?.labels);
+    const notes = annotationArgs(annotations);
+    // An aborted backup is not resumed: a former leader's process may still be writing to its directory.
+    // A user's file may ask for a standby, with which every backup would fail, or not wait for the WAL.
+    const mode = [
+      `--type=${TYPES[type]}`,
+      "--no-expire-auto",
+      "--no-resume",
+      "--reset-backup-standby",
+      "--archive-check",
+      ...(await this.cli.pageErrorArgs(signal)),
+    ];
+    const args = [...this.serverArgs, ...retentionArgs(info?.key ?? 1, this.config.retention.full), ...mode, ...notes];
+    await this.cli.transfer("backup", args, request);
+    const created = (await this.list(signal))?.backups.findLast(({ label }) => !before.has(label));
+    if (created === undefined)
+      throw new RepositoryError(
+        "backup_not_found",
+        `pgbackrest backup succeeded, but ${describeRepository(this.config)} lists no new backup.`,
+      );
+    // Every time after this call must be a valid recovery target, although the stop time is rounded up.
+    await sleep(Math.min(1000, Math.max(0, created.stoppedAtMs - Date.now())));
+    return created;
+  }
+
+  async annotate(label: string, annotations: Readonly<Record<string, string>>, signal: AbortSignal): Promise<void> {
+    await this.cli.run("annotate", [`--set=${label}`, ...annotationArgs(annotations)], signal);
+  }
+
+  /** `expire` cannot do this in a full repository, and recent versions keep the last such backup for resumption. */
+  async removeIncomplete(signal: AbortSignal): Promise<void> {
+    // Listed before the lock is checked, so that none of them belongs to a running backup.
+    const directories = await this.backupDirectories(signal);
+    const info = await this.cli.info(signal);
+    if (info === null || info.isLocked) return;
+    for (const label of directories.filter((each) => !info.labels.includes(each))) {
+      const path = `backup/${this.config.stanza}/${label}`;
+      const manifest = await this.cli.run("repo-ls", ["--filter=^backup\\.manifest$", path], signal);
+      if (manifest.length === 0) await this.cli.run("repo-rm", ["--recurse", path], signal);
+    }
+  }
+
+  async expire(signal: AbortSignal): Promise<void> {
+    const info = await this.cli.info(signal);
+    if (info === null)
+      throw new RepositoryError("backup_repository_missing", `could not find ${describeRepository(this.config)}.`);
+    const { full } = this.config.retention;
+    const fulls = info.contents.backups.filter(({ type }) => type === "full");
+    const oldestKept = full === null ? undefined : fulls.filter(({ isDamaged }) => isDamaged !== true).at(-full);
+    const expired = fulls.splice(0, oldestKept === undefined ? 0 : fulls.indexOf(oldestKept));
+    // pgBackRest counts damaged backups too.
+    const count = full && full + fulls.filter(({ isDamaged }) => isDamaged === true).length;
+    const args = [...retentionArgs(info.key, count), ...(await this.cli.pageErrorArgs(signal))];
+    try {
+      await this.cli.run("expire", args, signal);
+    } catch (error) {
+      if (!hasCode(error, "backup_repository_full") || expired.length === 0) throw error;
+      // It writes its catalog before it frees any space, and drops a backup without a manifest from that catalog.
+      for (const path of expired.flatMap(({ label }) => [`${label}/backup.manifest`, label]))
+        await this.cli.run("repo-rm", ["--recurse", `backup/${this.config.stanza}/${path}`], signal);
+      await this.cli.run("expire", args, signal);
+    }
+    const left = expired.length === 0 ? null : await this.cli.info(signal);
+    const kept = expired.find(({ label }) => left?.labels.includes(label));
+    if (kept !== undefined)
+      throw new RepositoryError(
+        "backup_tool_failed",
+        `pgbackrest expire succeeded, but ${describeRepository(this.config)} still lists ${kept.label}.`,
+      );
+  }
+
+  /** On the command line, so that a user's configuration file can be the same on every node. */
+  private get serverArgs(): readonly string[] {
+    const { dataDir, socketDir, port, superuser } = this.server;
+    return [`--pg1-path=${dataDir}`, `--pg1-socket-path=${socketDir}`, `--pg1-port=${port}`, `--pg1-user=${superuser}`];
+  }
+}
+
+function retentionArgs(key: number, full: number | null): readonly string[] {
+  const count = full === null ? [] : [`--repo${key}-retention-full=${full}`, `--repo${key}-retention-full-type=count`];
+  return [`--repo=${key}`, ...count];
+}
+
+function annotationArgs(annotations: Readonly<Record<string, string>>): readonly string[] {
+  return Object.entries(annotations).map(([name, value]) => `--annotation=${name}=${value}`);
+}

@@ -1,0 +1,51 @@
+/** Runs a backup tool as the PostgreSQL user. */
+import { postgresEnvironment } from "../../platform/child_environment.js";
+import { hasCode } from "../../platform/errors.js";
+import type { OsUser } from "../../platform/os_user.js";
+import { runProgram } from "../../platform/run_program.js";
+import { RepositoryError } from "./repository.js";
+
+export interface ToolCall {
+  readonly program: string;
+  readonly args: readonly string[];
+  readonly user: OsUser;
+  readonly signal: AbortSignal;
+  readonly cwd?: string | undefined;
+  /** Added to the environment. */
+  readonly env?: Readonly<Record<string, string>> | undefined;
+  /** Receives the lines of standard output, which is then not collected. */
+  readonly onLine?: ((line: string) => void) | undefined;
+}
+
+export interface ToolResult {
+  /** The exit code, or the name of the signal that ended the tool. */
+  readonly status: number | string;
+  readonly stdout: Buffer;
+  /** Only the end. */
+  readonly stderr: string;
+}
+
+const STDERR_BYTES_MAX = 8192;
+
+export async function runTool({ program, args, user, signal, cwd = "/", env, onLine }: ToolCall): Promise<ToolResult> {
+  const result = await runProgram(program, args, {
+    user,
+    cwd,
+    // The same environment as for archive_command.
+    env: { ...postgresEnvironment(process.env), ...env },
+    signal,
+    // An abort must also reach the tool's workers.
+    processGroup: true,
+    onLine: { stdout: onLine },
+    tailBytes: { stderr: STDERR_BYTES_MAX },
+  }).catch((cause: unknown) => {
+    if (!hasCode(cause, "ENOENT", "EACCES")) throw cause;
+    throw new RepositoryError(
+      "backup_tool_missing",
+      `could not run ${program}: no executable with this name is in the PATH of user ${user.name}. Hint: install ` +
+        `${program} wherever PostgreSQL runs.`,
+      { cause },
+    );
+  });
+  return { status: result.code ?? result.signal ?? "unknown", stdout: result.stdoutBytes, stderr: result.stderr };
+}

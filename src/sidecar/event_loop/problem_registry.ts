@@ -1,0 +1,61 @@
+import type { Interlocks } from "../../core/messages/interlocks.js";
+import type { PostgresReport } from "../../core/messages/postgres.js";
+import type { Problem, ReportProblems } from "../../core/messages/postgres_facts.js";
+
+type ProblemsReport = Extract<PostgresReport, { kind: "problems_observed" }>;
+
+/** A fact is true if any source reports so, false once all of these sources have, and otherwise unknown. */
+const CHECKED_BY: Readonly<Record<keyof Interlocks, readonly string[]>> = {
+  keepsPreviousData: ["kept_data"],
+  isDataSuspect: ["disks"],
+  isMigrating: ["move", "subscriptions"],
+};
+
+/**
+ * Collects the problems detected by the sidecar's components, and reports the combined list to the core when it
+ * changes.
+ */
+export class ProblemRegistry {
+  private readonly bySource = new Map<string, readonly Problem[]>();
+  private readonly facts = new Map<string, Interlocks>();
+  private deliver: ((lastDelivered: ProblemsReport) => void) | null = null;
+  private lastDelivered = JSON.stringify([[], {}]);
+
+  /** Replaces the problems previously reported by this source. An empty list clears them. */
+  readonly report: ReportProblems = (source, problems, facts = {}) => {
+    this.facts.set(source, facts);
+    this.bySource.set(source, problems);
+    this.deliverIfChanged();
+  };
+
+  /** Undefined before the first report of this source. */
+  reportedBy(source: string): readonly Problem[] | undefined {
+    return this.bySource.get(source);
+  }
+
+  /** Starts delivering reports to the core, including the problems collected so far. */
+  connect(deliver: (lastDelivered: ProblemsReport) => void): void {
+    this.deliver = deliver;
+    this.deliverIfChanged();
+  }
+
+  private deliverIfChanged(): void {
+    if (this.deliver === null) return;
+    const sources = [...this.bySource].sort(([a], [b]) => (a < b ? -1 : 1));
+    const problems = sources.flatMap(([, list]) => list);
+    const interlocks = this.interlocks();
+    const text = JSON.stringify([problems, interlocks]);
+    if (text === this.lastDelivered) return;
+    this.lastDelivered = text;
+    this.deliver({ kind: "problems_observed", problems, interlocks });
+  }
+
+  private interlocks(): Interlocks {
+    const known: { -readonly [K in keyof Interlocks]: boolean } = {};
+    for (const name of Object.keys(CHECKED_BY) as (keyof Interlocks)[]) {
+      if ([...this.facts.values()].some((facts) => facts[name] === true)) known[name] = true;
+      else if (CHECKED_BY[name].every((source) => this.facts.get(source)?.[name] === false)) known[name] = false;
+    }
+    return known;
+  }
+}

@@ -1,0 +1,147 @@
+/**
+ * Health checks with the paths and status codes of Patroni's REST API (200 or 503, never 404), so that existing HAProxy
+ * configurations work. https://patroni.readthedocs.io/en/latest/rest_api.html
+ */
+
+import { lookUp } from "../../core/lookup.js";
+import { isHarmful, ownRisks, returnsWrongRows } from "../../core/messages/takeover.js";
+import { hasNoLoadBalanceLabel } from "../../core/ruleset/ruleset.js";
+import { parseLsn } from "../../core/wal/lsn.js";
+import type { LocalNodeView, View } from "./view.js";
+
+/** Default lag limit of `/readiness`: the default of Patroni's `maximum_lag_on_failover`. */
+const READINESS_LAG_BYTES = 1_048_576;
+
+/** Whether read-write clients may be routed to this node. */
+export function servesWrites(local: LocalNodeView): boolean {
+  return local.leads && local.alive && local.clientAccessOpen;
+}
+
+/** Whether read-only clients may be routed to this node, regardless of its lag. */
+export function servesReads(local: LocalNodeView): boolean {
+  return local.standby && local.alive && local.clientAccessOpen && !returnsWrongRows(local.status);
+}
+
+/** Whether this node's acknowledgements count toward the quorum. */
+export function isQuorumStandby({ local, cluster }: View): boolean {
+  const { ruleset, nodes } = cluster();
+  const node = nodes.find(({ id }) => id === local.id);
+  return local.status.streaming && node?.voter === true && ruleset?.cohort.includes(local.id) === true;
+}
+
+/**
+ * Whether a health check returns 200. Like Patroni, it matches substrings of the path, so `/replica/` and a prefix
+ * added by a proxy both work.
+ */
+export function isHealthy(path: string, query: URLSearchParams, view: View): boolean {
+  const { local } = view;
+  const is = (...words: readonly string[]) => words.some((word) => path.includes(word));
+  // Quorate has no standby clusters.
+  if (is("standby-leader", "standby_leader")) return false;
+  if (is("leader")) return local.leads;
+  if (path === "/" || is("master", "primary", "read-write")) return servesWrites(local);
+  if (is("liveness")) return true;
+  if (is("readiness")) return isFlagSet(query, "member") ? isReadyMember(query, view) : isReady(query, view);
+  const tagged = () => hasTags(query, view);
+  const replica = () =>
+    servesReads(local) &&
+    !hasNoLoadBalanceLabel(local.status.facts.labels) &&
+    isDelayed(local) === isFlagSet(query, "delayed") &&
+    tagged() &&
+    matchesReplicaFilters(query, view);
+  if (is("replica")) return replica();
+  if (is("read-only-sync", "read-only-quorum"))
+    return (servesWrites(local) && tagged()) || (replica() && isQuorumStandby(view));
+  if (is("read-only")) return (servesWrites(local) && tagged()) || replica();
+  if (is("health")) return local.alive;
+  if (is("async")) return replica() && !isQuorumStandby(view);
+  if (is("sync", "quorum")) return replica() && isQuorumStandby(view);
+  return false;
+}
+
+const COMMON_CHECKS = ["/", "/primary", "/master", "/leader", "/read-write", "/replica", "/read-only", "/health"];
+
+/** Which of the common checks and of `urls` pass, except those that are about the sidecar itself or its vote. */
+export function passingChecks(urls: Iterable<string>, view: View): readonly string[] {
+  return [...new Set([...COMMON_CHECKS, ...urls])].filter((url) => {
+    const [path = "", search = ""] = url.split("?", 2);
+    const query = new URLSearchParams(search);
+    return !path.includes("liveness") && !isFlagSet(query, "member") && isHealthy(path, query, view);
+  });
+}
+
+function isReady(query: URLSearchParams, view: View): boolean {
+  if (servesWrites(view.local)) return true;
+  const mode = query.get("mode") === "write" || isDelayed(view.local) ? "write" : "apply";
+  return servesReads(view.local) && isCaughtUp(query, mode, view);
+}
+
+function isCaughtUp(query: URLSearchParams, mode: "write" | "apply", view: View): boolean {
+  const limit = parseByteSize(query.get("lag") ?? "") ?? READINESS_LAG_BYTES;
+  return view.local.status.streaming && isLagWithin(limit, mode, view) === true;
+}
+
+/** Any value but `false` sets the flag, so a misspelled value of `member` selects the stricter check. */
+function isFlagSet(query: URLSearchParams, name: string): boolean {
+  return query.has(name) && query.get(name) !== "false";
+}
+
+function isDelayed({ status }: LocalNodeView): boolean {
+  return status.facts.applyDelayMs !== undefined;
+}
+
+/**
+ * Whether the cluster can rely on this node while another one is stopped, as a PodDisruptionBudget assumes of every
+ * ready pod. Without an established leader no node passes, so the budget allows no eviction.
+ */
+function isReadyMember(query: URLSearchParams, view: View): boolean {
+  const { id, status } = view.local;
+  const { established, ruleset, nodes } = view.cluster();
+  if (!established || ruleset === null || nodes.find((node) => node.id === id)?.voter !== true) return false;
+  // A rolling update must stop at the first node whose new image lacks a library.
+  if (!view.local.leads && ownRisks(status).some(isHarmful)) return false;
+  // A change in progress can still end with either ruleset.
+  if (![ruleset, ...(ruleset.also ?? [])].every(({ cohort }) => cohort.includes(id))) return false;
+  return status.witness === undefined ? isReady(query, view) : isCaughtUp(query, "write", view);
+}
+
+/** Applies the `?lag=` and `?replication_state=` filters of Patroni's `/replica`, and `?durable`. */
+function matchesReplicaFilters(query: URLSearchParams, view: View): boolean {
+  if (isFlagSet(query, "durable") && view.local.status.durableReads !== true) return false;
+  const requiredState = query.get("replication_state");
+  if (requiredState !== null && (requiredState !== "streaming" || !view.local.status.streaming)) return false;
+  // Patroni ignores an invalid value. Without a leader the lag is unknown, and replicas stay available to readers.
+  const limit = parseByteSize(query.get("lag") ?? "");
+  return limit === null || isLagWithin(limit, "apply", view) !== false;
+}
+
+/** Null if the lag is unknown because no leader is reachable. */
+function isLagWithin(limitBytes: number, mode: "write" | "apply", view: View): boolean | null {
+  const { leader, nodes } = view.cluster();
+  const self = nodes.find(({ id }) => id === view.local.id);
+  const from = nodes.find(({ id }) => id === leader)?.flush_lsn ?? null;
+  const to = mode === "write" ? self?.flush_lsn : self?.replay_lsn;
+  if (from === null) return null;
+  if (to === null || to === undefined) return false;
+  return parseLsn(from) - parseLsn(to) <= BigInt(limitBytes);
+}
+
+const UNITS: Readonly<Record<string, number>> = { "": 1, B: 1, kB: 2 ** 10, MB: 2 ** 20, GB: 2 ** 30, TB: 2 ** 40 };
+
+/** Parses a size in PostgreSQL syntax: bytes, or a number with a unit. Null if invalid. */
+export function parseByteSize(text: string): number | null {
+  const [, digits, unit = ""] = /^\s*(\d{1,15})\s*([a-zA-Z]{0,2})\s*$/.exec(text) ?? [];
+  const factor = lookUp(UNITS, unit);
+  return digits === undefined || factor === undefined
+    ? null
+    : Math.min(Number(digits) * factor, Number.MAX_SAFE_INTEGER);
+}
+
+/** `?tag_zone=a` matches a node with the label `zone: a`. */
+function hasTags(query: URLSearchParams, { local, cluster }: View): boolean {
+  const tags = [...query].filter(([name]) => name.startsWith("tag_"));
+  // Only the cluster's status has a zone from `automatic.zone`.
+  const label = (key: string) =>
+    lookUp(local.status.facts.labels, key) ?? lookUp(cluster().nodes.find(({ id }) => id === local.id)?.labels, key);
+  return tags.every(([name, value]) => label(name.slice("tag_".length)) === value);
+}

@@ -1,0 +1,156 @@
+/** Runs a configured command when the state of this node changes. Nothing waits for the command. */
+
+import { closeSync, openSync, readFileSync } from "node:fs";
+import { Periodic } from "../../../platform/periodic.js";
+import { runProgram } from "../../../platform/run_program.js";
+
+export type Event = "on_role_change" | "on_start" | "on_stop";
+
+/** The role names used by health checks and Patroni callbacks. `primary` means that the node accepts writes. */
+export type Role = "primary" | "replica";
+
+/** The arguments passed to a callback command. */
+export interface CallbackNotification {
+  readonly event: Event;
+  readonly role: Role;
+}
+
+export interface CallbackOptions {
+  /**
+   * Returns the current state, or null if there is nothing to report. Consecutive identical values are reported once.
+   */
+  readonly notification: () => CallbackNotification | null;
+  /**
+   * Returns the shell command for an event, or null. Event, role and cluster are appended as arguments, as in Patroni.
+   */
+  readonly commandFor: (event: Event) => string | null;
+  readonly cluster: string;
+  readonly node: string;
+  /** Receives the output of the most recent run. */
+  readonly outputFile: string;
+  readonly environment: NodeJS.ProcessEnv;
+  readonly log: { info(text: string): void; warn(fields: object, text: string): void };
+  /** Defaults to 30 s. */
+  readonly deadlineS?: number;
+}
+
+const POLL_INTERVAL_MS = 200;
+const DEADLINE_S = 30;
+/** Delay between SIGTERM and SIGKILL. */
+const KILL_AFTER_S = 5;
+/** The exit code of timeout(1). */
+const TIMED_OUT = 124;
+const OUTPUT_TAIL_LENGTH = 500;
+/** Passwords, and variables that let a process notify systemd on behalf of the sidecar. */
+const WITHHELD_VARIABLES = /^(QUORATE_\w*PASSWORD$|NOTIFY_SOCKET$|WATCHDOG_)/;
+
+/** Runs one command at a time. The next run reports the state at that moment; intermediate states are skipped. */
+export class Callback {
+  private readonly options: CallbackOptions;
+  private readonly polling = new Periodic(() => this.poll(), { intervalMs: POLL_INTERVAL_MS });
+  private lastNotified: CallbackNotification | null = null;
+  private isRunning = false;
+  private isDetached = false;
+
+  constructor(options: CallbackOptions) {
+    this.options = options;
+  }
+
+  start(): void {
+    this.polling.start();
+  }
+
+  /** Suspends polling until `start` is called. */
+  pause(): void {
+    void this.polling.stop();
+  }
+
+  /** Disables further runs, because the sidecar is exiting and leaves PostgreSQL running for its successor. */
+  detach(): void {
+    this.isDetached = true;
+  }
+
+  /** Reports the final state. That run can outlive the sidecar. */
+  close(): void {
+    this.pause();
+    this.isRunning = false;
+    this.poll();
+    this.isDetached = true;
+  }
+
+  private poll(): void {
+    const notification = this.options.notification();
+    if (
+      this.isDetached ||
+      this.isRunning ||
+      notification === null ||
+      (notification.event === this.lastNotified?.event && notification.role === this.lastNotified.role)
+    )
+      return;
+    this.lastNotified = notification;
+    const command = this.options.commandFor(notification.event);
+    if (command === null) return;
+    this.isRunning = true;
+    this.run(command, notification).then(
+      (failure) => this.onExit(command, notification, failure),
+      (error: Error) => this.onExit(command, notification, error.message),
+    );
+  }
+
+  private onExit(command: string, { event, role }: CallbackNotification, failure: string | null): void {
+    const { log } = this.options;
+    this.isRunning = false;
+    if (failure === null) log.info(`callbacks.${event} completed for role ${role}`);
+    else
+      log.warn(
+        // `quorate report` omits the message of this event: the command and its output may contain secrets.
+        { mark: "callback_failed", event, role },
+        `callbacks.${event} failed for role ${role}: ${failure}. Hint: run it manually: ${command} ${event} ` +
+          `${role} ...`,
+      );
+  }
+
+  /** A primary whose disk has failed must still release its virtual IP. */
+  private openOutput(): number {
+    try {
+      return openSync(this.options.outputFile, "w", 0o600);
+    } catch (err) {
+      this.options.log.warn({ err }, "could not open the output file of a callback; its output is discarded");
+      return openSync("/dev/null", "w");
+    }
+  }
+
+  /**
+   * Resolves to the reason for a failure, or null. timeout(1) enforces the deadline even after the sidecar has exited.
+   */
+  private async run(command: string, { event, role }: CallbackNotification): Promise<string | null> {
+    const { cluster, node, outputFile, environment, deadlineS = DEADLINE_S } = this.options;
+    const args = [event, role, cluster];
+    const output = this.openOutput();
+    try {
+      const { code } = await runProgram("timeout", [...timeoutArguments(command, deadlineS), ...args], {
+        cwd: "/",
+        processGroup: true,
+        stdio: ["ignore", output, output],
+        env: callbackEnvironment(environment, node),
+        onSpawn: (child) => child.unref(),
+      });
+      if (code === 0) return null;
+      const outputTail = readFileSync(outputFile, "utf8").trim().slice(-OUTPUT_TAIL_LENGTH);
+      const reason = code === TIMED_OUT || code === null ? `timed out after ${deadlineS} s` : `exit code ${code}`;
+      return outputTail === "" ? reason : `${reason}: ${outputTail}`;
+    } finally {
+      closeSync(output);
+    }
+  }
+}
+
+/** The arguments of timeout(1) that precede the event, the role and the cluster. */
+export function timeoutArguments(command: string, deadlineS = DEADLINE_S): readonly string[] {
+  return [`--kill-after=${KILL_AFTER_S}`, String(deadlineS), "sh", "-c", `${command} "$@"`, "sh"];
+}
+
+export function callbackEnvironment(environment: NodeJS.ProcessEnv, node: string): NodeJS.ProcessEnv {
+  const passed = Object.entries(environment).filter(([name]) => !WITHHELD_VARIABLES.test(name));
+  return { ...Object.fromEntries(passed), QUORATE_NODE: node };
+}

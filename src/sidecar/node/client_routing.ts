@@ -1,0 +1,43 @@
+/**
+ * Computes the route for poolers: the core's decision, overridden while PostgreSQL is unreachable or during a migration
+ * cutover.
+ */
+
+import type { MigrationStatus } from "../../core/messages/postgres_facts.js";
+import { describeUnpausedClients } from "../../core/operations/pooler_pause.js";
+import type { State } from "../../core/state/state.js";
+import { ownRemoval } from "../../core/view/forks.js";
+import { type Route, routeDuringMigration, routeOf } from "../../core/view/route.js";
+import { TERM_NONE } from "../../core/wal/position.js";
+
+/** The value that notifies the cutover command that it may block writes. */
+const HELD = "held";
+
+export class ClientRouting {
+  /**
+   * Whether the sidecar has a session on its PostgreSQL server. The core waits for proof that the server has exited,
+   * and until then every new client would get an error. Pausing a client unnecessarily costs only a few milliseconds.
+   */
+  postgresReachable = true;
+  private migration: MigrationStatus | null = null;
+  /** The most recent pause request sent to the poolers. */
+  private pauseRequest: { readonly wish: string; readonly requestedMs: number } | null = null;
+
+  /** @returns the pause status for the command that requested the pause, or null if there is no request. */
+  updateMigration(migration: MigrationStatus | null, { volatile }: State, nowMs: number): string | null {
+    this.migration = migration;
+    const wish = migration?.state === "open" || migration?.state === "follows" ? migration.wish : null;
+    if (wish === null) this.pauseRequest = null;
+    else if (this.pauseRequest?.wish !== wish) this.pauseRequest = { wish, requestedMs: nowMs };
+    return this.pauseRequest === null
+      ? null
+      : (describeUnpausedClients(volatile.poolers, this.pauseRequest.requestedMs, nowMs) ?? HELD);
+  }
+
+  route(state: State): Route {
+    const own = routeDuringMigration(routeOf(state), this.migration, this.pauseRequest?.requestedMs ?? null);
+    const route = own.state === "closed" ? own : { ...own, forceRemoved: ownRemoval(state)?.removed.length ?? 0 };
+    const routesClients = route.state === "serves" || route.state === "reads";
+    return this.postgresReachable || !routesClients ? route : { ...route, state: "closed", term: TERM_NONE };
+  }
+}

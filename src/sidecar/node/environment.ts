@@ -1,0 +1,155 @@
+import { mkdir, readdir, readFile } from "node:fs/promises";
+import { basename, dirname, join } from "node:path";
+import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
+import type { Credentials } from "../../core/ports.js";
+import type { Durable } from "../../core/state/durable.js";
+import type { OtherName } from "../../core/state/state.js";
+import { setSignalLogger } from "../../no_debugger.js";
+import { chooseOsUser, type OsUser } from "../../platform/os_user.js";
+import type { Log } from "../../platform/telemetry/log.js";
+import {
+  type BinarySelection,
+  BinarySelector,
+  readDataMajorVersion,
+  selectBinariesFor,
+} from "../../postgres/binaries/selection.js";
+import { DEFAULT_LOCALE, hasLocale } from "../../postgres/server/locale.js";
+import type { ProblemRegistry } from "../event_loop/problem_registry.js";
+import { CredentialFile } from "../state_files/credential_file.js";
+import { durableCodec } from "../state_files/durable_codec.js";
+import { isLocked, lockData, lockDirectory } from "../state_files/lock.js";
+import { STATE_FILE_NAME } from "../state_files/state_file.js";
+import { parseState } from "../state_files/state_format.js";
+import { checkArchiveOfCopy } from "./data_dir_checks.js";
+import { completeRenewal } from "./renewal.js";
+import { stateReserve } from "./reserves.js";
+import { findDataDir, newIdentity, openState, StartRefused } from "./state.js";
+
+/** The resources that a sidecar needs first: directories, lock, state file, passwords and PostgreSQL binaries. */
+export type NodeEnvironment = Awaited<ReturnType<typeof openEnvironment>>;
+
+/** The environment of a node with PostgreSQL. */
+export interface DataNodeEnvironment extends NodeEnvironment {
+  readonly programs: BinarySelector;
+}
+
+export async function openEnvironment(
+  config: ClusterConfig,
+  node: NodeConfig,
+  knownBinaries: BinarySelection | null,
+  reportProblems: ProblemRegistry["report"],
+) {
+  const stateDir = join(node.data_dir, "state");
+  const dataDir = await findDataDir(node);
+  await checkArchiveOfCopy(node, dataDir);
+  await mkdir(stateDir, { recursive: true, mode: 0o711 });
+  const reserve = stateReserve(stateDir);
+  const locked = await reserve.retryOnDiskFull(() => lockDirectory(stateDir));
+  if (locked.kind === "refused") throw new StartRefused(locked.message);
+  const dataLock = dataDir === join(node.data_dir, "pgdata") ? null : await lockData(dataDir);
+  if (dataLock?.kind === "refused") throw new StartRefused(dataLock.message);
+  const user = await chooseOsUser({ dataDir });
+  const options = { configured: node.postgres.bin_dir, user, dataDir };
+  // A witness has no PostgreSQL binaries.
+  const programs = node.witness
+    ? null
+    : new BinarySelector(
+        options,
+        knownBinaries ?? (await selectBinariesFor(options, readDataMajorVersion(dataDir))),
+        reportProblems,
+      );
+  const { durable: stored, persist, location, close } = await openState(config, node, stateDir, reserve);
+  const durable = await completeRenewal({ node, stateDir, dataDir, user, persist }, stored);
+  const lock = {
+    release: async () => {
+      // After a reload, this process opens the state file again.
+      close();
+      await dataLock?.lock.release();
+      await locked.lock.release();
+    },
+  };
+  // An interrupted bootstrap leaves a data directory, and is repeated.
+  const mayBootstrap = readDataMajorVersion(dataDir) === null || durable.bootstrapping > 0n || !durable.hadData;
+  const locale = programs !== null && mayBootstrap ? await availableLocale(node, user, programs) : {};
+  const credentials = await reserve.retryOnDiskFull(() => CredentialFile.open(stateDir, configuredPasswords(node)));
+  const otherName = await findDataUnderOtherName(config, node, durable);
+  const nodeState = { durable, persist, credentials, otherName, location, locale, sidecarStart: newIdentity() };
+  return { reserve, stateDir, dataDir, lock, user, programs, ...nodeState };
+}
+
+/** Returns the locale for a new cluster if it is available on this host. */
+async function availableLocale({ postgres }: NodeConfig, user: OsUser, { binaries }: BinarySelector) {
+  const locale = postgres.locale ?? DEFAULT_LOCALE;
+  return (await hasLocale(binaries, user, locale)) ? { locale } : {};
+}
+
+function configuredPasswords(node: NodeConfig): Partial<Credentials> {
+  const { superuser, replication } = node.postgres;
+  return {
+    ...(superuser.password === null ? {} : { superuserPassword: superuser.password }),
+    ...(replication.password === null ? {} : { replicationPassword: replication.password }),
+  };
+}
+
+export function logStart(node: NodeConfig, { programs, user }: NodeEnvironment, log: Log): void {
+  if (programs === null) {
+    log.logger.info(
+      { mark: "started", os_user: user.name, pid: process.pid },
+      `sidecar started for witness ${node.id}`,
+    );
+    setSignalLogger((text) => log.logger.info({ mark: "signal_ignored" }, text));
+    return;
+  }
+  const { binaries } = programs;
+  log.logger.info(
+    { mark: "started", postgres: binaries.version, source: binaries.source, os_user: user.name, pid: process.pid },
+    `sidecar started for node ${node.id} with PostgreSQL ${binaries.version} (binaries: ${binaries.source})`,
+  );
+  setSignalLogger((text) => log.logger.info({ mark: "signal_ignored" }, text));
+  if (binaries.source === "npm" && process.env.QUORATE_DEMO_HOME === undefined)
+    log.logger.warn(
+      { mark: "postgres_from_npm" },
+      "using PostgreSQL binaries from npm, which are meant for evaluation and receive no security updates. Hint: " +
+        "for production, install your distribution's PostgreSQL packages or set postgres.bin_dir.",
+    );
+}
+
+/**
+ * Finds this node's data under another cluster or node name, if it has none under the configured names. The default
+ * data_dir contains both names, so after either is changed the node would start in an empty directory and bootstrap a
+ * new cluster next to its data. Returns null if a sidecar is running under the other names, or if the configuration
+ * declares the cluster as new.
+ */
+export async function findDataUnderOtherName(
+  {
+    cluster,
+    declaredNew,
+    nodes,
+  }: Pick<ClusterConfig, "cluster" | "declaredNew"> & { nodes: readonly { id: string }[] },
+  { id, data_dir }: Pick<NodeConfig, "id" | "data_dir">,
+  { hadData }: Pick<Durable, "hadData">,
+): Promise<OtherName | null> {
+  const directory = dirname(data_dir);
+  if (hadData || declaredNew || basename(data_dir) !== id || basename(directory) !== cluster) return null;
+  const root = dirname(directory);
+  for (const name of await listDirectory(root))
+    if (name !== cluster && (await hasStoppedNodeData(join(root, name, id), id))) return { cluster: name, node: id };
+  const ids: string[] = [];
+  for (const name of await listDirectory(directory))
+    if (!nodes.some((node) => node.id === name) && (await hasStoppedNodeData(join(directory, name), name)))
+      ids.push(name);
+  // If several nodes had data on this host, only the operator can determine which one this is.
+  return ids.length === 0 ? null : { cluster, node: ids.join(" or ") };
+}
+
+/** Whether the directory belongs to a node that has data and no running sidecar. */
+async function hasStoppedNodeData(directory: string, node: string): Promise<boolean> {
+  const stateDir = join(directory, "state");
+  const bytes = await readFile(join(stateDir, STATE_FILE_NAME)).catch(() => null);
+  const parsed = bytes === null ? null : parseState(stateDir, bytes, durableCodec);
+  return parsed?.kind === "ok" && parsed.identity.node === node && parsed.value.hadData && !(await isLocked(stateDir));
+}
+
+async function listDirectory(directory: string): Promise<readonly string[]> {
+  return (await readdir(directory).catch(() => [])).sort();
+}

@@ -1,0 +1,80 @@
+/** A restore shares its disks with the running server, and must fail before that server lacks space. */
+
+import { stat, statfs } from "node:fs/promises";
+import { dirname } from "node:path";
+import { CodedError } from "../../platform/errors.js";
+import { formatMegabytes, MB } from "../../platform/format.js";
+import { Periodic } from "../../platform/periodic.js";
+import { listExternalDirs } from "../../postgres/data_directory/external_dirs.js";
+
+/** What must remain free: 5% of a disk, within these limits. The upper one covers the default `rejoin.keep_wal`. */
+const RESERVE = { ratio: 0.05, min: 128 * MB, max: 5120 * MB };
+const CHECK_MS = 200;
+
+interface Disk {
+  readonly path: string;
+  readonly freeBytes: number;
+  readonly reserveBytes: number;
+}
+
+/** The disk that holds the data directory, and those of its tablespaces and linked WAL. */
+async function listDisks(nodeDataDir: string): Promise<string[]> {
+  const paths = new Map<number, string>();
+  for (const path of [dirname(nodeDataDir), ...(await listExternalDirs(nodeDataDir)).map((part) => part.path)]) {
+    const { dev } = await stat(path);
+    if (!paths.has(dev)) paths.set(dev, path);
+  }
+  return [...paths.values()];
+}
+
+async function measure(path: string): Promise<Disk> {
+  const { bavail, blocks, bsize } = await statfs(path);
+  const reserveBytes = Math.min(Math.max(blocks * bsize * RESERVE.ratio, RESERVE.min), RESERVE.max);
+  return { path, freeBytes: bavail * bsize, reserveBytes };
+}
+
+function shortage(detail: string): CodedError {
+  return new CodedError("disk_full", `not enough disk space for the restore: ${detail}. Hint: enlarge the disk.`);
+}
+
+/**
+ * A repository does not list the size of each tablespace, so the disks are added up.
+ * @throws with the code `disk_full`.
+ */
+export async function checkFreeSpace(nodeDataDir: string, bytes: number): Promise<void> {
+  const disks = await Promise.all((await listDisks(nodeDataDir)).map(measure));
+  const sum = (of: (disk: Disk) => number) => disks.reduce((total, disk) => total + of(disk), 0);
+  const [free, reserve] = [sum((disk) => disk.freeBytes), sum((disk) => disk.reserveBytes)];
+  if (free >= bytes + reserve) return;
+  throw shortage(
+    `${formatMegabytes(bytes, Math.ceil)} are required and ${formatMegabytes(reserve)} must remain free, but only ` +
+      `${formatMegabytes(free, Math.floor)} are free in ${disks.map(({ path }) => path).join(" and ")}`,
+  );
+}
+
+/** Aborts the work, with the code `disk_full`, as soon as one of the node's disks has only its reserve left. */
+export async function whileSpaceRemains<T>(
+  nodeDataDir: string,
+  signal: AbortSignal,
+  work: (signal: AbortSignal) => Promise<T>,
+): Promise<T> {
+  const paths = await listDisks(nodeDataDir);
+  const full = new AbortController();
+  const forward = () => full.abort(signal.reason);
+  const check = async () => {
+    for (const { path, freeBytes, reserveBytes } of await Promise.all(paths.map(measure)))
+      if (freeBytes < reserveBytes)
+        throw shortage(`it was stopped because only ${formatMegabytes(freeBytes, Math.floor)} were left in ${path}`);
+  };
+  signal.throwIfAborted();
+  await check();
+  signal.addEventListener("abort", forward, { once: true });
+  const onError = (error: unknown) => full.abort(error);
+  const checks = new Periodic(check, { pauseMs: () => CHECK_MS, onError, signal: full.signal }).start();
+  try {
+    return await work(full.signal);
+  } finally {
+    void checks.stop();
+    signal.removeEventListener("abort", forward);
+  }
+}

@@ -1,0 +1,143 @@
+/**
+ * Prepares the exit of a sidecar. Before a sidecar restart, it decides whether and for how long PostgreSQL may keep
+ * running (docs/development/leases.md#sidecar-restarts). A leader that shuts down together with PostgreSQL switches
+ * over first, so that no commit has an unknown outcome.
+ */
+
+import { randomUUID } from "node:crypto";
+import { setTimeout as delay } from "node:timers/promises";
+import { EXTENDED_LEASE_TIMEOUT_MS } from "../../core/lease_bounds.js";
+import { detachStageOf } from "../../core/sidecar_restart/detach.js";
+import { restartRecordOf } from "../../core/sidecar_restart/restart_record.js";
+import { mustFenceWithinMs } from "../../core/term/lease_deadlines.js";
+import { hasSuccessor } from "../../core/view/electability.js";
+import type { OsUser } from "../../platform/os_user.js";
+import type { FencingWatchdog } from "../../postgres/fencing_watchdog/fencing_watchdog.js";
+import { writeRestartRecord } from "../../postgres/fencing_watchdog/restart_record.js";
+import type { SystemClock } from "../event_loop/clock.js";
+import type { Loop } from "../event_loop/loop.js";
+
+/** How often to check whether the core permits the sidecar to exit. */
+const LEAVE_POLL_MS = 5;
+
+interface RestartContext {
+  readonly loop: Loop;
+  readonly clock: SystemClock;
+  readonly watchdog: FencingWatchdog;
+  readonly environment: { readonly stateDir: string; readonly user: OsUser };
+  readonly warn: (text: string, cause: unknown) => void;
+}
+
+/**
+ * Announces to the peers how long to wait for this sidecar. A leader also waits until they have extended its lease. The
+ * loop then ends, so that promises and granted leases no longer change, and only the fencing watchdog enforces the
+ * deadline.
+ * @returns whether PostgreSQL may keep running.
+ */
+export async function prepareRestart({ loop, clock, watchdog, environment, warn }: RestartContext): Promise<boolean> {
+  const { backWithinMs, detectMs, leaseFenceMs } = loop.state.config.timings;
+  loop.deliver({ kind: "detach", backWithinMs });
+  const timeoutAtMs = clock.nowMs() + detectMs + EXTENDED_LEASE_TIMEOUT_MS;
+  while (!loop.settled || detachStageOf(loop.state) === "waits") {
+    if (clock.nowMs() > timeoutAtMs) return false;
+    await delay(LEAVE_POLL_MS);
+  }
+  const { leading } = loop.state.volatile;
+  const leads = leading?.stage === "established" && loop.state.config.timings.leaseMs > 0;
+  if (detachStageOf(loop.state) !== "leaves" || (leads && !watchdog.running)) return false;
+  const nowMs = clock.nowMs();
+  const untilMs = nowMs + Math.min(backWithinMs, mustFenceWithinMs(loop.state, nowMs));
+  const restartRecord = restartRecordOf(loop.state, untilMs);
+  loop.end();
+  if (restartRecord !== null)
+    await writeRestartRecord(environment, restartRecord).catch((err: unknown) =>
+      warn(
+        "could not write the restart record, which lets a restarted sidecar take over the running server; the next " +
+          "sidecar will restart PostgreSQL",
+        err,
+      ),
+    );
+  watchdog.detach(untilMs - leaseFenceMs);
+  return true;
+}
+
+/**
+ * How long the target may take to receive all WAL. After that, PostgreSQL is fenced and the other nodes hold an
+ * election.
+ */
+const CATCH_UP_TIMEOUT_MS = 5_000;
+const POLL_INTERVAL_MS = 5;
+/** How long the former primary may take to restart as a standby. After being killed, it has WAL to replay. */
+const STANDBY_START_TIMEOUT_MS = 5_000;
+/**
+ * After this many consecutive polls without a possible successor (about 300 ms), the sidecar stops waiting: all nodes
+ * are being stopped, as with `docker compose stop`. Polls are counted instead of time, because a stalled process
+ * receives no heartbeats.
+ */
+const NO_SUCCESSOR_POLLS = 60;
+
+interface SwitchoverContext {
+  readonly loop: Loop;
+  readonly clock: SystemClock;
+  readonly kubernetes?: { preferredSuccessor(loop: Loop): Promise<string | null> } | null;
+}
+
+/**
+ * Sends the core the same request as `quorate switchover`. If no other node can become leader, or the request times
+ * out, the sidecar exits without a switchover and the core logs the reason.
+ */
+export async function switchOverBeforeShutdown({ loop, clock, kubernetes }: SwitchoverContext): Promise<void> {
+  const { leading } = loop.state.volatile;
+  if (leading?.stage !== "established") return;
+  const preferred = kubernetes == null ? null : await kubernetes.preferredSuccessor(loop);
+  const hasEnded = await switchOver(loop, clock, preferred);
+  // The preferred node was refused, so the core chooses.
+  const isStillLeader = loop.state.volatile.leading?.term === leading.term;
+  if (preferred !== null && hasEnded && isStillLeader) await switchOver(loop, clock, null);
+  if (loop.state.volatile.leading === null) await waitForStandby(loop, clock);
+}
+
+/** @returns false if the switchover is still in progress when the sidecar stops waiting for it. */
+async function switchOver(loop: Loop, clock: SystemClock, to: string | null): Promise<boolean> {
+  const { timings, self } = loop.state.config;
+  const { leaderTransfer } = loop.state.volatile;
+  // An operator's switchover can wait for minutes, for example for a transaction behind a pooler. A shutdown cannot.
+  if (leaderTransfer?.stage === "waiting")
+    loop.deliver({ kind: "cancel_request", call: randomUUID(), request: { cause: leaderTransfer.cause } });
+  const call = randomUUID();
+  const request = {
+    to,
+    deadlineMs: CATCH_UP_TIMEOUT_MS,
+    cause: shutdownCause(self),
+    force: true,
+    // Without a switchover, an election would promote the same node.
+    acceptsUnfit: to === null,
+  };
+  loop.deliver({ kind: "switchover", call, request });
+  const timeoutAtMs = clock.nowMs() + CATCH_UP_TIMEOUT_MS + timings.establishMs;
+  // This also waits for a switchover that was already in progress. It ends when the next leader is established.
+  const isInProgress = () => !loop.settled || loop.state.volatile.leaderTransfer !== null;
+  for (
+    let pollsWithoutSuccessor = 0;
+    isInProgress() && clock.nowMs() < timeoutAtMs && pollsWithoutSuccessor < NO_SUCCESSOR_POLLS;
+  ) {
+    pollsWithoutSuccessor = hasSuccessor(loop.state) ? 0 : pollsWithoutSuccessor + 1;
+    await delay(POLL_INTERVAL_MS);
+  }
+  return !isInProgress();
+}
+
+/** A switchover fences PostgreSQL, which can be shut down cleanly only after it has restarted as a standby. */
+async function waitForStandby(loop: Loop, clock: SystemClock): Promise<void> {
+  const timeoutAtMs = clock.nowMs() + STANDBY_START_TIMEOUT_MS;
+  const isStandbyRunning = () => {
+    const { process, op } = loop.state.volatile.postgres;
+    return process === "running" && op === null;
+  };
+  while (!isStandbyRunning() && clock.nowMs() < timeoutAtMs) await delay(POLL_INTERVAL_MS);
+}
+
+/** The cause of the next term, as `quorate history` reports it. */
+export function shutdownCause(node: string): string {
+  return `shutdown of the sidecar and PostgreSQL on ${node}`;
+}

@@ -1,0 +1,17 @@
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
+import { type StoredFacts, storedFactsOf } from "../../core/retention/facts.js";
+import { durableCodec } from "./durable_codec.js";
+import { readKnownPositions } from "./known_positions_file.js";
+import { STATE_FILE_NAME } from "./state_file.js";
+import { parseState } from "./state_format.js";
+
+/** Changes nothing. Returns null unless the state file is readable and records data of this node. */
+export async function readStoredState(stateDir: string, node: string): Promise<StoredFacts | null> {
+  const path = join(stateDir, STATE_FILE_NAME);
+  const bytes = await readFile(path).catch(() => null);
+  const parsed = bytes === null ? null : parseState(path, bytes, durableCodec);
+  if (parsed?.kind !== "ok" || parsed.value.node !== node) return null;
+  // Unreadable positions are unknown, and the rule then refuses the deletion.
+  return storedFactsOf(parsed.value, await readKnownPositions(stateDir, parsed.value).catch(() => null));
+}

@@ -1,0 +1,123 @@
+/** @module-tag gate */
+import { appendFile, readdir, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
+import { UnmanagedInspector } from "../../../../src/features/adoption/service/inspector.js";
+import { readAdoptionPlan } from "../../../../src/features/adoption/service/plan.js";
+import { adoptionOptionsOf } from "../../server_harness/adoption_options.js";
+import { Cluster } from "../../server_harness/replication_cluster.js";
+import { type Node, SUPERUSER, until } from "../../server_harness/replication_node.js";
+
+describe("inspection before an adoption", () => {
+  let cluster: Cluster;
+
+  beforeAll(async () => {
+    cluster = await Cluster.create();
+  });
+  afterAll(() => cluster?.destroy());
+  afterEach(() => cluster.reset());
+
+  /** The result that the primary's sidecar gets when it compares the standby's WAL with its own. */
+  async function compareWal(primary: Node, standby: Node) {
+    const standbyInspector = new UnmanagedInspector(adoptionOptionsOf(standby));
+    const { sample } = await standbyInspector.inspect(false).finally(() => standbyInspector.close());
+    if (sample === null) throw new Error("standby returned no WAL sample");
+    const primaryInspector = new UnmanagedInspector({
+      ...adoptionOptionsOf(primary),
+      samples: () => [{ node: standby.id, sample }],
+    });
+    const observation = await primaryInspector.inspect(false).finally(() => primaryInspector.close());
+    return observation.compared.map(({ result }) => result);
+  }
+
+  it("reports the process that started PostgreSQL and could restart it", async () => {
+    const primary = await cluster.node("n1");
+    await primary.start({ standby: false });
+    const inspector = new UnmanagedInspector(adoptionOptionsOf(primary));
+    const { objections } = await inspector.inspect(false).finally(() => inspector.close());
+    expect(objections.find(({ code }) => code === "old_manager")?.reason).toContain(String(process.pid));
+  });
+
+  it("reports a blocker while a role's MD5 password would fail under the default hba rules", async () => {
+    const primary = await cluster.node("n1");
+    await writeFile(join(primary.dataDir, "pg_hba.conf"), "local all all trust\nhost all all all md5\n");
+    await primary.start({ standby: false });
+    const hasHbaBlocker = async () => {
+      const inspector = new UnmanagedInspector(adoptionOptionsOf(primary));
+      const { objections } = await inspector.inspect(false).finally(() => inspector.close());
+      return objections.some(({ code }) => code === "hba");
+    };
+    await primary.write("create role shop login password 'secret'");
+    expect(await hasHbaBlocker()).toBe(false);
+    await primary.write(`alter role shop password 'md5${"0".repeat(32)}'`);
+    expect(await hasHbaBlocker()).toBe(true);
+  });
+
+  it("reads the settings from the files, ignoring session and superuser overrides", async () => {
+    const primary = await cluster.node("n1");
+    const elsewhere = join(primary.rootDir, "elsewhere.conf");
+    const lines = ["datestyle = 'iso, mdy'", "jit = off", "idle_session_timeout = 1h", "search_path = 'shop, public'"];
+    await writeFile(elsewhere, `${lines.join("\n")}\n`, { mode: 0o644 });
+    await appendFile(join(primary.dataDir, "postgresql.conf"), `include '${elsewhere}'\n`);
+    await primary.start({ standby: false });
+    await primary.write("create role dba");
+    for (const override of ["role = dba", "jit = on", "work_mem = '1MB'"])
+      await primary.write(`alter role ${SUPERUSER} set ${override}`);
+    const inspector = new UnmanagedInspector(adoptionOptionsOf(primary));
+    const { objections } = await inspector.inspect(false).finally(() => inspector.close());
+    expect(objections.find(({ code }) => code === "settings")?.reason).toContain(
+      " idle_session_timeout, jit, search_path",
+    );
+    const { settings } = await readAdoptionPlan(primary.dataDir);
+    expect(settings).toMatchObject({ jit: "off", idle_session_timeout: "1h", search_path: "shop, public" });
+    expect(settings).not.toHaveProperty("work_mem");
+  });
+
+  it("reports that the database postgres is unavailable, and plans without it", async () => {
+    const primary = await cluster.node("n1");
+    await primary.start({ standby: false });
+    await primary.write("create database shop");
+    await primary.write("update pg_database set datallowconn = false where datname = 'postgres'");
+    const inspector = new UnmanagedInspector(adoptionOptionsOf(primary));
+    const { objections } = await inspector.inspect(false).finally(() => inspector.close());
+    const refused = objections.find(({ code }) => code === "no_login");
+    expect(refused?.reason).toContain('database "postgres" is not currently accepting connections');
+    expect(refused?.nextStep).toContain("ALLOW_CONNECTIONS true");
+    expect((await readAdoptionPlan(primary.dataDir)).port).toBe(primary.port);
+  });
+
+  const segments = async (node: Node) =>
+    (await readdir(join(node.dataDir, "pg_wal"))).filter((name) => /^[0-9A-F]{24}$/.test(name)).sort();
+
+  it("finds the WAL identical although the primary has removed segments that the standby still has", async () => {
+    const [primary, standby] = [await cluster.node("n1"), await cluster.node("n2")];
+    await primary.start({ standby: false, settings: { wal_keep_size: "0" } });
+    await standby.start({ standby: true, settings: { wal_keep_size: "64MB" } });
+    await standby.follow(primary, 1n, { slot: false });
+    await primary.write("create table public.t as select generate_series(1, 30000) as i");
+    const [oldest] = await segments(standby);
+    await primary.write("select pg_switch_wal()");
+    await primary.write("insert into public.t values (0)");
+    await primary.write("checkpoint");
+    expect(await segments(primary)).not.toContain(oldest);
+    await until("the standby to catch up", async () => {
+      const [row] = await primary.session.query<{ done: boolean }>(
+        "select replay_lsn = pg_current_wal_flush_lsn() as done from pg_stat_replication",
+      );
+      return row?.done === true;
+    });
+    expect(await segments(standby)).toContain(oldest);
+    expect(await compareWal(primary, standby)).toEqual(["same"]);
+  });
+
+  it("finds the WAL different if the copy was once started as a primary", async () => {
+    const [primary, twin] = [await cluster.node("n1"), await cluster.node("n2")];
+    await twin.start({ standby: false });
+    await twin.write("create table public.other as select 1 as i");
+    await twin.stop();
+    await twin.start({ standby: true });
+    await primary.start({ standby: false });
+    await primary.write("create table public.t as select generate_series(1, 30000) as i");
+    expect(await compareWal(primary, twin)).toEqual(["differs"]);
+  });
+});

@@ -1,0 +1,76 @@
+/** @module-tag gate */
+import { cp, mkdir, readFile, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { loadConfig } from "../../../../src/config/load.js";
+import type { SetupHost } from "../../../../src/features/installation/command/host.js";
+import { registerSetup } from "../../../../src/features/installation/command.js";
+import { setupShape } from "../../../../src/features/installation/schema.js";
+import { destroyLocalCluster } from "../../../../src/local_cluster/cleanup.js";
+import { type ClusterPaths, createClusterDir } from "../../../../src/local_cluster/cluster_dir.js";
+import { freePorts } from "../../../../src/local_cluster/free_ports.js";
+import { startSidecar } from "../../../../src/local_cluster/sidecars.js";
+import { findBinaries } from "../../../../src/postgres/binaries/binaries.js";
+import { NEEDS_LINUX } from "../../../support/runner/skip.js";
+import { cli, errorCode } from "../../../unit/cli/cli_run.js";
+import { HEAL_MS } from "../../harness/cluster.js";
+import { quorate } from "../../harness/command.js";
+import { waitFor } from "../../harness/waiting.js";
+
+/** A host whose /etc is a directory of the test, and whose service manager starts a real sidecar. */
+function loopbackHost(paths: ClusterPaths, id: string): SetupHost {
+  const configDir = join(paths.dir, `etc-${id}`);
+  let isActive = false;
+  return {
+    isRoot: true,
+    configDir,
+    environmentFile: join(configDir, "default"),
+    run: async (_, args) => {
+      if (args[0] === "enable" && !isActive) startSidecar({ ...paths, config: join(configDir, "quorate.yaml") }, id);
+      isActive ||= args[0] === "enable";
+      const state = args.includes("--property=LoadState") ? "loaded" : isActive ? "active" : "inactive";
+      return { ok: true, stdout: state, stderr: "" };
+    },
+    checkConfig: async (file, node) => {
+      const { code, ...output } = await quorate(["config", "check", file, "--node", node]);
+      return { ok: code === 0, ...output };
+    },
+    findUser: async () => ({ name: "postgres", gid: process.getgid?.() ?? 0 }),
+    findPostgres: () => findBinaries(),
+  };
+}
+
+test("three nodes bootstrap from the bundles of `quorate init`, and then set `founded`", NEEDS_LINUX, async () => {
+  const paths = await createClusterDir(undefined);
+  onTestFinished(async () => expect(await destroyLocalCluster(paths)).toEqual([]));
+  await mkdir(paths.logs, { recursive: true });
+  const hosts = ["127.0.0.1", "127.0.0.2", "127.0.0.3"];
+  const init = await quorate(["init", "--dir", paths.dir, "--data-dir", paths.dir, "--cluster", "shop", ...hosts]);
+  expect(init).toMatchObject({ code: 0 });
+  const [port, postgres, http] = await freePorts(3);
+  // The nodes share a port and a socket directory, so only one of them can have a socket there.
+  const text = (await readFile(paths.config, "utf8"))
+    .replace("/var/run/postgresql", paths.dir)
+    .replace("# port: 5432", `port: ${postgres}`);
+  await writeFile(paths.config, `${text}port: ${port}\nhttp: { port: ${http} }\n`);
+  const nodes = new Map(["n1", "n2", "n3"].map((id) => [id, registerSetup(loopbackHost(paths, id))]));
+  const setup = async (id: string, wait: string) => {
+    const copy = join(paths.dir, `bundle-${id}`);
+    await cp(join(paths.dir, "bundles", id), copy, { recursive: true, dereference: true });
+    return cli(["setup", copy, "--wait", wait, "--json"], [nodes.get(id) ?? expect.unreachable()]);
+  };
+  const installed = (id: string) =>
+    loadConfig({ file: join(paths.dir, `etc-${id}`, "quorate.yaml"), env: {}, secrets: "skip" });
+
+  // With `founded: true` on the first host, the cluster could never bootstrap.
+  expect(errorCode(await setup("n1", "0s"))).toBe("not_bootstrapped");
+  expect(await installed("n1")).toMatchObject({ config: { founded: false } });
+
+  for (const run of await Promise.all([...nodes.keys()].map((id) => setup(id, `${HEAL_MS}ms`)))) {
+    expect(run).toMatchObject({ code: 0 });
+    expect(setupShape.parse(JSON.parse(run.stdout))).toMatchObject({ bootstrapped: true, founded: true });
+  }
+  for (const id of nodes.keys()) expect(await installed(id)).toMatchObject({ config: { founded: true } });
+  expect(JSON.parse((await setup("n1", "1m")).stdout)).toMatchObject({ created: [], founded: true });
+  await waitFor("a healthy cluster", HEAL_MS, async () => (await quorate(["status", "-c", paths.config])).code === 0);
+});

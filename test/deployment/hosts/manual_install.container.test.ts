@@ -1,0 +1,141 @@
+/** Follows docs/installation/install.md on systemd containers that have Debian's PostgreSQL and no Node.js. */
+import { execFile } from "node:child_process";
+import { join } from "node:path";
+import { promisify } from "node:util";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { statusShape } from "../../../src/json_output/schemas.js";
+import { tempDir } from "../../support/temp_dir.js";
+import { errorCode } from "../../unit/cli/cli_run.js";
+import { dockerSkipReason } from "../containers/docker.js";
+import { ARCH, needsPrograms } from "../packages/prerequisites.js";
+import { Engine, type Host } from "./engine.js";
+import { buildImage } from "./images.js";
+import { blocks, commands, commandsOf } from "./manual.js";
+
+const PAGE = "docs/installation/install.md";
+const PREFIX = process.env.QUORATE_TEST_MANUAL_NET ?? "10.213.9";
+const COMMANDS_PER_HOST = 3;
+const HEALTHY = { timeout: 300_000, interval: 3000 };
+
+const [copyBlock = "", hostBlock = ""] = blocks(PAGE, "3. Set up each host", "sh");
+const [copyCommands, hostCommands] = [commandsOf(copyBlock), commandsOf(hostBlock)];
+
+/** Replaces the page's addresses, and its example node with this host. */
+function adapt(command: string, host?: Host): string {
+  const local = command.replaceAll("10.0.0.", `${PREFIX}.`);
+  return host === undefined ? local : local.replaceAll(`${PREFIX}.1`, host.ip).replaceAll(/\bn1\b/g, host.id);
+}
+
+const asRoot = (host: Host, command: string) => host.run(`cd /root && ${adapt(command, host)}`);
+const asAdministrator = (admin: Host, command: string) => admin.run(`runuser -l deploy -c '${command}'`);
+
+async function buildDeb(): Promise<string> {
+  const options = ["--arch", ARCH, "--format", "deb", "--out", await tempDir()];
+  const cwd = join(import.meta.dirname, "..", "..", "..");
+  const { stdout } = await promisify(execFile)("npm", ["run", "-s", "package", "--", ...options], { cwd });
+  return stdout.split("\n").find((path) => path.endsWith(".deb")) ?? expect.unreachable(stdout);
+}
+
+/** Provides what the page assumes: the downloaded package, and SSH access to the hosts. */
+async function prepare(admin: Host, hosts: readonly Host[], deb: string): Promise<void> {
+  await admin.upload(deb, "/home/deploy/");
+  const key = await asAdministrator(
+    admin,
+    'ssh-keygen -q -t ed25519 -N "" -f ~/.ssh/id_ed25519 >/dev/null && cat ~/.ssh/id_ed25519.pub && ' +
+      'echo "StrictHostKeyChecking accept-new" >~/.ssh/config && chmod 600 ~/.ssh/config',
+  );
+  for (const host of hosts) {
+    await host.run("install -d -m 700 /root/.ssh");
+    await host.write("/root/.ssh/authorized_keys", key);
+    expect((await host.tryRun("command -v node nodejs")).out).toBe("");
+    await host.run("systemctl is-active postgresql@15-main");
+  }
+}
+
+/** Debian's cluster is stopped only on request, and never once it has a table. */
+async function expectPostgresIsProtected(host: Host): Promise<void> {
+  const refusal = async (options: string) => {
+    const { code, out } = await host.tryRun(`cd /root && quorate setup ${host.id} ${options}`);
+    return [code, errorCode({ stderr: out })];
+  };
+  const sql = (statement: string) => host.run(`runuser -u postgres -- psql -Xqc '${statement}'`);
+  expect(await refusal("")).toEqual([4, "postgres_running"]);
+  await sql("create table precious ()");
+  expect(await refusal("--disable-postgresql")).toEqual([4, "postgres_has_data"]);
+  await sql("drop table precious");
+  expect(await host.run("ls -A /etc/quorate")).toBe("");
+}
+
+async function expectHealthy(admin: Host): Promise<void> {
+  // The command fails unless the cluster is healthy.
+  const status = () => asAdministrator(admin, "quorate status -o json");
+  const { nodes, warnings } = statusShape.parse(JSON.parse(await vi.waitFor(status, HEALTHY)));
+  expect(nodes.map(({ role }) => role).sort()).toEqual(["follower", "follower", "leader"]);
+  expect(warnings).toEqual([]);
+}
+
+test("the page has three commands per host, the copy included, and none is a list of commands", () => {
+  expect([...copyCommands, ...hostCommands]).toHaveLength(COMMANDS_PER_HOST);
+  for (const command of [...copyCommands, ...hostCommands]) expect(command).not.toMatch(/[;&|`(]/);
+});
+
+const OPTIONS = { timeout: 60 * 60_000, ...needsPrograms("readelf", "micromamba", "dpkg-deb") };
+
+test("its commands lead to a healthy cluster with TLS", OPTIONS, async ({ skip, task }) => {
+  const noDocker = await dockerSkipReason();
+  skip(noDocker !== null, noDocker ?? "");
+  const deb = await buildDeb();
+  const engine = new Engine(`quorate-manual-${process.pid}`, PREFIX, await buildImage("postgres"));
+  await engine.createNetwork();
+  onTestFinished(() => engine.remove(), 300_000);
+  const admin = await engine.boot("admin", `${PREFIX}.9`, await buildImage("empty"));
+  const hosts = await Promise.all([1, 2, 3].map((i) => engine.boot(`n${i}`, `${PREFIX}.${i}`)));
+  // Runs before the hook above, which removes the hosts.
+  onTestFinished(async () => {
+    if (task.result?.state !== "fail") return;
+    for (const host of hosts) process.stderr.write((await host.tryRun("journalctl -u quorate -n 60 --no-pager")).out);
+  }, 300_000);
+  await prepare(admin, hosts, deb);
+
+  for (const command of [...commands(PAGE, "1. Get the package"), ...commands(PAGE, "2. Write the configuration")])
+    await asAdministrator(admin, adapt(command));
+  // The edit that the page allows here. With the default, a busy test machine causes one election after another.
+  await asAdministrator(admin, 'echo "timings: { detect: 15s }" >>quorate.yaml');
+  await Promise.all(
+    hosts.map(async (host) => {
+      for (const command of copyCommands) await asAdministrator(admin, adapt(command, host));
+      for (const command of hostCommands) {
+        if (command.startsWith("quorate setup") && host.id === "n1") await expectPostgresIsProtected(host);
+        await asRoot(host, command);
+      }
+    }),
+  );
+  await expectHealthy(admin);
+  for (const command of commands(PAGE, "4. Verify the cluster")) await asAdministrator(admin, adapt(command));
+  await asAdministrator(admin, 'sed -i "s/^# founded: true/founded: true/" quorate.yaml');
+  for (const command of commands(PAGE, "5. Prevent a second bootstrap")) await asAdministrator(admin, command);
+  await expectHealthy(admin);
+
+  const config = await asAdministrator(admin, "cat quorate.yaml");
+  for (const host of hosts) {
+    expect(await host.run("cat /etc/quorate/quorate.yaml")).toBe(config);
+    expect(JSON.parse(await host.run("quorate config check -o json"))).toMatchObject({
+      founded: true,
+      insecure: false,
+    });
+    expect(await host.run("stat -c '%U %a' /etc/quorate/tls/tls.key")).toBe("root 600\n");
+    const handshake = await admin.tryRun(
+      `openssl s_client -brief -alpn h2 -CAfile ~deploy/quorate-tls/ca.crt -connect ${host.ip}:7432 </dev/null`,
+    );
+    expect(handshake.out).toContain("Verification: OK");
+  }
+
+  // After a reboot the service starts and Debian's cluster does not, and the setup command then changes nothing.
+  const rebooted = hosts[2] ?? expect.unreachable();
+  await rebooted.shutDown();
+  await rebooted.powerOn();
+  await expectHealthy(admin);
+  const repeated = await asRoot(rebooted, `${hostCommands.at(-1)} -o json`);
+  expect(JSON.parse(repeated)).toMatchObject({ created: [], disabled_service: null, founded: true });
+  await rebooted.run("test -f /var/lib/postgresql/15/main/PG_VERSION");
+});

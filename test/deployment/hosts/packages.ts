@@ -1,0 +1,37 @@
+/** Builds the packages that the test installs. */
+import { execFile } from "node:child_process";
+import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { promisify } from "node:util";
+
+const execute = promisify(execFile);
+export const ROOT = join(import.meta.dirname, "..", "..", "..");
+const CACHE = join(ROOT, "node_modules", ".cache", "quorate-test-hosts");
+/** The last release that could only be installed with npm. */
+export const NPM_RELEASE = "ae7a391f";
+
+/** Builds a .deb of the working tree in `dir`, and returns its path. */
+export async function buildDeb(dir: string, release: number): Promise<string> {
+  const arch = process.arch === "arm64" ? "arm64" : "amd64";
+  const options = ["--arch", arch, "--format", "deb", "--out", dir, "--release", `${release}`];
+  const { stdout } = await execute("npm", ["run", "-s", "package", "--", ...options], { cwd: ROOT });
+  const path = stdout.split("\n").find((line) => line.endsWith(".deb"));
+  if (path === undefined) throw new Error(`npm run package built no .deb: ${stdout}`);
+  return path;
+}
+
+/** Runs `npm pack` in NPM_RELEASE, as its manual describes. The result is cached. */
+export async function packNpmRelease(): Promise<string> {
+  const path = join(CACHE, `quorate-${NPM_RELEASE}.tgz`);
+  if (existsSync(path)) return path;
+  mkdirSync(CACHE, { recursive: true });
+  const cwd = mkdtempSync(join(CACHE, "packing-"));
+  try {
+    const script = 'git -C "$1" archive "$2" | tar -x && npm pack --silent && mv quorate-*.tgz package.tgz';
+    await execute("bash", ["--norc", "-o", "pipefail", "-c", script, "bash", ROOT, NPM_RELEASE], { cwd });
+    renameSync(join(cwd, "package.tgz"), path);
+  } finally {
+    rmSync(cwd, { recursive: true, force: true });
+  }
+  return path;
+}

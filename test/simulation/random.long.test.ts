@@ -1,0 +1,32 @@
+import { availableParallelism } from "node:os";
+import { expect, test } from "vitest";
+import { byDepth } from "../support/depth.js";
+import { REQUIRED_STATES, unreachedStates } from "./checks/coverage.js";
+import { runPool } from "./running/pool.js";
+
+const SEEDS = byDepth(200, 9_000);
+/** At most about one run in 2,000 reaches these states. `npm run sim` requires them with 20,000 seeds or more. */
+const RARE = [
+  "note change_abandoned",
+  "refusal promote stopping",
+  "swap_finished_after_crash",
+  "operation_failed_after drain",
+];
+/** How many of the other required states may remain unreached. */
+const MISSED_MAX = byDepth(Math.floor(REQUIRED_STATES.length / 10), 0);
+
+test(`${SEEDS} random runs violate no invariant, are deterministic, and reach the required states`, async ({
+  signal,
+}) => {
+  // At full depth, this test would otherwise run alone long after the other files have finished.
+  const workers = byDepth(1, availableParallelism());
+  const total = await runPool({ from: 1, count: SEEDS, untilMs: null, workers, signal, progress: () => {} });
+  const { seeds, violations, marks, twice } = total;
+  expect(seeds).toBe(SEEDS);
+  expect(violations, "reproduce a run with: npm run -s sim -- --seed N").toEqual([]);
+  expect(twice).toBeGreaterThan(0);
+  expect(marks.established).toBeGreaterThan(SEEDS / 2);
+  expect(marks.write_acknowledged).toBeGreaterThan(SEEDS * 5);
+  const missed = unreachedStates(marks).filter((state) => !RARE.includes(state));
+  expect(missed.length, `not reached: ${missed.join(", ")}`).toBeLessThanOrEqual(MISSED_MAX);
+}, 14_400_000);

@@ -1,0 +1,43 @@
+import { expect, test } from "vitest";
+import { byDepth } from "../support/depth.js";
+import { runSeed } from "./running/run_seed.js";
+import { parseScenario } from "./schedule/scenario_text.js";
+
+const SEEDS = byDepth(20, 500);
+const CLUSTER = `
+  nodes 3
+  founders 3
+  zones a b c
+  policy majority
+  detectMs 1000
+  leases yes
+  progress yes
+  founded yes
+  dataBytes 17179869184
+  chaosUs 12000000
+  latencyUs 200..5000
+  duplicateWithinUs 1000
+  persistUs 100..3000
+  flushUs 100..5000
+  replayUs 50..500
+  ending core`;
+
+test("a rewinding node helps to elect a successor if its leader is lost", () => {
+  let votes = 0;
+  for (let seed = 1; seed <= SEEDS; seed++) {
+    const { config } = parseScenario([...CLUSTER.trim().split("\n"), `seed ${seed}`]);
+    // n1 diverges and returns at 4 s. The crashes of its successor are spread over the rewind.
+    const { violation, marks } = runSeed(seed, {
+      config,
+      schedule: [
+        { at: 1_000_000, kind: "cut", what: "all", from: 1, to: 6, forUs: 3_000_000 },
+        { at: 1_000_000, kind: "cut", what: "all", from: 6, to: 1, forUs: 3_000_000 },
+        ...[1_100_000, 1_200_000, 3_500_000, 3_600_000].map((at) => ({ at, kind: "write", client: 0 }) as const),
+        { at: 4_000_000 + (seed % 20) * 60_000, kind: "machine_dies", node: 1, forUs: 8_000_000 },
+      ],
+    });
+    expect(violation, `seed ${seed}`).toBeNull();
+    if (marks.has("chosen_with_position_only_vote")) votes++;
+  }
+  expect(votes).toBeGreaterThan(0);
+}, 3_600_000);

@@ -1,0 +1,47 @@
+import { readFileSync } from "node:fs";
+import { pathToFileURL } from "node:url";
+import { build, type Plugin } from "esbuild";
+import type { Plugin as VitePlugin } from "vitest/config";
+
+const CPU_BOUND = /\/test\/(unit\/core|traces|simulation)\/.*\.long\.test\.ts$/;
+
+/** Keeps `import.meta.url` of each file, by which tests find their data. */
+const ownUrls: Plugin = {
+  name: "own-urls",
+  setup({ onLoad }) {
+    onLoad({ filter: /\/test\/.*\.ts$/ }, ({ path }) => {
+      const url = JSON.stringify(pathToFileURL(path).href);
+      return { contents: readFileSync(path, "utf8").replaceAll("import.meta.url", () => url), loader: "ts" };
+    });
+  },
+};
+
+/**
+ * Loads each long test of the core as one bundle. Vitest's module runner reads every imported name through an accessor, which
+ * makes the core several times slower. `vi.mock` has no effect in these files.
+ */
+export const bundledTests: VitePlugin = {
+  name: "bundled-tests",
+  enforce: "pre",
+  // The key of the module cache covers only the test file, so a cached bundle would hide a change of the source.
+  configureVitest({ experimental_defineCacheKeyGenerator }) {
+    experimental_defineCacheKeyGenerator(({ id }) => (CPU_BOUND.test(id) ? false : undefined));
+  },
+  async load(id) {
+    if (!CPU_BOUND.test(id)) return null;
+    const { outputFiles } = await build({
+      entryPoints: [id],
+      outfile: `${id}.js`,
+      write: false,
+      bundle: true,
+      packages: "external",
+      platform: "node",
+      format: "esm",
+      target: "node20",
+      sourcemap: "external",
+      plugins: [ownUrls],
+    });
+    const text = (suffix: string) => outputFiles.find(({ path }) => path.endsWith(suffix))?.text ?? "";
+    return { code: text(".js"), map: text(".map") };
+  },
+};

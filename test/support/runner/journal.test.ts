@@ -1,0 +1,80 @@
+import { execFileSync, spawnSync } from "node:child_process";
+import { appendFileSync, mkdirSync, mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { isAllowedSkip } from "./allowed_skips.js";
+import { Journal } from "./journal.js";
+import { skipUnless } from "./skip.js";
+
+const NEEDS_GIT = skipUnless(spawnSync("git", ["--version"]).status === 0, "needs git");
+
+const RESTORE = "test/features/restore/a.pg.test.ts";
+const FENCE = "test/pg/fence.pg.test.ts";
+const SEARCH = "test/simulation/random.long.test.ts";
+const FILES = [RESTORE, FENCE, SEARCH];
+
+function checkout() {
+  const root = mkdtempSync(join(tmpdir(), "quorate-journal-"));
+  onTestFinished(() => rmSync(root, { recursive: true }));
+  const git = (...args: string[]) =>
+    execFileSync("git", ["-c", "user.name=test", "-c", "user.email=test@example.com", ...args], { cwd: root });
+  const append = (path: string, text = "\n") => {
+    mkdirSync(dirname(join(root, path)), { recursive: true });
+    appendFileSync(join(root, path), text);
+  };
+  git("init", "-q");
+  append("package.json", '{ "version": "1.0.0" }');
+  for (const file of FILES) append(file);
+  append(FENCE, 'import "../../src/postgres/fence.js";');
+  /** Runs at a new commit, and returns the files that ran. */
+  const run = (env: NodeJS.ProcessEnv = {}, failing?: string) => {
+    git("commit", "-q", "--allow-empty", "--no-gpg-sign", "-m", "change");
+    const journal = new Journal(root, env);
+    const pending = journal.pending(FILES);
+    expect(journal.reused.length + pending.length).toBe(FILES.length);
+    for (const file of pending) {
+      const failed = file === failing ? [{ test: "t", error: "e" }] : [];
+      journal.add({ file, passed: 1, failed, skipped: [], seconds: 0 });
+    }
+    return pending;
+  };
+  return { append, run };
+}
+
+test("repeats a file whose last run failed, even if an earlier one passed", NEEDS_GIT, () => {
+  const { run } = checkout();
+  expect(run()).toEqual(FILES);
+  expect(run({ QUORATE_TEST_AGAIN: "1" }, FENCE)).toEqual(FILES);
+  expect(run()).toEqual([FENCE]);
+  expect(run()).toEqual([]);
+});
+
+test.for([
+  ["docs/README.md", []],
+  ["src/features/restore/service/copy.ts", [RESTORE]],
+  ["src/postgres/fence.ts", [FENCE]],
+  ["src/core/step.ts", [SEARCH]],
+  [FENCE, [FENCE]],
+] as const)("a change of %s repeats %j", NEEDS_GIT, ([path, repeated]) => {
+  const { append, run } = checkout();
+  run();
+  append(path);
+  expect(run()).toEqual(repeated);
+});
+
+test("another PostgreSQL version repeats no search, and a torn entry loses no result", NEEDS_GIT, () => {
+  const { append, run } = checkout();
+  run();
+  append(".git/quorate-tests/1.0.0.jsonl", '\n{"file":');
+  expect(run({ QUORATE_TEST_POSTGRES: "npm" })).toEqual([RESTORE, FENCE]);
+  expect([run(), run({ QUORATE_TEST_POSTGRES: "npm" })]).toEqual([[], []]);
+});
+
+test.for([
+  ["requires PostgreSQL 17", true, true],
+  ["needs root", true, false],
+  ["", false, false],
+] as const)("the skip reason %j: allowed %s, in test:all %s", ([reason, usually, inTestAll]) => {
+  expect([isAllowedSkip(reason, false), isAllowedSkip(reason, true)]).toEqual([usually, inTestAll]);
+});

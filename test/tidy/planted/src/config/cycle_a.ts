@@ -1,5 +1,0 @@
-import type { Shape } from "./cycle_b.js";
-import { second } from "./cycle_b.js";
-
-/** Planted for test/tidy: a runtime cycle that passes a type import as well. */
-export const first = (shape: Shape): number => second(shape);

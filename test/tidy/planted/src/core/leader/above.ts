@@ -1,2 +1,0 @@
-/** Planted for test/tidy: `log` must not be able to import this. */
-export const above = 1;

@@ -1,0 +1,25 @@
+/** The script commands `assess` and `takeover`. */
+import { statusOf } from "../../src/core/status/status.js";
+import type { ScriptedCluster } from "./scripted_cluster.js";
+
+const SUBJECT = "x";
+
+export function assess(world: ScriptedCluster, words: readonly string[]): void {
+  const codes = words.filter((word) => !world.machines.has(word) && word !== "unchecked");
+  const assessment = {
+    findings: codes.map((code) => ({ code, subject: SUBJECT, text: code, next: "repair it" })),
+    collations: codes.includes("collation_mismatch") ? [] : [SUBJECT],
+    isComplete: !words.includes("unchecked"),
+  };
+  for (const word of words)
+    world.machines.get(word)?.loop?.deliver({ kind: "postgres", report: { kind: "takeover_assessed", assessment } });
+  world.settle();
+}
+
+export function printTakeover(world: ScriptedCluster): void {
+  for (const [id, { loop }] of world.machines) {
+    if (loop === null) continue;
+    const codes = (statusOf(loop.state).problems ?? []).map(({ code }) => code);
+    world.print(`${id}: ${codes.join(", ") || "no problem"}`);
+  }
+}

@@ -1,0 +1,44 @@
+import { expect, test } from "vitest";
+import { diffConfigs } from "../../../../src/admin_client/configuration/differences.js";
+
+const node = (id: string, settings: Readonly<Record<string, string>> = {}, more = {}) => ({
+  id,
+  host: "10.0.0.1",
+  postgres: { port: 5432, settings },
+  ...more,
+});
+
+test("lists each value that differs, regardless of node order", () => {
+  const file = { policy: "majority", nodes: [node("n1", { work_mem: "8MB" }), node("n2")] };
+  expect(diffConfigs(file, { policy: "majority", nodes: [file.nodes[1], file.nodes[0]] })).toEqual([]);
+  expect(diffConfigs(file, { policy: { at_least: 3 }, nodes: [node("n1", { jit: "off" }), node("n2")] })).toEqual([
+    { path: "nodes.n1.postgres.settings.jit", file: null, in_force: '"off"' },
+    { path: "nodes.n1.postgres.settings.work_mem", file: '"8MB"', in_force: null },
+    { path: "policy", file: '"majority"', in_force: '{"at_least":3}' },
+  ]);
+});
+
+test("a missing node is one difference, and a key unknown to another version is ignored", () => {
+  const file = { nodes: [node("n1", {}, { added_later: true }), node("n2")] };
+  expect(diffConfigs(file, { nodes: [node("n1"), node("n3")] })).toEqual([
+    { path: "nodes.n2", file: "named", in_force: null },
+    { path: "nodes.n3", file: null, in_force: "named" },
+  ]);
+});
+
+test("a value that differs on every node is reported once", () => {
+  const withWorkMem = (work_mem: string) => ({ nodes: [node("n1", { work_mem }), node("n2", { work_mem })] });
+  expect(diffConfigs(withWorkMem("8MB"), withWorkMem("4MB"))).toEqual([
+    { path: "postgres.settings.work_mem", file: '"8MB"', in_force: '"4MB"' },
+  ]);
+});
+
+test("compares node names, settings and labels that contain dots", () => {
+  const configWith = (labels: object, more: readonly object[] = []) => ({
+    nodes: [{ id: "db.a", labels }, { id: "db.b" }, ...more],
+  });
+  expect(diffConfigs(configWith({ "topology.zone": "a" }, [{ id: "db.c" }]), configWith({}))).toEqual([
+    { path: "nodes.db.c", file: "named", in_force: null },
+    { path: "nodes.db.a.labels.topology.zone", file: '"a"', in_force: null },
+  ]);
+});

@@ -1,0 +1,96 @@
+import { expect, test } from "vitest";
+import { parse } from "yaml";
+import { DRIVERS } from "../../../../src/admin_client/connection/driver_settings.js";
+import { registerUri } from "../../../../src/commands/uri.js";
+import { uriShape } from "../../../../src/json_output/inspection_schemas.js";
+import { cli, errorCode } from "../../cli/cli_run.js";
+import { servedCluster } from "../../cli/served_cluster.js";
+import { statusOf } from "../../cli/statuses.js";
+
+const HOSTS = "10.0.0.1:5432,[fd00::2]:5433";
+const URI = `postgresql://the%20dba@${HOSTS}/postgres?target_session_attrs=read-write`;
+
+async function uri(args: readonly string[], { isTty = false, sidecar = true } = {}) {
+  const cluster = await servedCluster();
+  if (sidecar) await cluster.serve("n1", { snapshot: () => JSON.stringify(statusOf({ uri: URI })) });
+  return cli(["uri", "-c", cluster.file, ...args], [(program, context) => registerUri(program, context, isTty)]);
+}
+
+test("only a terminal gets the hint, and standard output is the same", async () => {
+  expect(await uri([])).toMatchObject({ stdout: `${URI}\n`, stderr: expect.not.stringContaining("--driver") });
+  expect(await uri([], { isTty: true })).toMatchObject({
+    stdout: `${URI}\n`,
+    stderr: expect.stringContaining("--driver"),
+  });
+});
+
+test("libpq gets one URI, which extends the plain one", async () => {
+  const json = uriShape.parse(JSON.parse((await uri(["--driver", "libpq", "-o", "json"])).stdout));
+  expect(json).toMatchObject({ driver: "libpq", settings: json.uri, uri: expect.stringContaining(`${URI}&`) });
+  expect((await uri(["--driver", "libpq"])).stdout).toBe(`${json.uri}\n`);
+});
+
+test("names, IPv6 addresses and ports survive in database.yml", async () => {
+  const { stdout } = await uri(["--driver", "rails", "-d", 'a: "b" #c', "--prefer-standby"]);
+  expect(parse(stdout).production).toMatchObject({
+    host: "10.0.0.1,fd00::2",
+    port: "5432,5433",
+    username: "the dba",
+    database: 'a: "b" #c',
+    target_session_attrs: "prefer-standby",
+  });
+});
+
+test.for(DRIVERS)(
+  "%s through a proxy needs no sidecar, and has no timeout that ends a blocked COPY",
+  async (driver) => {
+    const run = await uri(["--driver", driver, "-U", "shop", "--proxy", "db.example:5000"], { sidecar: false });
+    expect(run).toMatchObject({ code: 0, stdout: expect.stringContaining("db.example") });
+    expect(run.stdout).not.toMatch(/user_timeout/i);
+    expect(/read-write|targetServerType=primary/.test(run.stdout)).toBe(driver !== "node-postgres");
+    const reads = await uri(["--driver", driver, "-U", "shop", "--proxy", "a:1", "--prefer-standby"], {
+      sidecar: false,
+    });
+    expect(reads).toMatchObject({
+      code: 0,
+      stdout: expect.not.stringMatching(/target_session_attrs|targetServerType/),
+    });
+  },
+);
+
+test.for([
+  ["--driver node-postgres", "driver_needs_proxy"],
+  ["--proxy a:1", "driver_required"],
+] as const)("%s fails with %s", async ([args, code]) => {
+  const run = await uri(args.split(" "));
+  expect([run.code, errorCode(run), run.stdout]).toEqual([64, code, ""]);
+});
+
+test.for([
+  "odbc",
+  "pgx --proxy a",
+  "pgx --proxy a:0",
+  "pgx --proxy a:65536",
+  "pgx --proxy fd00::1:5432",
+  "pgx --proxy a:1,b:2",
+  "pgx --proxy a:1 --pgbouncer a:2",
+  "pgx --pgbouncer a:1 --prefer-standby",
+])("--driver %s is a usage error", async (args) => {
+  expect(await uri(["--driver", ...args.split(" ")])).toMatchObject({ code: 64, stdout: "" });
+});
+
+test.for(["prisma", "knex", "typeorm", "pg-boss", "graphile-worker", "postgres.js"])(
+  "%s needs a proxy",
+  async (name) => {
+    const args = ["--driver", name, "-o", "json"];
+    expect(errorCode(await uri(args))).toBe("driver_needs_proxy");
+    const json = uriShape.parse(JSON.parse((await uri([...args, "--proxy", "127.0.0.1:5000"])).stdout));
+    expect(json).toMatchObject({ driver: name, settings: expect.stringContaining("port: 5000,") });
+  },
+);
+
+test.for(["django", "sqlalchemy", "pdo"])("%s gets all hosts and libpq's timeouts", async (name) => {
+  const { stdout } = await uri(["--driver", name]);
+  for (const part of ["10.0.0.1,fd00::2", "5432,5433", "the dba", "tcp_user_timeout", "read-write"])
+    expect(stdout).toContain(part);
+});

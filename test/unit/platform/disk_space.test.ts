@@ -1,0 +1,12 @@
+import { tmpdir } from "node:os";
+import { describe, expect, it } from "vitest";
+import { checkDiskSpace, DiskSpaceError, describeSpaceShortage } from "../../../src/platform/disk_space.js";
+
+describe("disk space check", () => {
+  it("accepts a small size and rejects more than the free space", () => {
+    expect(describeSpaceShortage(tmpdir(), 1, 0)).toBeNull();
+    expect(describeSpaceShortage(tmpdir(), 2 ** 60, 0)).toMatch(/\d+ MB.*\d+ MB/);
+    expect(describeSpaceShortage(tmpdir(), 1, 2 ** 60)).not.toBeNull();
+    expect(() => checkDiskSpace([{ directory: tmpdir(), bytes: 2 ** 60 }], 0)).toThrow(DiskSpaceError);
+  });
+});

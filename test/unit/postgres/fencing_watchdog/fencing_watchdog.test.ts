@@ -1,0 +1,308 @@
+import { type ChildProcess, spawn } from "node:child_process";
+import { copyFile, mkdir, readFile, rename, symlink, writeFile } from "node:fs/promises";
+import { constants, uptime } from "node:os";
+import { join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
+import { afterEach, describe, expect, it, vi } from "vitest";
+import { identify, isRunning, listChildren, type ProcessId, signal } from "../../../../src/platform/proc_table.js";
+import {
+  FencingWatchdog,
+  type FencingWatchdogOptions,
+  watchPreviousWatchdog,
+} from "../../../../src/postgres/fencing_watchdog/fencing_watchdog.js";
+import { WATCHDOG_ARGUMENTS } from "../../../../src/postgres/fencing_watchdog/watchdog_script.js";
+import { fence } from "../../../../src/postgres/server/fence.js";
+import { rememberPostmaster } from "../../../../src/postgres/server/postmaster_record.js";
+import { NEEDS_LINUX } from "../../../support/runner/skip.js";
+import { tempDir } from "../../../support/temp_dir.js";
+
+const DEADLINE_MS = 20_000;
+const USER = { name: "nobody", uid: 0, gid: 0, drop: false };
+const started: ChildProcess[] = [];
+const processesToKill: ProcessId[] = [];
+afterEach(() => {
+  for (const process of processesToKill.splice(0)) signal(process, "SIGKILL");
+  for (const child of started.splice(0)) child.kill("SIGKILL");
+});
+
+/** Starts a process named `postgres` with this working directory. */
+async function postgresIn(dataDir: string): Promise<ChildProcess> {
+  await mkdir(dataDir, { recursive: true });
+  const binary = join(await tempDir(), "postgres");
+  await copyFile("/bin/sleep", binary);
+  return start(binary, ["1000"], dataDir);
+}
+
+/**
+ * Starts a postmaster and a backend that ignore SIGQUIT, then makes `stat` fail on their directory, as on a failed
+ * disk.
+ */
+async function onFailedDisk(dataDir: string): Promise<readonly [ProcessId, ProcessId]> {
+  await mkdir(dataDir);
+  const binary = join(await tempDir(), "postgres");
+  await copyFile("/bin/bash", binary);
+  const { pid = 0 } = start(binary, ["--norc", "-c", "trap '' QUIT; exec 3<&0; read -u 3 & read"], dataDir);
+  await expect.poll(() => listChildren(pid), { interval: 5, timeout: DEADLINE_MS }).toHaveLength(1);
+  const processes = [identify(pid), listChildren(pid)[0]] as [ProcessId, ProcessId];
+  processesToKill.push(...processes);
+  await rename(dataDir, `${dataDir}.failed`);
+  await symlink(dataDir, dataDir);
+  return processes;
+}
+
+function start(binary: string, args: readonly string[], cwd: string): ChildProcess {
+  const child = spawn(binary, args, { cwd, stdio: ["pipe", "ignore", "ignore"] });
+  started.push(child);
+  return child;
+}
+
+/** Starts a watchdog that expires in `ms` unless it is renewed. */
+function spawnWatchdog(dataDir: string, ms: number, recordFile = "/dev/null", grace = "0"): ChildProcess {
+  return start("bash", [...WATCHDOG_ARGUMENTS, dataDir, recordFile, ...renewalLine(ms, "-", grace).split(" ")], "/");
+}
+
+function renewalLine(ms: number, left = "-", grace = "0"): string {
+  return `${Math.floor(uptime() * 1000 + ms)} ${grace} ${left}`;
+}
+
+function optionsOf(dataDir: string, stateDir: string, warnings: string[] = []): FencingWatchdogOptions {
+  const warn = (text: string) => void warnings.push(text);
+  return { dataDir, stateDir, user: USER, nowMs: () => uptime() * 1000, warn };
+}
+
+function exitOf(child: ChildProcess): Promise<number | string | null> {
+  return new Promise((resolve) => child.once("exit", (code, signal) => resolve(signal ?? code)));
+}
+
+/** Whether the process ignores a signal. SigIgn is a hexadecimal mask with one bit per signal. */
+async function ignores({ pid }: ChildProcess, signal: number): Promise<boolean> {
+  const [, ignored = "0"] = /^SigIgn:\s*(\w+)$/m.exec(await readFile(`/proc/${pid}/status`, "utf8")) ?? [];
+  return ((BigInt(`0x${ignored}`) >> BigInt(signal - 1)) & 1n) === 1n;
+}
+
+function isAlive(child: ChildProcess): boolean {
+  return child.exitCode === null && child.signalCode === null;
+}
+
+describe("fencing when the data directory is inaccessible", { ...NEEDS_LINUX, timeout: DEADLINE_MS }, () => {
+  const expectExited = (processes: readonly ProcessId[]) =>
+    expect.poll(() => processes.filter(isRunning), { interval: 5, timeout: DEADLINE_MS }).toEqual([]);
+
+  it.each(["before", "after"])("the watchdog kills a postmaster that was started %s it", async (when) => {
+    const [stateDir, dataDir] = [await tempDir(), join(await tempDir(), "pgdata")];
+    const processes = await onFailedDisk(dataDir);
+    const elsewhere = await postgresIn(join(await tempDir(), "pgdata"));
+    const options = optionsOf(dataDir, stateDir);
+    if (when === "before") rememberPostmaster(dataDir, processes[0]);
+    const watchdog = await FencingWatchdog.start(options, { allowanceMs: 100_000, graceMs: 0, left: null });
+    rememberPostmaster(dataDir, processes[0]);
+    watchdog.renew({ allowanceMs: 50, graceMs: 0, left: null }, options.nowMs());
+    await expectExited(processes);
+    watchdog.stop();
+    expect(isAlive(elsewhere)).toBe(true);
+  });
+
+  it("the watchdog spares a later process that reuses the postmaster's pid", async () => {
+    const dataDir = join(await tempDir(), "pgdata");
+    const processes = await onFailedDisk(dataDir);
+    const child = spawnWatchdog(dataDir, 100_000);
+    child.stdin?.write(`postmaster ${processes[0].pid}:1\n${renewalLine(0)}\n`);
+    expect(await exitOf(child)).toBe(0);
+    expect(processes.filter(isRunning)).toEqual(processes);
+  });
+
+  it("the watchdog fences even if its log cannot be written", async () => {
+    const dataDir = join(await tempDir(), "pgdata");
+    const processes = await onFailedDisk(dataDir);
+    const args = [
+      dataDir,
+      "/dev/null",
+      ...renewalLine(100_000).split(" "),
+      `${processes[0].pid}:${processes[0].startTicks}`,
+    ];
+    const child = spawn("bash", [...WATCHDOG_ARGUMENTS, ...args], { stdio: ["pipe", "ignore", "pipe"] });
+    started.push(child);
+    child.stderr.destroy();
+    child.stdin.end(`${renewalLine(50)}\n`);
+    await expectExited(processes);
+  });
+
+  it.each([0, 20])(
+    "the sidecar kills with a grace period of %i ms, and does not report fencing as complete",
+    async (graceMs) => {
+      const dataDir = join(await tempDir(), "pgdata");
+      const processes = await onFailedDisk(dataDir);
+      rememberPostmaster(dataDir, processes[0]);
+      await expect(fence({ dataDir, graceMs })).rejects.toMatchObject({ code: "ELOOP" });
+      await expectExited(processes);
+    },
+  );
+});
+
+describe("fencing watchdog", NEEDS_LINUX, () => {
+  it(
+    "kills only the PostgreSQL processes of its data directory when it expires",
+    async () => {
+      const dataDir = join(await tempDir(), "pgdata");
+      const [ours, another, elsewhere] = [
+        await postgresIn(dataDir),
+        await postgresIn(dataDir),
+        await postgresIn(join(await tempDir(), "pgdata")),
+      ];
+      const ended = [exitOf(ours), exitOf(another)];
+      expect(await exitOf(spawnWatchdog(dataDir, 200))).toBe(0);
+      await Promise.all(ended);
+      expect(isAlive(elsewhere)).toBe(true);
+    },
+    DEADLINE_MS,
+  );
+
+  it(
+    "survives SIGUSR1, which may be sent to the whole service",
+    async () => {
+      const dataDir = join(await tempDir(), "pgdata");
+      const ours = await postgresIn(dataDir);
+      const ended = exitOf(ours);
+      const child = spawnWatchdog(dataDir, 1_000_000);
+      // Wait for the script's trap. Without it, the signal would terminate bash.
+      while (!(await ignores(child, constants.signals.SIGUSR1))) await delay(5);
+      child.kill("SIGUSR1");
+      child.stdin?.write(`${renewalLine(50)}\n`);
+      expect(await exitOf(child)).toBe(0);
+      await ended;
+    },
+    DEADLINE_MS,
+  );
+
+  it(
+    "accepts a renewal during the grace period, and fires at once with a grace period of zero",
+    async () => {
+      const dataDir = join(await tempDir(), "pgdata");
+      const ours = await postgresIn(dataDir);
+      const ended = exitOf(ours);
+      const child = spawnWatchdog(dataDir, 50, "/dev/null", "1000000");
+      const untilMs = uptime() * 1000 + 50;
+      while (uptime() * 1000 < untilMs + 100) await delay(10);
+      expect(isAlive(ours) && isAlive(child)).toBe(true);
+      child.stdin?.write(`${renewalLine(50)}\n`);
+      await Promise.all([ended, exitOf(child)]);
+    },
+    DEADLINE_MS,
+  );
+
+  it(
+    "reads pending renewals before firing if the watchdog itself was delayed",
+    async () => {
+      const dataDir = join(await tempDir(), "pgdata");
+      const ours = await postgresIn(dataDir);
+      const child = spawnWatchdog(dataDir, 100);
+      const untilMs = uptime() * 1000 + 100;
+      child.kill("SIGSTOP");
+      while (uptime() * 1000 < untilMs + 50) await delay(10);
+      child.stdin?.write(`${renewalLine(1_000_000)}\noff\n`);
+      child.kill("SIGCONT");
+      expect(await exitOf(child)).toBe(0);
+      expect(isAlive(ours)).toBe(true);
+    },
+    DEADLINE_MS,
+  );
+
+  it(
+    "writes the restart record when its input closes, and fires no earlier than the last deadline",
+    async () => {
+      const dataDir = join(await tempDir(), "pgdata");
+      const ours = await postgresIn(dataDir);
+      const ended = exitOf(ours);
+      const recordPath = join(await tempDir(), "departure.json");
+      const child = spawnWatchdog(dataDir, 1_000_000, recordPath);
+      child.stdin?.write(`${renewalLine(1_000_000)}\n`);
+      const untilMs = uptime() * 1000 + 300;
+      child.stdin?.end(`${renewalLine(300, '{"left":"behind"}')}\n`);
+      // PostgreSQL is still running, so the next sidecar does not have to wait for it to exit.
+      while ((await readFile(recordPath, "utf8").catch(() => "")) !== '{"left":"behind"}\n') await delay(1);
+      expect(isAlive(ours)).toBe(true);
+      await Promise.all([ended, exitOf(child)]);
+      expect(uptime() * 1000).toBeGreaterThanOrEqual(untilMs - 20);
+    },
+    DEADLINE_MS,
+  );
+
+  it(
+    "fires no earlier than the uptime given by a detached sidecar",
+    async () => {
+      const dataDir = join(await tempDir(), "pgdata");
+      const ours = await postgresIn(dataDir);
+      const ended = exitOf(ours);
+      const child = spawnWatchdog(dataDir, 1_000_000);
+      const untilMs = uptime() * 1000 + 300;
+      child.stdin?.end(`until ${Math.floor(untilMs)}\n`);
+      await Promise.all([ended, exitOf(child)]);
+      // Both clocks have a resolution of 10 ms.
+      expect(uptime() * 1000).toBeGreaterThanOrEqual(untilMs - 20);
+    },
+    DEADLINE_MS,
+  );
+
+  it(
+    "fires regardless of bash startup files named in the environment",
+    async () => {
+      const [stateDir, dataDir] = [await tempDir(), join(await tempDir(), "pgdata")];
+      const ended = exitOf(await postgresIn(dataDir));
+      const rc = join(stateDir, ".bashrc");
+      await writeFile(rc, "sleep 1000\n");
+      vi.stubEnv("BASH_ENV", rc).stubEnv("HOME", stateDir).stubEnv("SHLVL", "0");
+      const options = optionsOf(dataDir, stateDir);
+      const watchdog = await FencingWatchdog.start(options, { allowanceMs: 300, graceMs: 0, left: null });
+      vi.unstubAllEnvs();
+      await ended;
+      watchdog.stop();
+    },
+    DEADLINE_MS,
+  );
+
+  it(
+    "is restarted after it has fired, since a stalled sidecar may become leader again",
+    async () => {
+      const [stateDir, dataDir] = [await tempDir(), join(await tempDir(), "pgdata")];
+      const ended = [exitOf(await postgresIn(dataDir))];
+      const options = optionsOf(dataDir, stateDir);
+      const watchdog = await FencingWatchdog.start(options, { allowanceMs: 50, graceMs: 0, left: null });
+      await Promise.all(ended);
+      await expect.poll(() => watchdog.running, { interval: 5, timeout: DEADLINE_MS }).toBe(false);
+      const again = exitOf(await postgresIn(dataDir));
+      watchdog.renew({ allowanceMs: null, graceMs: 0, left: null }, options.nowMs());
+      expect(watchdog.running, "not restarted while the leader is being fenced").toBe(false);
+      watchdog.renew({ allowanceMs: 50, graceMs: 0, left: null }, options.nowMs());
+      expect(watchdog.running).toBe(true);
+      await again;
+      watchdog.stop();
+    },
+    DEADLINE_MS,
+  );
+
+  it(
+    "exits when disarmed or replaced by another watchdog",
+    async () => {
+      const dataDir = join(await tempDir(), "pgdata");
+      const ours = await postgresIn(dataDir);
+      const disarmed = spawnWatchdog(dataDir, 1_000_000);
+      disarmed.stdin?.write("off\n");
+      expect(await exitOf(disarmed)).toBe(0);
+      const stateDir = await tempDir();
+      const warnings: string[] = [];
+      const options = optionsOf(dataDir, stateDir, warnings);
+      const first = await FencingWatchdog.start(options, { allowanceMs: 100_000, graceMs: 500, left: null });
+      const before = await watchPreviousWatchdog(stateDir);
+      expect(before()).toBe(true);
+      const second = await FencingWatchdog.start(options, { allowanceMs: 100_000, graceMs: 500, left: null });
+      while (before()) await delay(1);
+      second.renew({ allowanceMs: 200_000, graceMs: 500, left: null }, options.nowMs());
+      expect(second.running).toBe(true);
+      first.stop();
+      second.stop();
+      expect(isAlive(ours)).toBe(true);
+      expect(warnings.filter((text) => !text.includes("SIGKILL"))).toEqual([]);
+    },
+    DEADLINE_MS,
+  );
+});

@@ -1,0 +1,67 @@
+import { spawn } from "node:child_process";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { Observer } from "../../../../src/postgres/monitoring/observer.js";
+import type { Instance } from "../../../../src/postgres/server/instance.js";
+import type { ObserveLeaderRow } from "../../../../src/postgres/sql/replication.js";
+
+const LSN = "0/3000000";
+
+/** The timeout only detects a hang, since a busy machine may be slow. */
+const eventually = (assertion: () => void) => vi.waitFor(assertion, { timeout: 20_000, interval: 5 });
+
+/** Observes a leader whose only walsender has this pid. */
+function createObserver(pid: number) {
+  const lsns = { wal_flush_lsn: LSN, sent_lsn: LSN, write_lsn: LSN, flush_lsn: LSN, replay_lsn: LSN };
+  const row: ObserveLeaderRow = {
+    ...lsns,
+    pid,
+    names: 'ANY 1 ("n2@1")',
+    application_name: "n2@1",
+    state: "streaming",
+    slot_name: "quorate_n2",
+  };
+  const query = vi.fn(async () => [row]);
+  const report = vi.fn();
+  const instance = { observer: { query }, running: { pid: 1 } } as unknown as Instance;
+  const onObservation = vi.fn();
+  const maintained = vi.fn(async () => undefined);
+  const observer = new Observer(() => instance, onObservation, report, maintained);
+  onTestFinished(() => observer.stop());
+  return { observer, onObservation, maintained, query, report };
+}
+
+test("maintains the leader's slots while monitoring followers, but not while a decision is pending", async () => {
+  const { observer, onObservation, maintained } = createObserver(process.pid);
+  observer.setPolling(30, "leader", false);
+  await eventually(() => expect(onObservation.mock.calls.length).toBeGreaterThan(2));
+  expect(maintained).not.toHaveBeenCalled();
+  observer.setPolling(60, "leader", true);
+  await eventually(() => expect(maintained).toHaveBeenCalledOnce());
+});
+
+test("keeps polling while maintenance hangs", async () => {
+  const { observer, onObservation, maintained } = createObserver(process.pid);
+  maintained.mockReturnValue(new Promise(() => undefined));
+  observer.setPolling(60, "leader", false);
+  await eventually(() => expect(onObservation.mock.calls.length).toBeGreaterThan(2));
+  expect(maintained).toHaveBeenCalledOnce();
+});
+
+test.each([
+  ["55P03", "poll_blocked"],
+  ["XX000", "unanswered"],
+])("reports a poll that fails with %s as %s", async (code, kind) => {
+  const { observer, query, report } = createObserver(process.pid);
+  query.mockRejectedValue(Object.assign(new Error("failed"), { code }));
+  observer.setPolling(3_600_000, "leader", false);
+  await eventually(() => expect(report.mock.calls).toMatchObject([[{ kind }]]));
+});
+
+test("polls as soon as a walsender exits during close monitoring, regardless of the interval", async () => {
+  const walsender = spawn("sleep", ["60"], { stdio: "ignore" });
+  const { observer, onObservation } = createObserver(walsender.pid ?? 0);
+  observer.setPolling(3_600_000, "leader", true);
+  await eventually(() => expect(onObservation).toHaveBeenCalledOnce());
+  walsender.kill("SIGKILL");
+  await eventually(() => expect(onObservation).toHaveBeenCalledTimes(2));
+});

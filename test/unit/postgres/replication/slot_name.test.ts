@@ -1,0 +1,40 @@
+import fc from "fast-check";
+import { describe, expect, test } from "vitest";
+import { findConflictingName, isNodeName, nameInPostgres } from "../../../../src/core/ruleset/node_names.js";
+import { slotName } from "../../../../src/postgres/replication/slots.js";
+
+const incarnation = "8f3a09c2-b71d-4e5f-9a0b-1c2d3e4f5a6b";
+
+describe("slot name of a node", () => {
+  test.each([
+    ["n2", "quorate_n2_8f3a09c2b71d4e"],
+    ["pg-node-1", "quorate_pg_node_1_8f3a09c2b71d4e"],
+    ["pg_node_1", "quorate_pg_node_1_8f3a09c2b71d4e"],
+    ["DB1", "quorate_db1_8f3a09c2b71d4e"],
+    ["db1.example.org", "quorate_db1_example_org_8f3a09c2b71d4e"],
+  ])("%s maps to %s", (id, name) => {
+    expect(slotName({ id, incarnation: incarnation.replaceAll("-", "") })).toBe(name);
+  });
+
+  test("is valid in PostgreSQL and unique among nodes that can be in the same cluster", () => {
+    const id = fc.stringMatching(/^[A-Za-z][A-Za-z0-9_.-]{0,39}$/);
+    fc.assert(
+      fc.property(id, id, (a, b) => {
+        expect(isNodeName(a)).toBe(true);
+        expect(slotName({ id: a, incarnation })).toMatch(/^[a-z0-9_]{1,63}$/);
+        const same = slotName({ id: a, incarnation }) === slotName({ id: b, incarnation });
+        expect(same).toBe(a === b || findConflictingName(a, [b]) !== undefined);
+      }),
+      { seed: 13 },
+    );
+  });
+
+  test("is unchanged for every node name that older versions accepted", () => {
+    fc.assert(
+      fc.property(fc.stringMatching(/^[a-z][a-z0-9-]{0,39}$/), (id) => {
+        expect(nameInPostgres(id)).toBe(id.replaceAll("-", "_"));
+      }),
+      { seed: 13 },
+    );
+  });
+});

@@ -1,0 +1,37 @@
+import { expect, it } from "vitest";
+import { ProblemRegistry } from "../../../../src/sidecar/event_loop/problem_registry.js";
+
+const OLD = { code: "old", text: "a password expired", next: "set a new one" };
+const FULL = { code: "full", text: "the archive lacks 3 files", next: "look at archive_command" };
+
+it("publishes the problems of all sources, only when they change", () => {
+  const published: unknown[] = [];
+  const registry = new ProblemRegistry();
+  registry.report("roles", [OLD]);
+  registry.connect(({ problems }) => published.push(problems));
+  registry.report("archive", [FULL]);
+  registry.report("archive", [FULL]);
+  registry.report("slots", []);
+  registry.report("roles", []);
+  registry.report("archive", []);
+  expect(published).toEqual([[OLD], [FULL, OLD], [FULL], []]);
+});
+
+it("publishes nothing while there are no problems", () => {
+  const published: unknown[] = [];
+  const registry = new ProblemRegistry();
+  registry.connect(({ problems }) => published.push(problems));
+  expect(published).toEqual([]);
+});
+
+it("leaves a fact unknown until all its sources have checked it, unless one affirms it", () => {
+  const published: unknown[] = [];
+  const registry = new ProblemRegistry();
+  registry.connect(({ interlocks }) => published.push(interlocks));
+  registry.report("move", [], { isMigrating: false });
+  expect(published).toEqual([]);
+  registry.report("subscriptions", [], { isMigrating: false });
+  registry.report("subscriptions", []);
+  registry.report("move", [], { isMigrating: true });
+  expect(published).toEqual([{ isMigrating: false }, {}, { isMigrating: true }]);
+});

@@ -1,0 +1,19 @@
+import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { fileURLToPath } from "node:url";
+
+export interface Source {
+  /** Relative to the repository root, with forward slashes. */
+  readonly path: string;
+  readonly text: string;
+}
+
+const ROOT = fileURLToPath(new URL("../../", import.meta.url));
+
+/** Returns the TypeScript files under `dir`, excluding generated code. A missing directory has none. */
+export function sourcesBelow(dir: string): readonly Source[] {
+  if (!existsSync(`${ROOT}${dir}`)) return [];
+  return readdirSync(`${ROOT}${dir}`, { recursive: true, encoding: "utf8" })
+    .map((name) => `${dir}/${name.replaceAll("\\", "/")}`)
+    .filter((path) => path.endsWith(".ts") && !path.startsWith("src/grpc/gen/"))
+    .map((path) => ({ path, text: readFileSync(`${ROOT}${path}`, "utf8") }));
+}
