@@ -4,6 +4,7 @@
  */
 
 import type { NodeStatus } from "../../core/messages/nodes.js";
+import type { NodeId } from "../../core/ruleset/ruleset.js";
 import { LSN_ZERO, type Lsn, maxLsn } from "../../core/wal/lsn.js";
 
 /** Assumed until a node's rate has been measured. */
