@@ -41,19 +41,19 @@ export async function startSourceServer(bench: Bench): Promise<ConnectTarget> {
   return address;
 }
 
-/** Runs `quorate move`, and returns its standard output. */
+/** Runs `quorate migrate`, and returns its standard output. */
 export async function runMigrationCommand(
   { signal, log }: Bench,
   cluster: LocalCluster,
   commandArgs: readonly string[],
   exitCode = 0,
 ): Promise<string> {
-  log(`quorate move ${commandArgs.join(" ")}`);
+  log(`quorate migrate ${commandArgs.join(" ")}`);
   const args = [quorateCommand(), "move", ...commandArgs, "-c", cluster.paths.config];
   const command = spawn(process.execPath, args, { stdio: ["ignore", "pipe", "inherit"], signal });
   const [output, [code]] = await Promise.all([text(command.stdout), once(command, "exit")]);
   if (code !== exitCode)
-    throw new Error(`${output}quorate move ${commandArgs[0]} exited with ${code}, not ${exitCode}`);
+    throw new Error(`${output}quorate migrate ${commandArgs[0]} exited with ${code}, not ${exitCode}`);
   return output.trimEnd();
 }
 

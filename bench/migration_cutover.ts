@@ -17,7 +17,7 @@ import { integerFlag } from "./options.js";
 import { longestPause, rounded } from "./statistics.js";
 
 /**
- * Measures the write downtime while `quorate move` migrates a large database from a standalone server to a cluster, and
+ * Measures the write downtime while `quorate migrate` migrates a large database from a standalone server to a cluster, and
  * checks that no acknowledged row is lost.
  */
 

@@ -1,5 +1,5 @@
 /**
- * Migrates the schema of any application to a cluster and back with the real `quorate move` commands, under generated writes. It fails
+ * Migrates the schema of any application to a cluster and back with the real `quorate migrate` commands, under generated writes. It fails
  * unless each verification passes, each acknowledged write is present, and a planted difference of one row is found.
  */
 import assert from "node:assert/strict";

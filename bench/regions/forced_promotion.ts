@@ -13,16 +13,16 @@ export interface ForcedPromotion {
   readonly acked: number;
   /** Acknowledged rows that the new primary lacks. */
   readonly missing: number;
-  /** Rows in the output of `quorate lost --rows`. */
+  /** Rows in the output of `quorate lost-commits --rows`. */
   readonly listed: number;
   readonly lists_exactly_the_missing_rows: boolean;
-  /** How long before the first missing commit the time is that `give-up` stated. Negative if it is later. */
+  /** How long before the first missing commit the time is that `force-remove` stated. Negative if it is later. */
   readonly loss_time_margin_ms: number;
   readonly give_up_ms: number;
   readonly rejoin_ms: number;
 }
 
-/** Cuts the east off under load, loses it, promotes the west, and compares `quorate lost` with the ledger. */
+/** Cuts the east off under load, loses it, promotes the west, and compares `quorate lost-commits` with the ledger. */
 export async function forcePromotion(cluster: SiteCluster, load: WriteLoad): Promise<ForcedPromotion> {
   const { east, west } = cluster.sites.hosts;
   const eastIds = cluster.nodesIn("east").map(({ id }) => id);

@@ -24,10 +24,10 @@ export function missedTargets({ rounds, forced_promotion: forced, errors }: Resu
   }
   if (forced === null) return missed;
   if (!forced.lists_exactly_the_missing_rows)
-    missed.push(`the ${forced.listed} rows of \`quorate lost\` differ from the ${forced.missing} missing rows`);
+    missed.push(`the ${forced.listed} rows of \`quorate lost-commits\` differ from the ${forced.missing} missing rows`);
   // Also true for NaN.
   if (!(forced.loss_time_margin_ms >= 0))
-    missed.push("`quorate give-up` stated no time before the first missing commit");
+    missed.push("`quorate force-remove` stated no time before the first missing commit");
   return missed;
 }
 
@@ -65,9 +65,9 @@ export function renderResults({ round_trips, latency, rounds, forced_promotion: 
   if (forced !== null)
     lines.push(
       "",
-      `A, forced promotion: ${forced.missing} of ${forced.acked} acknowledged rows missing. \`quorate lost\` listed ` +
+      `A, forced promotion: ${forced.missing} of ${forced.acked} acknowledged rows missing. \`quorate lost-commits\` listed ` +
         `${forced.lists_exactly_the_missing_rows ? "exactly these" : `${forced.listed} rows`}. The stated loss time was ` +
-        `${forced.loss_time_margin_ms} ms before the first missing commit. \`give-up\` took ` +
+        `${forced.loss_time_margin_ms} ms before the first missing commit. \`force-remove\` took ` +
         `${seconds(forced.give_up_ms)}, \`rejoin\` ${seconds(forced.rejoin_ms)}.`,
     );
   return lines.join("\n");

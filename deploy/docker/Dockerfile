@@ -48,7 +48,7 @@ COPY --from=package /program/lib /usr/local/lib
 ENV QUORATE_IMAGE_POSTGRES=${POSTGRES} QUORATE_FORWARD_POSTGRES_LOG=on
 # Numeric, so that Kubernetes can verify runAsNonRoot.
 USER 999
-# `quorate report` writes to the working directory.
+# `quorate support-bundle` writes to the working directory.
 WORKDIR /var/lib/postgresql
 VOLUME /var/lib/quorate
 EXPOSE 5432 7432 8008

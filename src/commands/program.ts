@@ -26,7 +26,7 @@ Examples:
   quorate watch -c quorate.yaml                 show the status continuously
   quorate explain -c quorate.yaml               show why writes are blocked, or which failures are tolerated
   quorate history -c quorate.yaml               list failovers and switchovers
-  quorate report -c quorate.yaml                create a support bundle, without secrets
+  quorate support-bundle -c quorate.yaml                create a support bundle, without secrets
   quorate tls init -c quorate.yaml              create TLS certificates for a cluster on several hosts
   quorate switchover -c quorate.yaml --to n2    make n2 the leader, with no data loss
   quorate restart n2 --pending -c quorate.yaml  restart PostgreSQL on n2 if a parameter requires it

@@ -16,9 +16,9 @@ import { bundleFiles } from "./output/support_bundle_files.js";
 
 const EXAMPLES = `
 Examples:
-  quorate report                                 write quorate-report-CLUSTER-DATE.tar.gz to the current directory
-  quorate report --output /tmp/for-support.tar.gz
-  quorate report --log /var/log/quorate.log      read the local sidecar's log from a file instead of the journal
+  quorate support-bundle                                 write quorate-report-CLUSTER-DATE.tar.gz to the current directory
+  quorate support-bundle --output /tmp/for-support.tar.gz
+  quorate support-bundle --log /var/log/quorate.log      read the local sidecar's log from a file instead of the journal
 
 To read the bundle, extract it and open index.html. It contains the configuration, the output of status, explain and
 history, versions, host statistics, and the last hour of sidecar logs. It omits passwords, keys, commands in the
@@ -38,7 +38,8 @@ interface ReportOptions {
 
 export function registerReport(program: Command, context: CliContext): void {
   program
-    .command("report")
+    .command("support-bundle")
+    .alias("report")
     .description("create a support bundle with status, history, logs and host details, without secrets")
     .option("-c, --config <file>", CONFIG_OPTION_HELP)
     .option("--node <id>", "node whose certificate to use; all nodes are queried")

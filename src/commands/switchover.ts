@@ -49,7 +49,7 @@ normal election rules apply, so the command refuses if too few nodes are availab
 outcome of commits in progress is unknown.
 
 A region whose nodes have all restarted elects no leader until a voter of another region takes part (status code
-region_unconfirmed). --confirm-region lifts this condition. It causes split brain if quorate give-up has promoted a node
+region_unconfirmed). --confirm-region lifts this condition. It causes split brain if quorate force-remove has promoted a node
 in another region.
 
 Exit codes: 0 success, 1 a different node is the leader or outcome unknown (see the message), 3 no sidecar responded,

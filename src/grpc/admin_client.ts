@@ -43,7 +43,7 @@ export function fetchConfiguration(query: AdminQuery): Promise<StatusReply> {
   return runQuery(query, ADMIN_QUERIES.configuration);
 }
 
-/** Fetches one sidecar's diagnostics for `quorate report`. Never rejects. */
+/** Fetches one sidecar's diagnostics for `quorate support-bundle`. Never rejects. */
 export function fetchReport(query: AdminQuery): Promise<StatusReply> {
   return runQuery(query, ADMIN_QUERIES.report);
 }

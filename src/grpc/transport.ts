@@ -50,7 +50,7 @@ export interface TransportOptions {
   readonly history: () => Promise<string>;
   /** The loaded configuration without passwords, as JSON for the CLI. */
   readonly configuration: () => Promise<string>;
-  /** Diagnostics of this node and its host without secrets, as JSON for `quorate report`. */
+  /** Diagnostics of this node and its host without secrets, as JSON for `quorate support-bundle`. */
   readonly report: () => Promise<string>;
   /** The RPCs of the features. A method without a handler is unimplemented. */
   readonly rpcs: readonly JsonHandler[];

@@ -1,5 +1,5 @@
 /**
- * The JSON output of `quorate report`, and each sidecar's contribution. The compatibility rules in schemas.ts apply.
+ * The JSON output of `quorate support-bundle`, and each sidecar's contribution. The compatibility rules in schemas.ts apply.
  */
 import * as z from "zod";
 import { parts } from "./parts.js";
@@ -44,7 +44,7 @@ export const nodeReportShape = z.looseObject({
   log: z.looseObject({ whole: z.boolean(), lines: z.array(line) }),
 });
 
-/** `quorate report --json` */
+/** `quorate support-bundle --json` */
 export const reportShape = z.looseObject({
   schema: z.literal("quorate.report/1"),
   cluster: text,

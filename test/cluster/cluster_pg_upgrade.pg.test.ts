@@ -121,7 +121,7 @@ test("upgrades a cluster with pg_upgrade, keeping its password and settings, and
   await expectFailover(cluster);
 });
 
-test("refuses data that was upgraded without quorate leave, until the old schema is dropped", {
+test("refuses data that was upgraded without quorate uninstall, until the old schema is dropped", {
   ...NEEDS_PG_UPGRADE,
   tags: ["gate"],
 }, async (context) => {

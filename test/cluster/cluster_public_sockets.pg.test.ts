@@ -149,7 +149,7 @@ test("cluster-wide maps apply without a restart", NEEDS_USERS, async (context) =
 });
 
 test(
-  "`quorate leave` keeps the sockets, rules and maps, and `adopt --plan` finds them",
+  "`quorate uninstall` keeps the sockets, rules and maps, and `adopt --plan` finds them",
   NEEDS_USERS,
   async (context) => {
     const { cluster, leader, at, run, superuserLogins } = await clusterWithSocket(context, (host) => [

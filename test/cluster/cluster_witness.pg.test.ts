@@ -22,7 +22,7 @@ describe("two data nodes and a witness", () => {
     expect(await cluster.queryValue(await cluster.leader(), "select lower('MÜLLER')")).toBe("müller");
   });
 
-  test("provide everything that quorate report collects", { tags: ["gate"] }, async ({ expect }) => {
+  test("provide everything that quorate support-bundle collects", { tags: ["gate"] }, async ({ expect }) => {
     const { home, ids } = shared();
     const logs = ids.flatMap((id) => ["--log", join(home.logs, `${id}.log`)]);
     const archive = ["-o", join(home.dir, "report.tar.gz"), "--json"];

@@ -245,7 +245,7 @@ describe("objects of other roles on PostgreSQL", () => {
       expect(await granted()).toEqual([false, true]);
     });
 
-    it("receives no privilege from quorate move", async () => {
+    it("receives no privilege from quorate migrate", async () => {
       await admin("create role quorate_move; create role quorate_move_apply");
       const target: Endpoint = { ...endpointAs(SUPERUSER), ...TARGET };
       await admin("create database quorate_move");

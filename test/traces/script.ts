@@ -80,7 +80,7 @@ import { retentionText } from "./witness.js";
  *   archive N on|advancing|off                 N has a WAL archive; it also provides WAL (needs `data-size`)
  *   other-system N                             while N is down: give its data another system identifier
  *   vote N                                     print whether N is a voter, and if not, why
- *   may-rejoin N                               print whether N would accept a new incarnation from `quorate rejoin`
+ *   may-rejoin N                               print whether N would accept a new incarnation from `quorate readmit`
  *   reads N                                    print whether N reports durable reads
  *   corrupt-pages N                            clones of N fail because its data has corrupt pages
  *   no-rewind N REASON                         N cannot be rewound

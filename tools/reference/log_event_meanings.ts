@@ -174,7 +174,7 @@ export const LOG_EVENT_MEANINGS: Meanings = {
     clone_failed: "A clone failed.",
     clone_unfit: "A completed clone was discarded because it does not cover the node's previous WAL position.",
     clone_waits_for_region: "A clone waits for another node of the same region, so that the data crosses regions once.",
-    rejoin_requested: "`quorate rejoin` restarts the sidecar as a new incarnation. The old data directory is kept.",
+    rejoin_requested: "`quorate readmit` restarts the sidecar as a new incarnation. The old data directory is kept.",
     recovery_deferred: "A former primary stays stopped until it has a later timeline history, or an election needs it.",
     wal_truncated: "A former primary has discarded its unacknowledged WAL. A copy is in the directory `kept`.",
     truncation_refused: "A diverged node needs a rewind or a clone, for the reason in `code`.",
@@ -204,8 +204,9 @@ export const LOG_EVENT_MEANINGS: Meanings = {
     pooler_silent: "A pooler did not confirm that it has paused its clients. These clients may see errors.",
     failover_asked: "A manual failover, or the forced removal of lost nodes, was requested.",
     given_up:
-      "This node was force-removed with `quorate give-up`. It never leads, votes or replicates again; its data is kept.",
-    wal_kept: "This node has WAL that a forced promotion discarded, or that belongs to a fork. Run `quorate lost`.",
+      "This node was force-removed with `quorate force-remove`. It never leads, votes or replicates again; its data is kept.",
+    wal_kept:
+      "This node has WAL that a forced promotion discarded, or that belongs to a fork. Run `quorate lost-commits`.",
     peer_diverged: "Other nodes have WAL that a forced promotion discarded, or that belongs to a fork (split brain).",
     archive_forked: "The backup repository has timelines of another server, or records that this leader was replaced.",
     restart_asked: "A restart of PostgreSQL was requested.",

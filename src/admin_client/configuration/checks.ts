@@ -47,7 +47,7 @@ export function rulesetDriftWarnings(config: ClusterConfig, status: StatusJson):
   );
   const extra = configuredMembers.map(({ id }) => id).filter((id) => !cohort.includes(id));
   const rejoin = extra.some((id) => status.forced_removal?.nodes.includes(id))
-    ? " (`quorate rejoin` if it has its old data)"
+    ? " (`quorate readmit` if it has its old data)"
     : "";
   const join = `add ${extra.length === 1 ? "it" : "the first one"} with \`quorate join ${extra[0]}\`${rejoin}`;
   const nonMembers = `${extra.join(" and ")}, which ${extra.length === 1 ? "is not a member" : "are not members"}`;

@@ -143,8 +143,8 @@ function missingLogs({ config, reports, here, log }: Logs): MissingPart[] {
         next: inKubernetes()
           ? `kubectl logs ${id} > ${id}.log, and with --previous if its container has restarted`
           : isLocal
-            ? "quorate report --log FILE, if the sidecar logs to a file"
-            : `ssh -t ${host} sudo quorate report --output ${remotePath} && scp ${host}:${remotePath} .`,
+            ? "quorate support-bundle --log FILE, if the sidecar logs to a file"
+            : `ssh -t ${host} sudo quorate support-bundle --output ${remotePath} && scp ${host}:${remotePath} .`,
       },
     ];
   });

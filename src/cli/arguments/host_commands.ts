@@ -14,7 +14,7 @@ const PROCEDURES: ReadonlyMap<string, (pod: string) => string> = new Map([
       `kubectl delete pvc data-${pod} --wait=false && kubectl delete pod ${pod}. The new pod clones the leader.`,
   ],
   [
-    "leave",
+    "uninstall",
     () =>
       "to remove a node, lower `replicas` with helm upgrade. To stop using Quorate, copy the data with pg_dump or " +
       "pg_basebackup before helm uninstall.",

@@ -41,9 +41,9 @@ const PHRASES: readonly (readonly [string, string])[] = [
   ["query|exec|connect|sql|\\l|\\conninfo|\\d", "psql"],
   ["top|monitor", "watch"],
   ["list|ls|ps", "status"],
-  ["move rollback|move revert|move undo", "move back"],
-  ["move cutover|move switchover|move promote", "move switch"],
-  ["move stat|move progress|move show", "move status"],
+  ["migrate rollback|migrate revert|migrate undo", "migrate back"],
+  ["migrate cutover|migrate switchover|migrate promote", "migrate switch"],
+  ["migrate stat|migrate progress|migrate show", "migrate status"],
   ["v", "version"],
 ];
 /**
@@ -70,9 +70,9 @@ const TAKES_NODE = new Set([
   "remove",
   "join",
   "maintenance",
-  "leave",
-  "give-up",
-  "rejoin",
+  "uninstall",
+  "force-remove",
+  "readmit",
 ]);
 const NODE_BY_OPTION = new Set(["run", "password", "history"]);
 const LEADER_TRANSFERS = new Set(["switchover", "failover"]);
@@ -95,7 +95,7 @@ const BARE_OPTIONS = new Map([
 export function suggestCommand(argv: readonly string[], names: KnownNames, program: Command): string | null {
   const optionsOf = optionLookup(program);
   const words = argv[0] === "quorate" ? argv.slice(1) : [...argv];
-  const match = matchCommand(words, optionsOf);
+  const match = matchCommand(words, program);
   if (match === null) return null;
   const { command, rest } = match;
   if (rest.includes("help")) return `quorate ${command} --help`;
@@ -132,7 +132,7 @@ function commandLines(
     return command === "remove" ? null : [command];
   }
   if (hasAll && TAKES_NODE.has(command)) return named.map((node) => `${command} ${node}`);
-  if (command === "give-up") return [[command, ...named].join(" ")];
+  if (command === "force-remove") return [[command, ...named].join(" ")];
   // Suggest a destructive command for one node only.
   if (TAKES_NODE.has(command)) return [`${command} ${last}`];
   if (NODE_BY_OPTION.has(command)) return [`${command} --node ${last}`];
@@ -146,7 +146,7 @@ function withPlan(rest: readonly string[]): readonly string[] {
   return first.startsWith("/") ? ["--plan", ...rest] : rest;
 }
 
-/** Corrects a misspelled subcommand. `move end` is never suggested, because it makes rollback impossible. */
+/** Corrects a misspelled subcommand. `migrate end` is never suggested, because it makes rollback impossible. */
 function suggestSubcommand(
   command: string,
   [word = "", ...more]: readonly string[],
@@ -168,16 +168,17 @@ function suggestPsql(words: readonly string[], names: KnownNames): string | null
   return `quorate psql${where}${/\s/.test(statement) ? ` -- -c ${shellQuote(statement)}` : ""}`;
 }
 
-function matchCommand(words: readonly string[], optionsOf: KnownOptions) {
+function matchCommand(words: readonly string[], program: Command) {
   const bare = (word = "") => word.replace(/^-+/, "").toLowerCase();
-  const [first, second] = [bare(words[0]), bare(words[1])];
+  const name = subcommand(program, bare(words[0]))?.name();
+  const [first, second] = [name ?? bare(words[0]), bare(words[1])];
   if (first === "") return null;
   for (const length of [2, 1]) {
     const typed = length === 2 ? `${first} ${second}` : first;
     const phrase = PHRASES.find(([variants]) => variants.split("|").includes(typed));
     if (phrase !== undefined) return { command: phrase[1], rest: words.slice(length) };
   }
-  return optionsOf(first) === null ? null : { command: first, rest: words.slice(1) };
+  return name === undefined ? null : { command: first, rest: words.slice(1) };
 }
 
 /** The parsed arguments after the command name. */
@@ -258,12 +259,14 @@ function nodeOf(word: string, { nodes }: KnownNames): string {
 
 const visible = (command: Command | undefined) => command?.createHelp().visibleCommands(command) ?? [];
 
+const subcommand = (parent: Command | undefined, word: string) =>
+  visible(parent).find((each) => each.name() === word || each.aliases().includes(word));
+
 /** Looks up options in the registered commands. */
 function optionLookup(program: Command): KnownOptions {
   return (path) => {
     let command: Command | undefined = program;
-    for (const word of path.split(" "))
-      command = visible(command).find((each) => each.name() === word || each.aliases().includes(word));
+    for (const word of path.split(" ")) command = subcommand(command, word);
     if (command === undefined) return null;
     const flags = command.options.flatMap(({ short, long, required, optional }) =>
       [short, long].flatMap((flag) => (flag == null ? [] : [[flag.replace(/^-+/, ""), required || optional] as const])),

@@ -62,7 +62,7 @@ const adviceByKeyword = (): readonly (readonly [string, string])[] => [
     "why diagnose doctor reason",
     "quorate explain shows why writes are blocked, and which failures the cluster tolerates",
   ],
-  ["support bundle sos sosreport diagnostics", "quorate report creates a support bundle"],
+  ["support bundle sos sosreport diagnostics", "quorate support-bundle creates a support bundle"],
   ["bounce reboot", "quorate restart NODE restarts PostgreSQL on one node"],
   [
     "cert certs certificate certificates",
@@ -72,7 +72,7 @@ const adviceByKeyword = (): readonly (readonly [string, string])[] => [
 ];
 
 /** Never suggested, however similar the input is, because they remove a node or its data. */
-const NEVER_SUGGESTED = new Set(["remove", "reinit", "leave"]);
+const NEVER_SUGGESTED = new Set(["remove", "reinit", "uninstall"]);
 
 /** Handles the event that commander emits for an unknown command. */
 export function handleUnknownCommands(program: Command): void {

@@ -100,7 +100,7 @@ export function renderExplanation(explanation: ExplainJson, paint: Paint): strin
   const unresponsive = nodes.filter(({ id, answers }) => !answers && enough.flat().includes(id)).map(({ id }) => id);
   if (unresponsive.length > 0)
     lines.push(
-      `only if these nodes are permanently lost: quorate give-up ${unresponsive.join(" ")} --dry-run shows the possible ` +
+      `only if these nodes are permanently lost: quorate force-remove ${unresponsive.join(" ")} --dry-run shows the possible ` +
         "data loss",
     );
   if (writable) lines.push("", formatToleratedFailures(explanation));

@@ -180,7 +180,7 @@ function bootstrapLines({ blocked, leader, established, ruleset }: StatusJson): 
 function quorumLossLines({ blocked, nodes }: StatusJson): string[] {
   if (blocked?.code !== "not_enough" || nodes.some(({ id, reachable }) => reachable && blocked.missing.includes(id)))
     return [];
-  return ["only if these nodes are permanently lost: quorate explain shows how to recover with quorate give-up"];
+  return ["only if these nodes are permanently lost: quorate explain shows how to recover with quorate force-remove"];
 }
 
 /** The next step for each member that makes the cluster degraded without a problem, which would have its own hint. */

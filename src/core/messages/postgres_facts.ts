@@ -191,7 +191,7 @@ export function isLowOnDiskSpace(status: { readonly room?: DiskSpace | null } | 
   return status?.room?.lacking === true;
 }
 
-/** The migration state that `quorate move` stores in the local PostgreSQL server. */
+/** The migration state that `quorate migrate` stores in the local PostgreSQL server. */
 export interface MigrationStatus {
   /** `left`: the migration is complete, and the other cluster has the databases. */
   readonly state: "open" | "shut" | "follows" | "ended" | "left";

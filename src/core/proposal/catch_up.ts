@@ -48,7 +48,7 @@ export function blockedByCatchUp(
   const missing = newest.map(({ id }) => id);
   const obstacles = eligible.filter((node) => !newest.includes(node)).map((node) => describeObstacle(node, newest));
   const ifLost = missing.every(isWitness)
-    ? ". If their data is permanently lost, restore a backup, or force-remove them with quorate give-up, which loses " +
+    ? ". If their data is permanently lost, restore a backup, or remove them with quorate force-remove, which loses " +
       "the commits that only a witness has"
     : "";
   return {

@@ -35,7 +35,7 @@ export function missingCommits(proposal: Proposal, answers: readonly NodeReply[]
     missing,
     nextStep:
       missing.length > 0
-        ? `bring ${missing.join(" or ")} back online; only if that is impossible, accept the loss with quorate give-up`
-        : "undo the revert, or restore a backup; to accept the loss, stop one node and run quorate give-up for it",
+        ? `bring ${missing.join(" or ")} back online; only if that is impossible, accept the loss with quorate force-remove`
+        : "undo the revert, or restore a backup; to accept the loss, stop one node and run quorate force-remove for it",
   };
 }

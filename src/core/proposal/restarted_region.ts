@@ -77,7 +77,7 @@ export function blockedByRegion({ region, restarted, missing, removers }: Unconf
     nextStep:
       missing.length === 0
         ? "check quorate status in the other regions"
-        : `restore the connection to ${missing.join(" or ")}; or, only if quorate give-up has not succeeded in ` +
+        : `restore the connection to ${missing.join(" or ")}; or, only if quorate force-remove has not succeeded in ` +
           `another region and will not be run there, run ${confirmation}`,
   };
 }

@@ -103,7 +103,7 @@ export interface PreviousDataDeletion {
   readonly isRestoreSettled: boolean | null;
 }
 
-/** `quorate rejoin --discard-old-data` */
+/** `quorate readmit --discard-old-data` */
 export interface ForceRemovedDataDeletion {
   readonly kind: "force_removed_data";
   readonly isLossSaved: boolean | null;

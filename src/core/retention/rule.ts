@@ -200,7 +200,7 @@ function whyKeepPreviousData({ isRestoring, isRestoreSettled }: PreviousDataDele
 }
 
 /**
- * Example: n1 acknowledged 4:0/60, was force-removed at 4:0/50, and has rejoined. Until `quorate lost` has saved the
+ * Example: n1 acknowledged 4:0/60, was force-removed at 4:0/50, and has rejoined. Until `quorate lost-commits` has saved the
  * commits in between, they exist only in old data.
  */
 function whyKeepForceRemovedData({ isLossSaved, acceptsLoss }: ForceRemovedDataDeletion): Blocked | null {

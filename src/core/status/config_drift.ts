@@ -132,7 +132,7 @@ function detectDrift(config: State["config"], rules: Ruleset): readonly Problem[
         "allows it",
       next:
         `run \`quorate maintenance ${config.self} --end\` to make it eligible again, but not while \`quorate ` +
-        `move\` is in progress`,
+        `migrate\` is in progress`,
     });
   const differ = describeMemberDifferences(
     configured.filter((node) => !inMaintenance.includes(node)),

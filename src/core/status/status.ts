@@ -364,7 +364,7 @@ function describeWalDamage({ config: { self, initial }, volatile: { postgres } }
     );
   return (
     `${failed}. Hint: keep the data, and bring the other nodes back online: ${self} re-clones automatically once a ` +
-    `leader has a quorum without it. If the policy has no such quorum, stop its sidecar and run \`quorate give-up ` +
+    `leader has a quorum without it. If the policy has no such quorum, stop its sidecar and run \`quorate force-remove ` +
     `${self}\``
   );
 }

@@ -14,7 +14,7 @@ export const HISTORY_FORKED = "history_forked";
 export const COMMITS_DISCARDED = "commits_discarded";
 
 export const FORK_HINT =
-  "keep the data, which may be the only copy of these commits. Run quorate lost to list them, then quorate rejoin";
+  "keep the data, which may be the only copy of these commits. Run quorate lost-commits to list them, then quorate readmit";
 
 export function isForkProblem({ code }: { readonly code?: unknown }): boolean {
   return code === HISTORY_FORKED || code === COMMITS_DISCARDED;

@@ -261,4 +261,4 @@ export function wasForceRemoved(ctx: StepContext, node: NodeIdentity): boolean {
 
 /** The hint for a force-removed node that is running again. */
 export const FORCE_REMOVED_HINT =
-  "run quorate rejoin, which saves the lost commits, keeps the old data directory and adds the node again";
+  "run quorate readmit, which saves the lost commits, keeps the old data directory and adds the node again";

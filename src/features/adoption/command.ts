@@ -103,10 +103,10 @@ async function run(context: CliContext, options: AdoptOptions): Promise<void> {
 
 const LEAVE_EXAMPLES = `
 Examples:
-  sudo quorate leave --dry-run                show the plan and any blockers, without converting the node
+  sudo quorate uninstall --dry-run                show the plan and any blockers, without converting the node
   quorate pause                               run this first, so that no other node becomes the leader
-  sudo quorate leave                          on the leader's host, with its sidecar stopped: convert to a plain primary
-  sudo quorate leave --standby 'host=10.0.0.1 user=standby passfile=/var/lib/postgresql/standby.pgpass'
+  sudo quorate uninstall                          on the leader's host, with its sidecar stopped: convert to a plain primary
+  sudo quorate uninstall --standby 'host=10.0.0.1 user=standby passfile=/var/lib/postgresql/standby.pgpass'
                                               on every other host: convert to a plain standby. The password file must
                                               belong to the PostgreSQL user, have mode 600 and contain a line
                                               ${PASSFILE_LINE}
@@ -130,7 +130,8 @@ const leaveCluster: LeaveCluster = async (request) =>
 export function registerLeave(leave = leaveCluster) {
   return (program: Command, context: CliContext): void => {
     const command = program
-      .command("leave")
+      .command("uninstall")
+      .alias("leave")
       .argument("[node]", "node name (default: the local node)")
       .description("convert the local node to plain PostgreSQL, to uninstall Quorate")
       .option("--standby [conninfo]", "configure a standby, using this connection string as primary_conninfo")

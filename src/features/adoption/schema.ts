@@ -1,4 +1,4 @@
-/** The JSON of `quorate adopt`, `leave` and `config import`. */
+/** The JSON of `quorate adopt`, `uninstall` and `config import`. */
 
 import * as z from "zod";
 import { refusal } from "../../json_output/operation_schemas.js";
@@ -34,7 +34,7 @@ export const adoptShape = z.looseObject({
 
 export type AdoptJson = z.infer<typeof adoptShape>;
 
-/** `quorate leave -o json`: exit code 0 if `ok`, 4 with a refusal, else 1. */
+/** `quorate uninstall -o json`: exit code 0 if `ok`, 4 with a refusal, else 1. */
 export const leaveShape = z.looseObject({
   schema: z.literal("quorate.leave/1"),
   ok: z.boolean(),

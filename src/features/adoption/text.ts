@@ -1,4 +1,4 @@
-/** The output of `quorate adopt` and `quorate leave`. */
+/** The output of `quorate adopt` and `quorate uninstall`. */
 
 import { formatRefusal } from "../../admin_client/refusal.js";
 import type { AdoptionPlan } from "../../core/messages/admin_requests.js";
@@ -50,7 +50,7 @@ const IDLE_SLOTS = sql`select format('select pg_drop_replication_slot(%L);', slo
 export function formatLeave({ node, as, timeline, kept, next_steps, refusal, plan }: LeaveJson): string {
   if (refusal !== null) return `refused, ${node} is unchanged: ${refusal.reason}. Hint: ${refusal.next_step}`;
   if (plan !== null) {
-    const heading = `${node} can be converted to a plain ${as}. quorate leave would:`;
+    const heading = `${node} can be converted to a plain ${as}. quorate uninstall would:`;
     return [heading, ...numbered(plan), "dry run: nothing was changed"].join("\n");
   }
   const lines = [`${node} is now a plain ${as} on timeline ${timeline}`];

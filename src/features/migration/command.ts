@@ -12,13 +12,13 @@ import { MigrationRefused } from "./service/error.js";
 const EXAMPLES = `
 Examples:
   export QUORATE_CONFIG=/etc/quorate/new.yaml    the target cluster, which is empty
-  quorate move check postgresql://postgres@10.0.0.1,10.0.0.2/     preflight checks; changes nothing
-  quorate move start postgresql://postgres@10.0.0.1,10.0.0.2/     copies everything while applications write
-  quorate move status --wait                     waits until the copy is complete and replication lag is low
-  quorate move verify                            compares all tables by checksum while applications write
-  quorate move switch                            cutover: writes pause briefly, then the target serves
-  quorate move back                              rollback, with everything written since the cutover
-  quorate move end                               ends the migration and reverse replication
+  quorate migrate check postgresql://postgres@10.0.0.1,10.0.0.2/     preflight checks; changes nothing
+  quorate migrate start postgresql://postgres@10.0.0.1,10.0.0.2/     copies everything while applications write
+  quorate migrate status --wait                     waits until the copy is complete and replication lag is low
+  quorate migrate verify                            compares all tables by checksum while applications write
+  quorate migrate switch                            cutover: writes pause briefly, then the target serves
+  quorate migrate back                              rollback, with everything written since the cutover
+  quorate migrate end                               ends the migration and reverse replication
 
 The source is any PostgreSQL 15 or later: a Quorate cluster, a single server or a managed service. Its password comes from
 PGPASSWORD or ~/.pgpass. docs/operations/major-upgrade.md describes a major version upgrade.
@@ -27,12 +27,13 @@ Exit codes: 0 done, 1 failed (verify: not passed), 3 no sidecar answered, 4 refu
 
 export function registerMigration(program: Command, context: CliContext): void {
   const migrationCommand = program
-    .command("move")
+    .command("migrate")
+    .alias("move")
     .description("migrate all databases online to another cluster (major version upgrade)")
     .addHelpText("after", EXAMPLES);
   const add = (name: string, text: string, action: Action): Command => {
     const command = migrationCommand.command(name).description(text);
-    command.argument("[source]", "connection string of the source (default: the one given to move start)");
+    command.argument("[source]", "connection string of the source (default: the one given to migrate start)");
     return addCommonOptions(command, "node whose certificate to use").action(
       async (address: string | undefined, options: MigrationCommandOptions) => {
         restoreClientSettings(context);
@@ -44,7 +45,7 @@ export function registerMigration(program: Command, context: CliContext): void {
             "set PGPASSWORD, or use ~/.pgpass (mode 600)",
           );
         const invocation = { context, options, address };
-        await reportingWaits(`quorate move ${name}`, invocation, action).catch(fail);
+        await reportingWaits(`quorate migrate ${name}`, invocation, action).catch(fail);
       },
     );
   };

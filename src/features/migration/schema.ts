@@ -1,4 +1,4 @@
-/** The requests and results of `quorate move`. */
+/** The requests and results of `quorate migrate`. */
 import type { Logins } from "../feed/login.js";
 
 /** The source or the target: a cluster or a single server. Only its primary is used. */

@@ -1,4 +1,4 @@
-/** The operations behind `quorate move`. */
+/** The operations behind `quorate migrate`. */
 
 import type { Endpoint } from "./schema.js";
 import { cutover } from "./service/cutover/cutover.js";

@@ -1,4 +1,4 @@
-/** The text output of `quorate move`. */
+/** The text output of `quorate migrate`. */
 
 import { renderTable } from "../../cli/output/render.js";
 import { psqlCommand, sql } from "../../core/sql_hint.js";
@@ -34,7 +34,7 @@ const failures = ({ databases }: Progress) =>
     failure === null ? [] : [`error: ${failureText(name, failure)}\n  next: ${failure.next}`],
   );
 
-const STARTING = "quorate move start is running";
+const STARTING = "quorate migrate start is running";
 
 const maxLagBytes = ({ databases }: Progress) => Math.max(0, ...databases.map(({ bytes_behind }) => bytes_behind ?? 0));
 
@@ -60,7 +60,7 @@ export function formatStartResult({ databases, withPasswords }: StartResult): st
   return [
     `${databases.join(", ")}: the initial copy has started, and replication follows. Applications keep writing to the source`,
     ...(withPasswords ? [] : [passwords]),
-    "next: quorate move status --wait",
+    "next: quorate migrate status --wait",
   ].join("\n");
 }
 
@@ -131,7 +131,7 @@ export function progressText(progress: Progress | null, verifiedAt: string | nul
 }
 
 const verifiedLine = (at: string | null) =>
-  at === null ? "rows not verified: quorate move verify compares them" : `verification last passed at ${at}`;
+  at === null ? "rows not verified: quorate migrate verify compares them" : `verification last passed at ${at}`;
 
 function headlineOf(progress: Progress): string {
   const { phase, since, broken, serves, databases } = progress;
@@ -144,11 +144,11 @@ function headlineOf(progress: Progress): string {
     return "the source cluster is active, and its latest schema changes are missing on the target";
   if (phase === "following" && !hasLowLag(progress)) return "the source cluster is active, and the target is lagging";
   if (phase === "following")
-    return "the source cluster is active, and replication lag is low: ready for quorate move switch";
+    return "the source cluster is active, and replication lag is low: ready for quorate migrate switch";
   if (phase === "moved" && broken !== null) return `the target cluster has been active since ${since}`;
   if (phase === "moved")
     return (
-      `the target cluster has been active since ${since}; quorate move back rolls back, quorate move end ends the ` +
+      `the target cluster has been active since ${since}; quorate migrate back rolls back, quorate migrate end ends the ` +
       "migration"
     );
   if (phase === "changing")
@@ -157,8 +157,8 @@ function headlineOf(progress: Progress): string {
       "not, repeat the command"
     );
   return (
-    "neither cluster is active, because a cutover was interrupted. Hint: repeat quorate move switch or quorate " +
-    "move back"
+    "neither cluster is active, because a cutover was interrupted. Hint: repeat quorate migrate switch or quorate " +
+    "migrate back"
   );
 }
 
@@ -172,11 +172,11 @@ function detailsOf(progress: Progress): readonly string[] {
         ]
       : [];
   const remedy =
-    serves === "new" ? "quorate move end, because rollback is not possible" : "quorate move start --resync";
+    serves === "new" ? "quorate migrate end, because rollback is not possible" : "quorate migrate start --resync";
   const synchronize =
     serves === "new"
-      ? "quorate move back explains how to roll back with them"
-      : "quorate move start applies them to the target";
+      ? "quorate migrate back explains how to roll back with them"
+      : "quorate migrate start applies them to the target";
   const changes = databases.flatMap(({ name, changed }) =>
     changed.length === 0 ? [] : [`${name} has schema changes: ${changed.join(", ")}. Hint: ${synchronize}`],
   );
@@ -201,8 +201,9 @@ function detailsOf(progress: Progress): readonly string[] {
 const VERIFICATION: Readonly<Record<CutoverVerification, string>> = {
   equal: "verification passed before the cutover",
   incomplete: "verification found no difference before the cutover, but did not compare all tables",
-  too_large: "verification was not run, because the tables exceed 1 GB: quorate move verify compares them",
-  unavailable: "verification was not run, because no snapshots were available: quorate move verify compares the tables",
+  too_large: "verification was not run, because the tables exceed 1 GB: quorate migrate verify compares them",
+  unavailable:
+    "verification was not run, because no snapshots were available: quorate migrate verify compares the tables",
   disabled: "verification was not run (--no-verify)",
 };
 
@@ -214,7 +215,9 @@ export function cutoverText(
   const serving = what === "switch" ? "the target cluster" : "the source cluster";
   const paused = pausedMs === null ? "" : `; writes were blocked for ${Math.round(pausedMs)} ms`;
   const back =
-    what === "switch" ? "quorate move back rolls back, until quorate move end" : "quorate move switch cuts over again";
+    what === "switch"
+      ? "quorate migrate back rolls back, until quorate migrate end"
+      : "quorate migrate switch cuts over again";
   const lines = [
     `${serving} is active${paused}`,
     noWayBack === null ? back : `reverse replication is not running: ${noWayBack}`,
@@ -229,7 +232,7 @@ export function formatFinishResult(what: "end" | "cancel", { databases, left }: 
     what === "end"
       ? `the migration has ended. The source keeps its last state of ${names} and rejects writes`
       : "the migration is cancelled, and the source is restored to its previous state. The target keeps a " +
-        `read-only copy of ${names}: drop it before the next quorate move start`;
+        `read-only copy of ${names}: drop it before the next quorate migrate start`;
   const postgresDatabaseHint =
     what === "cancel" && databases.includes("postgres")
       ? [
@@ -250,7 +253,7 @@ function possibleLossLines(loss: PossibleLoss): readonly string[] {
     ...(sequences.length === 0
       ? []
       : [`the values of sequences that no integer column uses; set them with setval: ${sequences.join(", ")}`]),
-    `changes of large objects since the last quorate move start or cutover (the target has ${loss.large_objects})`,
+    `changes of large objects since the last quorate migrate start or cutover (the target has ${loss.large_objects})`,
     ...loss.unrefreshed_views.map((view) => `the current rows of materialized view ${view}`),
   ];
 }
@@ -259,7 +262,7 @@ export function possibleLossText(losses: readonly PossibleLoss[]): string {
   return [
     "the target cluster may be missing:",
     ...losses.flatMap((loss) => possibleLossLines(loss).map((line) => `  ${loss.database}: ${line}`)),
-    "  databases, tables (with their rows), other schema changes, roles and passwords since the last quorate move start",
+    "  databases, tables (with their rows), other schema changes, roles and passwords since the last quorate migrate start",
     "the source cluster is not fenced and would accept writes if it started again. Keep it stopped",
   ].join("\n");
 }
@@ -292,8 +295,8 @@ export function verifiedText({ outcome, publisher, tables, rows, bytes, differen
   const compared = `${tables} compared tables (${rows} rows, ${formatBytes(bytes)})`;
   const repair =
     publisher === "source"
-      ? "quorate move start --resync copies everything again"
-      : "correct these rows on the source before quorate move back";
+      ? "quorate migrate start --resync copies everything again"
+      : "correct these rows on the source before quorate migrate back";
   const summaries = {
     equal: `verification passed: no difference in ${compared}`,
     incomplete: `verification incomplete: no difference in ${compared}, but others were not compared`,

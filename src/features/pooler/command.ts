@@ -25,7 +25,7 @@ Examples:
   quorate pooler --databases cluster.ini      point these database entries at the leader, keeping their options
   quorate pooler --reads shop_ro=shop         route database shop_ro to database shop on the standbys
   quorate pooler --drain 30s                  wait until PgBouncer can be stopped, for example in a preStop hook
-  quorate pooler --target-config new.yaml     follow a quorate move cutover to this cluster
+  quorate pooler --target-config new.yaml     follow a quorate migrate cutover to this cluster
 
 Run one agent next to each PgBouncer, as the same user. Before a leader change, the agent lets open transactions finish
 and pauses all clients; it then resumes them on the new leader. Add these lines to the existing sections of
@@ -102,9 +102,9 @@ export function registerPooler({ check, drain, start } = ADAPTERS) {
       .option("--databases <file>", "read database entries from this file, and point them at the leader")
       .option("--pinned <name...>", "do not report these databases, which intentionally point at one node")
       .option("--reads <name=database...>", "route these databases to the standbys")
-      .option("--target-config <file>", "configuration of the target cluster of quorate move")
+      .option("--target-config <file>", "configuration of the target cluster of quorate migrate")
       .addOption(new Option("--also <file>").hideHelp())
-      .option("--from <host:port>", "address of the standalone PostgreSQL server that is the source of quorate move")
+      .option("--from <host:port>", "address of the standalone PostgreSQL server that is the source of quorate migrate")
       .addOption(
         new Option("--name <name>", "name of this pooler in quorate status").default(hostname(), "the host name"),
       )

@@ -16,13 +16,13 @@ import { formatForceRemoval, formatRejoin } from "./text.js";
 
 const GIVE_UP_EXAMPLES = `
 Examples:
-  quorate give-up n1 n2 --dry-run -c quorate.yaml   show the possible data loss, without making changes
-  quorate give-up n1 n2 -c quorate.yaml             prompt for the node names, then elect n3
-  quorate give-up n1 n2 --yes -c quorate.yaml       skip the prompt, for scripts
+  quorate force-remove n1 n2 --dry-run -c quorate.yaml   show the possible data loss, without making changes
+  quorate force-remove n1 n2 -c quorate.yaml             prompt for the node names, then elect n3
+  quorate force-remove n1 n2 --yes -c quorate.yaml       skip the prompt, for scripts
 
 Use this only if too many members are destroyed to elect a leader, and their disks cannot be recovered. Commits stored
 only on those nodes are lost. Never start them while they are isolated from the others: they could form a second cluster
-(split brain). Once they can reach the leader, quorate rejoin adds them again. The command refuses if one of them is
+(split brain). Once they can reach the leader, quorate readmit adds them again. The command refuses if one of them is
 reachable, another member does not respond, or a normal election is possible.
 
 Exit codes: 0 success, 1 no node removed or outcome unknown (see the message), 3 no sidecar responded,
@@ -38,7 +38,8 @@ interface ForceRemoveOptions extends CommonOptions {
 
 export function registerForceRemove(program: Command, context: CliContext): void {
   const command = program
-    .command("give-up")
+    .command("force-remove")
+    .alias("give-up")
     .argument("<id...>", "members that are permanently lost")
     .description("force-remove lost members after quorum loss (disaster recovery; may lose data)")
     .option(
@@ -77,18 +78,19 @@ function parsePolicyOption(text: string) {
 
 const LOST_EXAMPLES = `
 Examples:
-  quorate lost -c quorate.yaml                  summarize and list the discarded transactions
-  quorate lost --rows -o json -c quorate.yaml   also print the rows that they inserted or updated
+  quorate lost-commits -c quorate.yaml                  summarize and list the discarded transactions
+  quorate lost-commits --rows -o json -c quorate.yaml   also print the rows that they inserted or updated
 
-Run this after quorate give-up, once the force-removed nodes are running and connected again. Each of them copies its
+Run this after quorate force-remove, once the force-removed nodes are running and connected again. Each of them copies its
 WAL from the branch point, with the report, to the directory lost in its data_dir. Nothing removes that directory, so
-the command also works after quorate rejoin. Deleted rows are counted, but not printed.
+the command also works after quorate readmit. Deleted rows are counted, but not printed.
 
 Exit codes: 0 the list is complete, 1 it may be incomplete (see the output), 3 no leader responded.`;
 
 export function registerLost(program: Command, context: CliContext): void {
   const command = program
-    .command("lost")
+    .command("lost-commits")
+    .alias("lost")
     .description("list the commits that a forced removal discarded, and save their WAL")
     .option("--rows", "print the last version of each row that the transactions inserted or updated")
     .option("--term <number>", "select the forced removal of this term (default: the latest)")
@@ -102,11 +104,11 @@ const WAIT_DEFAULT_MS = 24 * 3_600_000;
 
 const REJOIN_EXAMPLES = `
 Examples:
-  quorate rejoin --dry-run                  show the plan, without making changes
-  quorate rejoin                            add all reachable force-removed nodes again
-  quorate rejoin a1 --discard-old-data      delete the old data of a1, during or after its return
+  quorate readmit --dry-run                  show the plan, without making changes
+  quorate readmit                            add all reachable force-removed nodes again
+  quorate readmit a1 --discard-old-data      delete the old data of a1, during or after its return
 
-Run this on any host after quorate give-up, once the removed nodes are running and can reach the leader. Each node saves
+Run this on any host after quorate force-remove, once the removed nodes are running and can reach the leader. Each node saves
 its lost commits, keeps its old data directory, and is cloned. The nodes then become members, and the policy that the
 forced removal replaced is restored. The leader does not change. If the command is interrupted, run it again.
 
@@ -126,7 +128,8 @@ interface RejoinFlags extends CommonOptions {
 
 export function registerRejoin(program: Command, context: CliContext): void {
   const command = program
-    .command("rejoin")
+    .command("readmit")
+    .alias("rejoin")
     .argument("[id...]", "nodes to add again (default: all reachable force-removed nodes and their observers)")
     .description("add force-removed nodes again, keeping their old data")
     .option("--dry-run", "show the plan without making changes")

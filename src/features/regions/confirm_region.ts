@@ -29,7 +29,7 @@ export async function confirmRegion(
   writeLines(
     context.stderr,
     `Region ${region} will elect a leader without the vote of another region.\n` +
-      "If quorate give-up has promoted a node in another region, both regions then accept writes (split brain), and " +
+      "If quorate force-remove has promoted a node in another region, both regions then accept writes (split brain), and " +
       `the commits made in ${region} are discarded when the regions reconnect.\n` +
       "Check quorate status in every other region first, or make sure that their nodes are powered off and were not " +
       "promoted.",

@@ -1,4 +1,4 @@
-/** The JSON of `quorate give-up`. That of `lost` and `rejoin` is in schema/. */
+/** The JSON of `quorate force-remove`. That of `lost` and `rejoin` is in schema/. */
 
 import * as z from "zod";
 import { refusal } from "../../json_output/operation_schemas.js";
@@ -12,7 +12,7 @@ const position = { timeline: count.nullable(), flush_lsn: parts.lsn.nullable() }
 /** Every commit that was acknowledged before `time`, by the old primary's clock, is in the WAL of `node`. */
 const missingAfter = z.looseObject({ time: z.iso.datetime(), node: id }).nullable().optional();
 
-/** `quorate give-up -o json`: exit code 0 if `ok`, 4 with a refusal, else 1. */
+/** `quorate force-remove -o json`: exit code 0 if `ok`, 4 with a refusal, else 1. */
 export const forceRemovalShape = z.looseObject({
   schema: z.literal("quorate.give_up/1"),
   ok: z.boolean(),

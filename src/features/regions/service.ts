@@ -1,4 +1,4 @@
-/** The sidecar's side of `quorate lost` and `quorate rejoin`, on data nodes and witnesses. */
+/** The sidecar's side of `quorate lost-commits` and `quorate readmit`, on data nodes and witnesses. */
 
 import { CodedError } from "../../platform/errors.js";
 import { historyAt } from "../../postgres/data_directory/history_file.js";

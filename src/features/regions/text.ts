@@ -1,4 +1,4 @@
-/** The text output of `quorate give-up`, `lost` and `rejoin`. */
+/** The text output of `quorate force-remove`, `lost` and `rejoin`. */
 
 import { describeSets } from "../../admin_client/analysis/what_if.js";
 import { formatRefusal } from "../../admin_client/refusal.js";
@@ -138,7 +138,7 @@ export function formatForceRemoval(json: ForceRemovalJson): string {
   const loss =
     plan?.lost_with.length === 0
       ? "no acknowledged commit is missing"
-      : `${formatMissingAfter(missing_after)}\nif the removed nodes return, quorate lost lists the missing commits`;
+      : `${formatMissingAfter(missing_after)}\nif the removed nodes return, quorate lost-commits lists the missing commits`;
   return `${leaderText} (took ${took_ms} ms)\n${loss}\nnext: ${next_step}`;
 }
 

@@ -92,7 +92,7 @@ function describeUnreachable(
       (node) => node.id === id && (reportedIncarnation === undefined || node.incarnation === reportedIncarnation),
     ) === true
   )
-    return `node was force-removed in term ${removalRuleset.number.term} or earlier; start it only where it can reach the leader, then run quorate rejoin`;
+    return `node was force-removed in term ${removalRuleset.number.term} or earlier; start it only where it can reach the leader, then run quorate readmit`;
   // Measured from the last status, because a sidecar that is stopped permanently announces a restart too.
   const backWithinMs = (entry?.status?.backWithinMs ?? 0) - (entry?.ageMs ?? 0);
   if (backWithinMs > 0)

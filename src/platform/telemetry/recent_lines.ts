@@ -1,4 +1,4 @@
-/** Recent log lines are kept in memory, so that `quorate report` can collect them without a login on the host. */
+/** Recent log lines are kept in memory, so that `quorate support-bundle` can collect them without a login on the host. */
 
 const RETENTION_MS = 3_600_000;
 const MAX_TOTAL_CHARS = 400_000;

@@ -51,7 +51,7 @@ export const REPLACED_LEADER: Problem = {
   code: "archive_forked",
   text: `WAL archiving is stopped: ${REPLACED}`,
   next:
-    "stop the clients and the nodes of this side, then run quorate lost and quorate rejoin. To keep this side instead, " +
+    "stop the clients and the nodes of this side, then run quorate lost-commits and quorate readmit. To keep this side instead, " +
     "stop the other side, set backup to an unused stanza or repository, and run quorate reload --all --force",
 };
 

@@ -76,8 +76,8 @@ async function listProblems(self: string, liveDir: string): Promise<Problem[]> {
   add(
     await listKept(liveDir, "force_removed"),
     "old_data_kept",
-    "the data of this node from before quorate rejoin",
-    `once the lost commits are no longer needed, run \`quorate rejoin ${self} --discard-old-data\``,
+    "the data of this node from before quorate readmit",
+    `once the lost commits are no longer needed, run \`quorate readmit ${self} --discard-old-data\``,
   );
   return problems;
 }

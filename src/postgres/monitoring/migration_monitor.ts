@@ -1,6 +1,6 @@
 /**
  * Polls this cluster's migration state for `quorate status` and for the poolers subscribed to this node. The poolers
- * route clients to the active cluster and pause them during a cutover. `quorate move` requests the pause through a
+ * route clients to the active cluster and pause them during a cutover. `quorate migrate` requests the pause through a
  * table row, since it has only SQL access to the source.
  */
 
@@ -138,7 +138,7 @@ export function migrationProblems({ state, turn }: MigrationStatus, headroomS: n
     return [
       {
         code: "moved_away",
-        text: "this cluster's databases were migrated to another cluster, and quorate move end has detached this one",
+        text: "this cluster's databases were migrated to another cluster, and quorate migrate end has detached this one",
         next: "stop this cluster once no client needs its data",
       },
     ];
@@ -152,11 +152,11 @@ export function migrationProblems({ state, turn }: MigrationStatus, headroomS: n
     turn % 2 === 0
       ? [
           "databases are being migrated from this cluster to another one",
-          "run quorate move status on the target cluster to see the progress",
+          "run quorate migrate status on the target cluster to see the progress",
         ]
       : [
           "databases have been migrated to this cluster, and a rollback to the source is still possible",
-          "run quorate move back to roll back, or quorate move end to detach the source cluster",
+          "run quorate migrate back to roll back, or quorate migrate end to detach the source cluster",
         ];
   return [{ code: "move_under_way", text: `${text}${headroomText}`, next }];
 }
@@ -166,7 +166,7 @@ function untrustedDatabaseProblem(reason: string): Problem {
     code: "move_database_untrusted",
     text: `ignoring database quorate_move: ${reason}`,
     next:
-      "the name is reserved for quorate move; drop the database, or run: " +
+      "the name is reserved for quorate migrate; drop the database, or run: " +
       psqlCommand({}, sql`ALTER DATABASE quorate_move RENAME TO quorate_move_renamed`),
   };
 }

@@ -23,7 +23,7 @@ export const SUBSCRIPTIONS = `
 /** With these values, an apply worker waits for the quorum before it confirms. The first four are spellings of `on`. */
 const SYNCHRONOUS_VALUES: readonly string[] = ["on", "true", "yes", "1", "remote_apply"];
 
-/** Subscriptions of `quorate move`, which prevents leader changes while they exist. */
+/** Subscriptions of `quorate migrate`, which prevents leader changes while they exist. */
 const MIGRATION_SUBSCRIPTION = /^quorate_move_\d+$/;
 
 export function isOfMigration({ name }: Subscription): boolean {
@@ -39,7 +39,7 @@ export function subscriptionProblems(subscriptions: readonly Subscription[]): re
     problems.push({
       code: "move_under_way",
       text: "this cluster is replicating from another cluster as part of an online migration",
-      next: "run quorate move status to see the progress",
+      next: "run quorate migrate status to see the progress",
     });
   if (asynchronous[0] !== undefined)
     problems.push({

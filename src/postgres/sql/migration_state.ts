@@ -1,4 +1,4 @@
-/** The database in which `quorate move` stores the migration state. */
+/** The database in which `quorate migrate` stores the migration state. */
 export const MIGRATION_DATABASE = "quorate_move";
 
 export type MigrationOwnerRow = { owner: string; superuser: boolean; replication: boolean };

@@ -1,4 +1,4 @@
-/** Builds this node's part of `quorate report`: host, versions, recent status samples and the last hour of the log. */
+/** Builds this node's part of `quorate support-bundle`: host, versions, recent status samples and the last hour of the log. */
 import { type ClusterConfig, type NodeConfig, nodeDirectories } from "../../config/cluster_config.js";
 import { redactConfiguration, stringsIn } from "../../config/redaction.js";
 import { inspectHost } from "../../platform/telemetry/host_info.js";

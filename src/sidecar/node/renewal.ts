@@ -51,7 +51,7 @@ export async function completeRenewal(renewed: RenewedNode, stored: Durable): Pr
     return durable;
   } catch (error) {
     throw new StartRefused(
-      `could not set the old data aside for quorate rejoin: ${errorMessage(error)}. The data was not deleted. Hint: ` +
+      `could not set the old data aside for quorate readmit: ${errorMessage(error)}. The data was not deleted. Hint: ` +
         "fix the error and start the sidecar again.",
       "rejoin_failed",
     );

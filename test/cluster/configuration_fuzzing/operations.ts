@@ -39,7 +39,7 @@ export const OPERATION_HANDLERS: Readonly<Record<Operation, (scene: OperationCon
   leave,
 };
 
-/** Runs the leader as standalone PostgreSQL, started with the command that `quorate leave` prints. */
+/** Runs the leader as standalone PostgreSQL, started with the command that `quorate uninstall` prints. */
 async function leave({ cluster, leader }: OperationContext): Promise<void> {
   const { tested } = cluster;
   await cluster.mustRun("pause");
@@ -47,6 +47,6 @@ async function leave({ cluster, leader }: OperationContext): Promise<void> {
   if (!/\b0$/.test(exitStatus)) throw new Error(`the sidecar of ${leader} exited with ${exitStatus}`);
   const { next_steps } = leaveShape.parse(JSON.parse(await cluster.mustRun("leave", leader, "--yes", "-o", "json")));
   const [, command] = /sudo -u \S+ (.+ start)$/m.exec(next_steps.join("\n")) ?? [];
-  if (command === undefined) throw new Error(`quorate leave printed no start command: ${next_steps.join("; ")}`);
+  if (command === undefined) throw new Error(`quorate uninstall printed no start command: ${next_steps.join("; ")}`);
   await promisify(exec)(command, { ...spawnIdentity(testUser), cwd: "/" });
 }

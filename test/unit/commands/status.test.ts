@@ -124,9 +124,9 @@ describe("quorate status", () => {
       const blocked = { code, reason: "", missing: ["n1"], next_step: "" };
       return renderStatus(statusOf({ blocked }, { n1: { reachable } }), [], paintFor({}, false));
     };
-    expect(displayed("not_enough", true)).not.toContain("quorate give-up");
-    expect(displayed("not_enough")).toContain("quorate give-up");
-    expect(displayed("founding_incomplete")).not.toContain("quorate give-up");
+    expect(displayed("not_enough", true)).not.toContain("quorate force-remove");
+    expect(displayed("not_enough")).toContain("quorate force-remove");
+    expect(displayed("founding_incomplete")).not.toContain("quorate force-remove");
   });
 
   test("shows no PostgreSQL state for a witness, whether or not it is a member", { tags: ["wording"] }, () => {

@@ -43,7 +43,7 @@ export async function findFileBlockers(
     addBlocker(
       "wal_block_size",
       `wal_block_size is ${control.walBlockBytes}, but Quorate requires ${PAGE_BYTES}`,
-      "migrate the databases to a new cluster with quorate move",
+      "migrate the databases to a new cluster with quorate migrate",
     );
   if (control.walLevelMinimal)
     addBlocker(

@@ -1,4 +1,4 @@
-/** The commands of `quorate move`, except `verify`. */
+/** The commands of `quorate migrate`, except `verify`. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { requireConfirmation } from "../../../admin_client/confirmation.js";
 import { type Cluster, stderrLines, writeLines } from "../../../admin_client/context.js";
@@ -66,7 +66,7 @@ export const runCheck: Action = async ({ context, options, address, waits }) => 
     throw new CommandFailed(
       EXIT.usage,
       "missing_argument",
-      "missing source connection string. Hint: quorate move check postgresql://postgres@10.0.0.1/",
+      "missing source connection string. Hint: quorate migrate check postgresql://postgres@10.0.0.1/",
     );
   // The source can be checked long before the target exists.
   const target = await targetOf(context, options).catch((error: unknown) => {
@@ -178,7 +178,7 @@ export const runSourceLost: Action = async (invocation) => {
     report: stderrLines(context),
   });
   const json = { schema: "quorate.move_source_lost/1", ok: true, databases: losses };
-  const text = `${possibleLossText(losses)}\nthe target cluster is active. Hint: run quorate move end`;
+  const text = `${possibleLossText(losses)}\nthe target cluster is active. Hint: run quorate migrate end`;
   printResult(context, options, json, () => text);
 };
 
@@ -263,7 +263,7 @@ async function cancel(invocation: Invocation): Promise<FinishResult> {
     EXIT.unreachable,
     "target_unreachable",
     "could not cancel the migration: the address of the source is stored on the unreachable target. Hint: to " +
-      "clean up only the source, run quorate move cancel ADDRESS",
+      "clean up only the source, run quorate migrate cancel ADDRESS",
   );
 }
 

@@ -97,6 +97,6 @@ export async function endpointsOf({ context, options, address, waits }: Invocati
   throw new CommandFailed(
     EXIT.refused,
     "no_migration",
-    "no migration is in progress. Hint: run quorate move start ADDRESS, with the address of the source",
+    "no migration is in progress. Hint: run quorate migrate start ADDRESS, with the address of the source",
   );
 }

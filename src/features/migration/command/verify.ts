@@ -1,4 +1,4 @@
-/** The progress bar and report of `quorate move verify`. */
+/** The progress bar and report of `quorate migrate verify`. */
 
 import { EXIT } from "../../../admin_client/errors.js";
 import { printResult } from "../../../cli/output/render.js";

@@ -62,14 +62,14 @@ async function forbidCutovers(endpoint: Endpoint, { access }: MigrationState): P
   if (access.state === "follows")
     throw new MigrationRefused(
       `${endpoint.name} is not the cluster that accepts writes`,
-      "see quorate move status",
+      "see quorate migrate status",
       "not_serving",
     );
   await withSession(endpoint, STATE_DATABASE, async (client) => {
     if (access.state === "shut") await runStep(client, "unblock", { turn, attempt: attempt ?? "" });
     // An earlier command may have died after this step.
     if (access.state === "ended" || (await runStep(client, "end", { turn, attempt: "end" }))) return;
-    throw new MigrationRefused("another cutover is running", "see quorate move status", "concurrent_cutover");
+    throw new MigrationRefused("another cutover is running", "see quorate migrate status", "concurrent_cutover");
   });
 }
 
@@ -79,7 +79,7 @@ async function release(endpoint: Endpoint, serving: Endpoint): Promise<string | 
   if (state === null) return null;
   await requireSameMigration(endpoint, state, serving);
   if (state.access.state !== "follows")
-    throw new MigrationRefused(`${endpoint.name} accepts writes`, "see quorate move status", "already_serving");
+    throw new MigrationRefused(`${endpoint.name} accepts writes`, "see quorate migrate status", "already_serving");
   if (state.access.turn > 0 && !(await isSuperuser(endpoint))) {
     await recordRetired(endpoint);
     return "its databases admit only superusers, and the role of the migration is not one";

@@ -47,7 +47,7 @@ async function acquire(client: Client, onRetry: () => Promise<unknown>): Promise
 const START_KEY = [0x71756f72, 0x73747274];
 
 /**
- * Shows `quorate move status` that a start is running, for as long as the session lasts.
+ * Shows `quorate migrate status` that a start is running, for as long as the session lasts.
  * @param state in the target's state database.
  */
 export async function announceStart(state: Client): Promise<void> {

@@ -109,12 +109,12 @@ export async function requireSameMigration(
   if (endpoint.kind === "target")
     throw new MigrationRefused(
       "the target cluster is in a migration from another source cluster",
-      "run the command without an address to continue that migration, or quorate move cancel to stop it",
+      "run the command without an address to continue that migration, or quorate migrate cancel to stop it",
       "other_source",
     );
   throw new MigrationRefused(
     "the source cluster is in a migration to another target cluster",
-    "finish that migration with its own configuration, or stop it with quorate move cancel ADDRESS, giving the address of the source",
+    "finish that migration with its own configuration, or stop it with quorate migrate cancel ADDRESS, giving the address of the source",
     "other_target",
   );
 }

@@ -66,7 +66,7 @@ interface Work extends StartRequest {
 
 const SESSIONS_END_WITHIN_MS = 10_000;
 
-/** The part of `start` that only reads. `quorate move check` runs it too. */
+/** The part of `start` that only reads. `quorate migrate check` runs it too. */
 export async function planStart(from: Endpoint, to: Endpoint) {
   const [sourceState, targetState] = [await readState(from), await readState(to)];
   await requireSameMigration(to, targetState, from);
@@ -96,7 +96,7 @@ export async function start(request: StartRequest): Promise<StartResult> {
   await upgradeMigration(request.source, request.target, request);
   await createState(from, "open", system);
   await createState(to, "follows", await systemIdentifierOf(from));
-  // From here on quorate move cancel finds what there is to undo.
+  // From here on quorate migrate cancel finds what there is to undo.
   await recordSourceAddress(to, from);
   return withSession(from, STATE_DATABASE, (onSource) =>
     withSession(to, STATE_DATABASE, async (onTarget) => {
@@ -119,13 +119,13 @@ function requireNoCutover(sourceState: MigrationState | null, targetState: Migra
   if (access === "follows" || (targetState !== null && targetState.access.state !== "follows"))
     throw new MigrationRefused(
       "the cutover to the target cluster has already happened",
-      "quorate move back rolls it back, quorate move end finishes the migration",
+      "quorate migrate back rolls it back, quorate migrate end finishes the migration",
       "already_cut_over",
     );
   if (access === "shut") throw concurrentCutover();
   if (access === "ended" || (sourceState === null && targetState !== null))
     throw new MigrationRefused(
-      "an earlier quorate move cancel did not finish",
+      "an earlier quorate migrate cancel did not finish",
       "repeat it with the address of the source cluster",
       "cancel_incomplete",
     );
@@ -142,7 +142,7 @@ async function workOf(
     if (hasCopies && !request.resync)
       throw new MigrationRefused(
         "the databases were already copied in the encoding of the source",
-        "quorate move start --convert --resync",
+        "quorate migrate start --convert --resync",
         "convert_needs_resync",
       );
     await state.to.query("update quorate_move.door set converts = true");
@@ -318,7 +318,7 @@ async function dropCopy({ source: from, target: to, state, report }: Work, datab
   if ((await firstValue(state.to, INVALIDATE_COPY)) === null)
     throw new MigrationRefused(
       `the target cluster has accepted writes, so its database ${database.name} is not dropped`,
-      "quorate move end or cancel, then drop the database yourself if it is not needed, and start again",
+      "quorate migrate end or cancel, then drop the database yourself if it is not needed, and start again",
       "target_has_served",
     );
   report(`${database.name}: dropping the previous copy`);

@@ -86,7 +86,7 @@ export async function stateIn(client: Client): Promise<MigrationState | null> {
   if (row.other == null)
     throw new MigrationRefused(
       "an earlier version of Quorate began this migration, and its state does not identify the other cluster",
-      "continue with that version until quorate move end or quorate move cancel",
+      "continue with that version until quorate migrate end or quorate migrate cancel",
       "state_format_unsupported",
     );
   const databases = await rowsOf(client, `${existingDatabasesSql("name, id")} order by name`);

@@ -29,7 +29,7 @@ export async function migrationProgress(source: Endpoint, target: Endpoint): Pro
   if (sourceState === null && targetState?.access.state === "follows")
     throw new MigrationRefused(
       "the migration was cancelled on the source cluster only",
-      "quorate move cancel clears the target cluster too",
+      "quorate migrate cancel clears the target cluster too",
       "cancel_incomplete",
     );
   if (sourceState === null || targetState === null) return null;
@@ -59,8 +59,8 @@ export async function migrationProgress(source: Endpoint, target: Endpoint): Pro
     return { ...basis, ...running, phase: "copying", serves: "old" };
   if (missing.length > 0 && sourceState.access.state === "open")
     throw new MigrationRefused(
-      `quorate move start has not yet copied the schema of ${missing.join(", ")}`,
-      "repeat quorate move start to see the error, or run quorate move cancel",
+      `quorate migrate start has not yet copied the schema of ${missing.join(", ")}`,
+      "repeat quorate migrate start to see the error, or run quorate migrate cancel",
       "start_incomplete",
     );
   const serves = SERVING.has(sourceState.access.state) ? "old" : SERVING.has(targetState.access.state) ? "new" : null;

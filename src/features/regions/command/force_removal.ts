@@ -151,7 +151,7 @@ function recoveryHint({ gone, json }: ForceRemovalPlan): string {
   }
   return (
     `${copies}start new nodes and add them with quorate join. If ${names} can be repaired, start them only where ` +
-    "they can reach the leader, then run quorate rejoin; otherwise remove them from all configuration files"
+    "they can reach the leader, then run quorate readmit; otherwise remove them from all configuration files"
   );
 }
 

@@ -71,7 +71,7 @@ export interface PlanOptions {
 }
 
 export function refuseOlder(ids: readonly string[]): Refusal {
-  const reason = `the version of Quorate on ${ids.join(" and ")} does not support quorate rejoin`;
+  const reason = `the version of Quorate on ${ids.join(" and ")} does not support quorate readmit`;
   return newRefusal("earlier_version", reason, `upgrade Quorate on ${ids.join(" and ")}, then retry`, ids);
 }
 

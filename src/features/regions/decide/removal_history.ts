@@ -1,4 +1,4 @@
-/** Derives from the ruleset history what `quorate rejoin` has to undo. */
+/** Derives from the ruleset history what `quorate readmit` has to undo. */
 import { effectiveRecordsOf, effectiveRulesetsOf } from "../../../core/ruleset/effective_rulesets.js";
 import { type Policy, policyText } from "../../../core/ruleset/policy.js";
 import { memberOf, type NodeId, type Ruleset, type RulesetRecord } from "../../../core/ruleset/ruleset.js";

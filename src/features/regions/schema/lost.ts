@@ -1,4 +1,4 @@
-/** `quorate lost`, the files that it saves on a node, and what it asks each sidecar. */
+/** `quorate lost-commits`, the files that it saves on a node, and what it asks each sidecar. */
 import * as z from "zod";
 import { parts } from "../../../json_output/parts.js";
 
@@ -72,7 +72,7 @@ export const savedReportShape = z.looseObject({
   problems: z.array(note),
 });
 
-/** `quorate lost -o json`: exit code 0 if `complete`, else 1. */
+/** `quorate lost-commits -o json`: exit code 0 if `complete`, else 1. */
 export const lostShape = z.looseObject({
   schema: z.literal("quorate.lost/1"),
   /** The term of the forced removal. Null if there has been none. */
@@ -146,5 +146,5 @@ export const LOST_RPC = {
   method: "lost",
   request: lostRequestShape,
   response: lostResponseShape,
-  command: "quorate lost",
+  command: "quorate lost-commits",
 } as const;

@@ -1,4 +1,4 @@
-/** `quorate rejoin`, and what the command asks each sidecar. The compatibility rules in schemas.ts apply. */
+/** `quorate readmit`, and what the command asks each sidecar. The compatibility rules in schemas.ts apply. */
 import * as z from "zod";
 import { refusal } from "../../../json_output/operation_schemas.js";
 import { parts } from "../../../json_output/parts.js";
@@ -43,7 +43,7 @@ export const rejoinStateShape = z.looseObject({
     .nullable(),
 });
 
-/** `quorate rejoin -o json`: exit code 0 if `ok`, 4 if refused, else 1. */
+/** `quorate readmit -o json`: exit code 0 if `ok`, 4 if refused, else 1. */
 export const rejoinShape = z.looseObject({
   schema: z.literal("quorate.rejoin/1"),
   ok: z.boolean(),
@@ -77,5 +77,5 @@ export const REJOIN_RPC = {
   method: "rejoin",
   request: rejoinRequestShape,
   response: rejoinStateShape,
-  command: "quorate rejoin",
+  command: "quorate readmit",
 } as const;

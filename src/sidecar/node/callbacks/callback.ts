@@ -103,7 +103,7 @@ export class Callback {
     if (failure === null) log.info(`callbacks.${event} completed for role ${role}`);
     else
       log.warn(
-        // `quorate report` omits the message of this event: the command and its output may contain secrets.
+        // `quorate support-bundle` omits the message of this event: the command and its output may contain secrets.
         { mark: "callback_failed", event, role },
         `callbacks.${event} failed for role ${role}: ${failure}. Hint: run it manually: ${command} ${event} ` +
           `${role} ...`,

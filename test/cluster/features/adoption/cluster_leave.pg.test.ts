@@ -39,7 +39,7 @@ async function pause(cluster: TestCluster): Promise<void> {
   expect((await quorate(["pause", "-c", cluster.home.config])).code).toBe(0);
 }
 
-/** Runs the exact start command that `quorate leave` printed. */
+/** Runs the exact start command that `quorate uninstall` printed. */
 async function runPrintedStartCommand(steps: readonly string[]): Promise<void> {
   const [, command = "no command"] = /sudo -u \S+ (.+ start)$/m.exec(steps.join("\n")) ?? [];
   await promisify(exec)(command, { ...spawnIdentity(testUser), cwd: "/" });

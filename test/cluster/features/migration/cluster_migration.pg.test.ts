@@ -16,7 +16,7 @@ import {
   untilProblem,
 } from "./harness/running_migration.js";
 
-describe("quorate move", NEEDS_DUMP, () => {
+describe("quorate migrate", NEEDS_DUMP, () => {
   const shared = sharedCluster({ settings: { ...LOW_MEMORY_SETTINGS, wal_level: "logical" } });
 
   test("runs the procedure in docs/operations/major-upgrade.md while an application writes", {

@@ -138,7 +138,7 @@ describe("a migration under faults", NEEDS_DUMP, () => {
     decided.resume();
     // The target has all rows and can accept writes without reaching the source.
     await application.expectProgress();
-    expect(await decided.ended).toMatch(/^0 .*"noWayBack": ?"[^\n]*move switch/s);
+    expect(await decided.ended).toMatch(/^0 .*"noWayBack": ?"[^\n]*migrate switch/s);
     network.cut = false;
     await expectCutover(migration);
   });

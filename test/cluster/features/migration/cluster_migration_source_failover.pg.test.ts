@@ -53,7 +53,7 @@ describe("a migration whose source is a Quorate cluster", NEEDS_DUMP, () => {
     const run = (...args: readonly string[]) => quorate(["move", ...args, "-c", target.home.config], HEAL_MS);
     const runMigration = async (...args: readonly string[]) => {
       const { code, stdout, stderr } = await run(...args);
-      expect(code, `quorate move ${args.join(" ")}: ${stdout}${stderr}`).toBe(0);
+      expect(code, `quorate migrate ${args.join(" ")}: ${stdout}${stderr}`).toBe(0);
     };
     const application = new Application(() => [...portsOf(target), ...portsOf(source)], database);
     onTestFinished(async () => {

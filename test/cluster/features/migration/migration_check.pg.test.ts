@@ -404,7 +404,7 @@ async function createShop(role?: "boss"): Promise<MigrationPair> {
   return pair;
 }
 
-describe("quorate move check", NEEDS_DUMP, () => {
+describe("quorate migrate check", NEEDS_DUMP, () => {
   test("reports nothing for a healthy database, before or during its migration", async () => {
     const pair = await createShop();
     await pair.run(

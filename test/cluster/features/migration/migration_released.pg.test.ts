@@ -22,7 +22,7 @@ import {
 } from "./harness/migration_privileges.js";
 import { NEEDS_DUMP } from "./harness/running_migration.js";
 
-/** The first release with `quorate move`. */
+/** The first release with `quorate migrate`. */
 const RELEASE = "ae7a391f";
 
 type Command = (request: object) => Promise<unknown>;

@@ -229,7 +229,7 @@ describe("replication in both directions", NEEDS_DUMP, () => {
     const pair = await createShop();
     await pair.startAndSync();
     await pair.target.reject("quorate_move", true);
-    expect((await pair.cutover()).noWayBack).toMatch(/pg_hba.*quorate move switch/s);
+    expect((await pair.cutover()).noWayBack).toMatch(/pg_hba.*quorate migrate switch/s);
     await pair.target.query("insert into orders values (2)", "shop");
     await pair.target.reject("quorate_move", false);
     expect((await pair.cutover()).noWayBack).toBeNull();

@@ -82,7 +82,7 @@ async function forceRemove(cluster: TestCluster, lostNodes: readonly string[], .
     "json",
     ...extraArgs,
   ]);
-  if (stdout === "") throw new Error(`quorate give-up exited with code ${code}: ${stderr}`);
+  if (stdout === "") throw new Error(`quorate force-remove exited with code ${code}: ${stderr}`);
   return { code, ...forceRemovalShape.parse(JSON.parse(stdout)) };
 }
 

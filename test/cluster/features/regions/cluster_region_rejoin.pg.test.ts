@@ -16,7 +16,7 @@ const plan = { detect: "5s" };
 async function rejoin(regions: RegionCluster, ...args: readonly string[]) {
   const { code, stdout, stderr } = await regions.commandOn("b1", ["rejoin", ...args, "-o", "json"]);
   const parsed = rejoinShape.safeParse(JSON.parse(stdout || "null"));
-  if (!parsed.success) throw new Error(`quorate rejoin exited with code ${code}: ${stdout}${stderr}`);
+  if (!parsed.success) throw new Error(`quorate readmit exited with code ${code}: ${stdout}${stderr}`);
   return { code, ...parsed.data };
 }
 

@@ -88,8 +88,8 @@ const MISTAKES: Readonly<Record<string, readonly (readonly [string, string])[]>>
   ],
   "a typo in the subcommand": [
     ["config chek --details", "config check --details"],
-    ["move swich --deadline 9s", "move switch --deadline 9s"],
-    ["move rollback", "move back"],
+    ["move swich --deadline 9s", "migrate switch --deadline 9s"],
+    ["move rollback", "migrate back"],
   ],
   repmgr: [
     ["node status", "status"],
@@ -149,7 +149,7 @@ const MISTAKES: Readonly<Record<string, readonly (readonly [string, string])[]>>
     ["adopt /var/lib/postgresql/15/main", "adopt --plan /var/lib/postgresql/15/main"],
     ["adopt plan /var/lib/postgresql/15/main", "adopt --plan /var/lib/postgresql/15/main"],
     ["reinit n2 --dry_run", "reinit n2 --dry-run"],
-    ["give-up n1 n2 --dryrun", "give-up n1 n2 --dry-run"],
+    ["give-up n1 n2 --dryrun", "force-remove n1 n2 --dry-run"],
     ["maintenance n2 off", "maintenance n2 --end"],
     ["maintenance end n2", "maintenance n2 --end"],
   ],

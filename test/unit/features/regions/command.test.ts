@@ -138,7 +138,7 @@ async function cluster(status = SURVIVOR_STATUS) {
 const run = (typed: string | null, ...args: string[]) =>
   cli(["give-up", ...args], [registerForceRemove], {}, { prompter: answering(typed) });
 
-describe("quorate give-up", () => {
+describe("quorate force-remove", () => {
   test("does nothing until the user retypes the node names", async () => {
     const { file, requests } = await cluster();
     const script = await run(null, "n1", "n2", "-c", file);

@@ -28,6 +28,6 @@ it("each cluster reports the migration state, and the active one the tolerated s
   expect(PROBLEMS.map(({ text }) => text)).toEqual([
     "databases are being migrated from this cluster to another one. At the average write rate, the retained WAL covers a subscriber outage of 3 days",
     "databases have been migrated to this cluster, and a rollback to the source is still possible. At the average write rate, the retained WAL covers a subscriber outage of 100 minutes",
-    "this cluster's databases were migrated to another cluster, and quorate move end has detached this one",
+    "this cluster's databases were migrated to another cluster, and quorate migrate end has detached this one",
   ]);
 });

@@ -114,7 +114,7 @@ async function convertToStandalone(
     return refuse(
       "other_role",
       `an interrupted command was converting ${node.id} to a standalone ${decided}`,
-      `complete that conversion first: quorate leave${decided === "standby" ? " --standby" : ""}`,
+      `complete that conversion first: quorate uninstall${decided === "standby" ? " --standby" : ""}`,
     );
   const locked = await lockDirectory(hasState ? directories.state : directories.work);
   if (locked.kind === "refused")

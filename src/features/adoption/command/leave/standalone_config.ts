@@ -1,6 +1,7 @@
 /** Generates the contents of the configuration files for running PostgreSQL without Quorate. Performs no I/O. */
 import { hasSeveralDots } from "../../../../postgres/managed_settings.js";
 
+// Existing files contain these markers, so their text cannot change.
 const BEGIN_MARKER = "# What was in force under Quorate, written by quorate leave. It is yours from now on.";
 const END_MARKER = "# End of what quorate leave wrote.";
 
@@ -29,7 +30,7 @@ export function hbaText(before: string, lines: readonly string[], localLines: re
   if (localLines !== null) return linesInEffect([...localLines, ...lines]);
   const local = before.split("\n").filter((line) => /^\s*local\s/.test(line));
   return [
-    "# Written by quorate leave: this file's previous local lines, followed by the lines in effect under Quorate.",
+    "# Written by quorate uninstall: this file's previous local lines, followed by the lines in effect under Quorate.",
     ...(local.length > 0 ? local : ["local all all peer", "local replication all peer"]),
     ...lines,
     "",
@@ -37,7 +38,7 @@ export function hbaText(before: string, lines: readonly string[], localLines: re
 }
 
 export function linesInEffect(lines: readonly string[]): string {
-  return ["# Written by quorate leave: the lines in effect under Quorate.", ...lines, ""].join("\n");
+  return ["# Written by quorate uninstall: the lines in effect under Quorate.", ...lines, ""].join("\n");
 }
 
 /** Whether any of these lines allows replication connections. */

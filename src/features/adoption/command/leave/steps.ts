@@ -1,4 +1,4 @@
-/** The request and result of `quorate leave`, and the follow-up steps that it prints for the administrator. */
+/** The request and result of `quorate uninstall`, and the follow-up steps that it prints for the administrator. */
 
 import { join } from "node:path";
 import type { ClusterConfig, NodeConfig } from "../../../../config/cluster_config.js";
@@ -114,7 +114,7 @@ export function nextSteps({
                   `then \\password ${role}`,
               ]),
           `on the hosts of ${others.join(" and ")}, write ${node.host}:${node.postgres.port}:*:${role}:PASSWORD ` +
-            "to a FILE owned by the PostgreSQL OS user (mode 600), stop the sidecar and run: quorate leave " +
+            "to a FILE owned by the PostgreSQL OS user (mode 600), stop the sidecar and run: quorate uninstall " +
             `--standby '${conninfo}'`,
         ]),
     ...(as.kind === "standby" || witnesses.length === 0

@@ -23,7 +23,7 @@ export async function requireAllDatabases(from: Endpoint, databases: readonly Mi
   throw new MigrationRefused(
     `${from.name} has databases that were created since the migration began: ${others.join(", ")}`,
     from.kind === "source"
-      ? "quorate move start copies them"
+      ? "quorate migrate start copies them"
       : "copy them to the source cluster with pg_dump, and drop them on the target",
     "new_databases",
   );
@@ -76,7 +76,7 @@ export async function requireSameSchema(
   if (missing.length > 0)
     throw new MigrationRefused(
       `database ${name} has tables that are not replicated: ${missing.join(", ")}`,
-      serving.kind === "source" ? "quorate move start copies them" : publishTablesHint(database, missing),
+      serving.kind === "source" ? "quorate migrate start copies them" : publishTablesHint(database, missing),
       "new_tables",
     );
   const hidden = await hiddenSequences(from);
@@ -97,8 +97,8 @@ export async function requireSameSchema(
     throw new MigrationRefused(
       `the schema of ${name} has changed: ${changed.join(", ")}`,
       isRollback
-        ? "make the changes that you need on the source too (as a superuser: set default_transaction_read_only = off), then quorate move back --discard-schema-changes, which discards the other changes and their data"
-        : "quorate move start applies the changes",
+        ? "make the changes that you need on the source too (as a superuser: set default_transaction_read_only = off), then quorate migrate back --discard-schema-changes, which discards the other changes and their data"
+        : "quorate migrate start applies the changes",
       "schema_changed",
     );
   const copying = await tablesStillCopying(to);
@@ -106,7 +106,7 @@ export async function requireSameSchema(
   if (copying > 0)
     throw new MigrationRefused(
       `${copying} tables of database ${name} are still being copied`,
-      "wait: quorate move status --wait",
+      "wait: quorate migrate status --wait",
       "still_copying",
     );
   await requireNoPreparedTransactions(serving, database, from);

@@ -56,7 +56,7 @@ export async function cutover(request: CutoverRequest): Promise<CutoverResult> {
   if (to.access.state !== "follows" || to.access.turn !== from.access.turn)
     throw new MigrationRefused(
       "migration state differs between source and target. Another cutover is running, or one cluster was restored from a backup",
-      "see quorate move status, and let applications write to one cluster only",
+      "see quorate migrate status, and let applications write to one cluster only",
       "state_mismatch",
     );
   if (from.access.state === "shut") await cancelAbandonedAttempt(request.from, from);
@@ -86,7 +86,7 @@ async function resumeCutover(
   if (from.leader !== null || from.access.turn === 0)
     throw new MigrationRefused(
       `${request.to.name} already accepts writes`,
-      "see quorate move status",
+      "see quorate migrate status",
       "already_serving",
     );
   request.report(`finishing an interrupted cutover to ${request.to.name}`);
@@ -117,7 +117,7 @@ async function afterOpening(request: CutoverRequest, databases: readonly Migrate
       if (await servesAt(to, turn))
         await withSession(to, name, (client) => dropWriteTriggersAfterCutover(client, report));
   } catch (error) {
-    report(`inactive triggers remain on ${to.name} until quorate move end: ${connectionErrorMessage(error)}`);
+    report(`inactive triggers remain on ${to.name} until quorate migrate end: ${connectionErrorMessage(error)}`);
   }
   return noRollback;
 }
@@ -125,7 +125,11 @@ async function afterOpening(request: CutoverRequest, databases: readonly Migrate
 async function requireState(endpoint: Endpoint): Promise<MigrationState> {
   const state = await readState(endpoint);
   if (state !== null) return state;
-  throw new MigrationRefused(`${endpoint.name} has no migration`, "start one with quorate move start", "no_migration");
+  throw new MigrationRefused(
+    `${endpoint.name} has no migration`,
+    "start one with quorate migrate start",
+    "no_migration",
+  );
 }
 
 async function cancelAbandonedAttempt(endpoint: Endpoint, { access }: MigrationState): Promise<void> {

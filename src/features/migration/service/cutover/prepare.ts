@@ -62,7 +62,7 @@ export interface PreparedCutover extends CutoverRequest {
 }
 
 export function concurrentCutover(): MigrationRefused {
-  return new MigrationRefused("another cutover is running", "see quorate move status", "concurrent_cutover");
+  return new MigrationRefused("another cutover is running", "see quorate migrate status", "concurrent_cutover");
 }
 
 /** @param serving the migration state of `request.from`. */
@@ -163,14 +163,14 @@ export async function requireUnbrokenReplication(
   if (leader === NO_LEADER)
     throw new MigrationRefused(
       `${to.name} is not subscribed to the changes of ${from.name}`,
-      "see quorate move status",
+      "see quorate migrate status",
       "not_subscribed",
     );
   const change = await leaderChangeSince(to, leader);
   if (change !== null)
     throw new MigrationRefused(
       `${change}. The last rows before the failover may be missing`,
-      "if the target cluster has never served, copy everything again with quorate move start --resync",
+      "if the target cluster has never served, copy everything again with quorate migrate start --resync",
       "subscriber_failover",
     );
   await requireNoPublisherFailover(from, to);

@@ -32,7 +32,7 @@ export async function cutoverWithoutSource(request: SourceLostRequest): Promise<
   if (state === null)
     throw new MigrationRefused(`${target.name} has no migration`, "check the configuration file", "no_migration");
   if (state.access.state !== "follows")
-    throw new MigrationRefused(`${target.name} already accepts writes`, "quorate move end", "already_serving");
+    throw new MigrationRefused(`${target.name} already accepts writes`, "quorate migrate end", "already_serving");
   await requireSourceDown(source, target, state);
   const copies: Copy[] = [];
   try {
@@ -79,7 +79,7 @@ async function requireSourceDown(source: Endpoint, target: Endpoint, { databases
   if (answering.length > 0)
     throw new MigrationRefused(
       `${source.name} is still reachable at ${answering.join(", ")}`,
-      "use quorate move switch without --source-lost. If that server cannot serve any more, stop it first",
+      "use quorate migrate switch without --source-lost. If that server cannot serve any more, stop it first",
       "source_answers",
     );
   const subscriptions = [databases.map(slotOf)];

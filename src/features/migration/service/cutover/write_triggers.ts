@@ -30,7 +30,7 @@ const rejecting = (name: string, returns: string, condition: string, result: str
     then
       raise read_only_sql_transaction using
         message = format('cannot write to database "%s": it is read-only during a migration', current_database()),
-        hint = 'Connect to the other cluster. "quorate move status" shows which one accepts writes.';
+        hint = 'Connect to the other cluster. "quorate migrate status" shows which one accepts writes.';
     end if;
     return ${result};
   end $body$`;
@@ -104,7 +104,9 @@ export async function dropWriteTriggers(client: Client, options: LockRetryOption
 export async function dropWriteTriggersAfterCutover(client: Client, report: LockRetryOptions["report"]): Promise<void> {
   const locked = await dropWriteTriggers(client, { retryMs: DROP_RETRY_MS, report });
   if (locked.length > 0)
-    report(`${client.database}: locked tables keep an inactive trigger until quorate move end: ${locked.join(", ")}`);
+    report(
+      `${client.database}: locked tables keep an inactive trigger until quorate migrate end: ${locked.join(", ")}`,
+    );
 }
 
 /**

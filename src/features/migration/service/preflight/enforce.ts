@@ -1,4 +1,4 @@
-/** The checks that `quorate move check` reports and that `quorate move start` and `quorate move switch` enforce. */
+/** The checks that `quorate migrate check` reports and that `quorate migrate start` and `quorate migrate switch` enforce. */
 import type { Endpoint } from "../../schema.js";
 import { withSession } from "../session.js";
 import { problemsIn } from "./findings.js";

@@ -183,7 +183,7 @@ const CATALOG_CHECKS: readonly CatalogCheck[] = [
   {
     kind: "note",
     code: "large_objects",
-    sql: `select pg_catalog.count(*) || ' large objects are not replicated: move start and move switch copy them, and the write pause copies '
+    sql: `select pg_catalog.count(*) || ' large objects are not replicated: migrate start and migrate switch copy them, and the write pause copies '
                    || case when pg_catalog.has_table_privilege('pg_catalog.pg_largeobject', 'select') then 'those that changed last'
                            else 'those that changed last, for which a role that is no superuser has to read all of them' end as what,
                  'cut over when few large objects are written' as next

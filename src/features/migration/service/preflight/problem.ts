@@ -1,4 +1,4 @@
-/** Findings with what `quorate move start` and `quorate move switch` need to enforce them. */
+/** Findings with what `quorate migrate start` and `quorate migrate switch` need to enforce them. */
 import type { Finding } from "../../schema.js";
 import { MigrationRefused } from "../error.js";
 

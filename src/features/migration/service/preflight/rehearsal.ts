@@ -1,5 +1,5 @@
 /**
- * Runs the checks of `quorate move start` and `quorate move switch` themselves, and reports their refusals as findings.
+ * Runs the checks of `quorate migrate start` and `quorate migrate switch` themselves, and reports their refusals as findings.
  */
 import type { Client } from "pg";
 import type { CheckRequest, Endpoint } from "../../schema.js";

@@ -51,7 +51,7 @@ export async function leaderChangeSince(subscriber: Endpoint, recorded: string):
 /** For a cluster without a recorded leader: the command that subscribes it was interrupted. */
 export function howToFinish({ kind }: Endpoint, { turn }: Pick<Access, "turn">): string {
   const command = turn === 0 ? "start" : kind === "target" ? "back" : "switch";
-  return `quorate move ${command}, to finish the interrupted command`;
+  return `quorate migrate ${command}, to finish the interrupted command`;
 }
 
 /** Records that all databases of the cluster are subscribed. */

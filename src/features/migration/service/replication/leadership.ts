@@ -66,7 +66,7 @@ export function promotedByQuorate(before: Leadership, now: Leadership): boolean 
 
 export interface Terms {
   readonly leaders: readonly string[];
-  /** `quorate give-up` may have discarded commits. */
+  /** `quorate force-remove` may have discarded commits. */
   readonly forced: boolean;
 }
 

@@ -45,7 +45,7 @@ export async function roleStatus(
 
 export const roleNameTaken = ({ name }: Endpoint, role: string) =>
   new MigrationRefused(
-    `role ${role} exists on ${name} and was not created by quorate move`,
+    `role ${role} exists on ${name} and was not created by quorate migrate`,
     "rename or drop that role",
     "role_name_taken",
   );

@@ -50,10 +50,10 @@ export async function publisherFailover(publisher: Endpoint, subscriber: Endpoin
     if (before.timeline !== now.timeline && !(await wasLossless(publisher, before, now))) suspect.push(database.name);
   }
   if (suspect.length === 0) return null;
-  const resync = state.access.turn === 0 ? ". If rows differ, copy again with quorate move start --resync" : "";
+  const resync = state.access.turn === 0 ? ". If rows differ, copy again with quorate migrate start --resync" : "";
   return new MigrationRefused(
     `${publisher.name} had a failover (now on timeline ${now.timeline}). ${subscriber.name} may lack committed rows of ${suspect.join(", ")}, or have rows that the failover lost`,
-    `quorate move verify, which clears this error if all rows are equal${resync}`,
+    `quorate migrate verify, which clears this error if all rows are equal${resync}`,
     "publisher_failover",
   );
 }

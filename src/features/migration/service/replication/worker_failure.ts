@@ -115,8 +115,8 @@ function failedCopy(attempts: readonly Attempt[], { pending, sync_errors: errors
   return null;
 }
 
-const REPAIR = "quorate move start";
-const RECOPY = "quorate move start --resync";
+const REPAIR = "quorate migrate start";
+const RECOPY = "quorate migrate start --resync";
 const WRITABLE =
   "as a superuser, after set default_transaction_read_only = off and set session_replication_role = replica";
 
@@ -129,7 +129,7 @@ const CAUSES: readonly (readonly [WorkerFailure["cause"], RegExp, string, string
     "truncate",
     /^cannot truncate a table referenced/,
     `${REPAIR}, which lets the TRUNCATE pass`,
-    `on the source cluster, ${WRITABLE}: drop that foreign key, wait until quorate move status shows no error, and create it again`,
+    `on the source cluster, ${WRITABLE}: drop that foreign key, wait until quorate migrate status shows no error, and create it again`,
   ],
   [
     "schema",
@@ -153,7 +153,7 @@ const CAUSES: readonly (readonly [WorkerFailure["cause"], RegExp, string, string
 const OTHER = [
   "fix the cause, and PostgreSQL retries automatically. After a schema change or a failover of the source: " +
     `${REPAIR}. Otherwise ${RECOPY}`,
-  "fix the cause, and PostgreSQL retries automatically. To abandon the rollback instead: quorate move end",
+  "fix the cause, and PostgreSQL retries automatically. To abandon the rollback instead: quorate migrate end",
 ] as const;
 
 const MAX_ERROR_LENGTH = 1_000;
@@ -265,7 +265,7 @@ export class WorkerWatch {
     if (state === null)
       throw new MigrationRefused(
         `the subscription of database ${database.name} does not exist`,
-        "see quorate move status",
+        "see quorate migrate status",
         "subscription_missing",
       );
     const waitsForCopies = copies && state.pending.length > 0;

@@ -51,7 +51,7 @@ export async function applySchemaChanges(work: SchemaChanges): Promise<void> {
   await recordFingerprints(
     state.from,
     database,
-    new Map([...fingerprints, ["objects of an unfinished quorate move start", ""]]),
+    new Map([...fingerprints, ["objects of an unfinished quorate migrate start", ""]]),
   );
   await dropUnverifiedTables(to, shapes, unpublishedTables);
   // A new foreign key is validated against the rows of both tables, so it waits until they are copied.

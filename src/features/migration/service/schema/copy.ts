@@ -131,7 +131,7 @@ const NO_SUCH_ROLE = /^role ".*" does not exist$/s;
 const DENIED = "42501";
 
 /**
- * Restores a schema into the empty database `trial`, for `quorate move check`. The source's roles are not on the target
+ * Restores a schema into the empty database `trial`, for `quorate migrate check`. The source's roles are not on the target
  * yet, so one role of the same name as the database stands in for all that are not superusers. `dropTrial` removes
  * both.
  */

@@ -1,7 +1,7 @@
 /**
  * The target applies the table shapes that the source captures, inside the worker that applies the rows. It keeps the
  * rows of a table only through changes that are known to preserve them. After any other change an empty *stand-in*
- * takes the place of the table: rows for it are skipped, all others go on, and the next `quorate move start` copies it
+ * takes the place of the table: rows for it are skipped, all others go on, and the next `quorate migrate start` copies it
  * again.
  */
 import type { Client } from "pg";
@@ -161,7 +161,7 @@ const FOLLOW_TABLE = routine(
           or not exists (select from pg_subscription_rel where srrelid = copy and srsubstate not in ('i', 'd', 'r')) then return; end if;
        raise 'it changed during its initial copy';
      exception when others then
-       raise warning 'quorate move start will copy % again: %', copy, sqlerrm;
+       raise warning 'quorate migrate start will copy % again: %', copy, sqlerrm;
      end;
    end if;
    if in_order and ${nameIn("was")} <> ${nameIn("now")} then perform quorate_move.remove(copy);
@@ -194,7 +194,7 @@ const FOLLOW_ENUM = routine(
    for one in select label, lead(label) over (order by place) as next from ${labelsIn("now", "b")} order by place desc loop
      execute format('alter type %s add value if not exists %L%s', ${nameIn("now")}, one.label, ' before ' || quote_literal(one.next));
    end loop;
-   exception when others then raise warning 'quorate move start will recreate %: %', ${nameIn("coalesce(now, was)")}, sqlerrm;`,
+   exception when others then raise warning 'quorate migrate start will recreate %: %', ${nameIn("coalesce(now, was)")}, sqlerrm;`,
 );
 
 /** No rows arrive for a table that is not in `quorate_move.held` yet. */

@@ -107,7 +107,7 @@ const EVERYTHING = `array(
   union select oid from pg_catalog.pg_type where typtype = 'e' union select id from ${SHAPES})`;
 
 /**
- * Enums come before tables, and parents before their children. A capture by `quorate move` yields to a concurrent DDL
+ * Enums come before tables, and parents before their children. A capture by `quorate migrate` yields to a concurrent DDL
  * command.
  */
 const CAPTURE = `

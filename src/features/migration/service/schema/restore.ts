@@ -120,7 +120,7 @@ export function requireNoErrors(subject: string, errors: readonly SqlError[]): v
   const more = errors.length > 1 ? ` (and ${errors.length - 1} more errors)` : "";
   throw new MigrationRefused(
     `could not restore ${subject} on the target cluster: ${first.text}${more}`,
-    "run quorate move check, which lists each error with its remedy",
+    "run quorate migrate check, which lists each error with its remedy",
     "schema_rejected",
   );
 }

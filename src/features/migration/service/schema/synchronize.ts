@@ -105,7 +105,7 @@ function stillDiffers(entries: readonly Entry[], [error]: readonly SqlError[]): 
   const titles = [...new Set(entries.map(({ title }) => title))].join(", ");
   return new MigrationRefused(
     `could not synchronize the schema of ${titles}${error === undefined ? "" : `: ${error.text}`}`,
-    "change that on the target (set default_transaction_read_only = off) and repeat the command, or copy again with quorate move start --resync",
+    "change that on the target (set default_transaction_read_only = off) and repeat the command, or copy again with quorate migrate start --resync",
     "schema_not_synchronized",
   );
 }

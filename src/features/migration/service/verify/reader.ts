@@ -41,7 +41,7 @@ const runnerBody = (owner: string, { role, login }: Row) => `
     if pg_catalog.current_setting('role') operator(pg_catalog.<>) ${escapeLiteral(role ?? "")}
        or current_user operator(pg_catalog.<>) pg_catalog.pg_get_userbyid(${owner}::pg_catalog.oid)
        or session_user operator(pg_catalog.<>) ${escapeLiteral(login ?? "")}
-    then raise insufficient_privilege using message = 'a temporary function of quorate move verify was altered';
+    then raise insufficient_privilege using message = 'a temporary function of quorate migrate verify was altered';
     end if;
     return query execute query;
   end`;

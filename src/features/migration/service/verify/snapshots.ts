@@ -151,7 +151,7 @@ class Attempt {
     await to.query("set idle_session_timeout = '10s'");
     await this.until(
       async () => (await firstValue(to, TRY_VERIFY_LOCK)) === "true",
-      async () => "another quorate move verify",
+      async () => "another quorate migrate verify",
     );
     await this.requireSameHistory();
     let [held, next] = [await this.holder(), await this.holder()];
@@ -200,7 +200,7 @@ class Attempt {
       return;
     throw new MigrationRefused(
       `${this.request.to.name} has applied changes to database ${this.database.name} that ${this.request.from.name} has lost`,
-      "quorate move status shows the remedy",
+      "quorate migrate status shows the remedy",
       "subscriber_ahead",
     );
   }
@@ -288,7 +288,7 @@ class Attempt {
     while (!(await condition())) {
       const nowMs = performance.now();
       if (nowMs > this.untilMs)
-        throw new MigrationRefused(`timed out waiting for ${await what()}`, "run quorate move verify", UNAVAILABLE);
+        throw new MigrationRefused(`timed out waiting for ${await what()}`, "run quorate migrate verify", UNAVAILABLE);
       if (nowMs > reportMs) {
         reportMs = nowMs + REPORT_EVERY_MS;
         this.request.report(`${this.database.name}: waiting for ${await what()}`);

@@ -51,7 +51,9 @@ export async function verifyBeforeCutover(
   const databases = await replicatingDatabases(from, to);
   const bytes = await bytesOf(from, databases);
   if (bytes > maxBytes) {
-    report(`rows not verified: the tables exceed ${maxBytes / 1024 ** 2} MB. Run quorate move verify to compare them`);
+    report(
+      `rows not verified: the tables exceed ${maxBytes / 1024 ** 2} MB. Run quorate migrate verify to compare them`,
+    );
     return "too_large";
   }
   report("verifying the rows of all tables");
@@ -66,7 +68,7 @@ export async function verifyBeforeCutover(
   if (findings.differences.length > 0)
     throw new MigrationRefused(
       `rows differ between source and target in ${findings.differences.map(({ database, table }) => `${table} of database ${database}`).join(", ")}`,
-      `quorate move verify shows the keys. ${from.kind === "source" ? "quorate move start --resync copies everything again, and " : ""}--no-verify accepts the difference`,
+      `quorate migrate verify shows the keys. ${from.kind === "source" ? "quorate migrate start --resync copies everything again, and " : ""}--no-verify accepts the difference`,
       "rows_differ",
     );
   for (const { database, table, reason } of findings.skipped)
@@ -77,12 +79,12 @@ export async function verifyBeforeCutover(
 async function replicatingDatabases(from: Endpoint, to: Endpoint): Promise<readonly MigratedDatabase[]> {
   const [publisher, subscriber] = [await readState(from), await readState(to)];
   if (publisher === null || subscriber === null)
-    throw new MigrationRefused("no migration is in progress", "begin one with quorate move start", "no_migration");
+    throw new MigrationRefused("no migration is in progress", "begin one with quorate migrate start", "no_migration");
   await requireSameMigration(to, subscriber, from);
   await requireSameMigration(from, publisher, to);
   const stopped = new MigrationRefused(
     `could not compare the source and target data: ${to.name} does not replicate from ${from.name}`,
-    "quorate move status shows the cause",
+    "quorate migrate status shows the cause",
     "verify_not_replicating",
   );
   const subscribed =
@@ -94,7 +96,7 @@ async function replicatingDatabases(from: Endpoint, to: Endpoint): Promise<reado
     if ((await withSession(to, database.name, tablesStillCopying)) > 0)
       throw new MigrationRefused(
         `could not compare the source and target data: tables of database ${database.name} are still being copied`,
-        "wait with quorate move status --wait",
+        "wait with quorate migrate status --wait",
         "still_copying",
       );
   }

@@ -1,4 +1,4 @@
-/** `quorate lost` lists the commits that a forced removal discarded. */
+/** `quorate lost-commits` lists the commits that a forced removal discarded. */
 
 import type { Cluster } from "../../../../admin_client/context.js";
 import { CommandFailed, EXIT } from "../../../../admin_client/errors.js";

@@ -1,4 +1,4 @@
-/** Sends the requests of `quorate lost` to sidecars. */
+/** Sends the requests of `quorate lost-commits` to sidecars. */
 
 import { StringDecoder } from "node:string_decoder";
 import type * as z from "zod";

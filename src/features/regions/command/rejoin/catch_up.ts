@@ -18,7 +18,7 @@ const POLL_INTERVAL_MS = 300;
 const INVITE_INTERVAL_MS = 10_000;
 const REQUEST_WAIT_MS = 5_000;
 
-export const RESUME_HINT = "run quorate rejoin again to resume";
+export const RESUME_HINT = "run quorate readmit again to resume";
 
 function rowOf(status: StatusJson | null, { node }: ReturningNode) {
   return status?.nodes.find(({ id }) => id === node.id);

@@ -67,7 +67,7 @@ function oldDataKept(ids: readonly string[]): CommandFailed {
     EXIT.failed,
     "loss_not_saved",
     `did not delete the old data of ${ids.join(" and ")}, which may hold the only copy of commits that were not ` +
-      "saved. Hint: run quorate lost and copy what is needed. Repeating this command then deletes the old data.",
+      "saved. Hint: run quorate lost-commits and copy what is needed. Repeating this command then deletes the old data.",
   );
 }
 

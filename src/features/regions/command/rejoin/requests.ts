@@ -1,4 +1,4 @@
-/** The calls that `quorate rejoin` makes. */
+/** The calls that `quorate readmit` makes. */
 
 import type { Cluster } from "../../../../admin_client/context.js";
 import { CommandFailed } from "../../../../admin_client/errors.js";

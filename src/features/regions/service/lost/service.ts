@@ -1,4 +1,4 @@
-/** Executes the requests of `quorate lost`, and the query of `quorate give-up` for the last surviving commit. */
+/** Executes the requests of `quorate lost-commits`, and the query of `quorate force-remove` for the last surviving commit. */
 
 import { open } from "node:fs/promises";
 import { join } from "node:path";
@@ -24,7 +24,7 @@ import { saveReport } from "./save_report.js";
 import { saveRows } from "./save_rows.js";
 import { FILES, type Progress, readReport, readReports } from "./saved_loss.js";
 
-/** `give-up` waits for this search. */
+/** `force-remove` waits for this search. */
 const LAST_COMMIT_MS = 2_000;
 /** A request waits this long for the result of a save before it reports progress. */
 const RESULT_WAIT_MS = 1_000;

@@ -1,4 +1,4 @@
-/** The sidecar's side of `quorate rejoin`: docs/development/regions.md#returning-nodes */
+/** The sidecar's side of `quorate readmit`: docs/development/regions.md#returning-nodes */
 
 import { access, constants } from "node:fs/promises";
 import { dirname, join } from "node:path";
@@ -81,7 +81,7 @@ export class RejoinService {
     const directory = forceRemovedDirOf(this.liveDir, incarnation);
     log.logger.warn(
       { mark: "rejoin_requested", directory },
-      `restarting as a new incarnation for quorate rejoin; the old data is kept in ${directory}`,
+      `restarting as a new incarnation for quorate readmit; the old data is kept in ${directory}`,
     );
     // The response is sent first. If a reload is in progress, its sidecar finds the marker.
     setTimeout(this.restart, RESTART_DELAY_MS);

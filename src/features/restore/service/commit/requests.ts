@@ -52,7 +52,7 @@ export class CommitRequests {
         "retry shortly. If the leader is too damaged to check, add --assume-no-migration",
       );
     if (isMigrating)
-      return refuse("migration_under_way", "an online migration is in progress", "end it with quorate move end");
+      return refuse("migration_under_way", "an online migration is in progress", "end it with quorate migrate end");
     const fault = await this.committer.check(request.source);
     if (fault !== null) return refuse("source_not_ready", fault, "check quorate restore --status");
     const copy = request.source.kind === "restored" ? this.committer.sources.copies.ready() : null;

@@ -87,7 +87,7 @@ export class MigrationPair {
     return migration.progressOf(this.from, this.to);
   }
 
-  /** The equivalent of `quorate move start` followed by `quorate move status --wait`. */
+  /** The equivalent of `quorate migrate start` followed by `quorate migrate status --wait`. */
   async startAndSync(overrides: Partial<StartRequest> = {}): Promise<void> {
     await this.start(overrides);
     // Poll with a single query first, because a progress report compares the schemas.

@@ -1,4 +1,4 @@
-/** Pauses `quorate move switch` at a chosen step, so that a fault can be injected exactly there. */
+/** Pauses `quorate migrate switch` at a chosen step, so that a fault can be injected exactly there. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { onTestFinished } from "vitest";

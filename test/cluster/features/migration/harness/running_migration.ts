@@ -28,11 +28,11 @@ const RETRY_MS = 25;
 const PAUSE_MS = 10;
 const PAGE = new URL("../../../../../docs/operations/major-upgrade.md", import.meta.url);
 
-/** The arguments of each `quorate move` command in one section of the manual page, by default the first. */
+/** The arguments of each `quorate migrate` command in one section of the manual page, by default the first. */
 export function documentedCommands(heading = ""): readonly (readonly string[])[] {
   const [, ...sections] = readFileSync(PAGE, "utf8").split(/^## /m);
   const procedure = sections.find((section) => section.startsWith(heading)) ?? "";
-  const lines = procedure.matchAll(/^ *quorate move ([^#\n]+)/gm);
+  const lines = procedure.matchAll(/^ *quorate migrate ([^#\n]+)/gm);
   return [...lines].map(([, words = ""]) => words.trim().split(/\s+/));
 }
 

@@ -39,7 +39,7 @@ test("the estimate is based on bytes, or on tables if many small ones remain", {
 
 test("the target is ready only while replication is running with little lag", { tags: ["wording"] }, () => {
   const text = (more: Partial<DatabaseProgress>) => progressText(progress("following", more));
-  expect(text({})).toContain("ready for quorate move switch");
+  expect(text({})).toContain("ready for quorate migrate switch");
   expect(text({ bytes_behind: 500 * MB })).toContain("is lagging");
   expect(text({ flows: false })).toMatch(/is lagging.*no apply worker is running for shop/s);
 });
