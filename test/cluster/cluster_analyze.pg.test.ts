@@ -1,4 +1,4 @@
-/** docs/operations/switchover.md#analyze-after-a-leader-change */
+/** docs/operations/analyze.md */
 import { readFile, writeFile } from "node:fs/promises";
 import { setTimeout as delay } from "node:timers/promises";
 import { expect, onTestFinished, test } from "vitest";

@@ -1,4 +1,4 @@
-/** Schedules the ANALYZE of all databases on a new primary: docs/operations/switchover.md#analyze-after-a-leader-change */
+/** Schedules the ANALYZE of all databases on a new primary: docs/operations/analyze.md */
 import { stat } from "node:fs/promises";
 import { join } from "node:path";
 import type { Term } from "../../core/wal/position.js";
