@@ -13,7 +13,7 @@ export function completionScript(shell: Shell, root: CommandEntry): string {
   const lines = [
     ...(shell === "zsh" ? ["autoload -U +X compinit && compinit", "autoload -U +X bashcompinit && bashcompinit"] : []),
     `_${program}() {`,
-    `  local word at=${program} words= values=`,
+    `  local word at=${program} words= aliases= values=`,
     `  local cur="\${COMP_WORDS[COMP_CWORD]}" prev="\${COMP_WORDS[COMP_CWORD-1]}"`,
     "  COMPREPLY=()",
     `  for word in "\${COMP_WORDS[@]:1:$((COMP_CWORD-1))}"; do`,
@@ -25,10 +25,11 @@ export function completionScript(shell: Shell, root: CommandEntry): string {
     ...entries.flatMap((entry) => entry.options.flatMap((option) => optionValueCases(entry, option))),
     "  esac",
     '  case "$at" in',
-    ...entries.map((entry) => `    '${entry.path}') words='${wordsOf(entry).join(" ")}' ;;`),
+    ...entries.map(wordsCase),
     "  esac",
-    '  [ -z "$values" ] || words="$values"',
+    '  [ -z "$values" ] || words="$values" aliases=',
     '  COMPREPLY=($(compgen -W "$words" -- "$cur"))',
+    `  [ -n "\${COMPREPLY[*]}" ] || COMPREPLY=($(compgen -W "$aliases" -- "$cur"))`,
     "}",
     `complete -o default -F _${program} ${program}`,
   ];
@@ -49,6 +50,12 @@ function optionValueCases({ path }: CommandEntry, { words, value }: OptionEntry)
   return value.choices.length > 0
     ? [`    ${pattern}) values='${value.choices.join(" ")}' ;;`]
     : [`    ${pattern}) return ;;`];
+}
+
+/** Aliases are offered only if nothing else matches. */
+function wordsCase(entry: CommandEntry): string {
+  const aliases = entry.children.flatMap((child) => child.aliases);
+  return `    '${entry.path}') words='${wordsOf(entry).join(" ")}' aliases='${aliases.join(" ")}' ;;`;
 }
 
 function wordsOf({ path, children, choices, options }: CommandEntry): readonly string[] {

@@ -22,6 +22,8 @@ async function completions(words: readonly string[]): Promise<readonly string[]>
 
 test.each([
   [["sta"], ["status"]],
+  [["sup"], ["support-bundle"]],
+  [["re"], ["remove"]],
   [["rep"], ["report"]],
   [["report", "--o"], ["--output"]],
   [
