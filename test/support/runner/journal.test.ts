@@ -1,16 +1,17 @@
 import { execFileSync, spawnSync } from "node:child_process";
-import { appendFileSync, mkdirSync, mkdtempSync, rmSync } from "node:fs";
+import { appendFileSync, existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { isAllowedSkip } from "./allowed_skips.js";
+import { subjectsOf } from "./area.js";
 import { Journal } from "./journal.js";
 import { skipUnless } from "./skip.js";
 
 const NEEDS_GIT = skipUnless(spawnSync("git", ["--version"]).status === 0, "needs git");
 
-const RESTORE = "test/features/restore/a.pg.test.ts";
-const FENCE = "test/pg/fence.pg.test.ts";
+const RESTORE = "test/cluster/features/restore/a.pg.test.ts";
+const FENCE = "test/cluster/fence.pg.test.ts";
 const SEARCH = "test/simulation/random.long.test.ts";
 const FILES = [RESTORE, FENCE, SEARCH];
 
@@ -26,7 +27,7 @@ function checkout() {
   git("init", "-q");
   append("package.json", '{ "version": "1.0.0" }');
   for (const file of FILES) append(file);
-  append(FENCE, 'import "../../src/postgres/fence.js";');
+  append(FENCE, 'import "../../src/config/load.js";');
   /** Runs at a new commit, and returns the files that ran. */
   const run = (env: NodeJS.ProcessEnv = {}, failing?: string) => {
     git("commit", "-q", "--allow-empty", "--no-gpg-sign", "-m", "change");
@@ -53,14 +54,22 @@ test("repeats a file whose last run failed, even if an earlier one passed", NEED
 test.for([
   ["docs/README.md", []],
   ["src/features/restore/service/copy.ts", [RESTORE]],
-  ["src/postgres/fence.ts", [FENCE]],
-  ["src/core/step.ts", [SEARCH]],
+  ["src/config/load.ts", [FENCE]],
+  ["src/postgres/fence.ts", [RESTORE, FENCE]],
+  ["src/core/step.ts", FILES],
   [FENCE, [FENCE]],
 ] as const)("a change of %s repeats %j", NEEDS_GIT, ([path, repeated]) => {
   const { append, run } = checkout();
   run();
   append(path);
   expect(run()).toEqual(repeated);
+});
+
+test("the subjects of every test file exist", () => {
+  const files = readdirSync("test", { recursive: true, encoding: "utf8" }).filter((name) => name.endsWith(".test.ts"));
+  const subjects = [...new Set(files.flatMap((name) => subjectsOf(`test/${name}`)))];
+  expect(subjects).toContain("src/postgres");
+  expect(subjects.filter((path) => !existsSync(path))).toEqual([]);
 });
 
 test("another PostgreSQL version repeats no search, and a torn entry loses no result", NEEDS_GIT, () => {
