@@ -1,4 +1,7 @@
-/** A node loses WAL that it acknowledged: docs/development/rejoining.md#lost-wal */
+/**
+ * A node loses WAL that it acknowledged: docs/development/rejoining.md#lost-wal
+ * @module-tag gate
+ */
 
 import { execFileSync } from "node:child_process";
 import { existsSync, readdirSync } from "node:fs";

@@ -124,14 +124,16 @@ function actionsAllowedIn(ms: number): number {
 }
 
 describe(`random faults with seed ${SEED}`, () => {
-  test("control: a power failure keeps a synced file and drops an unsynced one", async ({ skip }) => {
+  test("control: a power failure keeps a synced file and drops an unsynced one", { tags: ["gate"] }, async ({
+    skip,
+  }) => {
     skip(NO_POWER_CUTS !== null, NO_POWER_CUTS ?? "");
     const { synced, unsynced } = await withTemporaryDisk(controlFilesAfterCut);
     expect([synced, unsynced ?? ""]).toEqual(["synced", ""]);
   });
 
   for (let round = 0; round < CLUSTERS; round++)
-    test(`cluster ${round}`, async (context) => {
+    test(`cluster ${round}`, { tags: round === 0 ? ["gate"] : [] }, async (context) => {
       const rng = new Rng(SEED + round, "nemesis");
       const cluster = await dedicatedCluster(context, await TestCluster.create(3, DEFAULT_TIMINGS));
       const cutPower: CutPower = NO_POWER_CUTS === null ? await onLoopDisks(cluster) : (ids) => cluster.killNodes(ids);
