@@ -249,8 +249,8 @@ function explainBlocked(
     const instead =
       writers.length === 0
         ? ""
-        : `; alternatively, ${writers.join(" and ")} proposed the undecided ruleset and can prove it void, unless ` +
-          "it was marked as decided there";
+        : `; the return of ${writers.join(" and ")} may suffice instead, if the membership or policy change that ` +
+          "began there never completed";
     return blocked(
       "not_enough",
       `cannot elect a leader without risking data loss: ${recruited.map((a) => a.id).join(", ") || "no node"} ` +
@@ -294,10 +294,10 @@ function decideBootstrap(
   if (holders.length > 0)
     return blocked(
       "founded_already",
-      `bootstrap refused: ${holders.join(" and ")} ${holders.length > 1 ? "have" : "has"} data, but ` +
-        `${holders.length > 1 ? "are" : "is"} not in this node's configuration or rulesets`,
+      `cannot elect a leader or bootstrap: no available member has data. ${holders.join(" and ")} ` +
+        `${holders.length > 1 ? "have data, but are not members" : "has data, but is not a member"}`,
       [],
-      "start the nodes that have the data, or add them to the configuration",
+      "start the members that have the data. If a member is missing from this node's configuration, add it",
     );
   const missing = initial.nodes.map((n) => n.id).filter((id) => !voters.some((a) => a.id === id));
   const reporters = voters.filter((a) => a.initial === BOOTSTRAP_DISABLED).map((a) => a.id);
