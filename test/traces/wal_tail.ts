@@ -51,12 +51,13 @@ export class TailModel {
     const rulesets = kept.flatMap(({ record }) => record ?? []);
     // The check finds only the pages that a readable record names.
     const obstacle = tail.some((entry) => entry === written) ? { code: "page_written", detail: "" } : null;
-    if (kind === "check_tail") return { kind: "tail_checked", op, branch, obstacle, rulesets };
+    const writesRulesets = tail.some(({ record }) => record !== null);
+    if (kind === "check_tail") return { kind: "tail_checked", op, branch, obstacle, rulesets, writesRulesets };
     const violation = (what: string) =>
       ({ kind: "failed", op, reason: `VIOLATION: ${what}`, data: "present" }) as const;
     if (!this.isInProduction || (written !== undefined && !kept.includes(written)))
       return violation("the data files have changes of the truncated WAL");
-    if (tail.some(({ record }) => record !== null)) return violation("a ruleset record was truncated");
+    if (writesRulesets) return violation("a ruleset record was truncated");
     [postgres.log, this.truncated] = [kept, tail];
     return { kind: "tail_truncated", op, branch, kept: "kept" };
   }

@@ -23,6 +23,8 @@ export interface TailChecked {
   readonly obstacle: TailObstacle | null;
   /** As of `branch`. Empty if the WAL does not prove them. */
   readonly rulesets: readonly RulesetRecord[];
+  /** Whether the WAL after `branch` commits a write to the ruleset table. */
+  readonly writesRulesets: boolean;
 }
 
 export interface TailTruncated {

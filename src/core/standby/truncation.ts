@@ -55,12 +55,14 @@ export function advanceTruncation(ctx: StepContext, { checked }: Deferral, histo
   ctx.operate({ kind: isChecked ? "truncate_tail" : "check_tail", branch }, ctx.durable.promise.term);
 }
 
-export function onTailChecked(ctx: StepContext, { branch, obstacle, rulesets }: TailChecked): void {
+export function onTailChecked(ctx: StepContext, { branch, obstacle, rulesets, writesRulesets }: TailChecked): void {
   const { deferral } = ctx.postgres.tail;
   if (deferral === null) return;
   if (obstacle !== null) return refuseTruncation(ctx, obstacle);
   // Without its decided marker, the writer of a ruleset would prove that ruleset void (`proposal/void.ts`).
-  if (identify(rulesets) !== identify(ctx.postgres.rulesets)) return refuseTruncation(ctx, RULESET_IN_TAIL);
+  // The rulesets at both ends are equal if the tail has a proposal and its void record.
+  const mayHaveRecord = writesRulesets || identify(rulesets) !== identify(ctx.postgres.rulesets);
+  if (mayHaveRecord) return refuseTruncation(ctx, RULESET_IN_TAIL);
   updateTail(ctx, { deferral: { ...deferral, checked: branch } });
 }
 

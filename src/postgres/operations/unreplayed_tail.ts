@@ -75,18 +75,15 @@ export class UnreplayedTail {
     await this.requireUnstarted();
     const signal = abortAfter(CHECK_DEADLINE_MS, closing);
     const obstacle = await checkTail({ dataDir, major: binaries.major, branch, end: position.lsn, signal });
-    if (obstacle !== null) return { branch, obstacle, rulesets: [] };
+    if (obstacle !== null) return { branch, obstacle, rulesets: [], writesRulesets: false };
     const isInTail = this.message.at > branch.lsn;
-    // The core compares the rulesets at both ends, which are equal if the tail has a proposal and its void record.
-    if (isInTail && (await mayHaveChanged(files, this.message.table, branch.lsn, position.lsn, binaries.major))) {
-      const detail = "the diverged WAL contains a record of the membership and durability policy";
-      return { branch, obstacle: { code: "ruleset_in_tail", detail }, rulesets: [] };
-    }
+    const writesRulesets =
+      isInTail && (await mayHaveChanged(files, this.message.table, branch.lsn, position.lsn, binaries.major));
     const rulesets = isInTail
       ? ((await readRulesetsInWal(files, branch.lsn, binaries.major)) ?? [])
       : this.wal.rulesets;
     this.passed = { branch, rulesets };
-    return { branch, obstacle, rulesets };
+    return { branch, obstacle, rulesets, writesRulesets };
   }
 
   /** @returns the directory with the discarded WAL. */

@@ -27,10 +27,18 @@ export const TRUNCATION_MUTANTS: readonly Mutant[] = [
   {
     name: "truncates-ruleset-record",
     file: TRUNCATION,
-    find: "identify(ctx.postgres.rulesets)",
-    replace: "identify(rulesets)",
+    find: "if (mayHaveRecord)",
+    replace: "if (false)",
     why: `A ruleset record is never truncated ${CITATION}`,
     script: "truncation_ruleset_in_tail.txt",
+  },
+  {
+    name: "truncates-voided-ruleset",
+    file: TRUNCATION,
+    find: "writesRulesets || ",
+    replace: "",
+    why: `A proposal and its void record are not truncated either ${CITATION}`,
+    script: "sim_i20_993143378055.txt",
   },
   {
     name: "truncates-below-committed",

@@ -14,7 +14,6 @@ import {
   truncateAt,
 } from "./wal.js";
 
-const RULESET_IN_TAIL: TailObstacle = { code: "ruleset_in_tail", detail: "the tail writes to the ruleset table" };
 const PAGE_WRITTEN: TailObstacle = { code: "page_written", detail: "a page has reached the disk" };
 
 /**
@@ -66,9 +65,8 @@ export class UnreplayedTail {
   check(branch: Position) {
     const tip = this.tipAt(branch);
     const rulesets = rulesetsOf(tip);
-    if (!holds(tip, this.written)) return { branch, obstacle: PAGE_WRITTEN, rulesets };
-    const writesTable = rulesets.length < rulesetsOf(this.postgres.flushed).length;
-    return { branch, obstacle: writesTable ? RULESET_IN_TAIL : null, rulesets };
+    const writesRulesets = rulesets.length < rulesetsOf(this.postgres.flushed).length;
+    return { branch, obstacle: holds(tip, this.written) ? null : PAGE_WRITTEN, rulesets, writesRulesets };
   }
 
   /** Removes some records from the end, so that a crash can interrupt the truncation. Returns whether it is complete. */
