@@ -71,6 +71,8 @@ async function compile(modules) {
  */
 async function bundle(modules, outdir = DIST) {
   const { build } = await import(pathToFileURL(join(modules, "esbuild", "lib", "main.js")).href);
+  // Imported here, because the npm package contains this script but not that directory.
+  const { sourceCommit } = await import("./packaging/source_commit.js");
   return build({
     absWorkingDir: ROOT,
     entryPoints: Object.entries(ENTRIES).map(([out, path]) => ({ out, in: join("src", path) })),
@@ -83,8 +85,11 @@ async function bundle(modules, outdir = DIST) {
     target: "node20.11",
     // Optional dependencies of features that Quorate does not use. They may not be installed.
     external: ["pg-native", "pg-cloudflare", "@grpc/proto-loader"],
-    // On Node.js 20, `pg` probes this global, which loads an HTTP client: 11 MB and 0.1 s in every process.
-    define: { Response: "undefined" },
+    define: {
+      // On Node.js 20, `pg` probes this global, which loads an HTTP client: 11 MB and 0.1 s in every process.
+      Response: "undefined",
+      BUILT_FROM: JSON.stringify(JSON.stringify(sourceCommit(ROOT, process.env))),
+    },
     // CommonJS dependencies need `require`.
     banner: {
       js: 'import { createRequire as requireOf } from "node:module"; const require = requireOf(import.meta.url);',

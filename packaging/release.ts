@@ -35,6 +35,8 @@ function buildImage(major: string, out: string): void {
     "deploy/docker/Dockerfile",
     "--build-arg",
     `POSTGRES=${major}`,
+    "--build-arg",
+    `QUORATE_BUILD_COMMIT=${run("git", ["rev-parse", "HEAD"]).trim()}`,
     "--tag",
     image,
     ".",

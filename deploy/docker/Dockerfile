@@ -13,6 +13,8 @@ FROM ${BASE} AS package
 LABEL quorate=build
 WORKDIR /quorate
 COPY . .
+# Declares that the sources are exactly this commit, for `quorate version`.
+ARG QUORATE_BUILD_COMMIT=""
 # The build installs the dependencies in package-lock.json and bundles them into the package.
 # Type declarations and source maps are not needed at run time.
 RUN npm pack --silent --pack-destination /tmp \

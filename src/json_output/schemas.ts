@@ -30,6 +30,10 @@ export const versionShape = z.looseObject({
   schema: z.literal("quorate.version/1"),
   version: z.string(),
   node: z.string(),
+  /** The full hash of the commit that was built, or null if unknown. Since 0.4.0. */
+  commit: z.string().nullable().optional(),
+  /** Whether the sources differed from that commit, or null if the build could not check. Since 0.4.0. */
+  modified: z.boolean().nullable().optional(),
 });
 
 const problem = z.looseObject({
