@@ -1,16 +1,24 @@
 import { existsSync } from "node:fs";
-import type { Command } from "commander";
+import { type Command, Option } from "commander";
 import { formatPendingSettings } from "../admin_client/analysis/pending_settings.js";
 import { requireNode } from "../admin_client/configuration/lookup.js";
 import { compareWithRunningConfig } from "../admin_client/configuration/running_config.js";
 import { stderrLines, writeLines } from "../admin_client/context.js";
 import { CommandFailed, EXIT } from "../admin_client/errors.js";
+import type { Consent } from "../admin_client/leadership/consent.js";
+import { transferLeadership } from "../admin_client/leadership/handover.js";
 import { SidecarUnit } from "../admin_client/node/systemd_unit.js";
 import { formatRefusal } from "../admin_client/refusal.js";
 import { reload, requireValidConfig } from "../admin_client/restart/reload.js";
 import { requireClientTls } from "../admin_client/sidecars/certificates.js";
 import { DEFAULT_REASON, requestCause } from "../admin_client/sidecars/requests.js";
-import { addCommonOptions, type CommonOptions, nodeArgument, requireConfig } from "../cli/arguments/options.js";
+import {
+  addCommonOptions,
+  addConsentOptions,
+  type CommonOptions,
+  nodeArgument,
+  requireConfig,
+} from "../cli/arguments/options.js";
 import type { CliContext } from "../cli/context.js";
 import { reportOutcome } from "../cli/operation.js";
 import { printResult } from "../cli/output/render.js";
@@ -25,6 +33,7 @@ Examples:
   sudo quorate reload                            apply changes to /etc/quorate/quorate.yaml on this host
   quorate reload n2                              from another host: make n2 reload its own file; output as for --all
   quorate reload --all                           make every node reload its own file, one at a time
+  quorate reload --all --switchover              the same, with a switchover if the change restarts PostgreSQL
 
 Validates the file, tests its parameters with PostgreSQL, and restarts the sidecar. PostgreSQL keeps running, and no
 connection is lost. The command then lists the parameters that are pending a PostgreSQL restart.
@@ -35,11 +44,18 @@ prints the commands for that. A node that rejects its file reports the reason an
 Without --force, the command refuses if PostgreSQL would have to restart on the leader (for example, after a change of
 archive_command, host or port), or if this node is the leader and another member is down.
 
+With --switchover, a leader that would have to restart PostgreSQL switches over once all other members have reloaded,
+and then reloads as a follower. Its sessions are terminated, as with quorate switchover. The new leader stays.
+
 Exit codes: 0 applied, 1 the node is not back yet, 3 its sidecar did not respond, 4 refused with no changes, 78 invalid
 file or parameter, with no changes. With --all: 0 applied on all nodes, 1 a node did not respond, or had no changes
-although its file differs from the local one, 3 no node responded, 4 a node refused.`;
+although its file differs from the local one, 3 no node responded, 4 a node refused the reload or the switchover,
+130 interrupted.`;
 
-interface ReloadOptions extends CommonOptions {
+const SWITCHOVER_DEADLINE_MS = 30_000;
+
+interface ReloadOptions extends CommonOptions, Consent {
+  readonly switchover?: boolean;
   readonly all?: boolean;
   readonly force?: boolean;
   readonly unit: string;
@@ -53,10 +69,15 @@ export function registerReload(restartReason: (node: NodeConfig) => Promise<stri
       .argument("[node]", "node name (default: the local node)")
       .description("reload the configuration of a node without restarting PostgreSQL")
       .option("--all", "reload every node, each from its own file")
+      .addOption(
+        new Option("--switchover", "with --all: switch over if the leader would have to restart PostgreSQL").conflicts(
+          "force",
+        ),
+      )
       .option("--force", "proceed even if PostgreSQL must restart on the leader, or another member is down")
       .option("--unit <name>", "systemd unit of the sidecar", "quorate")
       .addHelpText("after", EXAMPLES);
-    addCommonOptions(command, "same as the argument").action(
+    addCommonOptions(addConsentOptions(command), "same as the argument").action(
       async (argument: string | undefined, options: ReloadOptions) => {
         const nodeName = nodeArgument(argument, options.node);
         if (options.all === true && nodeName !== undefined)
@@ -66,6 +87,8 @@ export function registerReload(restartReason: (node: NodeConfig) => Promise<stri
             `--all cannot be used together with node ${nodeName}`,
           );
         if (options.all === true) return reloadEach(context, options, null);
+        if (options.switchover === true)
+          throw new CommandFailed(EXIT.usage, "invalid_argument", "--switchover requires --all");
         const loaded = await requireConfig(
           { ...context, stderr: { write: () => undefined } },
           { config: options.config, secrets: "skip" },
@@ -91,6 +114,14 @@ export function registerReload(restartReason: (node: NodeConfig) => Promise<stri
 /** @param only the node to reload, or null for all nodes. */
 async function reloadEach(context: CliContext, options: ReloadOptions, only: string | null): Promise<void> {
   const { config, tls } = await openCluster(context, { config: options.config });
+  const { yes, allowUnfit } = options;
+  const request = {
+    kind: "switchover",
+    deadlineMs: SWITCHOVER_DEADLINE_MS,
+    reason: "configuration reload",
+    yes,
+    allowUnfit,
+  } as const;
   const json = await reloadAll({
     config,
     tls,
@@ -99,10 +130,12 @@ async function reloadEach(context: CliContext, options: ReloadOptions, only: str
     cause: requestCause(context, DEFAULT_REASON),
     report: stderrLines(context),
     differs: async (node) => (await compareWithRunningConfig(context, config, node, tls)).differs.length > 0,
+    switchOver: options.switchover === true ? () => transferLeadership(context, { config, tls }, request) : null,
   });
   const differing = json.nodes.filter(({ file_differs }) => file_differs === true).map(({ node }) => node);
   const isRefused = json.nodes.some(({ refusal }) => refusal !== null);
-  context.exitWith(json.ok ? EXIT.done : isRefused ? EXIT.refused : EXIT.failed);
+  if (json.interrupted === true) context.exitWith(EXIT.interrupted);
+  else context.exitWith(json.ok ? EXIT.done : isRefused ? EXIT.refused : EXIT.failed);
   printResult(context, options, json, () => formatAllResults(json, config));
   if (differing.length > 0) writeLines(context.stderr, differingFilesWarning(config, differing));
 }
@@ -128,11 +161,17 @@ function formatResult({ node, pending, postgres_restarted, refusal, reason }: Re
   return `${node} reloaded its configuration; ${postgres}${pendingNote}`;
 }
 
-function formatAllResults({ nodes }: ReloadAllJson, { automatic }: ClusterConfig): string {
+function formatAllResults({ nodes, switchover }: ReloadAllJson, { automatic }: ClusterConfig): string {
   const anyPending = automatic?.reload !== true && nodes.some(({ pending }) => pending.length > 0);
-  return [...nodes.flatMap(nodeResultLines), ...(anyPending ? ["next: quorate restart --all --pending"] : [])].join(
-    "\n",
-  );
+  const leaderChange =
+    switchover?.ok === true
+      ? [`switched over from ${switchover.from}: ${switchover.leader} is the leader in term ${switchover.term}`]
+      : [];
+  return [
+    ...nodes.flatMap(nodeResultLines),
+    ...leaderChange,
+    ...(anyPending ? ["next: quorate restart --all --pending"] : []),
+  ].join("\n");
 }
 
 function nodeResultLines({ node, changed, pending, postgres_restarted, refusal, reason }: NodeReloadResult): string[] {

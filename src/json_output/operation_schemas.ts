@@ -155,8 +155,14 @@ export const reloadAllShape = z.looseObject({
       reason: z.string().nullable(),
       /** Whether the file that the node reloaded differs from the local one. Absent if it did not reload. */
       file_differs: z.boolean().optional(),
+      /** Codes of problems that outlast the reload, such as a rejected certificate. Absent if it did not reload. */
+      warnings: z.array(z.string()).optional(),
     }),
   ),
+  /** Present if `--switchover` requested a switchover, and received its outcome. */
+  switchover: handoverShape.optional(),
+  /** True if Ctrl-C interrupted that request. The exit code is then 130. */
+  interrupted: z.boolean().optional(),
 });
 
 export type ReloadAllJson = z.infer<typeof reloadAllShape>;

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { expect, onTestFinished, test } from "vitest";
 import { parseDocument } from "yaml";
+import { reloadAllShape } from "../../src/json_output/operation_schemas.js";
 import { connect, disconnect } from "../../src/local_cluster/client.js";
 import { freePorts } from "../../src/local_cluster/free_ports.js";
 import { HOST } from "../../src/local_cluster/plan.js";
@@ -103,6 +104,10 @@ test("sessions survive the change to HTTPS, renewals and a sidecar restart", {
   await reloadWith(cluster, own);
   await writeCertificate(own, { ...renewed, cert: renewed.cert.slice(0, 300) });
   await waitFor("the rejection", HEAL_MS, () => cluster.logEvents(leader, "https_not_loaded").length > 0);
+  const reloaded = await runJson(cluster, "reload", "--all");
+  expect([reloaded.code, reloaded.stderr]).toEqual([0, expect.stringContaining(own.cert)]);
+  for (const { warnings } of reloadAllShape.parse(JSON.parse(reloaded.stdout)).nodes)
+    expect(warnings).toContain("certificate_renewal_due");
   await cluster.stopSidecar(leader);
   await session.query("select");
   await delay(THREE_CHECKS_MS);

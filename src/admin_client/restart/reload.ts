@@ -72,8 +72,7 @@ export async function reload(
     (row) => row.sidecar_pid !== before.sidecar_pid,
   );
   const { row } = after;
-  const ignored = ignoredEditsWarning(row);
-  if (ignored !== null) request.warn(ignored);
+  if (row !== null) warnOfUnappliedChanges(row, request.warn);
   return {
     ...head,
     ok: row !== null,
@@ -89,10 +88,14 @@ export async function reload(
   };
 }
 
-/** A reload succeeds even if cluster-wide settings take precedence over what was edited. */
-export function ignoredEditsWarning(node: NodeJson | null): string | null {
-  const problem = node?.troubles?.find(({ code }) => code === "settings_ignored");
-  return problem === undefined ? null : `warning: ${node?.id}: ${problem.text}. Hint: ${problem.next}`;
+/** Cluster-wide settings take precedence over an edit, or a certificate was not renewed. */
+const UNAPPLIED_CODES = ["settings_ignored", "https_unavailable", "certificate_renewal_due", "certificate_expiring"];
+
+/** Prints and returns the problems that a user would expect a successful reload to have ended. */
+export function warnOfUnappliedChanges({ id, troubles }: NodeJson, warn: (line: string) => void) {
+  const problems = (troubles ?? []).filter(({ code }) => UNAPPLIED_CODES.includes(code));
+  for (const { text, next } of problems) warn(`warning: ${id}: ${text}. Hint: ${next}`);
+  return problems;
 }
 
 function nodeEntry(responses: readonly StatusResponse[], id: string): NodeJson | undefined {

@@ -126,7 +126,7 @@ async function waitUntilSettled(
 }
 
 /** A restarted node must have caught up and finished its takeover checks before the next one stops. */
-function isSettling({ member, takeover }: StatusJson["nodes"][number]): boolean {
+export function isSettling({ member, takeover }: StatusJson["nodes"][number]): boolean {
   const isTransient = ({ code }: { readonly code: string }) => code === "replication_behind";
   return member === true && takeover != null && (takeover.state === "unchecked" || takeover.risks.some(isTransient));
 }

@@ -3,12 +3,14 @@
 import { pendingSettings, unavailableMembers } from "../../admin_client/analysis/pending_settings.js";
 import { diffConfigs } from "../../admin_client/configuration/differences.js";
 import { fetchRunningConfig } from "../../admin_client/configuration/running_config.js";
+import { CommandFailed } from "../../admin_client/errors.js";
 import { refusalJson } from "../../admin_client/refusal.js";
 import {
-  ignoredEditsWarning,
   SIDECAR_RESTART_TIMEOUT_MS,
   waitForSidecarRestart,
+  warnOfUnappliedChanges,
 } from "../../admin_client/restart/reload.js";
+import { isSettling } from "../../admin_client/restart/rolling_restart.js";
 import { requestTarget } from "../../admin_client/sidecars/requests.js";
 import {
   fetchAllStatuses,
@@ -18,7 +20,8 @@ import {
 } from "../../admin_client/sidecars/status_query.js";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
 import { SIDECAR_CALLS, sendAdminRequest } from "../../grpc/admin_request_client.js";
-import type { ReloadAllJson } from "../../json_output/operation_schemas.js";
+import type { HandoverJson, ReloadAllJson } from "../../json_output/operation_schemas.js";
+import type { StatusJson } from "../../json_output/schemas.js";
 import { inKubernetes } from "../../platform/deployment.js";
 import { deadlineAfter, pollUntil } from "../../platform/polling.js";
 import type { TlsMaterial } from "../../platform/tls/material.js";
@@ -41,6 +44,8 @@ export interface RollingReloadOptions {
   readonly report: (line: string) => void;
   /** Whether the node's running configuration differs from the local file. */
   readonly differs: (node: NodeConfig) => Promise<boolean>;
+  /** Null unless a switchover is permitted. Resolves to null if interrupted by Ctrl-C. */
+  readonly switchOver: (() => Promise<HandoverJson | null>) | null;
 }
 
 export type NodeReloadResult = ReloadAllJson["nodes"][number];
@@ -64,7 +69,76 @@ export async function reloadAll(options: RollingReloadOptions): Promise<ReloadAl
         : { ...emptyResult(node), reason: unreachableReason },
     );
   }
+  const refused = nodes.findLast(({ refusal }) => refusal?.code === "starts_anew");
+  const leader = selected.find(({ id }) => id === refused?.node);
+  if (refused === undefined || leader === undefined || options.only !== null) return summarize(nodes);
+  const others = nodes.filter((each) => each !== refused);
+  const { result, ...outcome } = await reloadAfterSwitchover(options, leader, refused, others);
+  return { ...summarize([...others, result]), ...outcome };
+}
+
+function summarize(nodes: NodeReloadResult[]): ReloadAllJson {
   return { schema: "quorate.reload_all/1", ok: nodes.every(({ ok }) => ok), nodes };
+}
+
+/** @param refused the result of the leader, whose reload would restart PostgreSQL. */
+async function reloadAfterSwitchover(
+  options: RollingReloadOptions,
+  leader: NodeConfig,
+  refused: NodeReloadResult,
+  others: readonly NodeReloadResult[],
+): Promise<{ readonly result: NodeReloadResult } & Pick<ReloadAllJson, "switchover" | "interrupted">> {
+  const { switchOver, report } = options;
+  const advise = (next_step: string) => ({
+    result: { ...refused, refusal: refused.refusal && { ...refused.refusal, next_step } },
+  });
+  const fail = (reason: string) => ({
+    result: {
+      ...emptyResult(leader),
+      reason: `not reloaded: ${reason}. Hint: check quorate status, then repeat the command.`,
+    },
+  });
+  if (switchOver === null) return advise("run quorate reload --all --switchover");
+  const status = await waitForTakeoverChecks(options);
+  if (status?.leader !== leader.id || status.ruleset === null)
+    return fail("the node is no longer known to be the leader");
+  // Any member may win the election, so each must have the new configuration.
+  const missing = status.ruleset.cohort.filter(
+    (id) => id !== leader.id && !others.some(({ node, ok }) => ok && node === id),
+  );
+  if (missing.length > 0)
+    return advise(
+      `a switchover needs a successful reload of ${missing.join(" and ")}; fix that, then repeat the command`,
+    );
+  report(`${leader.id}: the change restarts PostgreSQL, so the leader switches over first`);
+  let switchover: HandoverJson | null;
+  try {
+    switchover = await switchOver();
+  } catch (error) {
+    // The results of the other nodes must still be reported.
+    if (!(error instanceof CommandFailed)) throw error;
+    if (error.code === "not_confirmed") return advise("repeat the command, and confirm the switchover");
+    return { result: { ...emptyResult(leader), reason: error.message } };
+  }
+  if (switchover === null) return { ...fail("the switchover was interrupted"), interrupted: true };
+  const { ok, refusal, reason, under_way } = switchover;
+  if (refusal !== null) {
+    const explained = { ...refusal, reason: `could not switch over: ${refusal.reason}` };
+    return { result: { ...refused, refusal: explained }, switchover };
+  }
+  // Until the cluster has settled, a sidecar restart could cause a failover.
+  if (!ok || under_way != null) return { ...fail(`the switchover is incomplete: ${under_way ?? reason}`), switchover };
+  return { result: await reloadNode(options, leader), switchover };
+}
+
+/** A follower that has just restarted may be unfit to take over, without reporting it yet. */
+async function waitForTakeoverChecks({ config, tls }: RollingReloadOptions): Promise<StatusJson | null> {
+  let status: StatusJson | null = null;
+  await pollUntil(deadlineAfter(SETTLE_MS), POLL_INTERVAL_MS, async () => {
+    status = mostCurrentStatus(await fetchAllStatuses(config, tls));
+    return status !== null && !status.nodes.some(isSettling);
+  });
+  return status;
 }
 
 async function waitForFollowers({ config, tls, report }: RollingReloadOptions): Promise<void> {
@@ -107,17 +181,25 @@ async function reloadNode(
       reason: `${id} did not become ready within ${SIDECAR_RESTART_TIMEOUT_MS / 1000} s. Hint: run quorate status.`,
     };
   const pending = [...pendingSettings(row)];
-  const warning = ignoredEditsWarning(row);
-  if (warning !== null) report(warning);
+  const warnings = warnOfUnappliedChanges(row, report).map(({ code }) => code);
   const [was, is] = [before.running, after].map(({ cluster_settings }) => cluster_settings?.document);
-  const ignored = warning !== null && was !== undefined && is !== undefined ? diffDocuments(was, is).settings : [];
+  const ignored =
+    warnings.includes("settings_ignored") && was !== undefined && is !== undefined
+      ? diffDocuments(was, is).settings
+      : [];
   const notApplied = new Set([...pending, ...ignored].map(({ name }) => `postgres.settings.${name}`));
   const differences = diffConfigs(after.values, values);
   const changed = differences
     .map(({ path, in_force, file }) => ({ path: path.replace(`nodes.${id}.`, ""), from: in_force, to: file }))
     .filter(({ path }) => !notApplied.has(path));
   const failed = after.read_at === read_at ? (after.reload_failed?.reason ?? null) : null;
-  const result = { ...emptyResult(node), changed, pending, postgres_restarted: row.postmaster_pid !== pidBefore };
+  const result = {
+    ...emptyResult(node),
+    changed,
+    pending,
+    warnings,
+    postgres_restarted: row.postmaster_pid !== pidBefore,
+  };
   if (failed !== null)
     return { ...result, reason: `could not apply the new configuration, so the previous one was restored: ${failed}` };
   const file_differs = await differs(node);

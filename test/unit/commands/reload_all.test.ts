@@ -57,3 +57,28 @@ test("exits with 3 if no sidecar responds, and rejects --node together with --al
   const both = await run("--node", "n1");
   expect([both.code, errorCode(both)]).toEqual([64, "conflicting_arguments"]);
 });
+
+test("--switchover leaves the leader alone if a member has not reloaded", async () => {
+  const { file, serve } = await servedCluster();
+  const refusal = {
+    code: "starts_anew",
+    reason: "archive_mode changed",
+    missing: [],
+    nextStep: "switch over",
+  } as const;
+  await serve("n1", { snapshot: () => STATUS, reload: async () => ({ kind: "refused", refusal }) });
+  await serve("n2", { snapshot: () => STATUS, reload: async () => REFUSED });
+  const { code, stdout } = await cli(
+    ["reload", "--all", "--switchover", "--json", "-c", file],
+    [registerReload(async () => null)],
+  );
+  const { nodes, switchover } = reloadAllShape.parse(JSON.parse(stdout));
+  expect([code, switchover]).toEqual([4, undefined]);
+  expect(nodes.at(-1)?.refusal).toMatchObject({ code: "starts_anew", next_step: expect.stringMatching(/n2.*n3/) });
+});
+
+test.each(["n1", "--all --force"])("rejects --switchover with %s", async (more) => {
+  const { file } = await servedCluster();
+  const argv = ["reload", "--switchover", "-c", file, ...more.split(" ")];
+  expect((await cli(argv, [registerReload(async () => null)])).code).toBe(64);
+});
