@@ -34,6 +34,17 @@ export class CommandFailed extends Error {
   }
 }
 
+/** A usage error that one word causes, such as an unknown node name. A command line without that word may succeed. */
+export class RejectedWord extends CommandFailed {
+  constructor(
+    readonly word: string,
+    code: string,
+    message: string,
+  ) {
+    super(EXIT.usage, code, message);
+  }
+}
+
 /**
  * Returns the code of a Quorate error, or `fallback`. OS error codes and SQLSTATEs are not lower case and are ignored.
  */

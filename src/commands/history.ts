@@ -35,7 +35,7 @@ interface HistoryOptions extends CommonOptions {
 export function registerHistory(program: Command, context: CliContext): void {
   const command = program
     .command("history")
-    .description("show the history of failovers, switchovers and timelines, with causes and durations")
+    .description("show the history of failovers, switchovers and timelines, with their causes")
     .option("-n, --last <count>", "show only this number of most recent terms")
     .addHelpText("after", EXAMPLES);
   addCommonOptions(command, NODE_HELP).action(async (options: HistoryOptions) => {

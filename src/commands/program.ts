@@ -1,5 +1,4 @@
-import { existsSync } from "node:fs";
-import { Command, CommanderError } from "commander";
+import { type Command, CommanderError } from "commander";
 import { CommandFailed, EXIT, type ExitCode } from "../admin_client/errors.js";
 import { applyDefaultConfig, reorderCommonOptions } from "../cli/arguments/common_options.js";
 import { optionalConfig, refuseHostCommand } from "../cli/arguments/host_commands.js";
@@ -12,26 +11,19 @@ import {
   registerModules,
 } from "../cli/command_modules.js";
 import type { CliContext } from "../cli/context.js";
+import { CommandWithHelp } from "../cli/output/help.js";
 import { printableOutput } from "../cli/output/terminal.js";
-import { shellQuote } from "../platform/shell_quote.js";
 import { redactText } from "../platform/telemetry/redact.js";
 
 const EXAMPLES = `
 Examples:
-  quorate init --cluster shop db1 db2 db3       write the configuration and certificates of a new cluster
-  quorate config check quorate.yaml             validate the configuration
-  quorate config set work_mem=64MB              change a PostgreSQL parameter on all nodes
-  quorate run -c quorate.yaml --node n1         run the sidecar of n1
-  quorate status -c quorate.yaml -o json        show the leader, replication lag and problems
-  quorate watch -c quorate.yaml                 show the status continuously
-  quorate explain -c quorate.yaml               show why writes are blocked, or which failures are tolerated
-  quorate history -c quorate.yaml               list failovers and switchovers
-  quorate support-bundle -c quorate.yaml                create a support bundle, without secrets
-  quorate tls init -c quorate.yaml              create TLS certificates for a cluster on several hosts
-  quorate switchover -c quorate.yaml --to n2    make n2 the leader, with no data loss
-  quorate restart n2 --pending -c quorate.yaml  restart PostgreSQL on n2 if a parameter requires it
-  quorate policy set zones:2 -c quorate.yaml    require each commit in two zones, without downtime
-  quorate pause -c quorate.yaml                 pause automatic failover until quorate resume
+  quorate demo                             watch a failover on this machine
+  quorate init --cluster shop db1 db2 db3  prepare a cluster of three hosts
+  sudo quorate setup n1                    on each host: install its bundle, and start the node
+  quorate status                           show the leader, replication lag and problems
+  quorate config set work_mem=64MB         change a PostgreSQL parameter on all nodes
+  quorate switchover --to n2               make n2 the leader, with no data loss
+  quorate help switchover                  show the options and examples of a command
 
 Exit codes: 0 success, 1 failure, 3 no sidecar responded, 4 refused as currently unsafe, 64 usage error,
 78 invalid configuration, 130 interrupted. For status: 0 healthy, 1 degraded, 2 no leader.`;
@@ -74,41 +66,47 @@ export async function runCli(
       code = exitCode;
     },
   };
-  const program = newProgram(context);
-  const modules = modulesFor(argv, [...more, ...BUILTIN_COMMANDS]);
-  await registerModules(program, context, modules);
+  const all = [...more, ...BUILTIN_COMMANDS];
+  const modules = modulesFor(argv, all);
+  const program = await loadProgram(context, modules);
   // The advice for an unknown command depends on the configuration.
   if (modules.length > 1 && !commandNames(program).includes(argv[0] ?? "")) await optionalConfig(context);
-  inheritSettings(program);
-  handleUnknownCommands(program);
   try {
     await program.parseAsync(reorderCommonOptions(argv, program), { from: "user" });
     return code;
   } catch (error) {
     const errorCode = reportError(error, context);
-    if (errorCode === EXIT.usage) await printSuggestion(argv, program, context);
+    if (errorCode === EXIT.usage) await printSuggestion(context, argv, error, all);
     return errorCode;
   }
 }
 
 /** Prints a corrected command line after a usage error, if there is one. */
-async function printSuggestion(argv: readonly string[], program: Command, context: CliContext): Promise<void> {
-  const { suggestCommand } = await import("../cli/arguments/suggestions.js");
-  const at = argv.findIndex((word) => word === "-c" || word === "--config");
-  const configArgument = at === -1 ? undefined : argv[at + 1];
-  // After `psql`, the value of -c may be a SQL statement.
-  const config = await optionalConfig(
-    context,
-    configArgument !== undefined && existsSync(configArgument) ? configArgument : undefined,
+async function printSuggestion(
+  context: CliContext,
+  argv: readonly string[],
+  error: unknown,
+  modules: readonly CommandModule[],
+): Promise<void> {
+  const { checkedSuggestion } = await import("../cli/arguments/checked_suggestion.js");
+  const discard = { write: () => undefined };
+  const silent = { ...context, stdout: discard, stderr: discard };
+  const suggestion = await checkedSuggestion(context, argv, error, (line) =>
+    loadProgram(silent, modulesFor(line, modules)),
   );
-  const names = { cluster: config?.cluster ?? null, nodes: config?.nodes.map(({ id }) => id) ?? [] };
-  const suggestion = suggestCommand(argv, names, program);
-  if (suggestion === null || suggestion === ["quorate", ...argv.map(shellQuote)].join(" ")) return;
-  context.stderr.write(`did you mean: ${redactText(suggestion)}\n`);
+  if (suggestion !== null) context.stderr.write(`did you mean: ${redactText(suggestion)}\n`);
+}
+
+async function loadProgram(context: CliContext, modules: readonly CommandModule[]): Promise<Command> {
+  const program = newProgram(context);
+  await registerModules(program, context, modules);
+  inheritSettings(program);
+  handleUnknownCommands(program);
+  return program;
 }
 
 function newProgram(context: CliContext): Command {
-  const program = new Command("quorate")
+  const program = new CommandWithHelp("quorate")
     .description("High availability for PostgreSQL: quorum-based synchronous replication and automatic failover.")
     .version(context.version, "-V, --version", "print the version number")
     .addHelpText("after", EXAMPLES)

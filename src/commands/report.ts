@@ -40,7 +40,7 @@ export function registerReport(program: Command, context: CliContext): void {
   program
     .command("support-bundle")
     .alias("report")
-    .description("create a support bundle with status, history, logs and host details, without secrets")
+    .description("collect status, history, logs and host details for support, without secrets")
     .option("-c, --config <file>", CONFIG_OPTION_HELP)
     .option("--node <id>", "node whose certificate to use; all nodes are queried")
     .option("-o, --output <file>", "write the archive to this file (default: ./quorate-report-CLUSTER-DATE.tar.gz)")

@@ -2,7 +2,7 @@
 import { execFileSync } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { EXIT, STATUS_EXIT } from "../../src/admin_client/errors.js";
-import { allEntries, type CommandEntry } from "../../src/cli/output/command_tree.js";
+import { allEntries, type CommandEntry, describeAlias } from "../../src/cli/output/command_tree.js";
 import { capitalized, code, codeBlock, escapeMarkdown, page, paragraph, table } from "./markdown.js";
 
 const EXIT_MEANINGS: Readonly<Record<keyof typeof EXIT, string>> = {
@@ -73,7 +73,7 @@ function section(entry: CommandEntry): readonly string[] {
     `## ${entry.path}`,
     paragraph(escapeMarkdown(capitalized(entry.description.replace(/\.?$/, ".")))),
     codeBlock(entry.usage),
-    entry.aliases.length === 0 ? "" : `Alias: ${entry.aliases.map(code).join(", ")}.`,
+    ...entry.aliases.map((alias) => describeAlias(alias, code)),
     table(
       ["Argument", "Description"],
       entry.arguments.map(({ name, description }) => [code(name), escapeMarkdown(capitalized(description))]),

@@ -3,7 +3,7 @@ import { join, resolve } from "node:path";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
 import { selectNode } from "../../config/select_node.js";
 import type { AdminContext } from "../context.js";
-import { CommandFailed, EXIT } from "../errors.js";
+import { CommandFailed, EXIT, RejectedWord } from "../errors.js";
 
 export const CONFIG_FILE_NAMES = ["quorate.yaml", "quorate.yml"] as const;
 /** The directory that the systemd unit uses. */
@@ -58,11 +58,7 @@ export function requireNodeByName({ file, nodes }: ClusterConfig, id: string): N
   const node = nodes.find((entry) => entry.id === id);
   if (node !== undefined) return node;
   const names = nodes.map((entry) => entry.id).join(", ");
-  throw new CommandFailed(
-    EXIT.usage,
-    "unknown_node",
-    `node ${id} is not listed in ${file}. Hint: use one of ${names}.`,
-  );
+  throw new RejectedWord(id, "unknown_node", `node ${id} is not listed in ${file}. Hint: use one of ${names}.`);
 }
 
 /**

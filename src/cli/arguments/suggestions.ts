@@ -2,7 +2,6 @@
 
 import type { Command } from "commander";
 import { nearestWord } from "../../core/nearest_word.js";
-import { shellQuote } from "../../platform/shell_quote.js";
 
 /** The cluster and node names from the configuration; null and empty without one. */
 export interface KnownNames {
@@ -91,24 +90,26 @@ const BARE_OPTIONS = new Map([
   ...["end", "off", "stop", "disable"].map((word) => [word, "end"] as const),
 ]);
 
-/** Returns the corrected command line, or null if there is no suggestion. */
-export function suggestCommand(argv: readonly string[], names: KnownNames, program: Command): string | null {
+/** The words after `quorate`. */
+export type CommandLine = readonly string[];
+
+/** Returns the command lines that the user may have meant, to be run in order. Empty if there is no suggestion. */
+export function suggestCommand(argv: CommandLine, names: KnownNames, program: Command): CommandLine[] {
   const optionsOf = optionLookup(program);
   const words = argv[0] === "quorate" ? argv.slice(1) : [...argv];
   const match = matchCommand(words, program);
-  if (match === null) return null;
+  if (match === null) return [];
   const { command, rest } = match;
-  if (rest.includes("help")) return `quorate ${command} --help`;
+  if (rest.includes("help")) return [[...command.split(" "), "--help"]];
   if (command === "psql") return suggestPsql(words, names);
   const subcommands = visible(program).find((each) => each.name() === command)?.commands ?? [];
   if (subcommands.length > 0 && /^\w/.test(rest[0] ?? "")) return suggestSubcommand(command, rest, subcommands);
   const known = optionsOf(command.replace(/ (NODE|--).*/, "")) ?? new Map<string, boolean>();
   const parsed = parseArguments(command === "adopt" ? withPlan(rest) : rest, known, names);
-  if (command === "status" && parsed.watches) return "quorate watch";
-  if (parsed.unrecognized && !READ_ONLY.has(command)) return null;
-  const options = parsed.options.map(shellQuote);
+  if (command === "status" && parsed.watches) return [["watch"]];
+  if (parsed.unrecognized && !READ_ONLY.has(command)) return [];
   const lines = commandLines(command, parsed, known.has("all"));
-  return lines?.map((line) => ["quorate", line, ...options].join(" ")).join(" && ") ?? null;
+  return lines?.map((line) => [...line.split(" "), ...parsed.options]) ?? [];
 }
 
 /** Returns the commands with their nodes but without options, or null if a given node cannot be passed to them. */
@@ -117,11 +118,10 @@ function commandLines(
   { nodes, to, options, namesCluster }: ParsedArguments,
   hasAll: boolean,
 ): readonly string[] | null {
-  const named = nodes.map(shellQuote);
-  const last = named.at(-1);
-  if (command.includes("NODE")) return [command.replace("NODE", named[0] ?? "NODE")];
+  const last = nodes.at(-1);
+  if (command.includes("NODE")) return [command.replace("NODE", nodes[0] ?? "NODE")];
   if (LEADER_TRANSFERS.has(command)) {
-    const next = to === null ? last : shellQuote(to);
+    const next = to ?? last;
     return [next === undefined || options.includes("--to") ? command : `${command} --to ${next}`];
   }
   if (last === undefined) {
@@ -131,8 +131,8 @@ function commandLines(
     // For `remove`, --node selects a certificate and not the node to remove.
     return command === "remove" ? null : [command];
   }
-  if (hasAll && TAKES_NODE.has(command)) return named.map((node) => `${command} ${node}`);
-  if (command === "force-remove") return [[command, ...named].join(" ")];
+  if (hasAll && TAKES_NODE.has(command)) return nodes.map((node) => `${command} ${node}`);
+  if (command === "force-remove") return [[command, ...nodes].join(" ")];
   // Suggest a destructive command for one node only.
   if (TAKES_NODE.has(command)) return [`${command} ${last}`];
   if (NODE_BY_OPTION.has(command)) return [`${command} --node ${last}`];
@@ -151,21 +151,23 @@ function suggestSubcommand(
   command: string,
   [word = "", ...more]: readonly string[],
   subcommands: readonly Command[],
-): string | null {
+): CommandLine[] {
   const names = subcommands.map((each) => each.name());
   const near = names.includes(word) ? undefined : nearestWord(word.toLowerCase(), names);
-  return near === undefined || near === "end" ? null : ["quorate", command, near, ...more.map(shellQuote)].join(" ");
+  return near === undefined || near === "end" ? [] : [[command, near, ...more]];
 }
 
 /** In psql, -c introduces a statement. Before `--`, quorate reads it as the configuration file. */
-function suggestPsql(words: readonly string[], names: KnownNames): string | null {
+function suggestPsql(words: readonly string[], names: KnownNames): CommandLine[] {
+  // Without these options, the statement would run as another user, or in another database.
+  if (words.some((word) => /^(-[Ud]|--(user|database|dbname|local|restored|prefer-standby))/.test(word))) return [];
   const at = words.findIndex((word) => word === "-c" || word === "--command");
   const statement = at === -1 ? "" : (words[at + 1] ?? "");
   // If the node were dropped, a statement intended for a standby would run on the primary.
   const node = words.map((word) => nodeOf(word.replace(/^--node=/, ""), names)).find((id) => names.nodes.includes(id));
-  if (node === undefined && words.some((word) => word.startsWith("--node"))) return null;
-  const where = node === undefined ? "" : ` --node ${node}`;
-  return `quorate psql${where}${/\s/.test(statement) ? ` -- -c ${shellQuote(statement)}` : ""}`;
+  if (node === undefined && words.some((word) => word.startsWith("--node"))) return [];
+  const where = node === undefined ? [] : ["--node", node];
+  return [["psql", ...where, ...(/\s/.test(statement) ? ["--", "-c", statement] : [])]];
 }
 
 function matchCommand(words: readonly string[], program: Command) {
@@ -235,7 +237,8 @@ function parseOption(
     if (given === undefined) parsed.unrecognized = true;
     return nodeOf(given ?? "", names);
   };
-  const option = optionFor(long, known);
+  // Short options such as -U are case-sensitive.
+  const option = name.length === 1 && known.has(name) ? name : optionFor(long, known);
   if (option !== undefined)
     parsed.options.push(`${option.length === 1 ? "-" : "--"}${option}`, ...(known.get(option) ? [value()] : []));
   else if (long === "w" || long === "watch") parsed.watches = true;

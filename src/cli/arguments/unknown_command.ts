@@ -34,7 +34,7 @@ const CANCEL = "quorate cancel cancels a pending request";
 
 /** Advice by keyword, for commands known from other tools. No entry suggests a destructive command. */
 const adviceByKeyword = (): readonly (readonly [string, string])[] => [
-  ["promote lead leader elect takeover move transfer failback", SWITCHOVER],
+  ["promote lead leader elect takeover transfer failback", SWITCHOVER],
   [
     "reinitialize rebuild resync",
     "to reinitialize a node, which deletes its data, see docs/operations/nodes.md#reinitialize-a-node",
@@ -77,13 +77,7 @@ const NEVER_SUGGESTED = new Set(["remove", "reinit", "uninstall"]);
 /** Handles the event that commander emits for an unknown command. */
 export function handleUnknownCommands(program: Command): void {
   program.on("command:*", ([typed = ""]: readonly string[]) => {
-    const advice = adviceFor(
-      typed,
-      program
-        .createHelp()
-        .visibleCommands(program)
-        .map((command) => command.name()),
-    );
+    const advice = adviceFor(typed, program.createHelp().visibleCommands(program));
     throw new CommandFailed(
       EXIT.usage,
       "unknown_command",
@@ -92,13 +86,15 @@ export function handleUnknownCommands(program: Command): void {
   });
 }
 
-export function adviceFor(typed: string, commands: readonly string[]): string | null {
+function adviceFor(typed: string, commands: readonly Command[]): string | null {
   const word = typed.toLowerCase();
   const lookUp = (keyword: string | undefined) =>
     adviceByKeyword().find(([words]) => words.split(" ").includes(keyword ?? ""))?.[1];
   const exactMatch = lookUp(word);
   if (exactMatch !== undefined) return exactMatch;
-  const near = nearestWord(word, commands);
+  const spellings = (command: Command) => [command.name(), ...command.aliases()];
+  const nearest = nearestWord(word, commands.flatMap(spellings)) ?? "";
+  const near = commands.find((command) => spellings(command).includes(nearest))?.name();
   if (near !== undefined) return NEVER_SUGGESTED.has(near) ? null : `(Did you mean ${near}?)`;
   return (
     lookUp(

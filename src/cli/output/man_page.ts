@@ -1,4 +1,4 @@
-import { allEntries, type CommandEntry } from "./command_tree.js";
+import { allEntries, type CommandEntry, describeAlias } from "./command_tree.js";
 
 /** Renders the manual in man(7) format. */
 export function manPage(root: CommandEntry, version: string): string {
@@ -26,7 +26,7 @@ export function manPage(root: CommandEntry, version: string): string {
 }
 
 function section(entry: CommandEntry): readonly string[] {
-  const aliasLines = entry.aliases.length === 0 ? [] : [".PP", escapeRoff(`Aliases: ${entry.aliases.join(", ")}.`)];
+  const aliasLines = entry.aliases.flatMap((alias) => [".PP", escapeRoff(describeAlias(alias))]);
   return [
     `.SS "${escapeRoff(entry.usage)}"`,
     escapeRoff(`${capitalize(entry.description)}.`),

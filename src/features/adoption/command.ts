@@ -59,7 +59,7 @@ interface AdoptOptions extends CommonOptions {
 export function registerAdopt(program: Command, context: CliContext): void {
   const command = program
     .command("adopt")
-    .description("convert an existing PostgreSQL cluster in place, with its primary as the first leader")
+    .description("convert an existing PostgreSQL cluster in place; its primary becomes the leader")
     .option("--plan <source>", "print a quorate.yaml for the server with this data directory or connection string")
     .option("--patroni <path...>", "with --plan: the Patroni configuration of each node, that server's first")
     .option("--dry-run", "show the plan without making changes")

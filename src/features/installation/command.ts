@@ -35,7 +35,7 @@ interface InitOptions {
 export function registerInit(program: Command, context: CliContext): void {
   const command = program
     .command("init")
-    .description("write the configuration, the certificates and one bundle per host for a new cluster")
+    .description("write the configuration, certificates and one bundle per host for a new cluster")
     .argument("[host...]", "PostgreSQL hosts, each as HOST or NAME=HOST (default names: n1, n2, ...)")
     .option("--cluster <name>", "name of the new cluster")
     .option("--witness <host>", "add a witness, as HOST or NAME=HOST; can be repeated", collect)

@@ -38,6 +38,7 @@ const COMMANDS = [
 test.each([
   [["reinit", "--yes"], "kubectl delete pvc data-pg-1 "],
   [["reinit", "pg-2", "--yes"], "kubectl delete pod pg-2"],
+  [["uninstall"], "helm upgrade"],
   [["leave"], "helm upgrade"],
   [["setup", "bundle"], "helm install"],
   [["tls", "init"], "Secrets"],

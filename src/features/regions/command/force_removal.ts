@@ -2,7 +2,7 @@
 
 import type { Confirmation } from "../../../admin_client/confirmation.js";
 import type { AdminContext, Cluster } from "../../../admin_client/context.js";
-import { CommandFailed, EXIT } from "../../../admin_client/errors.js";
+import { CommandFailed, EXIT, RejectedWord } from "../../../admin_client/errors.js";
 import { handoverOutcome, outcomeFromStatus, responseMarginMs } from "../../../admin_client/leadership/handover.js";
 import { sendInterruptibly } from "../../../admin_client/sidecars/cancellation.js";
 import { requestCause, requestTarget } from "../../../admin_client/sidecars/requests.js";
@@ -107,11 +107,7 @@ const EMPTY_OUTCOME = { ok: false, leader: null, term: null, refusal: null, reas
 function requireConfiguredNode(config: ClusterConfig, id: string) {
   const configured = config.nodes.find((node) => node.id === id);
   if (configured === undefined)
-    throw new CommandFailed(
-      EXIT.usage,
-      "unknown_node",
-      `node ${id} is not listed in ${config.file}. Hint: add it to the file.`,
-    );
+    throw new RejectedWord(id, "unknown_node", `node ${id} is not listed in ${config.file}. Hint: add it to the file.`);
   return configured;
 }
 

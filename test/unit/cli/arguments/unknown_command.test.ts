@@ -12,6 +12,7 @@ import { registerRestart } from "../../../../src/commands/restart.js";
 import { registerStatus } from "../../../../src/commands/status.js";
 import { registerFailover, registerSwitchover } from "../../../../src/commands/switchover.js";
 import { registerUri } from "../../../../src/commands/uri.js";
+import { registerWatch } from "../../../../src/commands/watch.js";
 import { registerAdopt } from "../../../../src/features/adoption/command.js";
 import { registerRemove } from "../../../../src/features/membership/command.js";
 import { registerMigration } from "../../../../src/features/migration/command.js";
@@ -43,6 +44,7 @@ const COMMANDS = [
     outsideParts: UNUSED,
   }),
   registerUri,
+  registerWatch(() => undefined),
   registerMigration,
   registerPsql(UNUSED),
 ];
@@ -141,6 +143,8 @@ const MISTAKES: Readonly<Record<string, readonly (readonly [string, string])[]>>
     ["restart all", "restart --all"],
     ["restart --al --pending", "restart --all --pending"],
     ["history n2", "history --node n2"],
+    ["uri --drivr jdbc -d shop -U shop", "uri --driver jdbc -d shop -U shop"],
+    ["switchover --to=N2", "switchover --to n2"],
     ["diff", "config diff"],
     ["sql n2", "psql --node n2"],
   ],
@@ -177,6 +181,30 @@ test.each(["delete n2", "drop n2", "removee n2", "rm n2", "kill n1", ...WITHOUT_
     expect([code, suggested(stderr)]).toEqual([64, null]);
   },
 );
+
+/** Each has a fault that no suggestion corrects, and a spelling that one would change. */
+test.each([
+  "uri --driver nosuch -d shop -U shop",
+  "uri --driver=nosuch",
+  "uri --proxy 127.0.0.1:5000 -d shop -U shop",
+  "uri --proxy=127.0.0.1:1 --pgbouncer=127.0.0.1:2 --driver jdbc",
+  "list -o xml",
+  "status --output",
+  "history --node=n9",
+  "switchover --to n9 --force",
+  "switchover --to N2 --deadline soon",
+  "switchover --dry-run --force",
+  "restart --all n2",
+  "give-up",
+  "config chek --bogus",
+])("quorate %s gets no suggestion that would fail too", async (typed) => {
+  const { code, stderr } = await runLine(typed);
+  expect([code, suggested(stderr)]).toEqual([64, null]);
+});
+
+test("a misspelled former name leads to the current one", async () => {
+  expect((await runLine("giveup n1")).stderr).toContain("force-remove");
+});
 
 test.each(["restart", "reinit", "maintenance"])(
   "quorate %s with an unknown node does not suggest another node",
