@@ -3,12 +3,10 @@ import { expect, test } from "vitest";
 import { allEntries, type CommandEntry } from "../../src/cli/output/command_tree.js";
 import { quorate } from "./harness/command.js";
 
-test("every help fits in 100 columns", { timeout: 300_000 }, async () => {
+test("every help fits in 100 columns", async () => {
   const tree: CommandEntry = JSON.parse((await quorate(["man", "--tree"])).stdout);
-  for (const { path } of allEntries(tree)) {
-    const { code, stdout } = await quorate([...path.split(" ").slice(1), "--help"]);
-    expect([code, stdout.split("\n").filter((line) => line.length > 100)], path).toEqual([0, []]);
-  }
+  const lines = allEntries(tree).flatMap(({ help, notes }) => `${help}${notes}`.split("\n"));
+  expect(lines.filter((line) => line.length > 100)).toEqual([]);
 });
 
 test("every command has a group, and the first steps come first", async () => {

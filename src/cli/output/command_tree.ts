@@ -13,6 +13,8 @@ export interface CommandEntry {
   /** The allowed values of its arguments, if they are restricted. */
   readonly choices: readonly string[];
   readonly children: readonly CommandEntry[];
+  /** What `--help` prints before the notes. */
+  readonly help: string;
   /** Examples, conditions and exit codes, as `--help` prints them at the end. */
   readonly notes: string;
 }
@@ -43,6 +45,7 @@ export function commandTree(command: Command, parentPath = ""): CommandEntry {
     options: help.visibleOptions(command).map((option) => optionOf(option, help.optionDescription(option))),
     choices: command.registeredArguments.flatMap(({ argChoices }) => argChoices ?? []),
     children: children.map((child) => commandTree(child, path)),
+    help: command.helpInformation(),
     notes: notesOf(command),
   };
 }
