@@ -50,7 +50,7 @@ export async function prepareCopies(
 ): Promise<RestoreJson> {
   const { request, dryRun } = options;
   const nodes = options.nodes ?? dataNodes(cluster);
-  await requireSecondRepository(cluster, request.repo);
+  await requireSecondRepository(cluster, request.repo, nodes);
   const running = (await fetchCopies(cluster)).find((copy) => isDeepStrictEqual(copy.running?.request, request));
   const plan = running?.running ?? (await makePlan(cluster, options));
   if (plan.source === "backup.second") await requireSecondRepository(cluster, 2, nodes);
@@ -85,10 +85,10 @@ export async function prepareCopies(
 /** Only the leader can archive the newest WAL, and only its history is certainly the current one. */
 async function makePlan(cluster: Cluster, { request, dryRun }: PrepareOptions): Promise<RestorePlan> {
   const { leader, others } = await findCandidates(cluster);
-  return firstAccepting(
-    leader === null ? others : [leader],
-    async (node) => (await sendCopyRequest(cluster, node, { kind: "plan", request, dry_run: dryRun }, "plan")).plan,
-  );
+  return firstAccepting(leader === null ? others : [leader], async (node) => {
+    await requireSecondRepository(cluster, request.repo, [node]);
+    return (await sendCopyRequest(cluster, node, { kind: "plan", request, dry_run: dryRun }, "plan")).plan;
+  });
 }
 
 function describePlan(plan: RestorePlan, isRunning: boolean): string {

@@ -2,6 +2,7 @@
 
 import type { RestorePlan } from "../../../../json_output/restored_copy.js";
 import { hasCode } from "../../../../platform/errors.js";
+import { abortAfter } from "../../../../platform/polling.js";
 import {
   describeFailed,
   type Failed,
@@ -17,6 +18,8 @@ import { type PlanOptions, planRestore } from "./plan.js";
 const COMPLETE = "~";
 /** The repository was read, and cannot serve the request. */
 const UNSUITABLE = ["no_backup", "backup_not_found", "timeline_not_found", "target_before_backup", "target_in_future"];
+/** With a leader, one repository is enough, so one that hangs must leave the other a part of the deadline. */
+const SURVEY_MS = 90_000;
 
 type Options = Omit<PlanOptions, "source">;
 type Survey = Awaited<ReturnType<typeof survey>>;
@@ -33,11 +36,13 @@ export async function planFromEither(
   const failed: Failed<ReadOnlyRepository>[] = [...reachable.failed];
   const surveys: Survey[] = [];
   // The first is listed last, so that a segment that arrives meanwhile does not count against it.
-  for (const { repository } of reachable.read.toReversed())
-    await survey(repository, { ...options, leader }).then(
+  for (const { repository } of reachable.read.toReversed()) {
+    const isNeeded = leader === null || repository === reachable.read[0]?.repository;
+    await survey(repository, { ...options, leader, signal: isNeeded ? signal : abortAfter(SURVEY_MS, signal) }).then(
       (result) => surveys.unshift(result),
       (error: unknown) => failed.unshift({ repository, error }),
     );
+  }
   if (failed[0] !== undefined && leader === null) throw unknownHistoryError(failed[0]);
   const [best, other] = rank(surveys, leader === null && request.timeline === null);
   if (best === undefined) {
@@ -91,7 +96,7 @@ function rank(surveys: readonly Survey[], followsNewest: boolean) {
 }
 
 /**
- * The position (the last 16 digits) of the first segment after the backup that only the other repository has. A node
+ * The position (the last 16 digits) of the first segment after the backup that this repository lacks. A node
  * without data does not have the segment size, so names are compared. At each position, the latest timeline counts.
  */
 function firstLacking(
@@ -109,10 +114,22 @@ function firstLacking(
     .sort()
     .reverse()) {
     if (name.slice(8) >= lowest) continue;
+    // A repository that was down cannot get the WAL that the other has expired, so both lack it.
+    if (lowest !== COMPLETE && !isAdjacent(name.slice(8), lowest)) lacking = nextPosition(name.slice(8));
     lowest = name.slice(8);
     if (!present.has(name)) lacking = lowest;
   }
   return lacking;
+}
+
+function nextPosition(position: string): string {
+  return (BigInt(`0x${position}`) + 1n).toString(16).toUpperCase().padStart(16, "0");
+}
+
+/** The last 8 digits wrap around at a power of two, which depends on the segment size. */
+function isAdjacent(position: string, next: string): boolean {
+  const [a, b] = [BigInt(`0x${position}`), BigInt(`0x${next}`)];
+  return b === a + 1n || (b === (a | 0xffff_ffffn) + 1n && (a & (a + 1n) & 0xffff_ffffn) === 0n);
 }
 
 function completenessWarnings(
@@ -124,7 +141,8 @@ function completenessWarnings(
     const message = `repo${other.repo} is empty. If its storage is only unmounted, mount it and repeat the command: it may have newer WAL`;
     return [{ code: "repository_empty", message }];
   }
-  if (!best.isOutdated && best.lacks === COMPLETE) return [];
+  const hasLater = other?.segments.some((name) => name.slice(8) >= best.lacks) === true;
+  if (!best.isOutdated && !hasLater) return [];
   const message = `repo${other?.repo} has WAL that this restore from repo${best.repo} cannot use, so the copy may lack later commits`;
   return [{ code: "repository_behind", message }];
 }

@@ -8,13 +8,12 @@ import { backupAt, PLAN } from "./samples.js";
 const signal = new AbortController().signal;
 const nameOf = (text: string) => text.slice(0, 1).padStart(8, "0") + text.slice(2).padStart(16, "0");
 
-/** @param text `down`, or segments as TIMELINE:NUMBER. A backup begins in 1:1, and timeline 2 in segment 3. */
+/** @param text `down`, or segments as TIMELINE:NUMBER. A backup begins in 1:1 or at `*`, and timeline 2 in segment 3. */
 function repository(text: string, index: number): ReadOnlyRepository {
   const segments = (text.match(/\d:\d/g) ?? []).map(nameOf);
   const withWal = [...new Set(segments.map((name) => BigInt(name.slice(0, 8))))];
-  const backups = text.includes("1:1")
-    ? [{ ...backupAt("full", 1n, 0x100_2000n, 0), startSegment: nameOf("1:1") }]
-    : [];
+  const [start] = /1:1|\d:\d(?=\*)/.exec(text) ?? [];
+  const backups = start ? [{ ...backupAt("full", 1n, 0x100_2000n, 0), startSegment: nameOf(start) }] : [];
   const methods: Partial<ReadOnlyRepository> = {
     list: async () =>
       text === "down" ? Promise.reject(new Error(text)) : { systemIdentifier: "7", major: 15, backups, archive: null },
@@ -35,6 +34,8 @@ test.for([
   ["1:1 1:3", "1:1 1:2 1:3", "backup.second", []],
   ["1:1 1:2 1:3 1:4", "1:1 1:2 2:3", "backup.second", []],
   ["1:1 1:2 2:3", "1:1 1:2 1:3 1:4 2:3", "backup", []],
+  ["1:1 1:2 1:5 1:6", "1:5* 1:6", "backup.second", []],
+  ["1:1 1:2 1:3", "1:3*", "backup", []],
   ["", "1:1", "backup.second", ["repository_empty"]],
   ["1:1", "1:2", "backup", ["repository_behind"]],
 ] as const)("without a leader, of %j and %j, a restore uses %s", async ([first, second, source, codes]) => {
