@@ -86,3 +86,22 @@ export function highestTimelineOf(listings: readonly { readonly value: ArchivedT
     .flatMap(({ value }) => [...value.withHistory, ...value.withWal])
     .reduce((a, b) => (a > b ? a : b), 0n);
 }
+
+/** Returns the earliest result that is not null, and aborts the other call. @throws if there is none and a call failed. */
+export async function readFastest<R, T>(
+  repositories: readonly R[],
+  signal: AbortSignal,
+  call: (repository: R, signal: AbortSignal) => Promise<T | null>,
+): Promise<Read<R, T> | null> {
+  const done = new AbortController();
+  const calls = repositories.map(async (repository) => {
+    const value = await call(repository, AbortSignal.any([signal, done.signal]));
+    return value === null ? null : { repository, value };
+  });
+  return new Promise<Read<R, T> | null>((resolve, reject) => {
+    const handled = calls.map((each) => each.then((found) => found && resolve(found)));
+    Promise.allSettled(handled)
+      .then(() => Promise.all(handled))
+      .then(() => resolve(null), reject);
+  }).finally(() => done.abort());
+}

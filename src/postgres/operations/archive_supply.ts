@@ -7,8 +7,7 @@ import { errorMessage } from "../../platform/errors.js";
 import { formatBytes } from "../../platform/format.js";
 import { abortAfter } from "../../platform/polling.js";
 import { pushLimitMs } from "../backup_repository/dual_archiver.js";
-import { ownRepositories } from "../backup_repository/read_each.js";
-import type { Repository } from "../backup_repository/repository.js";
+import { ownRepositories, readFastest } from "../backup_repository/read_each.js";
 import { appendWal, segmentStartOf } from "../clone/along_history.js";
 import { fetchSegment } from "../clone/archived_wal.js";
 import { inspectLeader } from "../clone/leader_wal.js";
@@ -32,7 +31,6 @@ export class ArchiveSupply {
 
   constructor(
     private readonly options: LocalPostgresOptions,
-    private repository: Repository,
     private readonly following: { readonly leader: NodeId; readonly term: Term; readonly sink: PgWalSink },
   ) {}
 
@@ -54,7 +52,6 @@ export class ArchiveSupply {
       if (text !== this.lastError) this.options.warn(text, error);
       this.lastError = text;
     }
-    this.repository = ownRepositories(this.options.start).find((each) => each !== this.repository) ?? this.repository;
     this.end();
     await delay(RETRY_MS, undefined, { signal }).catch(() => undefined);
   };
@@ -75,7 +72,9 @@ export class ArchiveSupply {
     const { replicationUser } = start.hba;
     const sources = new Sources({ self, replicationUser, addressOf, credentials: () => credentials.current() });
     const leader = await inspectLeader({ source: sources.of(this.following, "clone"), term, signal });
-    const archive = { repository: this.repository, dataDir: start.dataDir, user: start.user, leader };
+    const archive = { dataDir: start.dataDir, user: start.user, leader };
+    // Both are asked for the first segment, because the core would begin a clone during the wait for one that hangs.
+    let repositories = ownRepositories(start);
     const aheadBytes = AHEAD_SEGMENTS * BigInt(sink.segmentBytes);
     for (let count = 0; count < BATCH_SEGMENTS; count++) {
       // A single record can be longer than that distance.
@@ -86,11 +85,14 @@ export class ArchiveSupply {
       // A repository that hangs must leave the other its turn.
       const limit = start.second === undefined ? signal : abortAfter(pushLimitMs(BigInt(sink.segmentBytes)), signal);
       const segment = await untilAborted(
-        fetchSegment({ ...archive, signal: limit }, sink.flushedTo, sink.segmentBytes),
+        readFastest(repositories, limit, (repository, each) =>
+          fetchSegment({ ...archive, repository, signal: each }, sink.flushedTo, sink.segmentBytes),
+        ),
         signal,
       );
       if (segment === null) return count;
-      await appendWal(sink, segmentStartOf(sink), segment, leader);
+      repositories = [segment.repository];
+      await appendWal(sink, segmentStartOf(sink), segment.value, leader);
       signal.throwIfAborted();
       this.activeUntilMs = performance.now() + FETCH_MS;
       if (count > 0) continue;

@@ -55,8 +55,8 @@ export class InterimStreaming {
     const { self: id, incarnation, start, credentials, addressOf, warn } = options;
     const { instance, leader, term, from } = started;
     const sink = await PgWalSink.open(start.dataDir, start.user, from, term);
-    const repository = started.withArchive === true ? start.repository : undefined;
-    const archive = repository === undefined ? null : new ArchiveSupply(options, repository, { leader, term, sink });
+    const hasArchive = started.withArchive === true && start.repository !== undefined;
+    const archive = hasArchive ? new ArchiveSupply(options, { leader, term, sink }) : null;
     const receiver = new InterimReceiver({
       leader,
       name: followerName(id, term),
