@@ -89,7 +89,7 @@ export async function checkBackupTools(
 
 function repositorySections({ backup, restore_from }: Pick<NodeConfig, "backup" | "restore_from"> = {}) {
   return [
-    { path: ["backup"], config: backup && { ...backup, second: undefined }, access: "write" },
+    { path: ["backup"], config: backup && { ...backup, repo: 1 as const, second: undefined }, access: "write" },
     { path: ["backup", "second"], config: backup?.second, access: "write" },
     { path: ["restore_from"], config: restore_from, access: "read" },
   ] as const;
@@ -100,10 +100,12 @@ function valueAt(postgres: PostgresConfig, [block, name]: Refusal["key"]): unkno
   return lookUp(postgres.settings, String(name));
 }
 
-/** Skips files that are already in use: a failed renewal must not block a change of other keys. */
+/** Skips files that are already in use: a failed renewal must not block other changes, or the return to plain HTTP. */
 async function checkHttpsFiles(node: NodeConfig, running?: NodeConfig): Promise<readonly Refusal[]> {
   const { cert, key } = node.http;
-  if (cert === null || key === null || isDeepStrictEqual(node.http, running?.http)) return [];
+  const isInUse = running?.http.cert === cert && running.http.key === key;
+  const endsPlainHttp = node.http.https === "required" && running?.http.https !== "required";
+  if (cert === null || key === null || (isInUse && !endsPlainHttp)) return [];
   const read = await readServerCertificate({ cert, key }, Date.now());
   if ("code" in read) {
     const hintAt = read.message.lastIndexOf("; ");
