@@ -2,12 +2,14 @@
  * Archives WAL to two repositories, with one pgBackRest call for each. A single call for both would stop at the first
  * file that either rejects: docs/development/postgres.md#two-repositories
  */
+
 import { join } from "node:path";
+import { exists } from "../../platform/exists.js";
 import type { OsUser } from "../../platform/os_user.js";
 import { shellQuote } from "../../platform/shell_quote.js";
 import type { Archiver, Repository } from "./repository.js";
 import { commandText } from "./restore_command.js";
-import { type RepositoryConfig, repositoryId } from "./settings.js";
+import { type BackupConfig, type RepositoryConfig, repositoryId } from "./settings.js";
 import { makePrivateDirectory, writeIfChanged } from "./tool_files.js";
 
 /** A push may take this long, plus a second per MB. A backup to the other repository waits 60 s for its WAL. */
@@ -20,12 +22,20 @@ export function suspensionPath(stateDir: string, config: RepositoryConfig): stri
   return join(stateDir, "backup", `suspended.${repositoryId(config)}`);
 }
 
+export async function suspendedRepositories(stateDir: string, backup?: BackupConfig): Promise<BackupConfig[]> {
+  const suspended: BackupConfig[] = [];
+  for (const config of backup?.second === undefined ? [] : [backup, backup.second])
+    if (await exists(suspensionPath(stateDir, config))) suspended.push(config);
+  return suspended;
+}
+
 type Target = Archiver & Pick<Repository, "config">;
 
 export function dualArchiver(first: Target, second: Target, node: { stateDir: string; user: OsUser }): Archiver {
   const directory = join(node.stateDir, "backup");
-  // pgBackRest refuses a backup unless archive_command contains its name.
-  const script = join(directory, "pgbackrest_push.sh");
+  // pgBackRest refuses a backup unless archive_command contains its name. After a change of location, the previous
+  // script must not run: it would push to the new repository on the strength of the old one's ownership check.
+  const script = join(directory, `pgbackrest_push.${repositoryId(first.config)}.${repositoryId(second.config)}.sh`);
   const variables = [first, second].flatMap(({ archiveCommand, config }, index) => [
     `push${index + 1}=${shellQuote(archiveCommand.replace(/%[p%]/g, (key) => (key === "%p" ? '"$1"' : "%")))}`,
     `suspended${index + 1}=${shellQuote(suspensionPath(node.stateDir, config))}`,
@@ -41,10 +51,16 @@ export function dualArchiver(first: Target, second: Target, node: { stateDir: st
   };
 }
 
-/** Succeeds only if a repository has stored the file. A suspended one is still tried if the other fails. */
+/**
+ * Succeeds only if a repository has stored the file. A suspended one is still tried if the other fails. `timeout` leaves
+ * the archiver's process group, so the signals of a shutdown or of fencing are forwarded to it.
+ */
 const SCRIPT = `file=$1
 bytes=$(wc -c <"$file") || exit 1
-push() { timeout -s KILL $((${PUSH_SECONDS} + bytes / 1048576)) sh -c "$1" sh "$file"; }
+pid1=
+trap 'kill $pid1 $! 2>/dev/null; exit 1' INT QUIT TERM
+start() { timeout -s KILL $((${PUSH_SECONDS} + bytes / 1048576)) sh -c "$1" sh "$file" & }
+push() { start "$1"; wait $!; }
 suspend_one() { rm -f "$2"; basename "$file" >"$1"; exit 0; }
 if [ -e "$suspended1" ]; then
   push "$push2" && exit 0
@@ -53,10 +69,11 @@ elif [ -e "$suspended2" ]; then
   push "$push1" && exit 0
   push "$push2" && suspend_one "$suspended1" "$suspended2"
 else
-  push "$push1" &
+  start "$push1"
+  pid1=$!
   push "$push2"
   status2=$?
-  wait $!
+  wait $pid1
   case $?:$status2 in
     0:0) exit 0 ;;
     0:*) suspend_one "$suspended2" "$suspended1" ;;

@@ -47,6 +47,8 @@ type Own = Awaited<ReturnType<ArchiveForkCheck["readOwn"]>>;
 export class ArchiveForkCheck {
   private findings: Findings | null = null;
   private isReplaced = false;
+  /** Until then, a problem of the previous sidecar stays in effect. */
+  private hasResult = false;
   private readonly duty: Duty | null;
 
   constructor(private readonly options: ForkCheckOptions) {
@@ -74,9 +76,8 @@ export class ArchiveForkCheck {
       if (isFirst) await inspection;
     }
     const problems = [...findings.byRepository.values()].flatMap((each) => each.problems);
-    // Until then, a problem of the previous sidecar stays in effect.
-    if (duty.hasSucceeded || this.isReplaced || problems.length > 0)
-      reportProblems("archive_fork", this.isReplaced ? [REPLACED_LEADER] : problems);
+    this.hasResult ||= duty.hasSucceeded || this.isReplaced || problems.length > 0;
+    if (this.hasResult) reportProblems("archive_fork", this.isReplaced ? [REPLACED_LEADER] : problems);
     if (this.isReplaced && isOn) {
       await writeAutoConf(start.dataDir, NOT_ARCHIVING, start.user);
       await session.query("select pg_reload_conf()");

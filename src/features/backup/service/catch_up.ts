@@ -5,7 +5,7 @@
 import { rm } from "node:fs/promises";
 import type { Problem } from "../../../core/messages/postgres_facts.js";
 import type { Lsn } from "../../../core/wal/lsn.js";
-import { errorMessage } from "../../../platform/errors.js";
+import { errorMessage, hasCode } from "../../../platform/errors.js";
 import { exists, readIfExists } from "../../../platform/exists.js";
 import type { OsUser } from "../../../platform/os_user.js";
 import { Periodic } from "../../../platform/periodic.js";
@@ -138,16 +138,16 @@ export class ArchiveCatchUp {
     await archiveHistory(this.destination(INTERVAL_MS), history, major(), await filesWithStatus(dataDir, "ready"));
     const other = await this.read(source);
     const end = other && archiveEndLsn(other, history, pass.segmentBytes);
-    if (end === null) return;
+    // Nothing can be copied, and this may be the only repository from which new WAL could be restored.
+    if (end === null) return this.resume();
     const skipped = await readIfExists(this.marker);
     if (skipped === null) return this.fill(pass, own, end);
     // Only a write shows that the archiver will not wait for this repository again.
     const first = parseSegmentName(skipped.trim(), pass.segmentBytes);
-    if (
-      (first !== null && (await this.copy(pass, first.number))) ||
-      (await this.copy(pass, end / pass.segmentBytes - 1n))
-    )
-      await this.resume();
+    // A damaged segment in the other repository must not keep this one suspended. `fill` then reports it.
+    const skipDamaged = (error: unknown) => (hasCode(error, "wal_fetch_failed") ? false : Promise.reject(error));
+    const hasFirst = first !== null && (await this.copy(pass, first.number).catch(skipDamaged));
+    if (hasFirst || (await this.copy(pass, end / pass.segmentBytes - 1n))) await this.resume();
   }
 
   /** Null also after a failure, which the catalog keeps and reports as a problem of that repository. */
@@ -165,9 +165,12 @@ export class ArchiveCatchUp {
     let segments = 0;
     for (const gap of await this.continuity.findGaps(span, abortAfter(LIST_DEADLINE_MS, signal)))
       for (const number of await this.availableIn(gap, pass))
-        if (!queued.has(nameOf(number, pass)) && (await this.copy(pass, number))) segments++;
+        if (!queued.has(nameOf(number, pass)) && (await this.copy(pass, number))) {
+          segments++;
+          // With the cached listing, a pass that follows a failure would copy the same segments again.
+          this.continuity = new ArchiveContinuity(target.repository);
+        }
     if (segments === 0) return;
-    this.continuity = new ArchiveContinuity(target.repository);
     this.dueMs = 0;
     logger.info({ mark: "archive_caught_up", segments }, `copied ${segments} WAL segments from the other repository`);
   }

@@ -1,12 +1,14 @@
 import { existsSync } from "node:fs";
 import { mkdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { chooseOsUser } from "../../../../src/platform/os_user.js";
 import { dualArchiver, suspensionPath } from "../../../../src/postgres/backup_repository/dual_archiver.js";
 import type { BackupConfig } from "../../../../src/postgres/backup_repository/settings.js";
 import { runArchiveCommand } from "../../../../src/postgres/monitoring/archive_command.js";
 import { loadText, VALID_CONFIG } from "../../config/config_text.js";
+
+const configAt = (path: string) => ({ stanza: "shop", repository: { kind: "path", path } }) as BackupConfig;
 
 test.for([
   ["a", "b"],
@@ -15,7 +17,7 @@ test.for([
   const { directory: dataDir } = await loadText(VALID_CONFIG);
   const node = { stateDir: join(dataDir, "it's 100%p"), user: await chooseOsUser({ root: false }) };
   const target = (path: string) => ({
-    config: { stanza: "shop", repository: { kind: "path", path } } as BackupConfig,
+    config: configAt(path),
     archiveCommand: `test -d ${path} && cp %p ${path}/`,
     configure: () => mkdir(join(dataDir, path)),
   });
@@ -42,4 +44,28 @@ test.for([
   expect(await push("5")).toEqual({ ok: false, stored: [], suspended: [y] });
   await rm(suspensionPath(node.stateDir, target(y).config));
   expect(await push("5")).toEqual({ ok: false, stored: [], suspended: [] });
+});
+
+test("a signal reaches both pushes, and a new location never runs the previous script", async () => {
+  const { directory: dataDir } = await loadText(VALID_CONFIG);
+  const node = { stateDir: dataDir, user: await chooseOsUser({ root: false }) };
+  const target = (path: string) => ({
+    config: configAt(path),
+    archiveCommand: `trap ': >${path}.stopped' TERM; sleep 60 & : >${path}.started; wait`,
+    configure: async () => undefined,
+  });
+  const archiver = dualArchiver(target("a"), target("b"), node);
+  await archiver.configure();
+  const stop = new AbortController();
+  const file = { dataDir, user: node.user, path: join(dataDir, "quorate.yaml"), signal: stop.signal };
+  const having = (event: string) => ["a", "b"].filter((each) => existsSync(join(dataDir, `${each}.${event}`)));
+  const moved = dualArchiver(target("a"), target("c"), node);
+  expect(await runArchiveCommand({ ...file, command: moved.archiveCommand })).not.toBeNull();
+  expect(having("started")).toEqual([]);
+
+  const pushing = runArchiveCommand({ ...file, command: archiver.archiveCommand });
+  await vi.waitUntil(() => having("started").length === 2, { timeout: 15_000 });
+  stop.abort();
+  expect(await pushing).not.toBeNull();
+  expect(having("stopped")).toEqual(["a", "b"]);
 });

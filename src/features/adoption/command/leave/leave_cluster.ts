@@ -17,6 +17,7 @@ import { syncDirectory, syncFile, writeFileDurably } from "../../../../platform/
 import { readIfExists } from "../../../../platform/exists.js";
 import type { OsUser } from "../../../../platform/os_user.js";
 import { deadlineAfter, pollUntil } from "../../../../platform/polling.js";
+import { suspendedRepositories } from "../../../../postgres/backup_repository/dual_archiver.js";
 import { isUnconfirmedCopy } from "../../../../postgres/backup_repository/ownership.js";
 import { readControlData } from "../../../../postgres/data_directory/control_data.js";
 import { hasData } from "../../../../postgres/data_directory/data_dir.js";
@@ -86,6 +87,11 @@ export async function leaveCluster(request: LeaveRequest): Promise<LeaveOutcome>
         "repository_not_owned",
         "the data is a copy of another cluster, and the repository in the section backup may be the original's",
         "remove the section backup, or start the sidecar, which checks the repository",
+      );
+    for (const { repo } of await suspendedRepositories(stateDir, backup))
+      request.warn(
+        `warning: repo${repo} was down when this node last archived WAL, and may have a gap. Without a sidecar, ` +
+          "archiving fails until both repositories accept WAL. Hint: check it, and take a full backup with pgBackRest.",
       );
     const node = { ...request.node, postgres: effectivePostgres(request.node, version?.document ?? null) };
     return await convertToStandalone({ ...request, node }, rootOwnedFiles);
