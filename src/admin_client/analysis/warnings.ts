@@ -3,6 +3,7 @@
 import { existsSync } from "node:fs";
 import type { ClusterConfig } from "../../config/cluster_config.js";
 import { isLoopback, isOnThisHost } from "../../config/hosts.js";
+import { olderSidecarWarnings } from "../../config/version_requirements.js";
 import { UNREPORTED_VERSION } from "../../core/messages/nodes.js";
 import type { StatusJson } from "../../json_output/schemas.js";
 import { inKubernetes } from "../../platform/deployment.js";
@@ -25,15 +26,17 @@ export function statusWithWarnings(
   const status = mostCurrentStatus(responses) ?? unreachableStatus(config, responses);
   const requests = responses.flatMap((response) => response.status?.orders ?? []);
   const copies = responses.flatMap((response) => response.status?.restored_copies ?? []);
+  const nodes = status.nodes.map((node) => ({ ...node, quorate_version: quorateVersionOf(node, responses) }));
   return {
     ...status,
     restored_copies: copies.length === 0 ? undefined : copies,
-    nodes: status.nodes.map((node) => ({ ...node, quorate_version: quorateVersionOf(node, responses) })),
+    nodes,
     orders: requests,
     warnings: [
       // With automatic membership, a member that the files omit is about to be removed.
       ...(config.automatic?.membership === true ? [] : staleConfigWarnings(status)),
       ...rulesetDriftWarnings(config, status),
+      ...olderSidecarWarnings(config, nodes),
       ...homeWarnings(status),
       ...takeoverWarnings(status),
       ...(tls === null ? localAuthWarnings(config, platform) : []),

@@ -1,8 +1,10 @@
 /** Reloads the configuration of the local node by restarting its sidecar. */
 
 import { setTimeout as sleep } from "node:timers/promises";
+import * as z from "zod";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
 import { formatProblem } from "../../config/problems.js";
+import { checkSidecarVersions } from "../../config/version_requirements.js";
 import { checkReloadSafety } from "../../core/status/reload_refusal.js";
 import type { Refusal, ReloadJson } from "../../json_output/operation_schemas.js";
 import type { StatusJson } from "../../json_output/schemas.js";
@@ -10,6 +12,7 @@ import { deadlineAfter } from "../../platform/polling.js";
 import type { TlsMaterial } from "../../platform/tls/material.js";
 import { pendingSettings } from "../analysis/pending_settings.js";
 import { validateWithPostgres } from "../configuration/checks.js";
+import { fetchRunningConfig } from "../configuration/running_config.js";
 import type { AdminContext } from "../context.js";
 import { CommandFailed, EXIT } from "../errors.js";
 import type { SidecarUnit } from "../node/systemd_unit.js";
@@ -57,6 +60,7 @@ export async function reload(
         "a sidecar that has just started needs no reload.",
     );
   const refusal =
+    (await refuseBesideOlderSidecars(request, responses)) ??
     (options.force === true ? null : reloadRefusal(responses, node.id, await postgresRestartReason(node))) ??
     (await refuseIfOutsideUnit(before, unit));
   const startedMs = performance.now();
@@ -110,6 +114,33 @@ export function reloadRefusal(
 ): Refusal | null {
   const status = mostCurrentStatus(responses);
   const refusal = status === null ? null : checkReloadSafety(status, id, restartReason);
+  return refusal === null ? null : refusalJson(refusal);
+}
+
+const runningNodes = z.object({
+  nodes: z.array(
+    z.object({
+      id: z.string(),
+      backup: z.object({ second: z.unknown().optional() }).nullish(),
+      http: z.object({ https: z.string().optional() }).optional(),
+    }),
+  ),
+});
+
+/** If the sidecar does not report its configuration, every setting counts as new. */
+async function refuseBesideOlderSidecars(
+  { config, node, tls, options }: ReloadRequest,
+  responses: readonly StatusResponse[],
+): Promise<Refusal | null> {
+  const reply = await fetchRunningConfig(config, node, tls);
+  const reported = reply.ok ? runningNodes.safeParse(reply.running.values).data : undefined;
+  const refusal = checkSidecarVersions({
+    self: node.id,
+    running: reported ?? { nodes: config.nodes.map(({ id }) => ({ id })) },
+    next: config,
+    observed: mostCurrentStatus(responses)?.nodes ?? [],
+    force: options.force === true,
+  });
   return refusal === null ? null : refusalJson(refusal);
 }
 

@@ -92,7 +92,15 @@ export class AutomaticReload {
     this.file = new FileWatcher({
       current,
       loadStatus,
-      validate: (text) => rereadConfiguration({ current, privileged, observed: null, force: false, text }),
+      validate: (text) =>
+        rereadConfiguration({
+          current,
+          privileged,
+          observed: null,
+          versions: this.snapshot().nodes,
+          force: false,
+          text,
+        }),
       onChanged: () => {
         log.logger.info({ mark: "config_changed" }, `configuration file ${config.file} has changed; validating it`);
         this.report([pendingReload(0, null)]);
