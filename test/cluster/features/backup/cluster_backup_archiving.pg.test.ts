@@ -1,15 +1,12 @@
-import { exec } from "node:child_process";
 import { chmod } from "node:fs/promises";
 import { join } from "node:path";
-import { promisify } from "node:util";
 import { describe, expect, test } from "vitest";
-import { leaveShape } from "../../../../src/features/adoption/schema.js";
-import { chooseOsUser, spawnIdentity } from "../../../../src/platform/os_user.js";
 import { parseSegmentName } from "../../../../src/postgres/data_directory/segment_name.js";
 import { HEAL_MS, TestCluster } from "../../harness/cluster.js";
 import { quorate } from "../../harness/command.js";
 import { dedicatedCluster } from "../../harness/scenarios.js";
 import { waitFor } from "../../harness/waiting.js";
+import { leaveAndStart } from "./harness/backup_commands.js";
 import { addRepository, needsRepository } from "./harness/backup_repository.js";
 
 const signal = new AbortController().signal;
@@ -54,11 +51,7 @@ describe("the section backup", await needsRepository("directory"), () => {
     // A repeated number would be a segment that contains a branch point, archived under the older timeline.
     expect(numbers).toEqual(numbers.map((_, index) => (numbers[0] ?? 0) + index));
 
-    await run("pause");
-    await cluster.stopSidecar(second, "SIGTERM");
-    const { next_steps } = leaveShape.parse(JSON.parse(await run("leave", second, "--yes", "-o", "json")));
-    const [, start = "no command"] = /sudo -u \S+ (.+ start)$/m.exec(next_steps.join("\n")) ?? [];
-    await promisify(exec)(start, { ...spawnIdentity(await chooseOsUser({})), cwd: "/" });
+    await leaveAndStart(cluster, second);
     await storage.archiveAll(second);
     const last = await cluster.queryValue(second, "select last_archived_wal from pg_stat_archiver");
     expect((await repository.list(signal))?.archive?.last).toBe(last);

@@ -1,10 +1,14 @@
 /** `quorate backup` on a test cluster, and faults of its repository. */
+import { exec } from "node:child_process";
 import { readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
+import { promisify } from "node:util";
 import { expect } from "vitest";
+import { leaveShape } from "../../../../../src/features/adoption/schema.js";
 import { backupJobShape, backupListShape } from "../../../../../src/json_output/backup.js";
+import { chooseOsUser, spawnIdentity } from "../../../../../src/platform/os_user.js";
 import { HEAL_MS, type TestCluster } from "../../../harness/cluster.js";
-import { waitForValue } from "../../../harness/waiting.js";
+import { waitFor, waitForValue } from "../../../harness/waiting.js";
 import { type BackedUpCluster, runJson } from "../../restore/harness/restore_commit.js";
 
 export async function backupJob(cluster: TestCluster, ...args: string[]) {
@@ -39,4 +43,17 @@ export async function loseSegment({ cluster, repository }: BackedUpCluster, lead
     return (list.recoverable?.from ?? "") > lostAt ? list : null;
   };
   return { segment, ...(await waitForValue("a range after the gap", HEAL_MS, afterBackup, 3000)) };
+}
+
+/** Converts the leader to a standalone server, and starts it. Returns the warnings. */
+export async function leaveAndStart(cluster: TestCluster, leader: string): Promise<string> {
+  expect(await runJson(cluster, "pause")).toMatchObject({ code: 0 });
+  await cluster.stopSidecar(leader, "SIGTERM");
+  await waitFor("PostgreSQL to exit", HEAL_MS, () => cluster.postgresOf(leader).length === 0);
+  const { code, stdout, stderr } = await runJson(cluster, "leave", leader, "--yes");
+  expect(code, stdout + stderr).toBe(0);
+  const { next_steps } = leaveShape.parse(JSON.parse(stdout));
+  const [, start = "no command"] = /sudo -u \S+ (.+ start)$/m.exec(next_steps.join("\n")) ?? [];
+  await promisify(exec)(start, { ...spawnIdentity(await chooseOsUser({})), cwd: "/" });
+  return stderr;
 }

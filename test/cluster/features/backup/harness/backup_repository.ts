@@ -105,11 +105,15 @@ export async function setSection(cluster: TestCluster, name: string, section: Se
   await writeFile(cluster.home.config, document.toString());
 }
 
-export async function openAs(cluster: TestCluster, id: string): Promise<Repository> {
+export async function openAs(
+  cluster: TestCluster,
+  id: string,
+  which: "repository" | "second" = "repository",
+): Promise<Repository> {
   const file = cluster.configs.get(id) ?? cluster.configOf(id);
   const loaded = await loadConfig({ file, env: process.env, secrets: "skip" });
   const node = loaded.kind === "loaded" ? loaded.config.nodes.find((each) => each.id === id) : undefined;
-  const repository = node && repositoriesOf(node, await chooseOsUser({})).repository;
+  const repository = node && repositoriesOf(node, await chooseOsUser({}))[which];
   if (repository === undefined) throw new Error(`${id} has no repository: ${JSON.stringify(loaded)}`);
   return repository;
 }

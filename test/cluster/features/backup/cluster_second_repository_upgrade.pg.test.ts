@@ -1,0 +1,163 @@
+import { copyFile, rename } from "node:fs/promises";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import type { ReloadAllJson } from "../../../../src/json_output/operation_schemas.js";
+import { removalAnnotations } from "../../../../src/postgres/backup_repository/forks.js";
+import { firstSkip } from "../../../support/runner/skip.js";
+import { errorCode } from "../../../unit/cli/cli_run.js";
+import { HEAL_MS, TestCluster } from "../../harness/cluster.js";
+import { needsReleasedCommits, releasedEntryPoints } from "../../harness/released.js";
+import { dedicatedCluster } from "../../harness/scenarios.js";
+import { waitFor } from "../../harness/waiting.js";
+import { prepareCopy, runJson } from "../restore/harness/restore_commit.js";
+import { backupJob, leaveAndStart, untilProblem } from "./harness/backup_commands.js";
+import {
+  addRepository,
+  archiveAll,
+  createStorage,
+  needsRepository,
+  openAs,
+  setSection,
+} from "./harness/backup_repository.js";
+
+const requirement = firstSkip(await needsRepository("directory"), await needsReleasedCommits());
+const entryPoint = releasedEntryPoints(requirement, ["ec86a2eb"]);
+const signal = new AbortController().signal;
+const REFUSAL = { code: "earlier_version", missing: ["n3"] };
+
+async function run(cluster: TestCluster, ...args: string[]) {
+  const { code, stdout, stderr } = await runJson(cluster, ...args);
+  expect(code, stdout + stderr).toBe(0);
+  return JSON.parse(stdout);
+}
+
+async function lead(cluster: TestCluster, id: string): Promise<void> {
+  const { leader } = await cluster.untilStatus(
+    "followers that could take over",
+    ({ leader, established, nodes }) =>
+      established &&
+      nodes.every(
+        (node) => node.id === leader || (node.reachable && node.streaming && node.takeover?.state !== "unchecked"),
+      ),
+  );
+  if (leader !== id) await run(cluster, "switchover", "--to", id);
+  await cluster.untilLeader(cluster.others(id));
+}
+
+async function restart(cluster: TestCluster, id: string): Promise<void> {
+  await cluster.stopSidecar(id, "SIGHUP");
+  cluster.start(id);
+  const { pid } = cluster.sidecarOf(id);
+  await cluster.untilStatus(`${id} to stream`, ({ nodes }) =>
+    nodes.some((node) => node.sidecar_pid === pid && node.streaming),
+  );
+}
+
+async function expectReloadRefused(cluster: TestCluster): Promise<void> {
+  const { nodes } = JSON.parse((await runJson(cluster, "reload", "--all", "--force")).stdout) as ReloadAllJson;
+  const refusals = nodes.flatMap(({ node, refusal }) => (node === "n3" || refusal === null ? [] : [refusal]));
+  expect(refusals).toMatchObject([REFUSAL, REFUSAL]);
+  const local = await runJson(cluster, "reload", "n2");
+  expect([local.code, JSON.parse(local.stdout)]).toMatchObject([4, { refusal: REFUSAL }]);
+}
+
+async function startBesideOlderLeader(cluster: TestCluster): Promise<void> {
+  await lead(cluster, "n3");
+  for (const id of ["n1", "n2"]) await restart(cluster, id);
+  await untilProblem(cluster, "backup_repository_not_shared");
+  expect(JSON.parse((await runJson(cluster, "reload", "n2")).stdout)).toMatchObject({
+    refusal: { code: "not_the_unit" },
+  });
+  await lead(cluster, "n1");
+  await cluster.untilStatus("the second backup", ({ backup }) => backup?.second?.last != null);
+  await cluster.untilHealthy();
+  expect((await run(cluster, "status")).warnings).toEqual([expect.stringMatching(/backup\.second.* n3 /)]);
+  expect(errorCode(await runJson(cluster, "restore", "--to", "latest", "--repo", "2"))).toBe("backup_not_configured");
+  await lead(cluster, "n3");
+  await cluster.queryValue("n3", "create table t as select 1 as n");
+  await archiveAll(cluster, "n3");
+  await lead(cluster, "n1");
+  await archiveAll(cluster, "n1");
+}
+
+async function cloneFromSecond(cluster: TestCluster): Promise<void> {
+  await cluster.stopSidecar("n3", "SIGHUP");
+  cluster.entryPoints.delete("n3");
+  await run(cluster, "reinit", "n3", "--from", "backup", "--yes");
+  const before = cluster.log("n3").length;
+  cluster.start("n3");
+  const hasRow = async () => (await cluster.queryValue("n3", "select n from t").catch(() => null)) === "1";
+  await waitFor("the clone", HEAL_MS, hasRow);
+  expect(
+    cluster
+      .log("n3")
+      .slice(before)
+      .filter(({ mark }) => mark?.startsWith("clone_source")),
+  ).toMatchObject([{ mark: "clone_source_failed" }, { mark: "clone_source", data: { source: "backup" } }]);
+}
+
+/** Stores what the other side's leader would after a forced removal of n1. */
+async function recordRemovalInSecond(cluster: TestCluster): Promise<void> {
+  const second = await openAs(cluster, "n2", "second");
+  const members = await cluster.queryValue(
+    "n1",
+    "select jsonb_path_query_array(ruleset, 'strict $.** ? (@.id == \"n1\")')::text from quorate.ruleset_history where ruleset is not null limit 1",
+  );
+  const annotations = removalAnnotations({ term: 99n, removed: JSON.parse(members ?? ""), remaining: [], branchPoint: null });
+  await second.annotate((await second.list(signal))?.backups[0]?.label ?? "", annotations, signal);
+}
+
+test("a second repository waits for the upgrade, then serves a clone, a fork check and leave", {
+  ...requirement,
+  timeout: 1_200_000,
+}, async (context) => {
+  const cluster = await dedicatedCluster(context, await TestCluster.create(3, { walSegment: "1MB", detect: "10s" }));
+  const { section, directory } = await addRepository(cluster);
+  const { tool: _, ...location } = (await createStorage(join(cluster.home.dir, "far"), "directory")).section;
+  const original = join(cluster.home.dir, "original.yaml");
+  await copyFile(cluster.home.config, original);
+  cluster.entryPoints.set("n3", entryPoint("ec86a2eb"));
+  cluster.startAll();
+  await cluster.untilStatus("the first backup", ({ backup }) => backup?.last != null);
+  await cluster.untilHealthy();
+
+  await setSection(cluster, "http", { https: "optional", cert: "https.crt", key: "https.key" });
+  expect(JSON.parse((await runJson(cluster, "reload", "--all")).stdout).nodes).toContainEqual(
+    expect.objectContaining({ refusal: expect.objectContaining(REFUSAL) }),
+  );
+  await setSection(cluster, "http", {});
+  await setSection(cluster, "backup", { ...section, schedule: "off", second: { ...location, schedule: "off" } });
+  await expectReloadRefused(cluster);
+  await startBesideOlderLeader(cluster);
+
+  // The copy needs the WAL of the older leader, and a downgraded sidecar cannot read its marker.
+  await prepareCopy(cluster, "--to", "latest", "--repo", "2", "--on", "n2");
+  cluster.entryPoints.set("n2", entryPoint("ec86a2eb"));
+  cluster.configs.set("n2", original);
+  await restart(cluster, "n2");
+  cluster.entryPoints.delete("n2");
+  cluster.configs.delete("n2");
+  await restart(cluster, "n2");
+  await cluster.untilHealthy();
+
+  await rename(directory, `${directory}.aside`);
+  await archiveAll(cluster, "n1");
+  await cloneFromSecond(cluster);
+
+  await recordRemovalInSecond(cluster);
+  await untilProblem(cluster, "archive_forked");
+  await waitFor(
+    "archiving to stop",
+    HEAL_MS,
+    async () => (await cluster.queryValue("n1", "show archive_command")) === "",
+  );
+  await rename(`${directory}.aside`, directory);
+  await runJson(cluster, "backup", "list");
+  expect(await backupJob(cluster, "now", "--repo", "1")).toMatchObject({ error: { code: "archive_forked" } });
+
+  expect(await leaveAndStart(cluster, "n1")).toContain("repo1");
+  await archiveAll(cluster, "n1");
+  const last = await cluster.queryValue("n1", "select last_archived_wal from pg_stat_archiver");
+  for (const which of ["repository", "second"] as const)
+    expect(await (await openAs(cluster, "n2", which)).segments(signal)).toContain(last);
+});
