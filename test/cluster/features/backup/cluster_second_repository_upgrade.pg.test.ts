@@ -103,7 +103,12 @@ async function recordRemovalInSecond(cluster: TestCluster): Promise<void> {
     "n1",
     "select jsonb_path_query_array(ruleset, 'strict $.** ? (@.id == \"n1\")')::text from quorate.ruleset_history where ruleset is not null limit 1",
   );
-  const annotations = removalAnnotations({ term: 99n, removed: JSON.parse(members ?? ""), remaining: [], branchPoint: null });
+  const annotations = removalAnnotations({
+    term: 99n,
+    removed: JSON.parse(members ?? ""),
+    remaining: [],
+    branchPoint: null,
+  });
   await second.annotate((await second.list(signal))?.backups[0]?.label ?? "", annotations, signal);
 }
 

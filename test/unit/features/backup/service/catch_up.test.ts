@@ -24,7 +24,9 @@ const archive = { first: "000000040000000000000001", last: "00000004000000000000
 
 function side(path: string, isReadable: boolean): Side {
   const contents = { systemIdentifier: "7", major: 15, backups: [], archive };
-  const catalog: Partial<Side["catalog"]> = { refresh: async () => (isReadable ? contents : Promise.reject(new Error(path))) };
+  const catalog: Partial<Side["catalog"]> = {
+    refresh: async () => (isReadable ? contents : Promise.reject(new Error(path))),
+  };
   return { repository: { config: { stanza: "shop", repository: { kind: "path", path } } }, catalog } as Side;
 }
 
