@@ -3,7 +3,7 @@ import { sourcesBelow } from "./sources.js";
 import { wordingAssertions } from "./wording.js";
 
 const prefixes = process.argv.length > 2 ? process.argv.slice(2) : ["test/"];
-const violations = wordingAssertions(sourcesBelow("src"), sourcesBelow("test")).filter(({ path }) =>
+const violations = wordingAssertions(sourcesBelow("src"), ["test", "tools"].flatMap(sourcesBelow)).filter(({ path }) =>
   prefixes.some((prefix) => path.startsWith(prefix)),
 );
 for (const { path, line, phrase } of violations)
