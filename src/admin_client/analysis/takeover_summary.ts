@@ -31,7 +31,7 @@ export function unfitRank({ nodes }: StatusJson, id: string): number {
 export function describeSuccessors({ nodes, leader }: StatusJson): string | null {
   const isSuccessor = (node: NodeJson) =>
     node.id !== leader && node.member === true && node.eligible && node.voter && node.streaming === true;
-  const successors = nodes.filter((node) => isSuccessor(node) && hasPostgres(node));
+  const successors = nodes.filter((node) => node.reachable && isSuccessor(node) && hasPostgres(node));
   if (leader === null || successors.every(({ takeover }) => takeover == null)) return null;
   const ready = successors
     .filter(({ takeover, promotable }) => takeover?.state === "ready" && promotable !== false)
