@@ -72,13 +72,21 @@ export async function runCli(
   // The advice for an unknown command depends on the configuration.
   if (modules.length > 1 && !commandNames(program).includes(argv[0] ?? "")) await optionalConfig(context);
   try {
-    await program.parseAsync(reorderCommonOptions(argv, program), { from: "user" });
+    await program.parseAsync(reorderCommonOptions(resolveNestedHelp(argv, program), program), { from: "user" });
     return code;
   } catch (error) {
     const errorCode = reportError(error, context);
     if (errorCode === EXIT.usage) await printSuggestion(context, argv, error, all);
     return errorCode;
   }
+}
+
+/** commander's `help` ignores a subcommand, as in `quorate help config set`. */
+function resolveNestedHelp(argv: readonly string[], program: Command): readonly string[] {
+  const [first, name = "", subcommand = ""] = argv;
+  const parent = program.commands.find((command) => [command.name(), ...command.aliases()].includes(name));
+  const isNested = first === "help" && parent?.commands.some((command) => command.name() === subcommand) === true;
+  return isNested ? [name, subcommand, "--help"] : argv;
 }
 
 /** Prints a corrected command line after a usage error, if there is one. */

@@ -56,7 +56,7 @@ export class ServiceManager {
     if (this.warned) return;
     this.warned = true;
     this.options.warn(
-      `could not notify systemd: ${error.message}. Hint: if it is not available, use ` + "Type=simple in the unit.",
+      `could not notify systemd: ${error.message}. Hint: if it is not available, use Type=simple in the unit.`,
     );
   }
 }

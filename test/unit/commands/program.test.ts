@@ -249,3 +249,8 @@ describe("a command registered by the caller", () => {
     expect(broken.stderr).toContain("TypeError: a mistake of ours");
   });
 });
+
+test("help with a subcommand prints the help of that subcommand", async () => {
+  const { code, stdout } = await cli(["help", "config", "check"]);
+  expect([code, stdout]).toEqual([0, (await cli(["config", "check", "--help"])).stdout]);
+});
