@@ -40,6 +40,8 @@ function describeCommit(commit: CommitJson | null): string {
 }
 
 function renderCopy(copy: CopyJson, on: string): string {
+  const mayBeMarker = copy.target.kind === "latest" && copy.first_omitted_commit !== null;
+  const remark = mayBeMarker ? " (normally the leader's own transaction, which marks the recovery target)" : "";
   return renderFields([
     [
       "restored copy",
@@ -48,7 +50,7 @@ function renderCopy(copy: CopyJson, on: string): string {
     ["recovery target", describeTarget(copy.target)],
     ["position", `timeline ${copy.timeline}, LSN ${copy.lsn}`],
     ["last transaction", describeCommit(copy.last_commit)],
-    ["first one left out", describeCommit(copy.first_omitted_commit)],
+    ["first one left out", describeCommit(copy.first_omitted_commit) + remark],
   ]);
 }
 
