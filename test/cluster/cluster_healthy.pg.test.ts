@@ -114,7 +114,8 @@ function untilExit(
     count = code === exitCode && isSettled(status) ? count + 1 : 0;
     if (count >= times && leader !== null) return { ...status, leader };
     // A standby can synchronize a slot only while it advances.
-    if (last.includes("logical_slot_") && leader !== null && status.established) await application.consume(leader);
+    const needsConsumer = /logical_slot_|slot_copy_begins_late/.test(last);
+    if (needsConsumer && leader !== null && status.established) await application.consume(leader);
     return null;
   };
   return waitForValue(() => `quorate status to exit with ${exitCode}: ${last}`, HEAL_MS, matching, 500);

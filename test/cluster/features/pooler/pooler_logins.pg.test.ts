@@ -123,6 +123,7 @@ test("after a failed login, queries during the next one wait, or the agent warns
   await pooler.pause(pooler.dead, false);
   expect(await pooler.queryDuringFirstLogin()).toEqual([SUSPENDS ? "ok" : "08P01"]);
   expect(await waits).toBe("ok");
+  await pooler.bouncer.consoleIfRouted();
   expect(pooler.warnings).toEqual(SUSPENDS ? [] : ["pgbouncer_suspend_failed"]);
 });
 
@@ -148,6 +149,7 @@ test("without SUSPEND, no client fails after a switchover that began during a lo
   );
   expect(await pooler.queryDuringFirstLogin()).toEqual(["ok"]);
   expect([await logsIn, await waits]).toEqual(["ok", "ok"]);
+  await pooler.bouncer.consoleIfRouted();
   expect(pooler.warnings).toEqual(["pgbouncer_suspend_failed"]);
 });
 
