@@ -38,7 +38,7 @@ test("refuses adoption while an event trigger rejects the first record, and leav
       code: "not_adoptable",
       missing: ["n1"],
       reason: expect.stringMatching(/no_ddl.*ddl_forbidden/),
-      next_step: expect.stringContaining("ALTER EVENT TRIGGER no_ddl ENABLE"),
+      next_step: expect.stringContaining('ALTER EVENT TRIGGER "no_ddl" ENABLE'),
     });
   }
   expect(cluster.postgresOf("n1")[0]?.pid).toBe(postmaster);
