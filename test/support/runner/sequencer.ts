@@ -5,7 +5,7 @@ import { mayMatchTags } from "./tagged_files.js";
 
 /** Without the durations of an earlier run, vitest starts the smallest files last. These would then run alone for minutes. */
 const SLOWEST =
-  /\/(checks|traces|random|kills|cluster_settings)\.long\.|\/(cluster_restore_crash|cluster_upgrade|package|migration_released)\.pg\./;
+  /\/(checks|model|traces|random|kills|cluster_settings)\.long\.|\/(cluster_restore_crash|cluster_upgrade|cluster_lost_wal|package|migration_released)\.pg\./;
 
 /** Selects and orders the files of a run. Sharding happens before this, so a shard keeps its files. */
 export class Sequencer extends BaseSequencer {
