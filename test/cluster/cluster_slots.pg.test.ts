@@ -50,6 +50,14 @@ describe("user-created replication slots", () => {
   }, async () => {
     const cluster = shared();
     const { leader } = await cluster.untilHealthy();
+    // A copy begins at its node's redo point, which may precede the other node's clone. No consumer advances it here.
+    await cluster.queryValue(leader, "checkpoint");
+    const redo = await cluster.queryValue(leader, "select redo_lsn from pg_control_checkpoint()");
+    for (const id of cluster.others(leader))
+      await waitFor(`a restartpoint on ${id}`, HEAL_MS, async () => {
+        await cluster.queryValue(id, "checkpoint");
+        return (await cluster.queryValue(id, `select redo_lsn >= '${redo}' from pg_control_checkpoint()`)) === "true";
+      });
     await cluster.queryValue(leader, "select pg_create_physical_replication_slot('barman', true)");
     await cluster.queryValue(leader, "select pg_create_physical_replication_slot('unused')");
     await waitForSlots(cluster, cluster.ids, "barman unused");
