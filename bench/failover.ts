@@ -10,7 +10,7 @@ import { CLIENTS, RETRY_MS, Writer } from "../src/local_cluster/writer.js";
 import { type Bench, describeMachine, runBench } from "./bench.js";
 import type { benchFailoverShape } from "./json_schemas.js";
 import { choicesFlag, type Flags, flag, integerFlag, UsageError } from "./options.js";
-import { missingBinaries } from "./patroni.js";
+import { missingBinaries, patroniVersion } from "./patroni.js";
 import { type BenchFault, PATRONI_NAMES, type Peer, patroniPeer, quoratePeer } from "./peer_clusters.js";
 import { quantile, rounded } from "./statistics.js";
 
@@ -93,6 +93,7 @@ async function measure(bench: Bench): Promise<Result> {
     summary: summaryOf("quorate"),
     beside: otherHome === null ? undefined : summaryOf("beside"),
     peers: Object.fromEntries(patronis.map((name) => [name, summaryOf(name)])),
+    patroni_version: patronis.length === 0 ? undefined : await patroniVersion(),
   };
 }
 
@@ -200,7 +201,7 @@ function describe(trial: Trial): string {
   );
 }
 
-function render({ summary, beside = {}, peers = {} }: Result): string {
+function render({ summary, beside = {}, peers = {}, patroni_version }: Result): string {
   const lines = (of: Result["summary"], suffix: string) =>
     Object.entries(of).map(
       ([fault, s]) =>
@@ -208,7 +209,7 @@ function render({ summary, beside = {}, peers = {} }: Result): string {
         `ms${s.unserved_median_ms == null ? "" : ` from the request and ${s.unserved_median_ms} ms from the last acknowledgement`}, ` +
         `min ${s.min_ms} ms, p90 ${s.p90_ms} ms, max ${s.max_ms} ms, lost ${s.lost}, stuck ${s.stuck}`,
     );
-  const others = Object.entries(peers).flatMap(([name, of]) => lines(of, ` (${name})`));
+  const others = Object.entries(peers).flatMap(([name, of]) => lines(of, ` (${name}, version ${patroni_version})`));
   return [...lines(summary, ""), ...lines(beside, " (other version)"), ...others].join("\n");
 }
 

@@ -53,6 +53,7 @@ export const benchFailoverShape = z.looseObject({
   beside: outages.optional(),
   /** `patroni` uses Patroni's defaults, and `patroni_quick` the shortest timeouts that it allows. */
   peers: z.record(z.string(), outages).optional(),
+  patroni_version: z.string().optional(),
 });
 
 export const benchMigrationShape = z.looseObject({
@@ -62,6 +63,11 @@ export const benchMigrationShape = z.looseObject({
   copy_s: count,
   verify_s: z.number(),
   pause_while_verifying_ms: ms,
+  while_verifying: z.looseObject({
+    target_wal_mb: count,
+    longest_flush_ms: ms,
+    wait_events: z.record(z.string(), count),
+  }),
   /** The longest time without an acknowledged write during the initial copy. */
   pause_while_copying_ms: ms,
   /** The same during the cutover. */

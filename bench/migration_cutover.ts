@@ -15,6 +15,7 @@ import {
 } from "./migration.js";
 import { integerFlag } from "./options.js";
 import { longestPause, rounded } from "./statistics.js";
+import { stallsDuring } from "./write_stalls.js";
 
 /**
  * Measures the write downtime while `quorate migrate` migrates a large database from a standalone server to a cluster, and
@@ -42,7 +43,9 @@ async function measure(bench: Bench): Promise<Result> {
     await runMigrationCommand(bench, cluster, ["start", `postgresql://postgres@${HOST}:${source.port}/`]);
     await runMigrationCommand(bench, cluster, ["status", "--wait"]);
     const copiedMs = performance.now();
-    await runMigrationCommand(bench, cluster, ["verify"]);
+    const walBefore = await walBytesOf(cluster);
+    const stalls = await stallsDuring(source, bench.home.dir, () => runMigrationCommand(bench, cluster, ["verify"]));
+    const walAfter = await walBytesOf(cluster);
     const verifiedMs = performance.now();
     await runMigrationCommand(bench, cluster, ["switch"]);
     await delay(SETTLE_MS, undefined, { signal: bench.signal });
@@ -55,6 +58,7 @@ async function measure(bench: Bench): Promise<Result> {
       pause_while_copying_ms: rounded(longestPause(writers.ackedMs, startedMs, copiedMs), 0),
       verify_s: rounded((verifiedMs - copiedMs) / 1000, 1),
       pause_while_verifying_ms: rounded(longestPause(writers.ackedMs, copiedMs, verifiedMs), 0),
+      while_verifying: { ...stalls, target_wal_mb: rounded((walAfter - walBefore) / 2 ** 20, 0) },
       pause_ms: rounded(longestPause(writers.ackedMs, verifiedMs, doneMs), 0),
       pause_with_large_objects_ms: withObjects,
       acked: writers.acked.length,
@@ -71,6 +75,15 @@ async function measure(bench: Bench): Promise<Result> {
   } finally {
     await writers.end();
   }
+}
+
+async function walBytesOf(cluster: LocalCluster): Promise<number> {
+  const { leader } = await cluster.untilStatus("a leader", RECOVERY_TIMEOUT_MS, ({ established }) => established);
+  const port = cluster.plan.nodes.find(({ id }) => id === leader)?.pgPort ?? 0;
+  const client = await connect({ host: HOST, port }, LONG_CONNECT_TIMEOUT_MS);
+  const { rows } = await client.query<{ bytes: string }>("select pg_current_wal_lsn() - '0/0' as bytes");
+  disconnect(client);
+  return Number(rows[0]?.bytes);
 }
 
 /** Rolls back, creates objects of 192 bytes, and cuts over again. */
@@ -119,10 +132,13 @@ function render({ settings, copy_s, pause_ms, pause_while_copying_ms, acked, los
     settings.large_objects === 0
       ? ""
       : `, and ${more.pause_with_large_objects_ms} ms with ${settings.large_objects} large objects`;
+  const { target_wal_mb, longest_flush_ms, wait_events } = more.while_verifying;
   return (
     `${settings.gb} GB, ${settings.clients} writing clients: copied in ${copy_s} s (longest write pause ` +
     `${pause_while_copying_ms} ms); verified in ${more.verify_s} s (${more.pause_while_verifying_ms} ms); cutover ` +
-    `downtime ${pause_ms} ms${objects}; ${missing} of ${acked} acknowledged rows are missing`
+    `downtime ${pause_ms} ms${objects}; ${missing} of ${acked} acknowledged rows are missing\n` +
+    `during the verification: ${target_wal_mb} MB of WAL on the target; longest flush of an unrelated file ` +
+    `${longest_flush_ms} ms; wait events of slow inserts ${JSON.stringify(wait_events)}`
   );
 }
 

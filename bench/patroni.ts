@@ -11,15 +11,22 @@ import { CLUSTER_DIR_VARIABLE } from "../src/local_cluster/processes.js";
 import { until } from "../src/local_cluster/waiting.js";
 import { chownToUser, type OsUser, spawnIdentity } from "../src/platform/os_user.js";
 
-/** Runs Debian's Patroni and etcd on loopback. `destroyLocalCluster` on their directory stops them. */
+/** Runs Patroni and etcd from PATH on loopback. `destroyLocalCluster` on their directory stops them. */
 
 const run = promisify(execFile);
-const [PATRONI, PATRONICTL, ETCD] = ["/usr/bin/patroni", "/usr/bin/patronictl", "/usr/bin/etcd"];
+const [PATRONI, PATRONICTL, ETCD] = ["patroni", "patronictl", "etcd"];
 /** Far longer than any step takes. */
 const DEADLINE_MS = 180_000;
 
 /** The required binaries that are not installed. */
-export const missingBinaries = [PATRONI, PATRONICTL, ETCD].filter((binary) => !existsSync(binary));
+export const missingBinaries = [PATRONI, PATRONICTL, ETCD].filter(
+  (binary) => !(process.env.PATH ?? "").split(":").some((directory) => existsSync(join(directory, binary))),
+);
+
+export async function patroniVersion(): Promise<string> {
+  const { stdout } = await run(PATRONI, ["--version"], { timeout: DEADLINE_MS });
+  return stdout.replace(/^\S+ /, "").trim();
+}
 
 export interface PatroniPlan {
   readonly home: ClusterPaths;

@@ -235,6 +235,7 @@ const SAMPLES: readonly (readonly [string, z.ZodType, object])[] = [
       bench: "move",
       verify_s: 40.5,
       pause_while_verifying_ms: 200,
+      while_verifying: { target_wal_mb: 5000, longest_flush_ms: 190, wait_events: { "IO:WALSync": 1 } },
       pause_with_large_objects_ms: 300,
       settings: { large_objects: 20000, gb: 5, clients: 16 },
       copy_s: 180,
