@@ -2,13 +2,14 @@
 import { existsSync, lstatSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { NodeConfig } from "../../config/cluster_config.js";
+import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
 import type { NodeDataDeletion, StoredFacts } from "../../core/retention/facts.js";
 import type { Refusal } from "../../json_output/operation_schemas.js";
 import { deadlineAfter } from "../../platform/polling.js";
 import { type RequestedSource, setRequestedSource } from "../../platform/requested_source.js";
 import { deleteNodeData, hasNodeData } from "../../postgres/data_replacement/deletion.js";
 import { CommandFailed, EXIT } from "../errors.js";
+import { postgresExitTimeoutMs } from "./postgres_exit.js";
 
 /** The sidecar and PostgreSQL operations that the command needs. Injected by main.ts. */
 export interface NodeDataPorts {
@@ -32,8 +33,6 @@ export interface NodeDataPorts {
 }
 
 const STATE_DIR = "state";
-/** Without a sidecar, the fencing watchdog stops PostgreSQL after four to six times `detect`. */
-const POSTGRES_EXIT_TIMEOUT_MS = 30_000;
 const POLL_INTERVAL_MS = 100;
 
 /** Whether the node has run on this host. A `pgdata` without a state directory may belong to another application. */
@@ -76,7 +75,7 @@ export type RemovalResult =
  * @param from the source of the next clone. By default the sidecar chooses it.
  */
 export async function removeData(
-  { data_dir }: NodeConfig,
+  { config, node: { data_dir } }: { readonly config: ClusterConfig; readonly node: NodeConfig },
   ports: NodeDataPorts,
   recheckSafety: () => Promise<RemovalSafety>,
   from: RequestedSource | null = null,
@@ -85,7 +84,7 @@ export async function removeData(
   const locked = await ports.lock(pathOf(STATE_DIR));
   if (locked.kind === "refused") return { refusal: makeRefusal("sidecar_runs", locked.message, "try again") };
   try {
-    const pid = await waitForPostmasterExit(pathOf("pgdata"), ports);
+    const pid = await waitForPostmasterExit(pathOf("pgdata"), ports, config.timings.detect_ms);
     if (pid !== null)
       return {
         refusal: makeRefusal(
@@ -116,8 +115,12 @@ function makeRefusal(code: string, reason: string, next_step: string): Refusal {
 }
 
 /** Waits for PostgreSQL to exit. Returns the postmaster's PID on timeout. */
-async function waitForPostmasterExit(dataDir: string, { findPostmaster }: NodeDataPorts): Promise<number | null> {
-  const deadline = deadlineAfter(POSTGRES_EXIT_TIMEOUT_MS);
+async function waitForPostmasterExit(
+  dataDir: string,
+  { findPostmaster }: NodeDataPorts,
+  detectMs: number,
+): Promise<number | null> {
+  const deadline = deadlineAfter(postgresExitTimeoutMs(detectMs));
   for (; ; await sleep(POLL_INTERVAL_MS)) {
     const postmaster = await findPostmaster(dataDir);
     if (postmaster === null || deadline.hasPassed()) return postmaster?.pid ?? null;

@@ -156,7 +156,7 @@ async function removeAndRestart(request: ReinitRequest, leader: string, unit: Si
     context.stderr.write(`stopping ${unit.name}${node.witness ? "" : ` and PostgreSQL on ${node.id}`}\n`);
     await unit.stop();
   }
-  const result = await removeData(node, ports, () => checkSafety(request), request.options.from);
+  const result = await removeData(request, ports, () => checkSafety(request), request.options.from);
   await unit?.start();
   if (result.refusal !== null) return refused(result.refusal);
   const start = `${invocationCommand()} run -c ${config.file} --node ${node.id}`;

@@ -8,6 +8,7 @@ import { existsSync } from "node:fs";
 import { copyFile, type FileHandle, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
+import { postgresExitTimeoutMs } from "../../../../admin_client/node/postgres_exit.js";
 import { applyDelayOf } from "../../../../config/apply_delay.js";
 import { postgresDirOf } from "../../../../config/cluster_config.js";
 import { effectivePostgres } from "../../../../config/cluster_settings.js";
@@ -50,8 +51,7 @@ import {
   nextSteps,
 } from "./steps.js";
 
-/** If only the sidecar was stopped, its fencing watchdog stops PostgreSQL after four to six times `detect`. */
-const POSTGRES_EXIT_TIMEOUT_MS = 30_000;
+const WATCHDOG_EXIT_TIMEOUT_MS = 30_000;
 const WATCHDOG_POLL_MS = 20;
 const POLL_INTERVAL_MS = 100;
 /** Written when the node leaves the cluster. A run that was interrupted earlier has changed nothing. */
@@ -130,7 +130,7 @@ async function convertToStandalone(
     const start = buildStartOptions(node, { binaries: () => binaries, user, dataDir, stateDir: directories.work });
     const running = request.dryRun
       ? ((await findPostmaster(dataDir))?.pid ?? null)
-      : await waitForPostgresExit(start, request.warn);
+      : await waitForPostgresExit(start, request);
     // The previous fencing watchdog polls this directory a few more times, and would kill the server started below.
     if (running === null) await waitForWatchdogExit(await watchPreviousWatchdog(directories.state));
     if (running !== null)
@@ -247,9 +247,10 @@ async function readDecided(work: string): Promise<"primary" | "standby" | null> 
 }
 
 /** Waits for PostgreSQL to exit, and returns its PID if it does not. Fences a server left by an interrupted run. */
-async function waitForPostgresExit(start: SafeStartOptions, warn: LeaveRequest["warn"]): Promise<number | null> {
+async function waitForPostgresExit(start: SafeStartOptions, { config, warn }: LeaveRequest): Promise<number | null> {
+  const timeoutMs = postgresExitTimeoutMs(config.timings.detect_ms);
   let warned = false;
-  for (const deadline = deadlineAfter(POSTGRES_EXIT_TIMEOUT_MS); ; await delay(POLL_INTERVAL_MS)) {
+  for (const deadline = deadlineAfter(timeoutMs); ; await delay(POLL_INTERVAL_MS)) {
     const postmaster = await findPostmaster(start.dataDir);
     if (postmaster === null) return null;
     if (!warned)
@@ -263,7 +264,7 @@ async function waitForPostgresExit(start: SafeStartOptions, warn: LeaveRequest["
 }
 
 async function waitForWatchdogExit(isWatchdogRunning: () => boolean): Promise<void> {
-  await pollUntil(deadlineAfter(POSTGRES_EXIT_TIMEOUT_MS), WATCHDOG_POLL_MS, () => !isWatchdogRunning());
+  await pollUntil(deadlineAfter(WATCHDOG_EXIT_TIMEOUT_MS), WATCHDOG_POLL_MS, () => !isWatchdogRunning());
 }
 
 /** @throws if the state belongs to another node or another data directory. */
