@@ -24,6 +24,23 @@ test("reload --all --switchover changes the leader only if that must restart Pos
   expect((await reload(4)).nodes.at(-1)).toMatchObject({ node: leader, refusal: { code: "starts_anew" } });
   expect(await cluster.untilHealthy()).toMatchObject({ leader, term });
 
+  const maintenance = async (...options: string[]) => {
+    for (const id of cluster.others(leader ?? "")) {
+      const { code, stderr } = await quorate(
+        ["maintenance", id, ...options, "-c", cluster.home.config],
+        COMMAND_TIMEOUT_MS,
+      );
+      expect(code, stderr).toBe(0);
+    }
+  };
+  await maintenance();
+  const refused = await reload(4, "--switchover");
+  expect(refused.switchover).toMatchObject({ ok: false, refusal: { code: "nobody_to_lead" } });
+  expect(refused.nodes.at(-1)).toMatchObject({ node: leader, ok: false, postgres_restarted: false });
+  expect(await cluster.queryValue(leader ?? "", "show archive_mode")).toBe("off");
+  await maintenance("--end");
+  expect(await cluster.untilHealthy()).toMatchObject({ leader, term });
+
   const { nodes, switchover } = await reload(0, "--switchover");
   expect(nodes.at(-1)).toMatchObject({ node: leader, ok: true, postgres_restarted: true });
   expect(switchover).toMatchObject({ ok: true, from: leader });
