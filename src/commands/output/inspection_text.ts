@@ -9,6 +9,7 @@ import { TRUNCATED } from "../../core/messages/wal_tail.js";
 import { outageLabel, outageLength, type ReportedOutage } from "../../core/status/outages.js";
 import type { ExplainJson, HistoryJson } from "../../json_output/inspection_schemas.js";
 import type { RestoreRecordJson } from "../../json_output/restore.js";
+import { PARTITION_HINT } from "./status_text.js";
 
 const HEAD = [
   "term",
@@ -100,6 +101,7 @@ export function renderExplanation(explanation: ExplainJson, paint: Paint): strin
   const unresponsive = nodes.filter(({ id, answers }) => !answers && enough.flat().includes(id)).map(({ id }) => id);
   if (unresponsive.length > 0)
     lines.push(
+      ...(writable ? [] : [PARTITION_HINT]),
       `only if these nodes are permanently lost: quorate force-remove ${unresponsive.join(" ")} --dry-run shows the possible ` +
         "data loss",
     );

@@ -176,11 +176,17 @@ function bootstrapLines({ blocked, leader, established, ruleset }: StatusJson): 
   return [`next: wait a few seconds for ${leader} to bootstrap the cluster; quorate watch shows the progress`];
 }
 
+/** Precedes each mention of force-remove, which would create a second primary during a partition. */
+export const PARTITION_HINT = "a network partition gives the same status, so check the other hosts for a leader first";
+
 /** The sidecar's own hint assumes that the missing nodes can return. */
 function quorumLossLines({ blocked, nodes }: StatusJson): string[] {
   if (blocked?.code !== "not_enough" || nodes.some(({ id, reachable }) => reachable && blocked.missing.includes(id)))
     return [];
-  return ["only if these nodes are permanently lost: quorate explain shows how to recover with quorate force-remove"];
+  return [
+    PARTITION_HINT,
+    "only if these nodes are permanently lost: quorate explain shows how to recover with quorate force-remove",
+  ];
 }
 
 /** The next step for each member that makes the cluster degraded without a problem, which would have its own hint. */

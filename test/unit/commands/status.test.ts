@@ -126,6 +126,7 @@ describe("quorate status", () => {
     };
     expect(displayed("not_enough", true)).not.toContain("quorate force-remove");
     expect(displayed("not_enough")).toContain("quorate force-remove");
+    expect(displayed("not_enough")).toContain("partition");
     expect(displayed("founding_incomplete")).not.toContain("quorate force-remove");
   });
 
