@@ -1,4 +1,4 @@
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { planFromEither } from "../../../../../../src/features/restore/service/copy/choose_repository.js";
 import type { ReadOnlyRepository } from "../../../../../../src/postgres/backup_repository/repository.js";
 import { chooseSource } from "../../../../../../src/postgres/backup_repository/source.js";
@@ -47,4 +47,20 @@ test("an unreachable repository is not taken for an empty one", async () => {
   await expect(plan("", "down")).rejects.toMatchObject({ code: "backup_repository_unreachable" });
   const [own, second, restoreFrom] = ["", "down", "1:1"].map(repository);
   await expect(chooseSource({ repository: own, second, restoreFrom }, signal)).rejects.toThrow("down");
+});
+
+test("with a leader, a second repository that hangs after its listing does not block the first", async () => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const segments = (limit: AbortSignal) =>
+    new Promise<never>((_, reject) => limit.addEventListener("abort", () => reject(limit.reason)));
+  const leader = {
+    history: { timeline: 1n, ancestors: [] },
+    systemIdentifier: "7",
+    flush: async () => ({ lsn: 0x200_0000n, micros: 2n ** 51n, problem: null }),
+  };
+  const repositories = [repository("1:1 1:2", 0), { ...repository("1:1 1:2", 1), segments }];
+  const planned = planFromEither(repositories, { request: PLAN.request, leader, signal });
+  await vi.runAllTimersAsync();
+  expect(await planned).toMatchObject({ source: "backup", warnings: [{ code: "backup_repository_unreachable" }] });
 });
