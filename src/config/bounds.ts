@@ -21,7 +21,7 @@ export interface Bounds {
   /** When the lowest-ranked node starts an election, if no other node has. */
   readonly last_coordinator_ms: number;
   /**
-   * When a leader steps down if PostgreSQL hangs or commits reach no quorum, provided another node could be elected.
+   * By when a leader steps down if PostgreSQL hangs or commits reach no quorum, provided another node could be elected.
    */
   readonly stalled_leader_yields_ms: number;
   /** When an old leader's lease expires, measured from its last status. */
@@ -43,7 +43,7 @@ export function timingBounds(detect_ms: number, nodes: number): Bounds {
   const timings = coreTimings(detect_ms);
   const common = {
     suspected_ms: detect_ms,
-    stalled_leader_yields_ms: detect_ms + timings.observeIdleMs,
+    stalled_leader_yields_ms: Math.max(timings.stallMs, detect_ms + timings.observeIdleMs),
     last_coordinator_ms: detect_ms + (nodes - 1) * timings.rankDelayMs,
   };
   return timings.leaseMs === 0 ? { ...common, ...NO_LEASE_BOUNDS } : { ...common, ...leaseBounds(timings) };
