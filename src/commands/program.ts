@@ -81,10 +81,11 @@ export async function runCli(
   }
 }
 
-/** commander's `help` ignores a subcommand, as in `quorate help config set`. */
+/** commander's `help` ignores a subcommand, as in `quorate help config set`, and does not name an unknown command. */
 function resolveNestedHelp(argv: readonly string[], program: Command): readonly string[] {
   const [first, name = "", subcommand = ""] = argv;
   const parent = program.commands.find((command) => [command.name(), ...command.aliases()].includes(name));
+  if (first === "help" && parent === undefined && name !== "help" && /^\w/.test(name)) return [name];
   const isNested = first === "help" && parent?.commands.some((command) => command.name() === subcommand) === true;
   return isNested ? [name, subcommand, "--help"] : argv;
 }

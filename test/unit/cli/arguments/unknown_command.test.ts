@@ -202,6 +202,11 @@ test.each([
   expect([code, suggested(stderr)]).toEqual([64, null]);
 });
 
+test("help for an unknown command names the mistake", async () => {
+  const run = await runLine("help relaod");
+  expect([run.code, errorCode(run)]).toEqual([64, "unknown_command"]);
+});
+
 test("a misspelled former name leads to the current one", async () => {
   expect((await runLine("giveup n1")).stderr).toContain("force-remove");
 });
