@@ -1,6 +1,6 @@
 import { execFile } from "node:child_process";
 import { existsSync } from "node:fs";
-import { chmod, chown, mkdir, mkdtemp, rm } from "node:fs/promises";
+import { chmod, chown, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
@@ -32,8 +32,8 @@ async function install(name: string, spec: string): Promise<string> {
 }
 
 async function demo(command: string, user: { readonly uid?: number; readonly gid?: number }): Promise<void> {
-  const home = join(directory, `home-${user.uid ?? "own"}`);
-  await mkdir(home);
+  const home = await mkdtemp(join(directory, "home-"));
+  await chmod(home, 0o755);
   if (user.uid !== undefined) await chown(home, user.uid, user.gid ?? user.uid);
   const { stdout } = await run(command, ["demo", "-o", "json"], {
     cwd: home,
@@ -86,8 +86,9 @@ describe("the tarball from npm pack", () => {
   });
 });
 
-test("installing from a git URL provides the command", async ({ skip }) => {
+test("installing from a git URL provides a command that runs the demo", async ({ skip }) => {
   skip(!existsSync(join(ROOT, ".git")), "this is not a git clone");
   const command = await install("git", `git+file://${ROOT}`);
   expect((await run(command, ["--version"], { cwd: directory })).stdout).toMatch(/^\d+\.\d+\.\d+(-dev)?\n$/);
+  await demo(command, {});
 });
