@@ -11,7 +11,7 @@ import { hasCode } from "../../platform/errors.js";
 import { deadlineAfter, poll } from "../../platform/polling.js";
 import type { SqlRunner } from "../session/runner.js";
 import { TERMINATE_BACKENDS } from "../sql/replication.js";
-import { SIDECAR_SLOTS, SLOT_CREATE, SLOT_DROP, SLOTS_ADVANCE, type SlotRow } from "../sql/slots.js";
+import { CONFLICT_SLOT, SIDECAR_SLOTS, SLOT_CREATE, SLOT_DROP, SLOTS_ADVANCE, type SlotRow } from "../sql/slots.js";
 
 const SLOT_PREFIX = "quorate_";
 /**
@@ -160,6 +160,17 @@ export async function maintainArchiveSlot(session: SqlRunner, lsn: Lsn | null): 
   if (lsn === null) return;
   if (rows.length === obsolete.length) await session.query(SLOT_CREATE, [ARCHIVE_SLOT, true]);
   await session.query(SLOTS_ADVANCE, [[ARCHIVE_SLOT], [formatLsn(lsn)]]);
+}
+
+/** Drops the member, relay and archive slots, which only a sidecar advances. Returns the names of all remaining slots. */
+export async function dropSidecarSlots(session: SqlRunner): Promise<readonly string[]> {
+  for (const { slot_name } of await session.query<SlotRow>(SIDECAR_SLOTS, [`${SLOT_PREFIX}%`]))
+    await tryDropSlot(session, slot_name);
+  const remaining = await session.query<{ slot_name: string }>(
+    "select slot_name from pg_replication_slots where slot_name <> $1 order by slot_name",
+    [CONFLICT_SLOT],
+  );
+  return remaining.map(({ slot_name }) => slot_name);
 }
 
 export async function listMemberSlots(session: SqlRunner): Promise<SlotRow[]> {

@@ -97,6 +97,40 @@ test("converts an adopted cluster under load to a standalone primary and standby
   for (const id of ["n2", "n3", "n1"]) await stopUnmanaged(cluster, id);
 });
 
+test("drops the archive slot on every node, lists other slots, and keeps unarchived WAL", async (context) => {
+  const cluster = await dedicatedCluster(context);
+  const hold = join(cluster.home.dir, "hold");
+  await cluster.configure({ archive_command: `test ! -e ${hold}` });
+  cluster.startAll();
+  const { leader } = await cluster.untilHealthy();
+  const [follower = ""] = cluster.others(leader);
+  await cluster.queryValue(leader, "select pg_create_physical_replication_slot('barman', true)");
+  const slots = "select string_agg(slot_name, ' ') from pg_replication_slots";
+  await waitForValue("the follower to copy both slots", HEAL_MS, async () => {
+    const names = (await cluster.queryValue(follower, slots)) ?? "";
+    return names.includes("barman") && names.includes("quorate_archive") ? true : null;
+  });
+  await pause(cluster);
+  await cluster.stopSidecar(follower, "SIGINT");
+  await cluster.queryValue(leader, "select pg_drop_replication_slot('barman')");
+  await writeFile(hold, "");
+  await cluster.queryValue(leader, "create table unarchived ()");
+  const segment = await cluster.queryValue(leader, "select pg_walfile_name(pg_switch_wal())");
+  await cluster.stopSidecar(leader, "SIGINT");
+
+  expect(await leave(cluster, leader)).toMatchObject({ code: 0 });
+  await startAsConfigured(cluster, leader);
+  expect(await cluster.queryValue(leader, slots)).toBeNull();
+  for (const file of [`${segment}`, `archive_status/${segment}.ready`])
+    expect(existsSync(join(unmanagedDataDir(cluster, leader), "pg_wal", file)), file).toBe(true);
+
+  const { json, stderr } = await leave(cluster, follower, "--standby");
+  expect(json?.next_steps, stderr).toContainEqual(expect.stringContaining("('barman')"));
+  await startAsConfigured(cluster, follower);
+  expect(await cluster.queryValue(follower, slots)).toBe("barman");
+  for (const id of [follower, leader]) await stopUnmanaged(cluster, id);
+});
+
 test("lets only the confirmed last leader leave as primary, and resumes an interrupted leave", async (context) => {
   const cluster = await dedicatedCluster(context);
   cluster.startAll();

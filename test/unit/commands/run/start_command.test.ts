@@ -26,7 +26,7 @@ test("a witness is not offered as a standby", () => {
     request: { config, node: nodes[0], as: { kind: "primary", peers: [] }, dryRun: false, warn: () => undefined },
     start: { binaries: { binDir: "/bin" }, dataDir: "/d", user: { name: "postgres" } },
     files: { config: { dir: "/d", debian: null }, kept: [], revived: [], refused: null },
-    ended: { roles: ["standby"], refused: [] },
+    ended: { slots: [], roles: ["standby"], refused: [] },
   } as unknown as Parameters<typeof nextSteps>[0]);
   expect(steps.filter((step) => step.includes("--standby"))).toEqual([expect.stringMatching(/^(?!.*\bn3\b).*\bn2\b/)]);
   expect(steps.at(-1)).toMatch(/^(?!.*--standby).*\bn3\b/);

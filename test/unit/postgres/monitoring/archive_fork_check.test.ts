@@ -24,9 +24,14 @@ test("a fork in one repository is reported and cleared while the other is down",
       reported = problems.map(({ code }) => code);
     },
   };
-  const check = new ArchiveForkCheck({ ...options, start: { dataDir, repository, second } } as unknown as ForkCheckOptions);
+  const check = new ArchiveForkCheck({
+    ...options,
+    start: { dataDir, repository, second },
+  } as unknown as ForkCheckOptions);
   // The server has no rulesets and no restores.
-  const session = { query: async (sql: string) => (sql.includes("as present") ? [{ present: false }] : []) } as unknown as SqlRunner;
+  const session = {
+    query: async (sql: string) => (sql.includes("as present") ? [{ present: false }] : []),
+  } as unknown as SqlRunner;
   const codesOn = (timeline: bigint) => check.lead(session, { timeline, ancestors: [] }).then(() => reported);
 
   await expect.poll(() => codesOn(2n)).toEqual(["archive_forked"]);

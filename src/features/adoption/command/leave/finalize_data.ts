@@ -9,7 +9,7 @@ import type { Position } from "../../../../core/wal/position.js";
 import { readControlData } from "../../../../postgres/data_directory/control_data.js";
 import { createPostgresControl } from "../../../../postgres/replication/local_control.js";
 import { promote } from "../../../../postgres/replication/promote.js";
-import { maintainStandbySlots } from "../../../../postgres/replication/slots.js";
+import { dropSidecarSlots } from "../../../../postgres/replication/slots.js";
 import { stopReplication } from "../../../../postgres/replication/stop_replication.js";
 import { listRulesets } from "../../../../postgres/rulesets/ruleset_table.js";
 import { archiveCommandOf } from "../../../../postgres/server/archiving.js";
@@ -101,6 +101,8 @@ function standaloneSettings(
 /** PostgreSQL has been shut down cleanly when this is returned. */
 export interface FinalizeResult extends CleanupResult {
   readonly timeline: bigint;
+  /** The remaining replication slots. On a standby, they include the copies of the leader's slots. */
+  readonly slots: readonly string[];
 }
 
 export async function finalizeAsPrimary({ instance, position }: FinalState): Promise<FinalizeResult> {
@@ -125,9 +127,11 @@ export async function finalizeAsPrimary({ instance, position }: FinalState): Pro
       closeClientAccess: async () => undefined,
     });
     if (outcome.kind !== "promoted") throw new Error(outcome.reason);
+    // A primary retains unarchived WAL without the archive slot.
+    const slots = await dropSidecarSlots(session);
     const cleaned = await cleanDatabase(instance);
     await stopCleanly(instance, "shut down");
-    return { timeline: term, ...cleaned };
+    return { timeline: term, slots, ...cleaned };
   } catch (error) {
     await instance.fence();
     throw error;
@@ -136,11 +140,11 @@ export async function finalizeAsPrimary({ instance, position }: FinalState): Pro
 
 export async function finalizeAsStandby({ instance, position }: FinalState): Promise<FinalizeResult> {
   try {
-    await maintainStandbySlots(instance.session, []);
+    const slots = await dropSidecarSlots(instance.session);
     await instance.session.query("checkpoint");
     await stopCleanly(instance, "shut down in recovery");
     // The roles are replicated from the primary.
-    return { timeline: position.timeline, roles: [], refused: [] };
+    return { timeline: position.timeline, slots, roles: [], refused: [] };
   } catch (error) {
     await instance.fence();
     throw error;

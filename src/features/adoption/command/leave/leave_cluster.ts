@@ -255,7 +255,7 @@ async function waitForPostgresExit(start: SafeStartOptions, { config, warn }: Le
     if (postmaster === null) return null;
     if (!warned)
       warn(
-        `waiting for PostgreSQL (PID ${postmaster.pid}) to exit, which happens a few seconds after its sidecar stops`,
+        `waiting up to ${Math.ceil(timeoutMs / 1000)} s for the fencing watchdog to stop PostgreSQL (PID ${postmaster.pid})`,
       );
     warned = true;
     if (await wasStartedHere(start, postmaster)) await fence({ dataDir: start.dataDir });

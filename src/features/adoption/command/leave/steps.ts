@@ -68,14 +68,14 @@ interface Conversion {
   readonly request: LeaveRequest;
   readonly start: SafeStartOptions;
   readonly files: StandaloneFiles;
-  readonly ended: Pick<FinalizeResult, "roles" | "refused">;
+  readonly ended: Pick<FinalizeResult, "roles" | "refused" | "slots">;
 }
 
 export function nextSteps({
   request,
   start,
   files,
-  ended: { roles, refused: failedDrops },
+  ended: { roles, refused: failedDrops, slots },
 }: Conversion): readonly string[] {
   const { node, config, as } = request;
   const { config: configLocation, refused, revived } = files;
@@ -99,6 +99,11 @@ export function nextSteps({
         ]),
     "prevent the sidecar from starting again: systemctl disable quorate",
     `start PostgreSQL: ${startCommand(configLocation.debian, start)}`,
+    ...slots.map(
+      (slot) =>
+        `replication slot ${slot} retains WAL until the disk is full, unless a client uses it on this server. If none ` +
+        `does, run in psql: select pg_drop_replication_slot('${slot}')`,
+    ),
     ...failedDrops.map(
       ({ database, statement, reason }) =>
         `drop the remaining Quorate objects in database ${database}, which failed (${reason}); fix the cause, ` +
@@ -107,6 +112,7 @@ export function nextSteps({
     ...(as.kind === "standby" || others.length === 0
       ? []
       : [
+          "do not run quorate resume or quorate failover: the remaining sidecars would elect a second primary",
           ...(roles.length > 0
             ? []
             : [
