@@ -52,7 +52,7 @@ async function runLines(cluster: TestCluster, id: string, lines: readonly string
     else {
       if (words[1] === "apply") await cluster.untilHealthy();
       const args = words.map((word) => (word === "settings.yaml" ? file : word));
-      const node = words[0] === "leave" ? [id] : [];
+      const node = words[0] === "uninstall" ? [id] : [];
       const { code, stdout, stderr } = await quorate([...args, ...node, "-c", cluster.home.config], 2 * HEAL_MS);
       expect(code, `${line}: ${stderr}`).toBe(0);
       if (line.includes(">")) await writeFile(file, stdout);
