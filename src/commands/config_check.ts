@@ -128,7 +128,7 @@ function leaseFields({ timings, nodes }: ClusterConfig): [string, string][] {
   const bounds = timingBounds(timings.detect_ms, members);
   const { suspected_ms, last_coordinator_ms, old_lease_over_ms } = bounds;
   const stalled =
-    "a leader whose PostgreSQL hangs or whose commits reach no quorum steps down after up to " +
+    "a leader whose PostgreSQL hangs or whose commits reach no quorum steps down after about " +
     `${bounds.stalled_leader_yields_ms} ms, if another node can take over`;
   const failover =
     `the first node starts an election ${suspected_ms} ms after losing contact with the leader, the last of ` +

@@ -21,7 +21,8 @@ export interface Bounds {
   /** When the lowest-ranked node starts an election, if no other node has. */
   readonly last_coordinator_ms: number;
   /**
-   * By when a leader steps down if PostgreSQL hangs or commits reach no quorum, provided another node could be elected.
+   * How long a leader tolerates a hung PostgreSQL or commits without a quorum, provided another node could be elected.
+   * It excludes the time until a probe notices the stall, and a new leader waits longer for its quorum.
    */
   readonly stalled_leader_yields_ms: number;
   /** When an old leader's lease expires, measured from its last status. */

@@ -143,7 +143,7 @@ describe("config check", () => {
       /^failover +the first node starts an election 1500 ms after .*, the last of 3 after 1800 ms; the old lease expires after 1499 ms/m,
     );
     expect(stdout).toMatch(
-      /^ +a leader whose PostgreSQL hangs .* steps down after up to 3500 ms, if another node can take over$/m,
+      /^ +a leader whose PostgreSQL hangs .* steps down after about 3500 ms, if another node can take over$/m,
     );
     expect(stdout).toMatch(/^stale reads +up to 0 ms after .* clock rates differ by at most 0\.1 %/m);
     expect(stdout).toMatch(/^ +100 ms if .* frozen, 400 ms if .* suspended$/m);
