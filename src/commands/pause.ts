@@ -24,7 +24,10 @@ const RESUME_EXAMPLES = `
 Examples:
   quorate resume -c quorate.yaml             enable automatic failover; without a leader, an election starts immediately
 
-Exit codes: 0 success, 1 a reachable node did not apply the request, 3 no sidecar responded.`;
+Exit codes: 0 success, 1 a reachable node did not apply the request, 3 no sidecar responded, 4 refused because the
+leader was uninstalled.`;
+
+type PauseOptions = CommonOptions & { readonly force?: boolean };
 
 export function registerPause(program: Command, context: CliContext): void {
   register(program, context, true, "pause automatic failover", PAUSE_EXAMPLES);
@@ -39,10 +42,12 @@ function register(program: Command, context: CliContext, paused: boolean, descri
     .command(paused ? "pause" : "resume")
     .description(description)
     .addHelpText("after", examples);
-  addCommonOptions(command, "node to contact first; any node works").action(async (options: CommonOptions) => {
+  if (!paused)
+    command.option("--force", "resume after quorate uninstall on the leader, whose server must be permanently stopped");
+  addCommonOptions(command, "node to contact first; any node works").action(async (options: PauseOptions) => {
     const config = await requireConfig(context, { config: options.config, secrets: "skip" });
     if (options.node !== undefined) requireNodeByName(config, options.node);
-    const json = await setPause(context, config, paused, options.node);
+    const json = await setPause(context, config, paused, options);
     context.exitWith(json.ok ? EXIT.done : EXIT.failed);
     if (options.output === "json") writeJson(context.stdout, json);
     printText(context, options, formatResult(json));

@@ -52,6 +52,8 @@ export interface SnapshotOptions {
   readonly addresses: readonly KnownNode[];
   readonly superuser: string;
   readonly jobs?: readonly RequestJson[];
+  /** The last leader, if it has become a standalone primary. */
+  readonly uninstalled?: string | undefined;
   readonly backup?: BackupStatusJson | undefined;
   readonly restoredCopy?: Pick<RestoredCopyJson, "copy" | "preparation"> | undefined;
 }
@@ -100,7 +102,7 @@ export function buildSnapshot(state: State, options: SnapshotOptions, rates: Rep
     ...backupJson(options),
     ...restoredCopiesJson(state.config.self, options),
     lease: leaseJson(state),
-    blocked: blockedJson(state, observed, leader, effective),
+    blocked: uninstalledJson(options) ?? blockedJson(state, observed, leader, effective),
     uri:
       effective === undefined
         ? null
@@ -377,6 +379,19 @@ function strandedAmong(effective: EffectiveRulesets, observed: Map<NodeId, PeerO
     return [{ ...status, id, ...(status.witness?.from == null ? {} : { walFrom: status.witness.from }) }];
   });
   return strandedWitnesses(voters, isWitnessIn(effective));
+}
+
+function uninstalledJson({ uninstalled: node }: SnapshotOptions): ReturnType<typeof blockedJson> {
+  if (node === undefined) return null;
+  return {
+    code: "uninstalled",
+    reason: `quorate uninstall has converted ${node} to a standalone primary, so an election would create a second primary`,
+    missing: [],
+    next_step:
+      "stop the remaining sidecars, and run quorate uninstall --standby on each data node. To continue without " +
+      `${node} and lose its later commits, stop its PostgreSQL server permanently and run quorate resume --force`,
+    enough: [],
+  };
 }
 
 function blockedJson(

@@ -25,6 +25,7 @@ import {
   type StatusResponse,
 } from "../sidecars/status_query.js";
 import { type Consent, confirmLosses, withFitnessConsent } from "./consent.js";
+import { refuseIfUninstalled } from "./uninstalled.js";
 
 const POLL_INTERVAL_MS = 100;
 /** Does not cover a clone, which takes too long to wait for. */
@@ -122,6 +123,7 @@ export async function transferLeadership(
   const responses = await fetchAllStatuses(config, tls);
   const before = mostCurrentStatus(responses);
   if (before === null) throw noSidecarAnswered(responses);
+  if (kind === "failover") refuseIfUninstalled(responses);
   const recipient = selectRecipient(config, options, responses, before);
   const goal = options.to ?? "the best candidate";
   context.stderr.write(`requesting a ${kind} from ${before.leader ?? "no leader"} to ${goal}, via ${recipient.id}\n`);

@@ -11,6 +11,7 @@ import { CommandFailed, EXIT } from "../errors.js";
 import { requireClientTls } from "../sidecars/certificates.js";
 import { requestTarget } from "../sidecars/requests.js";
 import { fetchAllStatuses, type StatusResponse } from "../sidecars/status_query.js";
+import { refuseIfUninstalled } from "./uninstalled.js";
 
 const REQUEST_TIMEOUT_MS = 5000;
 /** Longer than the pause state needs to reach all nodes and be persisted. */
@@ -26,9 +27,10 @@ export async function setPause(
   context: AdminContext,
   config: ClusterConfig,
   paused: boolean,
-  node: string | undefined,
+  { node, force = false }: { readonly node?: string | undefined; readonly force?: boolean },
 ): Promise<PauseJson> {
   const tls = await requireClientTls(context, config, node);
+  if (!paused && !force) refuseIfUninstalled(await fetchAllStatuses(config, tls));
   const number = await sendPauseRequest(context, config, tls, paused, node);
   const deadline = deadlineAfter(PROPAGATION_TIMEOUT_MS);
   let sendToEachAfterMs = SEND_TO_EACH_AFTER_MS;

@@ -17,7 +17,7 @@ import { restoredCopyFields } from "../../features/restore/text.js";
 import type { StatusJson } from "../../json_output/schemas.js";
 import { formatBytes, formatDuration, formatMegabytes, formatSeconds } from "../../platform/format.js";
 
-const PAUSED = "PAUSED: automatic failover is disabled. Hint: run quorate resume";
+const PAUSED = "PAUSED: automatic failover is disabled";
 /** A shorter replay does not change the displayed time. */
 const MIN_DISPLAYED_REPLAY_MS = 50;
 
@@ -208,7 +208,7 @@ export function adviceLines(status: StatusJson, paint: Paint): string[] {
   const settings = settingLines(status);
   const next = settings.length === 0 ? null : restartHint(status);
   return [
-    ...(paused ? [paint.red(PAUSED)] : []),
+    ...(paused ? [paint.red(blocked?.code === "uninstalled" ? PAUSED : `${PAUSED}. Hint: run quorate resume`)] : []),
     ...(blocked === null ? [] : [`${paint.red("blocked")}: ${blocked.reason}`, `next: ${blocked.next_step}`]),
     ...quorumLossLines(status),
     ...bootstrapLines(status),

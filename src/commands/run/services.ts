@@ -1,6 +1,7 @@
 /** Creates the services of a node, and lists them in the order of their start and of their `afterStep`. */
 
 import { failoverAgeMs } from "../../core/status/readings.js";
+import { uninstallNoticeService } from "../../features/adoption/uninstall_notice.js";
 import { BackupService } from "../../features/backup/service.js";
 import type { KubernetesNode } from "../../features/kubernetes/service.js";
 import { AutomaticMembership } from "../../features/membership/service.js";
@@ -83,6 +84,7 @@ export async function createServices(context: NodeContext, options: Options) {
     { readings: () => local.readings() },
     certificateExpiryService(context, local, tls?.files.certificateFile),
     node.witness ? null : new DivergedWalService(context, local),
+    await uninstallNoticeService(context),
     // It stores only the duties that have been added.
     checks,
   ]);

@@ -103,9 +103,9 @@ async function run(context: CliContext, options: AdoptOptions): Promise<void> {
 
 const LEAVE_EXAMPLES = `
 Examples:
-  sudo quorate uninstall --dry-run                show the plan and any blockers, without converting the node
+  sudo quorate uninstall --dry-run            show the plan and any blockers, without converting the node
   quorate pause                               run this first, so that no other node becomes the leader
-  sudo quorate uninstall                          on the leader's host, with its sidecar stopped: convert to a plain primary
+  sudo quorate uninstall                      on the leader's host, with its sidecar stopped: convert to a plain primary
   sudo quorate uninstall --standby 'host=10.0.0.1 user=standby passfile=/var/lib/postgresql/standby.pgpass'
                                               on every other host: convert to a plain standby. The password file must
                                               belong to the PostgreSQL user, have mode 600 and contain a line

@@ -56,6 +56,16 @@ export const leaveShape = z.looseObject({
 
 export type LeaveJson = z.infer<typeof leaveShape>;
 
+/** The request describes the last leader. `stored` is false if elections are not paused, or a later term has begun. */
+export const UNINSTALL_RPC = {
+  method: "uninstall",
+  request: z.object({ node: id, incarnation: z.string(), term: count }),
+  response: z.object({ stored: z.boolean() }),
+  command: "quorate uninstall",
+} as const;
+
+export type UninstallNotice = z.infer<typeof UNINSTALL_RPC.request>;
+
 /** `quorate config import -o json` */
 export const configImportShape = z.looseObject({
   schema: z.literal("quorate.config_import/1"),

@@ -4,6 +4,7 @@ import type { Confirmation } from "../../../admin_client/confirmation.js";
 import type { AdminContext, Cluster } from "../../../admin_client/context.js";
 import { CommandFailed, EXIT, RejectedWord } from "../../../admin_client/errors.js";
 import { handoverOutcome, outcomeFromStatus, responseMarginMs } from "../../../admin_client/leadership/handover.js";
+import { refuseIfUninstalled } from "../../../admin_client/leadership/uninstalled.js";
 import { sendInterruptibly } from "../../../admin_client/sidecars/cancellation.js";
 import { requestCause, requestTarget } from "../../../admin_client/sidecars/requests.js";
 import { fetchAllStatuses, type StatusResponse } from "../../../admin_client/sidecars/status_query.js";
@@ -46,6 +47,7 @@ export async function forceRemove(
       "could not reach the sidecar of any remaining node: " +
         `${responses.map(({ id, reason }) => `${id}: ${reason ?? "is to be force-removed"}`).join("; ")}`,
     );
+  refuseIfUninstalled(responses);
   requireKnownNodes(
     config,
     responses.flatMap(({ status }) => status ?? []),

@@ -4,13 +4,18 @@ import { existsSync } from "node:fs";
 import { appendFile, chmod, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { expect, onTestFinished, type TestContext, test, vi } from "vitest";
+import { assert, expect, onTestFinished, type TestContext, test, vi } from "vitest";
 import { parse } from "yaml";
+import { loadConfig } from "../../../../src/config/load.js";
+import { notifyPeers } from "../../../../src/features/adoption/command/leave/notify_peers.js";
 import { leaveShape } from "../../../../src/features/adoption/schema.js";
 import { NOT_RUNNING_NOTE } from "../../../../src/features/adoption/service/plan_stopped.js";
 import { HOST } from "../../../../src/local_cluster/plan.js";
 import { quorateCommand } from "../../../../src/local_cluster/sidecars.js";
 import { chownToUser, spawnIdentity } from "../../../../src/platform/os_user.js";
+import { durableCodec } from "../../../../src/sidecar/state_files/durable_codec.js";
+import { StateFile } from "../../../../src/sidecar/state_files/state_file.js";
+import { errorCode } from "../../../unit/cli/cli_run.js";
 import { HEAL_MS, TestCluster } from "../../harness/cluster.js";
 import { quorate } from "../../harness/command.js";
 import { Load } from "../../harness/load.js";
@@ -187,6 +192,77 @@ test("lets only the confirmed last leader leave as primary, and resumes an inter
   await stop(leader);
   expect(cluster.postgresOf(leader)[0]?.pid).toBe(postmaster);
   await stopUnmanaged(cluster, leader);
+});
+
+test("elects no second primary after the leader is uninstalled, unless forced", async (context) => {
+  const cluster = await dedicatedCluster(context);
+  cluster.startAll();
+  const { leader } = await cluster.untilHealthy();
+  const [notified = "", down = ""] = cluster.others(leader);
+  const run = (...args: string[]) => quorate([...args, "-c", cluster.home.config], HEAL_MS);
+  const expectRefusal = async (...args: string[]) => {
+    const result = await run(...args);
+    expect([result.code, errorCode(result)], result.stderr).toEqual([4, "uninstalled"]);
+  };
+  const restart = async () => {
+    await cluster.stopSidecar(notified, "SIGINT");
+    cluster.start(notified);
+    await cluster.untilStatus("the notice to be read", ({ blocked }) => blocked?.code === "uninstalled");
+  };
+  await cluster.queryValue(leader, "create table kept as select 1 as n");
+  await pause(cluster);
+  for (const id of [down, leader]) await cluster.stopSidecar(id, "SIGINT");
+  expect(await leave(cluster, leader, "--dry-run")).toMatchObject({ code: 0 });
+  const noticeFile = join(cluster.node(notified).dataDir, "state", "uninstall.json");
+  expect(existsSync(noticeFile)).toBe(false);
+  expect(await leave(cluster, leader)).toMatchObject({ code: 0, stderr: expect.stringContaining(down) });
+  await expectRefusal("force-remove", leader, down, "--yes");
+  await restart();
+  await writeFile(noticeFile, "");
+  await restart();
+
+  cluster.start(down);
+  await cluster.untilStatus("a quorum", ({ nodes }) => nodes.filter(({ reachable }) => reachable).length === 2);
+  await expectRefusal("resume", "--node", down);
+  await expectRefusal("failover", "--node", down);
+
+  expect(await run("resume", "--force")).toMatchObject({ code: 0 });
+  const elected = await cluster.untilStatus("a leader", ({ established }) => established);
+  const read = () => cluster.queryValue(elected.leader ?? "", "select n from kept").catch(() => null);
+  expect(await waitForValue("the leader to accept clients", HEAL_MS, read)).toBe("1");
+  // The notice does not apply to a later pause.
+  await pause(cluster);
+  expect(await run("resume")).toMatchObject({ code: 0 });
+});
+
+test("uninstall notices a resume while it runs, and an abandoned uninstall does not block the cluster", async (context) => {
+  const cluster = await dedicatedCluster(context);
+  cluster.startAll();
+  const { leader, term } = await cluster.untilHealthy();
+  const loaded = await loadConfig({ file: cluster.home.config, env: {}, secrets: "skip" });
+  assert(loaded.kind === "loaded" && term !== null);
+  const { config } = loaded;
+  const directory = join(cluster.node(leader).dataDir, "state");
+  const state = await new StateFile({ directory, cluster: config.cluster, node: leader, codec: durableCodec }).read();
+  assert(state.kind === "ok");
+  const notify = (term: number) =>
+    notifyPeers(
+      { config, tls: null },
+      { node: leader, incarnation: state.value.incarnation, term },
+      expect.unreachable,
+    );
+  const refusal = { code: "not_paused", missing: cluster.others(leader) };
+  expect(await notify(term)).toMatchObject(refusal);
+  await pause(cluster);
+  expect(await notify(term - 1)).toMatchObject(refusal);
+
+  await cluster.stopSidecar(leader, "SIGINT");
+  expect(await notify(term)).toBeNull();
+  await cluster.untilStatus("the notice", ({ blocked }) => blocked?.code === "uninstalled");
+  cluster.start(leader);
+  const resume = async () => (await quorate(["resume", "-c", cluster.home.config])).code;
+  await expect.poll(resume, { timeout: HEAL_MS, interval: 1000 }).toBe(0);
+  await cluster.untilHealthy();
 });
 
 test("plans and adopts a stopped server in Debian's layout, and pg_ctlcluster starts it after leave", (context) =>

@@ -12,7 +12,7 @@ import { postgresExitTimeoutMs } from "../../../../admin_client/node/postgres_ex
 import { applyDelayOf } from "../../../../config/apply_delay.js";
 import { postgresDirOf } from "../../../../config/cluster_config.js";
 import { effectivePostgres } from "../../../../config/cluster_settings.js";
-import { checkLastLeader } from "../../../../core/proposal/last_leader.js";
+import { checkLastLeader, type LeaveRefusal, type ReachableNode } from "../../../../core/proposal/last_leader.js";
 import type { Durable } from "../../../../core/state/durable.js";
 import { syncDirectory, syncFile, writeFileDurably } from "../../../../platform/durable_files.js";
 import { readIfExists } from "../../../../platform/exists.js";
@@ -158,9 +158,7 @@ async function convertToStandalone(
     const standby = await startForUninstall({ ...start, userSettings, socketDirs: [], ident: [] }, (text) =>
       request.warn(text),
     );
-    const refusal = isVerified
-      ? null
-      : checkLastLeader({ ...standby, ...as, ...durable, self: node.id, promise: durable.promise.term });
+    const refusal = isVerified ? null : await confirmLastLeader(request, as.peers, standby, durable);
     if (refusal !== null || request.dryRun) {
       await standby.instance.stop();
       await rm(directories.work, { recursive: true, force: true });
@@ -180,6 +178,16 @@ async function convertToStandalone(
   } finally {
     await locked.lock.release();
   }
+}
+
+async function confirmLastLeader(
+  { node, dryRun, notify }: LeaveRequest,
+  peers: readonly ReachableNode[],
+  { position, records }: FinalState,
+  { promise, promotionStarted, incarnation }: Durable,
+): Promise<LeaveRefusal | null> {
+  const refusal = checkLastLeader({ self: node.id, promise: promise.term, promotionStarted, position, records, peers });
+  return refusal !== null || dryRun ? refusal : notify({ node: node.id, incarnation, term: Number(promise.term) });
 }
 
 /**

@@ -9,6 +9,7 @@ import type { ClusterConfig, NodeConfig } from "../../../../config/cluster_confi
 import type { LeaveRefusal } from "../../../../core/proposal/last_leader.js";
 import { type LeaveSettings, refuseIfNeeded, targetRole } from "../../decide.js";
 import type { LeaveJson } from "../../schema.js";
+import { notifyPeers } from "./notify_peers.js";
 import type { LeaveOutcome, LeaveRequest } from "./steps.js";
 
 /** The PostgreSQL operation behind the command. Tests substitute their own. */
@@ -45,7 +46,8 @@ export async function leaveNode({ context, config, node, options, leave }: Leave
   const question = `convert ${node.id} to a standalone ${as.kind}? ${consequence}.`;
   if (!dryRun) await requireConfirmation(context, options, { question });
   const warn = stderrLines(context);
-  const outcome = await leave({ config, node, as, dryRun, warn }).catch((error: Error) => {
+  const notify: LeaveRequest["notify"] = (notice) => notifyPeers({ config, tls }, notice, warn);
+  const outcome = await leave({ config, node, as, dryRun, notify, warn }).catch((error: Error) => {
     throw new CommandFailed(
       EXIT.failed,
       errorCodeOf(error, "leave_failed"),

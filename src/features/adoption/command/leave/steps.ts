@@ -3,10 +3,12 @@
 import { join } from "node:path";
 import type { ClusterConfig, NodeConfig } from "../../../../config/cluster_config.js";
 import type { LeaveRefusal, ReachableNode } from "../../../../core/proposal/last_leader.js";
+import { literal, runOnServer, sql } from "../../../../core/sql_hint.js";
 import { shellQuote } from "../../../../platform/shell_quote.js";
 import { defaultHbaLines } from "../../../../postgres/server/client_access.js";
 import type { SafeStartOptions } from "../../../../postgres/server/start_options.js";
 import { findConfigLocation } from "../../config_location.js";
+import type { UninstallNotice } from "../../schema.js";
 import type { FinalizeResult } from "./finalize_data.js";
 import { allowsReplication } from "./standalone_config.js";
 import type { StandaloneFiles } from "./standalone_files.js";
@@ -20,6 +22,8 @@ export interface LeaveRequest {
     | { readonly kind: "standby"; readonly conninfo: string | null };
   /** Only checks the preconditions. */
   readonly dryRun: boolean;
+  /** The last step before a primary is changed. */
+  readonly notify: (notice: UninstallNotice) => Promise<LeaveRefusal | null>;
   readonly warn: (text: string) => void;
 }
 
@@ -101,8 +105,8 @@ export function nextSteps({
     `start PostgreSQL: ${startCommand(configLocation.debian, start)}`,
     ...slots.map(
       (slot) =>
-        `replication slot ${slot} retains WAL until the disk is full, unless a client uses it on this server. If none ` +
-        `does, run in psql: select pg_drop_replication_slot('${slot}')`,
+        `replication slot ${slot} retains WAL until the disk is full, unless a client uses it. If none does, ` +
+        runOnServer("this server", null, sql`SELECT pg_catalog.pg_drop_replication_slot(${literal(slot)})`),
     ),
     ...failedDrops.map(
       ({ database, statement, reason }) =>
@@ -112,7 +116,6 @@ export function nextSteps({
     ...(as.kind === "standby" || others.length === 0
       ? []
       : [
-          "do not run quorate resume or quorate failover: the remaining sidecars would elect a second primary",
           ...(roles.length > 0
             ? []
             : [

@@ -1,7 +1,8 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { expect, test } from "vitest";
+import { assert, expect, test } from "vitest";
 import type { LeaveCluster } from "../../../../../src/features/adoption/command/leave/leave_node.js";
+import { notifyPeers } from "../../../../../src/features/adoption/command/leave/notify_peers.js";
 import { registerLeave } from "../../../../../src/features/adoption/command.js";
 import { leaveShape } from "../../../../../src/features/adoption/schema.js";
 import type { StatusJson } from "../../../../../src/json_output/schemas.js";
@@ -56,6 +57,17 @@ test.each<[string, string | null, Partial<StatusJson>]>([
     refused,
     refused === null ? 1 : 0,
   ]);
+});
+
+test("sidecars that do not implement the notification do not prevent the conversion, and are named", async () => {
+  const { run, requests } = await cluster(statusOf(PAUSED));
+  await run("n1");
+  const [request] = requests;
+  assert(request !== undefined);
+  const warnings: string[] = [];
+  const notice = { node: "n1", incarnation: "a", term: 3 };
+  expect(await notifyPeers({ config: request.config, tls: null }, notice, (text) => warnings.push(text))).toBeNull();
+  expect(warnings.sort()).toEqual([expect.stringContaining("n2"), expect.stringContaining("n3")]);
 });
 
 test("a witness cannot be converted to a standalone server", async () => {

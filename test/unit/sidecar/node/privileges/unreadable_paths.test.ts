@@ -89,6 +89,7 @@ describe("paths that the PostgreSQL user cannot read", NEEDS_ROOT, () => {
       node,
       as: { kind: "standby", conninfo: null },
       dryRun: false,
+      notify: async () => null,
       warn: () => undefined,
     } as const;
     expect((await leaveCluster(request)).refusal?.code).toBe("not_here");
