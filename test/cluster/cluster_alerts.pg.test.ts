@@ -111,7 +111,7 @@ describe("a cluster", NEEDS_PROMTOOL, () => {
   });
 
   test("announces that multixact members run out", async (context) => {
-    context.skip(!traitsOf((await clusterBinaries()).major).membersWrapAround, "this version has no such limit");
+    context.skip(!traitsOf((await clusterBinaries()).major).membersWrapAround, "applies only before PostgreSQL 19");
     const cluster = shared();
     const leader = await cluster.leader();
     // Empty files stand for 20 GB of members.
