@@ -89,9 +89,10 @@ describe("clients of a PgBouncer managed by quorate pooler", firstSkip(NEEDS_PGB
 
     const [slow, probeClient] = [await bouncer.client("shop"), await bouncer.client("shop")];
     await slow.query("begin; select 1");
-    const refused = await runMigration("switch", "--deadline", "2s");
+    // The pooler has half of the deadline to report the transaction.
+    const refused = await runMigration("switch", "--deadline", "8s");
     expect(errorCode({ stderr: refused })).toBe("pooler_transaction_open");
-    expect(refused).toMatch(/app1.*postgres.*127\.0\.0\.1:\d+/);
+    expect(refused, refused).toMatch(/app1.*postgres.*127\.0\.0\.1:\d+/);
     await slow.query("insert into held values (0); commit");
     await writers.waitForProgress();
 
