@@ -25,6 +25,14 @@ describe("fencing by the adapter", () => {
     until(what, async () => reports.some(predicate));
   const ended = (op: number) => (report: PostgresReport) => "op" in report && report.op === op;
 
+  function postmasterPid(): number {
+    const processes = listByDataDir(join(cluster.dir, "fenced", "pgdata"));
+    const pids = new Set(processes.map(({ pid }) => pid));
+    const postmaster = processes.find(({ parent }) => !pids.has(parent));
+    if (postmaster === undefined) throw new Error("could not find the postmaster");
+    return postmaster.pid;
+  }
+
   beforeAll(async () => {
     cluster = await Cluster.create();
     const template = await cluster.node("n1");
@@ -96,15 +104,10 @@ describe("fencing by the adapter", () => {
   it("does not wait for an operation on a frozen postmaster, and precedes the next one", {
     tags: ["gate"],
   }, async () => {
-    const dataDir = join(cluster.dir, "fenced", "pgdata");
     postgres.perform(3, { kind: "set_client_access", open: true });
     await reported("client access to open", (r) => r.kind === "client_access_set");
 
-    const processes = listByDataDir(dataDir);
-    const pids = new Set(processes.map(({ pid }) => pid));
-    const postmaster = processes.find(({ parent }) => !pids.has(parent));
-    if (postmaster === undefined) throw new Error("could not find the postmaster");
-    process.kill(postmaster.pid, "SIGSTOP");
+    process.kill(postmasterPid(), "SIGSTOP");
     postgres.perform(4, { kind: "set_names", syncStandbyNames: 'ANY 1 ("n3@2")' });
     // If the fence waited for this operation, it would send its first signal only after the operation had timed out.
     let hadEnded: boolean | undefined;
@@ -129,7 +132,7 @@ describe("fencing by the adapter", () => {
     });
   });
 
-  it("restarts a standby whose session outlasts the closing of client access, and no other standby", async () => {
+  it("restarts a standby whose client access cannot be closed, but not one with a stuck session", async () => {
     let op = 100;
     const perform = async (action: PostgresAction) => {
       postgres.perform(++op, action);
@@ -146,9 +149,19 @@ describe("fencing by the adapter", () => {
     if (backend === undefined) throw new Error("could not find the backend");
     expect(await revoke()).toMatchObject({ kind: "revoked", clientAccess: "open" });
 
-    process.kill(backend.pid, "SIGSTOP");
-    expect(await perform({ kind: "set_client_access", open: false })).toMatchObject({ kind: "failed" });
-    expect(await revoke()).toMatchObject({ kind: "revoked", clientAccess: "closed" });
+    const postmaster = postmasterPid();
+    const closeWhileFrozen = (pid: number) => {
+      process.kill(pid, "SIGSTOP");
+      return perform({ kind: "set_client_access", open: false }).finally(() => process.kill(pid, "SIGCONT"));
+    };
+    expect(await closeWhileFrozen(backend.pid)).toMatchObject({ kind: "client_access_set" });
     await disconnected;
+    expect(await revoke()).toMatchObject({ kind: "revoked", clientAccess: "closed" });
+    expect(postmasterPid()).toBe(postmaster);
+
+    await perform({ kind: "set_client_access", open: true });
+    expect(await closeWhileFrozen(postmaster)).toMatchObject({ kind: "failed" });
+    expect(await revoke()).toMatchObject({ kind: "revoked", clientAccess: "closed" });
+    expect(postmasterPid()).not.toBe(postmaster);
   });
 });
