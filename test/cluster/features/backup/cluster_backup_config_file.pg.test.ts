@@ -93,11 +93,15 @@ describe("a user's pgbackrest.conf", await needsRepository("directory"), () => {
     await archiveAll(cluster, next);
     await succeed("backup", "verify");
     await succeed("backup", "now");
+    const completedBackups = () => cluster.ids.flatMap((id) => cluster.logEvents(id, "backup_completed")).length;
+    const beforeRestore = completedBackups();
     await expectReplaced(cluster, "--to-name", "before", "--commit");
     const restored = await expectEverywhere(cluster, "select count(*) from t", "100000");
     const autoConf = await readFile(join(cluster.node(restored).dataDir, "pgdata", "postgresql.auto.conf"), "utf8");
     expect(autoConf).not.toMatch(/^(archive_mode|restore_command|recovery_target)/m);
     expect(JSON.stringify(cluster.logs())).not.toContain("the-passphrase");
+    // A running backup would recreate the directory that is renamed below.
+    await cluster.untilStatus("the backup after the restore", () => completedBackups() > beforeRestore);
 
     const second = [
       `repo2-path=${directory}/second`,
