@@ -94,7 +94,7 @@ export class OpenTransactions {
     const { target, data } = splitRecord(body);
     if (target?.file.database !== 0) return;
     const isDelete = (info & HEAP.mask) === HEAP.delete;
-    const row = JSON.stringify([target, data.readUInt16LE(isDelete ? 4 : 0)]);
+    const row = `${target.file.filenode}/${target.block}/${data.readUInt16LE(isDelete ? 4 : 0)}`;
     const lsn = this.updatedInPlace.get(row);
     if (!isDelete) this.updatedInPlace.set(row, start);
     else if (lsn !== undefined) this.drops.set(xid, { xid, statement: "DROP DATABASE", lsn });
