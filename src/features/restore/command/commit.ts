@@ -3,9 +3,11 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { Confirmation } from "../../../admin_client/confirmation.js";
 import type { Cluster } from "../../../admin_client/context.js";
 import { CommandFailed, EXIT } from "../../../admin_client/errors.js";
+import { refuseIfUninstalled } from "../../../admin_client/leadership/uninstalled.js";
 import { refusalJson } from "../../../admin_client/refusal.js";
 import { sendInterruptibly } from "../../../admin_client/sidecars/cancellation.js";
 import { requestCause, requestTarget } from "../../../admin_client/sidecars/requests.js";
+import { fetchAllStatuses } from "../../../admin_client/sidecars/status_query.js";
 import type { CliContext } from "../../../cli/context.js";
 import { type ApprovalOptions, approvePlan } from "../../../cli/operation.js";
 import type { CommitRestoreRequest, CommitRestoreResult } from "../../../core/messages/restore.js";
@@ -51,8 +53,10 @@ export async function commitRestore(
   options: CommitOptions,
 ): Promise<RestoreCommitJson | null> {
   const { action, dryRun, deadlineMs, assumeNoMigration } = options;
-  const responses = await fetchRestoreStates(cluster);
+  const { config, tls } = cluster;
+  const [responses, statuses] = await Promise.all([fetchRestoreStates(cluster), fetchAllStatuses(config, tls)]);
   requireAnyResponse(responses);
+  refuseIfUninstalled(statuses);
   const head = { schema: "quorate.restore_commit/1" as const, action, dry_run: dryRun, ...UNCHANGED, took_ms: 0 };
   const unplanned = { ...head, asked: null, target: null, discarded: null, notes: [] };
   const planned = planCommit(action, responses, options, new Date());
@@ -74,7 +78,7 @@ export async function commitRestore(
   const { asked, refusal } = await chooseNode(cluster, plan, requestFor);
   const described = { ...head, asked: asked.node, target: plan.target, discarded: plan.discarded, notes: plan.notes };
   if (refusal !== null) return { ...described, refusal };
-  const name = cluster.config.cluster;
+  const name = config.cluster;
   const confirmation = typeClusterName(name, "replace the data of this cluster");
   const isApproved = await approvePlan(context, options, formatCommitPlan(plan, name, asked.node), confirmation);
   if (!isApproved) return { ...described, ok: true };

@@ -225,6 +225,7 @@ test("elects no second primary after the leader is uninstalled, unless forced", 
   await cluster.untilStatus("a quorum", ({ nodes }) => nodes.filter(({ reachable }) => reachable).length === 2);
   await expectRefusal("resume", "--node", down);
   await expectRefusal("failover", "--node", down);
+  await expectRefusal("restore", "--undo", "--yes");
 
   expect(await run("resume", "--force")).toMatchObject({ code: 0 });
   const elected = await cluster.untilStatus("a leader", ({ established }) => established);
