@@ -20,6 +20,8 @@ export const historyShape = z.looseObject({
   cluster: z.string(),
   /** The node that the history was read from. */
   node: id,
+  /** Set if that node's PostgreSQL is not running: when its sidecar last read the history. */
+  cached_at: z.iso.datetime().optional(),
   terms: z.array(
     z.looseObject({
       term: count,

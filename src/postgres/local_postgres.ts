@@ -13,7 +13,6 @@ import type { TailAction } from "../core/messages/wal_tail.js";
 import type { PostgresPort } from "../core/ports.js";
 import type { NodeIdentity } from "../core/ruleset/members.js";
 import type { NodeId } from "../core/ruleset/ruleset.js";
-import type { LeadershipLog } from "../core/status/leaderships.js";
 import { errorMessage } from "../platform/errors.js";
 import { withTimeout } from "../platform/polling.js";
 import { SerialQueue } from "../platform/serial_queue.js";
@@ -39,7 +38,7 @@ import { Rejoining } from "./operations/rejoining.js";
 import { ReplayBacklog } from "./operations/replay_backlog.js";
 import { SyncStandbyNames } from "./operations/sync_standby_names.js";
 import { UpstreamMonitor } from "./operations/upstream_monitor.js";
-import { LeadershipRecorder } from "./rulesets/leadership_recorder.js";
+import { LeadershipRecorder, type LocalHistory } from "./rulesets/leadership_recorder.js";
 import { ReplicatedFault } from "./rulesets/replicated_fault.js";
 import { fence } from "./server/fence.js";
 import { type Instance, STOP_DEADLINE_MS } from "./server/instance.js";
@@ -413,7 +412,7 @@ export class LocalPostgres implements PostgresPort {
   }
 
   /** Returns the leadership history from this node's replica. @throws if PostgreSQL does not respond. */
-  leadershipLog(): Promise<LeadershipLog> {
+  leadershipLog(): Promise<LocalHistory> {
     return this.leaderships.read();
   }
 

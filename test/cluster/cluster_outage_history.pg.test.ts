@@ -67,6 +67,8 @@ describe("quorate history and the web page", () => {
     await expect
       .poll(async () => (await outages()).at(-1), POLL)
       .toMatchObject({ reason: "no_leader", to_unix_ms: null });
+    await expect.poll(() => json("history"), POLL).toMatchObject({ node: leader, cached_at: expect.any(String) });
+    expect((await outages()).slice(0, -1)).toEqual(before);
     await cluster.killNode(leader);
     cluster.startAll();
     expect(await expectOutage(downMs, Date.now())).toMatchObject({ upper_bound: true });

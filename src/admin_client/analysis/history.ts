@@ -46,8 +46,9 @@ export async function fetchClusterHistory(
 
 /** Returns the history with the highest term. Ties go to the more detailed one. */
 export function newestHistory(histories: readonly HistoryJson[]): HistoryJson | null {
-  const rank = ({ terms, node, outages }: HistoryJson) => [
+  const rank = ({ terms, node, outages, cached_at }: HistoryJson) => [
     terms.at(-1)?.term ?? 0,
+    Number(cached_at === undefined),
     terms.length,
     Number(outages !== undefined),
     // A node that is cut off or was restarted reports an outage that began too early, or does not exist.

@@ -25,7 +25,7 @@ const HEAD = [
 ];
 
 export function renderHistory(history: HistoryJson): string {
-  const { terms, restores = [] } = history;
+  const { terms, restores = [], node, cached_at } = history;
   if (terms.length === 0) return "no leader yet: the cluster has not been bootstrapped";
   const rows = terms.flatMap((entry, index) => {
     const { phases } = entry;
@@ -53,7 +53,10 @@ export function renderHistory(history: HistoryJson): string {
     ...(code === TRUNCATED ? ["truncation", detail] : ["rewind or clone", `${code}: ${detail}`]),
   ]);
   const table = (head: string[], body: string[][]) => (body.length === 0 ? [] : [renderTable(head, body)]);
-  return [renderTable(HEAD, rows), ...table(OUTAGE_HEAD, outages), ...table(DIVERGED_HEAD, diverged)].join("\n\n");
+  const parts = [renderTable(HEAD, rows), ...table(OUTAGE_HEAD, outages), ...table(DIVERGED_HEAD, diverged)];
+  if (cached_at !== undefined)
+    parts.push(`PostgreSQL is not running on ${node}; its history was read at ${formatTimestamp(cached_at)} UTC`);
+  return parts.join("\n\n");
 }
 
 const DIVERGED_HEAD = ["diverged node", "timeline", "end of WAL", "rejoins by", "detail"];

@@ -310,7 +310,8 @@ function keepsPostgresRunning(mode: ShutdownMode): boolean {
 async function historyOf({ config, core }: NodeContext, { local, outages }: NodeServices) {
   const log = await local.leadershipLog();
   const { state } = core.loop;
-  return buildHistoryJson(state, log, config.cluster, outages.unstored(state));
+  const unstored = outages.unstored(state, log.cachedAt !== undefined);
+  return { ...buildHistoryJson(state, log, config.cluster, unstored), cached_at: log.cachedAt };
 }
 
 function coreConfig(

@@ -86,6 +86,7 @@ export function createMaintenanceTask(options: MaintenanceOptions) {
       analyzer.check(instance, leading.leads.timeline);
     await leaderships.record(instance);
     await duty.unlogged.run(() => unlogged.check(instance));
+    if (isCurrent() && options.isServing()) await leaderships.refreshCopy();
   };
 }
 

@@ -7,6 +7,10 @@ import { readLeadershipLog, recordEvidence } from "./leadership_table.js";
 
 /** The history is queried at most once per interval and never concurrently, regardless of the request rate. */
 const READ_INTERVAL_MS = 500;
+const COPY_INTERVAL_MS = 60_000;
+
+/** `cachedAt` is set if PostgreSQL is not running, and is the time of the last successful query. */
+export type LocalHistory = LeadershipLog & { readonly cachedAt?: string };
 
 export interface LeadershipRecorderOptions {
   readonly instance: () => Instance | null;
@@ -23,7 +27,9 @@ export class LeadershipRecorder {
   private recordedTerm: bigint | null = null;
   private failure = "";
   private readMs = Number.NEGATIVE_INFINITY;
-  private reading: Promise<LeadershipLog> | null = null;
+  private reading: Promise<LocalHistory> | null = null;
+  private copy: LocalHistory | null = null;
+  private copyDueMs = Number.NEGATIVE_INFINITY;
   private queryRunning = false;
 
   constructor(options: LeadershipRecorderOptions) {
@@ -37,6 +43,7 @@ export class LeadershipRecorder {
     try {
       await instance.withSession((session) => recordEvidence(session, evidence), OPTIONAL_WORK);
       this.recordedTerm = evidence.term;
+      this.copyDueMs = Number.NEGATIVE_INFINITY;
       this.failure = "";
     } catch (error) {
       const failure = errorMessage(error);
@@ -49,8 +56,21 @@ export class LeadershipRecorder {
     }
   }
 
-  /** @throws if the local server is not running or does not respond. */
-  read(): Promise<LeadershipLog> {
+  /**
+   * Runs in the background on a leader. If it loses its quorum, its server stays stopped until the next election, and
+   * the copy is the only available history.
+   */
+  async refreshCopy(): Promise<void> {
+    const nowMs = this.options.nowMs();
+    if (nowMs < this.copyDueMs) return;
+    this.copyDueMs = nowMs + COPY_INTERVAL_MS;
+    this.readMs = Number.NEGATIVE_INFINITY;
+    // A request reports the error of its own query, or the age of the copy.
+    await Promise.allSettled([this.read()]);
+  }
+
+  /** @throws if the local server does not respond, or is not running and there is no copy. */
+  read(): Promise<LocalHistory> {
     const nowMs = this.options.nowMs();
     const stale = !this.queryRunning && nowMs - this.readMs >= READ_INTERVAL_MS;
     if (this.reading === null || stale) {
@@ -60,13 +80,16 @@ export class LeadershipRecorder {
     return this.reading;
   }
 
-  private async query(): Promise<LeadershipLog> {
+  private async query(): Promise<LocalHistory> {
     const instance = this.options.instance();
+    if (instance === null && this.copy !== null) return this.copy;
     if (instance === null)
       throw new CodedError("postgres_not_running", "could not read the leadership history: PostgreSQL is not running");
     this.queryRunning = true;
     try {
-      return await readLeadershipLog(instance.background);
+      const log = await readLeadershipLog(instance.background);
+      this.copy = { ...log, cachedAt: new Date().toISOString() };
+      return log;
     } finally {
       this.queryRunning = false;
     }

@@ -4,9 +4,9 @@ import type { PostgresConfig } from "../../config/cluster_config.js";
 import type { SettingsDocument, SettingsValidation, SettingsVersion } from "../../core/messages/cluster_settings.js";
 import type { PostgresPort } from "../../core/ports.js";
 import type { State } from "../../core/state/state.js";
-import type { LeadershipLog } from "../../core/status/leaderships.js";
 import type { Readings } from "../../core/status/readings.js";
 import type { StartupInspection } from "../../postgres/local_options.js";
+import type { LocalHistory } from "../../postgres/rulesets/leadership_recorder.js";
 import type { Instance } from "../../postgres/server/instance.js";
 import type { Loop } from "../event_loop/loop.js";
 import type { PostgresTimes } from "../http/patroni_metrics.js";
@@ -50,8 +50,8 @@ export interface LocalNode {
   readonly settings: LocalSettings | null;
   /** The running PostgreSQL server, if any. */
   instance(): Instance | null;
-  /** Reads the leadership history stored on this node. Rejects if PostgreSQL is unavailable. */
-  leadershipLog(): Promise<LeadershipLog>;
+  /** Reads the leadership history stored on this node. Rejects if neither PostgreSQL nor a copy is available. */
+  leadershipLog(): Promise<LocalHistory>;
   readonly times: { fetch(): Promise<PostgresTimes>; startedUnixSeconds(): number | null };
   readings(): Readings;
   /** Called when the address of a peer becomes known or changes. */

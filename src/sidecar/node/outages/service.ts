@@ -82,13 +82,15 @@ export class OutageService implements Service {
     await withTimeout(this.saving.stop(), INTERVAL_MS, () => undefined, { ref: false });
   }
 
-  unstored(state: State): UnstoredOutages {
+  unstored(state: State, isCached: boolean): UnstoredOutages {
     const { tracker } = this;
     const known = knownLeader(state);
     const isReachable = known !== null && (hasActiveLeader(state) || isExpectedBack(state, known));
     const now = { nowMs: this.context.clock.nowMs(), unixMs: Date.now() };
+    const isLeader = state.volatile.leading !== null;
+    const pending = isLeader ? (tracker?.memory.pending ?? []) : [];
     return {
-      ended: state.volatile.leading === null ? [] : [...this.justStored, ...(tracker?.memory.pending ?? [])],
+      ended: isLeader || isCached ? [...this.justStored, ...pending] : [],
       ongoing: tracker?.ongoing(isReachable && leaderReport(state) !== null, now) ?? null,
     };
   }

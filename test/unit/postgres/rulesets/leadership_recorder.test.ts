@@ -118,7 +118,26 @@ describe("reading the history", () => {
     expect(postgres.count("select")).toBe(2 * QUERIES_PER_READ);
   });
 
-  test("fails while PostgreSQL is not running", async () => {
+  test("returns the leader's last copy after PostgreSQL has stopped, which a new term refreshes at once", async () => {
+    const postgres = fakePostgres();
+    const { recorder, advance, stop } = createRecorder(postgres);
+    await recorder.refreshCopy();
+    await recorder.record(postgres.instance);
+    const before = postgres.count("select");
+    await recorder.refreshCopy();
+    advance(59_000);
+    await recorder.refreshCopy();
+    expect(postgres.count("select") - before).toBe(QUERIES_PER_READ);
+    postgres.fail("select");
+    advance(1000);
+    await recorder.refreshCopy();
+    await expect(recorder.read()).rejects.toThrow("no select");
+    stop();
+    advance(1000);
+    expect(await recorder.read()).toEqual({ records: [], evidence: [], cachedAt: expect.any(String) });
+  });
+
+  test("fails without a copy while PostgreSQL is not running", async () => {
     const { recorder, stop } = createRecorder(fakePostgres());
     stop();
     await expect(recorder.read()).rejects.toMatchObject({ code: "postgres_not_running" });
