@@ -77,10 +77,14 @@ test("skips pods that a scale-down removes", async () => {
   expect(await choose("pg-2")).toBe("pg-0");
 });
 
-test("decides without the API server if that refuses everything or does not respond", async () => {
-  const { mock, choose } = await setUp(200);
+test("decides without the API server if that refuses everything", async () => {
+  const { mock, choose } = await setUp();
   mock.fail(403);
   expect(await choose("pg-1")).toBe("pg-2");
+});
+
+test("decides without the API server if that does not respond", async () => {
+  const { mock, choose } = await setUp(200);
   mock.freeze();
   expect(await choose("pg-1")).toBe("pg-2");
 });
