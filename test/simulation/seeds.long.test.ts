@@ -43,6 +43,13 @@ describe("runs that once violated an invariant", () => {
   });
 
   test.for([
+    ["an observer whose WAL is removed twice is cloned after one minute", 624_152_006_570],
+    ["a standby whose WAL is removed four times is cloned after 16 minutes", 624_152_007_649],
+  ] as const)("%s", ([, seed]) => {
+    expect(runSeed(seed).violation).toBeNull();
+  });
+
+  test.for([
     ["an adoption continues after a crash between a promise and the takeover", 660_001_102],
     ["an adoption is refused if the primary may not lead", 660_001_283],
     ["an adoption without any reply reports why", 660_001_690],
