@@ -45,6 +45,7 @@ describe("runs that once violated an invariant", () => {
   test.for([
     ["an observer whose WAL is removed twice is cloned after one minute", 624_152_006_570],
     ["a standby whose WAL is removed four times is cloned after 16 minutes", 624_152_007_649],
+    ["the watchdog ends the orphans of a postmaster whose sidecar dies just after it", 624_152_008_572],
   ] as const)("%s", ([, seed]) => {
     expect(runSeed(seed).violation).toBeNull();
   });

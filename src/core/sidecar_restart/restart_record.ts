@@ -46,7 +46,10 @@ export function buildWatchdogUpdate(state: State, nowMs: number): WatchdogUpdate
   return { allowanceMs, graceMs, left: restartRecordOf(state, nowMs + allowanceMs) };
 }
 
-function mayStillBePrimary({ volatile: { leading, postgres }, durable: { promotionStarted } }: State): boolean {
-  if (leading !== null || postgres.primaryGone || postgres.process === "stopped") return false;
+function mayStillBePrimary({ volatile, durable: { promotionStarted } }: State): boolean {
+  const { leading, postgres, hasRequestedFence } = volatile;
+  if (leading !== null || postgres.primaryGone) return false;
+  // Backends outlive a killed postmaster, and this sidecar may die before it has fenced them.
+  if (postgres.process === "stopped") return hasRequestedFence;
   return promotionStarted > TERM_NONE && postgres.position.timeline === promotionStarted;
 }

@@ -53,6 +53,7 @@ export function copyVolatile(v: Volatile, change: Partial<Volatile>): Volatile {
     poolers: v.poolers,
     backWithinMs: v.backWithinMs,
     stepDownReason: v.stepDownReason,
+    hasRequestedFence: v.hasRequestedFence,
     hasLostLease: v.hasLostLease,
   };
   return Object.assign(copy, change);

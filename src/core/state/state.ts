@@ -89,6 +89,8 @@ export interface Volatile {
   readonly backWithinMs: number;
   /** Why this node last stepped down; null if it has not since this sidecar started. */
   readonly stepDownReason: string | null;
+  /** The last step-down requested an emergency fence, which is complete once `postgres.primaryGone` is set. */
+  readonly hasRequestedFence: boolean;
   /** That reason was the expiry of its lease. */
   readonly hasLostLease: boolean;
   readonly nextOp: OpId;
@@ -208,6 +210,7 @@ export function initialState(config: NodeConfig, onDisk: Durable, data: StartupD
       stopping: false,
       backWithinMs: 0,
       stepDownReason: null,
+      hasRequestedFence: false,
       hasLostLease: false,
       nextOp: 1,
       postgres: initialPostgresState(data),

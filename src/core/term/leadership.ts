@@ -110,7 +110,9 @@ export function stepDown(ctx: StepContext, code: string, reason: string): void {
   ctx.set({ leading: null, stepDownReason: reason, hasLostLease: code === "lease_expired" });
   // PostgreSQL must stop serving before the lease expires. An ordinary fence would wait for the current operation, or
   // for the next start if the postmaster has died and left backends behind.
-  if (leading.stage === "established" && ctx.config.timings.leaseMs > 0) ctx.background({ kind: "emergency_fence" });
+  const hasRequestedFence = leading.stage === "established" && ctx.config.timings.leaseMs > 0;
+  ctx.set({ hasRequestedFence });
+  if (hasRequestedFence) ctx.background({ kind: "emergency_fence" });
   // Skip the backoff from earlier failures, so that PostgreSQL is fenced immediately.
   ctx.setPostgres({ finalPosition: null, retryAtMs: ctx.nowMs });
   ctx.logEvent("warn", "stepped_down", `stepped down as leader of term ${leading.term}: ${reason}`, {

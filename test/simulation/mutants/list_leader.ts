@@ -171,7 +171,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
   {
     name: "fencing-queued",
     file: "src/core/term/leadership.ts",
-    find: 'if (leading.stage === "established" && ctx.config.timings.leaseMs > 0) ctx.background({ kind: "emergency_fence" });',
+    find: 'if (hasRequestedFence) ctx.background({ kind: "emergency_fence" });',
     replace: "",
     why: "Fencing does not wait for another PostgreSQL operation (docs/development/leases.md#fencing)",
     script: "lease_fence_behind_an_operation.txt",

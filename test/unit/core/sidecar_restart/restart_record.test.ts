@@ -60,6 +60,17 @@ describe("the fencing watchdog update", () => {
     expect(watchdogUpdate("n1").allowanceMs).toBe(4 * DETECT_MS);
   });
 
+  it("of a leader whose postmaster has died allows no more time until its backends are fenced", () => {
+    const { script, watchdogUpdate } = startCluster([
+      "hold pg n1 emergency_fence",
+      "hold pg n1 revoke",
+      "kill-postgres n1",
+    ]);
+    expect(watchdogUpdate()).toEqual({ allowanceMs: null, graceMs: 0, left: null });
+    script.run("release");
+    expect(watchdogUpdate().allowanceMs).toBeGreaterThan(0);
+  });
+
   it("of a leader that stepped down allows no more time until PostgreSQL is fenced", () => {
     const { script, watchdogUpdate } = startCluster([
       ...["hold pg n1 emergency_fence", "hold pg n1 revoke"],

@@ -41,7 +41,7 @@ const OWNERS: Readonly<Record<string, string>> = {
   // Event data that is recorded before any state machine runs.
   step: `volatile.lastContactMs volatile.jitter volatile.nowMs volatile.poolers postgres.flushLsn postgres.position postgres.replayLsn
     postgres.rulesets postgres.streaming postgres.receiverBusy postgres.walFrom`,
-  term: "postgres.durableReads durable.discardedTerm durable.leaseMs durable.rewindsFrom volatile.leading volatile.lease volatile.stepDownReason volatile.hasLostLease",
+  term: "postgres.durableReads durable.discardedTerm durable.leaseMs durable.rewindsFrom volatile.leading volatile.lease volatile.stepDownReason volatile.hasLostLease volatile.hasRequestedFence",
 };
 
 /**
