@@ -1,3 +1,4 @@
+import { buildWatchdogUpdate } from "../../src/core/sidecar_restart/restart_record.js";
 import { mustFenceWithinMs } from "../../src/core/term/lease_deadlines.js";
 import type { Machine } from "./machine.js";
 
@@ -20,4 +21,10 @@ export function leaseLine({ id, loop }: Machine): string {
     lease.restartedUntilMs > nowMs ? `may have granted ${left(lease.restartedUntilMs)}` : "",
   ];
   return `${id} ${parts.filter((p) => p !== "").join("; ") || "has no lease"}`;
+}
+
+export function watchdogLine({ id, loop }: Machine): string {
+  if (loop === null) return `${id} is down`;
+  const { allowanceMs } = buildWatchdogUpdate(loop.state, loop.state.volatile.nowMs);
+  return `${id} watchdog ${allowanceMs === null ? "keeps its deadline" : `expires in ${Math.round(allowanceMs)}`}`;
 }

@@ -8,7 +8,7 @@ import { craft, parsePolicy, parseZone } from "./craft.js";
 import { detachSidecar } from "./detach.js";
 import { failOperation } from "./fault_injection.js";
 import { BROKEN, checkEndOfBlock, establishedLeaders, newestLeader } from "./invariants.js";
-import { leaseLine } from "./lease_line.js";
+import { leaseLine, watchdogLine } from "./lease_line.js";
 import { nodeLine, problemsLine, readsLine, rejoinLine, voteLine } from "./node_line.js";
 import { deliverPoolerResponses, routeLine } from "./poolers.js";
 import { RULESETS_DROPPED } from "./postgres_model.js";
@@ -36,6 +36,7 @@ import { retentionText } from "./witness.js";
  *   keeps-partial-record N                     N cannot discard a partial record
  *   sidecar-dies N [with-watchdog]             crash the sidecar; the fencing watchdog leaves a restart record
  *   kill-postgres N                            crash PostgreSQL
+ *   watchdog N                                 print the deadline that the sidecar sends to its fencing watchdog
  *   watchdog-stale N                           stop updating the fencing watchdog's restart record
  *   detach N MS                                planned sidecar restart, announced to take at most MS
  *   rulesets-gone N                            the leader finds its ruleset records missing
@@ -207,6 +208,8 @@ export class Script {
         if (args[1] === "with-watchdog") first().left = null;
         this.world.crash(first(), false);
         return this.world.settle();
+      case "watchdog":
+        return this.world.print(watchdogLine(first()));
       case "watchdog-stale":
         first().watchdogStale = true;
         return;

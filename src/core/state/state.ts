@@ -91,7 +91,7 @@ export interface Volatile {
   readonly stepDownReason: string | null;
   /** The last step-down requested an emergency fence, which is complete once `postgres.primaryGone` is set. */
   readonly hasRequestedFence: boolean;
-  /** That reason was the expiry of its lease. */
+  /** The last step-down was caused by the expiry of its lease. */
   readonly hasLostLease: boolean;
   readonly nextOp: OpId;
   readonly postgres: LocalPostgres;

@@ -177,6 +177,22 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     script: "lease_fence_behind_an_operation.txt",
   },
   {
+    name: "watchdog-extended-before-fencing",
+    file: "src/core/sidecar_restart/restart_record.ts",
+    find: "return promotionStarted > TERM_NONE &&",
+    replace: "return Boolean(0) && promotionStarted > TERM_NONE &&",
+    why: "A former leader keeps its watchdog's deadline until PostgreSQL is fenced (docs/development/leases.md#fencing-watchdog)",
+    script: "lease_watchdog_until_fenced.txt",
+  },
+  {
+    name: "watchdog-extended-despite-orphans",
+    file: "src/core/sidecar_restart/restart_record.ts",
+    find: "return hasRequestedFence;",
+    replace: "return Boolean(0) && hasRequestedFence;",
+    why: "The exit of the postmaster does not extend the watchdog's deadline, because backends outlive it (docs/development/leases.md#fencing-watchdog)",
+    script: "lease_watchdog_until_fenced.txt",
+  },
+  {
     name: "restart-reports-configured-lease-only",
     file: "src/core/state/lease.ts",
     find: "holdMs(Math.max(timings.leaseMs, leaseMs))",
