@@ -1,4 +1,3 @@
-import { backoffMs } from "../../../src/core/automation/faults.js";
 import { OBSERVERS_MAX } from "../../../src/core/limits.js";
 import type { Ruleset } from "../../../src/core/ruleset/ruleset.js";
 import { statusOf } from "../../../src/core/status/status.js";
@@ -65,13 +64,17 @@ export function waitForConvergence(world: World, core: readonly Machine[], bound
   );
 }
 
+/** From docs/operations/automatic-actions.md, and not from the core, so that a longer backoff is a violation. */
+const DOCUMENTED_BACKOFF_MINUTES = [1, 4, 16, 64, 256];
+
 /** Zero unless the node reports that its clone is suspended. */
 function cloneBackoffUs({ id, loop }: Machine): number {
   if (loop === null) return 0;
   const { suspended, records } = loop.state.volatile.automaticActions;
   if (!suspended.some(({ fault }) => fault === "wal_unavailable")) return 0;
   const count = records.find(({ fault, node }) => fault === "wal_unavailable" && node === id)?.count ?? 0;
-  return backoffMs(loop.state.config.timings, "wal_unavailable", count) * 1000;
+  const minutes = DOCUMENTED_BACKOFF_MINUTES.slice(0, count).at(-1) ?? 0;
+  return minutes * Math.max(60_000, 20 * loop.state.config.timings.detectMs) * 1000;
 }
 
 /** A blocked cluster must report that for this many failure detection timeouts, without starting a term. */
