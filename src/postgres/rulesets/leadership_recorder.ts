@@ -30,6 +30,7 @@ export class LeadershipRecorder {
   private reading: Promise<LocalHistory> | null = null;
   private copy: LocalHistory | null = null;
   private copyDueMs = Number.NEGATIVE_INFINITY;
+  private copyFailure = "";
   private queryRunning = false;
 
   constructor(options: LeadershipRecorderOptions) {
@@ -65,8 +66,15 @@ export class LeadershipRecorder {
     if (nowMs < this.copyDueMs) return;
     this.copyDueMs = nowMs + COPY_INTERVAL_MS;
     this.readMs = Number.NEGATIVE_INFINITY;
-    // A request reports the error of its own query, or the age of the copy.
-    await Promise.allSettled([this.read()]);
+    try {
+      await this.read();
+      this.copyFailure = "";
+    } catch (error) {
+      const failure = errorMessage(error);
+      if (failure !== this.copyFailure)
+        this.options.warn(`could not cache the leadership history (informational only; retrying): ${failure}`, error);
+      this.copyFailure = failure;
+    }
   }
 
   /** @throws if the local server does not respond, or is not running and there is no copy. */

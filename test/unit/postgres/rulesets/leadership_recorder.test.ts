@@ -137,6 +137,19 @@ describe("reading the history", () => {
     expect(await recorder.read()).toEqual({ records: [], evidence: [], cachedAt: expect.any(String) });
   });
 
+  test("reports a failed refresh of the copy once, and again after a success", async () => {
+    const postgres = fakePostgres();
+    const { recorder, warnings, advance } = createRecorder(postgres);
+    const counts = [];
+    for (const failing of ["select", "select", null, "select"]) {
+      postgres.fail(failing);
+      await recorder.refreshCopy();
+      advance(60_000);
+      counts.push(warnings.length);
+    }
+    expect(counts).toEqual([1, 1, 1, 2]);
+  });
+
   test("fails without a copy while PostgreSQL is not running", async () => {
     const { recorder, stop } = createRecorder(fakePostgres());
     stop();
