@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { fetchStatus } from "../../src/grpc/admin_client.js";
 import type { StatusJson } from "../../src/json_output/schemas.js";
+import { errorCode } from "../unit/cli/cli_run.js";
 import { HEAL_MS, type TestCluster } from "./harness/cluster.js";
 import { quorate } from "./harness/command.js";
 import { dedicatedCluster } from "./harness/scenarios.js";
@@ -60,4 +61,12 @@ test("a cluster with mTLS fails over, renews certificates online and rejects a p
   expect(new Set(await Promise.all(passwords)).size).toBe(1);
   expect(cluster.logs().filter(({ mark }) => mark === "untrusted")).toEqual([]);
   expect(after.warnings?.length ?? 0).toBeLessThanOrEqual(1);
+
+  // `quorate uninstall` notifies the other sidecars with the certificate of the stopped node.
+  const run = (...args: string[]) => quorate([...args, "-c", cluster.home.config], HEAL_MS);
+  expect(await run("pause")).toMatchObject({ code: 0 });
+  await cluster.stopSidecar(after.leader, "SIGINT");
+  expect(await run("uninstall", after.leader, "--yes")).toMatchObject({ code: 0 });
+  const resumed = await run("resume");
+  expect([resumed.code, errorCode(resumed)]).toEqual([4, "uninstalled"]);
 });

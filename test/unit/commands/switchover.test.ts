@@ -23,7 +23,7 @@ interface Cluster {
 }
 
 /** Starts two fake sidecars that return `response` for every request. n1 is the leader unless `leads` is false. */
-async function cluster(response: HandoverResult | "dies", leads = true): Promise<Cluster> {
+async function cluster(response: HandoverResult | "dies", leads = true, status: object = {}): Promise<Cluster> {
   const ports = await freePorts(2);
   const nodes = ports.map(
     (port, i) => `  n${i + 1}: { host: 127.0.0.1, port: ${port}, postgres: { port: ${50 + i} } }`,
@@ -41,7 +41,7 @@ async function cluster(response: HandoverResult | "dies", leads = true): Promise
       id,
       port,
       peers: [],
-      snapshot: () => JSON.stringify({ ...empty, ...now, paused: pause.paused }),
+      snapshot: () => JSON.stringify({ ...empty, ...now, ...status, paused: pause.paused }),
       deliver: (arrival) => {
         if (arrival.kind === "switchover" || arrival.kind === "failover") {
           requests.push(`${id} ${arrival.kind} ${arrival.request.to}`);
@@ -148,5 +148,13 @@ describe("quorate pause and resume", () => {
       stdout: expect.stringContaining("n1, n2"),
     });
     expect(requests).toEqual(["n1 true", "n2 false"]);
+  });
+
+  test("resume sends nothing without a status, which might report an uninstalled leader, unless forced", async () => {
+    const { file, requests } = await cluster(DONE, true, { schema: "unreadable" });
+    const refused = await run("resume", "-c", file);
+    expect([refused.code, errorCode(refused), requests]).toEqual([3, "no_sidecar_answered", []]);
+    await run("resume", "-c", file, "--force");
+    expect(requests).toEqual(["n1 false"]);
   });
 });
