@@ -81,11 +81,13 @@ export async function runCli(
   }
 }
 
-/** commander's `help` ignores a subcommand, as in `quorate help config set`, and does not name an unknown command. */
+/** commander's help ignores a subcommand, as in `quorate help config set`, and does not name an unknown command. */
 function resolveNestedHelp(argv: readonly string[], program: Command): readonly string[] {
-  const [first, name = "", subcommand = ""] = argv;
+  const [first = "", name = "", subcommand = ""] = argv;
+  const isUnknown = (word: string) => word !== "help" && /^\w/.test(word) && !commandNames(program).includes(word);
+  if (isUnknown(first)) return argv.filter((word) => word !== "--help" && word !== "-h");
+  if (first === "help" && isUnknown(name)) return [name];
   const parent = program.commands.find((command) => [command.name(), ...command.aliases()].includes(name));
-  if (first === "help" && parent === undefined && name !== "help" && /^\w/.test(name)) return [name];
   const isNested = first === "help" && parent?.commands.some((command) => command.name() === subcommand) === true;
   return isNested ? [name, subcommand, "--help"] : argv;
 }

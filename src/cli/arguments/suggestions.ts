@@ -100,7 +100,7 @@ export function suggestCommand(argv: CommandLine, names: KnownNames, program: Co
   const match = matchCommand(words, program);
   if (match === null) return [];
   const { command, rest } = match;
-  if (rest.includes("help")) return [[...command.split(" "), "--help"]];
+  if (rest.includes("help") || ["--help", "-h"].includes(rest.at(-1) ?? "")) return [[...command.split(" "), "--help"]];
   if (command === "psql") return suggestPsql(words, names);
   const subcommands = visible(program).find((each) => each.name() === command)?.commands ?? [];
   if (subcommands.length > 0 && /^\w/.test(rest[0] ?? "")) return suggestSubcommand(command, rest, subcommands);

@@ -233,3 +233,12 @@ test("quorate help COMMAND prints the help of the command", async () => {
   const { code, stdout } = await cli(["help", "switchover"], COMMANDS);
   expect([code, stdout.split("\n")[0]]).toEqual([0, "Usage: quorate switchover [options]"]);
 });
+
+test.for(["standby switchover --help", "standby switchover -h"])(
+  "%s is a usage error, and suggests only the help",
+  async (line) => {
+    const result = await runLine(line);
+    expect([result.code, errorCode(result), result.stdout]).toEqual([64, "unknown_command", ""]);
+    expect(suggested(result.stderr)).toBe("quorate switchover --help");
+  },
+);
