@@ -1,4 +1,5 @@
 import { execFile } from "node:child_process";
+import { cp } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import type * as z from "zod";
@@ -6,6 +7,7 @@ import { destroyLocalCluster } from "../src/local_cluster/cleanup.js";
 import { type ConnectTarget, connect, disconnect } from "../src/local_cluster/client.js";
 import type { LocalCluster } from "../src/local_cluster/cluster.js";
 import { createClusterDir } from "../src/local_cluster/cluster_dir.js";
+import { isHealthy, type LocalStatus } from "../src/local_cluster/cluster_status.js";
 import { failOver } from "../src/local_cluster/failover.js";
 import { HOST, type NodePlan } from "../src/local_cluster/plan.js";
 import { isStillRunning, readEntry, sendSignal } from "../src/local_cluster/proc_files.js";
@@ -17,7 +19,7 @@ import { readSettings } from "./baseline_cluster.js";
 import { measureCrashRestart, measurePromotion } from "./baseline_recovery.js";
 import { type Bench, describeMachine, leaderIn, runBench, startCluster } from "./bench.js";
 import type { benchScaleShape } from "./json_schemas.js";
-import { choicesFlag, integerFlag } from "./options.js";
+import { choicesFlag, flag, integerFlag } from "./options.js";
 import { sidecarUsage } from "./process_usage.js";
 import { DIMENSIONS, type Size, sizeOf } from "./scale_sizes.js";
 import { quantile, rounded } from "./statistics.js";
@@ -73,7 +75,7 @@ async function measureSize(outer: Bench, size: Size, { trials, idle_s }: Options
     const cluster = await startCluster(bench, size);
     const first = addressOf(await leaderIn(cluster));
     await size.fill(first, signal);
-    await cluster.untilHealthy("the followers to catch up", RECOVERY_TIMEOUT_MS);
+    await cluster.untilStatus("the followers to catch up", RECOVERY_TIMEOUT_MS, hasRecovered);
     log(`${size.name}: filled after ${elapsed()}`);
     const release = await size.applyLoad(first, signal);
     await pause(SETTLE_MS, signal);
@@ -108,8 +110,15 @@ async function measureSize(outer: Bench, size: Size, { trials, idle_s }: Options
     if (!signal.aborted) log(`${size.name}: ${String(error)}`);
     throw error;
   } finally {
+    const logs = flag(bench.flags, "logs");
+    if (logs !== "") await cp(bench.home.logs, join(logs, size.name), { recursive: true });
     for (const left of await destroyLocalCluster(bench.home)) log(`could not clean up: ${left}`);
   }
+}
+
+/** A former primary streams during its crash recovery, but a failover to it would wait for that recovery. */
+function hasRecovered(status: LocalStatus): boolean {
+  return isHealthy(status) && status.nodes.every(({ id, promotable }) => id === status.leader || promotable === true);
 }
 
 function addressOf({ pgPort }: NodePlan): ConnectTarget {
@@ -141,7 +150,7 @@ async function failovers(bench: Bench, cluster: LocalCluster, size: Size, each: 
       const failover = await failOver({ cluster, writer, fault: "postmaster", signal });
       release();
       const fromMs = performance.now();
-      await cluster.untilHealthy("the old leader to rejoin", RECOVERY_TIMEOUT_MS);
+      await cluster.untilStatus("the old leader to rejoin", RECOVERY_TIMEOUT_MS, hasRecovered);
       const rejoin_ms = rounded(performance.now() - fromMs, 0);
       trials.push({ outage_ms: failover.outage_ms, rejoin_ms });
       const { detect_ms, recruit_ms, promote_ms, establish_ms } = failover.phases;
@@ -179,4 +188,4 @@ function render({ sizes }: Result): string {
   return sizes.map(describe).join("\n");
 }
 
-await runBench({ only: DIMENSIONS.join(","), trials: "3", seconds: "20" }, measure, render);
+await runBench({ only: DIMENSIONS.join(","), trials: "3", seconds: "20", logs: "" }, measure, render);
