@@ -1,6 +1,6 @@
 import { execFile } from "node:child_process";
-import { mkdir } from "node:fs/promises";
-import { join } from "node:path";
+import { cp, mkdir } from "node:fs/promises";
+import { join, resolve } from "node:path";
 import { promisify } from "node:util";
 import type { LocalCluster } from "../src/local_cluster/cluster.js";
 import { HOST, type NodePlan } from "../src/local_cluster/plan.js";
@@ -10,7 +10,7 @@ import { pause, wallMs } from "../src/local_cluster/waiting.js";
 import { Writer } from "../src/local_cluster/writer.js";
 import { chooseOsUser, chownToUser } from "../src/platform/os_user.js";
 import { type Bench, describeMachine, leaderIn, runBench, startCluster } from "./bench.js";
-import { integerFlag } from "./options.js";
+import { flag, integerFlag } from "./options.js";
 import { longestPause, rounded } from "./statistics.js";
 
 /**
@@ -29,6 +29,11 @@ const SETTLE_MS = 1000;
 const ROWS_PER_SCALE = 100_000;
 const BALANCE = "select coalesce(sum(abalance), 0) from pgbench_accounts";
 const execute = promisify(execFile);
+
+function entryPointOf({ flags }: Bench): string {
+  const checkout = flag(flags, "checkout");
+  return checkout === "" ? quorateCommand() : resolve(checkout, "bin/quorate.js");
+}
 
 class Session {
   readonly steps: Step[] = [];
@@ -59,10 +64,16 @@ class Session {
   }
 
   /** Runs a quorate command, and waits until the cluster is healthy. */
-  async step(name: string, ...args: string[]): Promise<void> {
-    const { home, signal, log } = this.bench;
+  step(name: string, ...args: string[]): Promise<void> {
+    const { home, signal } = this.bench;
+    const command = [entryPointOf(this.bench), ...args, "-c", home.config];
+    return this.timed(name, () => execute(process.execPath, command, { signal }));
+  }
+
+  async timed(name: string, work: () => Promise<unknown>): Promise<void> {
+    const { signal, log } = this.bench;
     const fromMs = wallMs();
-    await execute(process.execPath, [quorateCommand(), ...args, "-c", home.config], { signal });
+    await work();
     await this.leader();
     const toMs = wallMs();
     this.steps.push({ name, fromMs, toMs });
@@ -77,7 +88,7 @@ async function startBackedUpCluster(bench: Bench): Promise<LocalCluster> {
   await chownToUser(await chooseOsUser({}), path);
   const backup = { tool: "pgbackrest", repository: { path }, schedule: "off" };
   const settings = { shared_buffers: "256MB", max_wal_size: "1GB" };
-  const cluster = await startCluster(bench, { settings, sections: { backup } });
+  const cluster = await startCluster(bench, { settings, sections: { backup }, entryPoint: entryPointOf(bench) });
   await cluster.untilStatus("the first backup", DEADLINE_MS, (status) => status.backup?.last != null);
   return cluster;
 }
@@ -104,7 +115,11 @@ async function measure(bench: Bench) {
     await session.step("restore --to-xid", "restore", "--to-xid", mistake, "--before");
     const acknowledged = [...writer.ledger.get("acked")];
     await session.step("restore --commit", "restore", "--commit", "--yes");
-    await session.expectBalance(scale * ROWS_PER_SCALE);
+    // The scan sets hint bits, and commits wait until a standby has flushed that WAL. That is not part of the undo.
+    await session.timed("first full scan", async () => {
+      await session.expectBalance(scale * ROWS_PER_SCALE);
+      await writer.waitForWrites(DEADLINE_MS);
+    });
     await session.step("restore --undo", "restore", "--undo", "--yes");
     await session.expectBalance(scale * ROWS_PER_SCALE - 1000);
     await writer.stop();
@@ -114,6 +129,8 @@ async function measure(bench: Bench) {
     }
   } finally {
     await writer.abort();
+    const logs = flag(bench.flags, "logs");
+    if (logs !== "") await cp(bench.home.logs, logs, { recursive: true });
   }
   const acks = writer.ledger.ackTimesMs;
   return {
@@ -128,7 +145,7 @@ async function measure(bench: Bench) {
   };
 }
 
-await runBench({ scale: "70" }, measure, ({ data_gb, wal_gb, steps }) =>
+await runBench({ scale: "70", logs: "", checkout: "" }, measure, ({ data_gb, wal_gb, steps }) =>
   [
     `${data_gb} GB of data, ${wal_gb} GB of WAL after the backup`,
     ...steps.map((each) => `  ${each.name}: ${each.duration_s} s, longest write pause ${each.longest_write_pause_s} s`),
