@@ -8,10 +8,11 @@ import { LocalCluster } from "../src/local_cluster/cluster.js";
 import { type ClusterPaths, createClusterDir } from "../src/local_cluster/cluster_dir.js";
 import { freePorts } from "../src/local_cluster/free_ports.js";
 import { LOW_MEMORY_SETTINGS, type NodePlan, planNodes, portsNeeded } from "../src/local_cluster/plan.js";
+import { quorateCommand } from "../src/local_cluster/sidecars.js";
 import { chooseOsUser } from "../src/platform/os_user.js";
 import type { Binaries } from "../src/postgres/binaries/binaries.js";
 import { findBinaries } from "../src/postgres/binaries/binaries.js";
-import { type Flags, readFlags, UsageError } from "./options.js";
+import { type Flags, flag, readFlags, UsageError } from "./options.js";
 
 /** The environment of a running benchmark. */
 export interface Bench {
@@ -136,6 +137,12 @@ export async function leaderIn(cluster: LocalCluster, deadlineMs = RECOVERY_TIME
   const node = cluster.plan.nodes.find(({ id }) => id === leader);
   if (node === undefined) throw new Error(`leader ${leader} is not a node of this cluster`);
   return node;
+}
+
+/** The command of the build that `--checkout` selects. */
+export function entryPointOf({ flags }: Bench): string {
+  const checkout = flag(flags, "checkout");
+  return checkout === "" ? quorateCommand() : resolve(checkout, "bin/quorate.js");
 }
 
 export function describeMachine(binaries: Binaries): { cpus: number; node: string; postgres: string } {

@@ -8,7 +8,7 @@ import { HOST } from "../src/local_cluster/plan.js";
 import { createTable } from "../src/local_cluster/verify.js";
 import { pause, wallMs } from "../src/local_cluster/waiting.js";
 import { CLIENTS, Writer } from "../src/local_cluster/writer.js";
-import { type Bench, describeMachine, leaderIn, runBench, startCluster } from "./bench.js";
+import { type Bench, describeMachine, entryPointOf, leaderIn, runBench, startCluster } from "./bench.js";
 import { DISTURBANCES, type Disturbance, type DisturbanceContext, disturb, loadTable } from "./disturbances.js";
 import { electionEventsSince } from "./elections.js";
 import { choicesFlag, flag, integerFlag, UsageError } from "./options.js";
@@ -75,7 +75,7 @@ async function measureDetect(outer: Bench, options: Options, detectMs: number): 
   let writer: Writer | null = null;
   try {
     const prepare = async (dataDir: string) => disks?.mount(dataDir);
-    const cluster = await startCluster(bench, { detect: `${detectMs}ms`, prepare });
+    const cluster = await startCluster(bench, { detect: `${detectMs}ms`, prepare, entryPoint: entryPointOf(bench) });
     await createTable(await leaderIn(cluster));
     const { megabytes } = options;
     if (options.kinds.includes("dump")) await loadTable({ bench, cluster }, "bench_dumped", megabytes, bench.signal);
@@ -161,7 +161,13 @@ function render({ settings, rows }: Result): string {
 }
 
 await runBench(
-  { disturbance: DISTURBANCES.join(","), detect: `${DETECT_DEFAULT_MS}ms`, minutes: "3", megabytes: "1000" },
+  {
+    disturbance: DISTURBANCES.join(","),
+    detect: `${DETECT_DEFAULT_MS}ms`,
+    minutes: "3",
+    megabytes: "1000",
+    checkout: "",
+  },
   measure,
   render,
 );

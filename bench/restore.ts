@@ -1,15 +1,14 @@
 import { execFile } from "node:child_process";
 import { cp, mkdir } from "node:fs/promises";
-import { join, resolve } from "node:path";
+import { join } from "node:path";
 import { promisify } from "node:util";
 import type { LocalCluster } from "../src/local_cluster/cluster.js";
 import { HOST, type NodePlan } from "../src/local_cluster/plan.js";
-import { quorateCommand } from "../src/local_cluster/sidecars.js";
 import { createTable, readAllNodes } from "../src/local_cluster/verify.js";
 import { pause, wallMs } from "../src/local_cluster/waiting.js";
 import { Writer } from "../src/local_cluster/writer.js";
 import { chooseOsUser, chownToUser } from "../src/platform/os_user.js";
-import { type Bench, describeMachine, leaderIn, runBench, startCluster } from "./bench.js";
+import { type Bench, describeMachine, entryPointOf, leaderIn, runBench, startCluster } from "./bench.js";
 import { flag, integerFlag } from "./options.js";
 import { longestPause, rounded } from "./statistics.js";
 
@@ -29,11 +28,6 @@ const SETTLE_MS = 1000;
 const ROWS_PER_SCALE = 100_000;
 const BALANCE = "select coalesce(sum(abalance), 0) from pgbench_accounts";
 const execute = promisify(execFile);
-
-function entryPointOf({ flags }: Bench): string {
-  const checkout = flag(flags, "checkout");
-  return checkout === "" ? quorateCommand() : resolve(checkout, "bin/quorate.js");
-}
 
 class Session {
   readonly steps: Step[] = [];
