@@ -6,6 +6,7 @@ import { type RestoreStateJson, restoreCommitShape } from "../../../../src/featu
 import { CommitRequests } from "../../../../src/features/restore/service/commit/requests.js";
 import { cli } from "../../cli/cli_run.js";
 import { servedCluster } from "../../cli/served_cluster.js";
+import { statusOf as clusterStatus } from "../../cli/statuses.js";
 import { createPeer } from "../../grpc/test_peers.js";
 import { freshState } from "../../sidecar/event_loop/scripted_ports.js";
 
@@ -48,6 +49,7 @@ async function commit(state: State, ...flags: string[]) {
     id: "n1",
     port: portOf("n1"),
     peers: [],
+    snapshot: () => JSON.stringify(clusterStatus()),
     rpcs: [{ method: "restoreState", handle: async () => JSON.stringify(WITH_COPY) }],
     deliver: async (arrival) => {
       if (arrival.kind !== "commit_restore") return;
