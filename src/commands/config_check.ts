@@ -143,8 +143,8 @@ function leaseFields({ timings, nodes }: ClusterConfig): [string, string][] {
     ["", stalled],
     [
       "lease",
-      `${timings.lease_ms} ms, renewed every ${timings.lease_renew_ms} ms; a leader that cannot renew it fences ` +
-        `PostgreSQL after ${bounds.isolated_leader_fenced_ms} ms`,
+      `${timings.lease_ms} ms, renewed every ${timings.lease_renew_ms} ms; a leader that cannot renew it suspends ` +
+        `PostgreSQL after ${bounds.isolated_leader_fenced_ms} ms, and fences it ${timings.suspend_limit_ms} ms later`,
     ],
     [
       "stale reads",
@@ -185,7 +185,7 @@ function detailFields(config: ClusterConfig): [string, string][] {
     [
       "restart",
       `other nodes wait ${t.away_ms} ms for a planned sidecar restart; after a sidecar crash, PostgreSQL is ` +
-        `fenced within ${t.fuse_ms} ms`,
+        `fenced within ${Math.max(t.fuse_ms, t.lease_ms + t.suspend_limit_ms)} ms`,
     ],
     [
       "deadlines",

@@ -14,7 +14,7 @@ const THAW_MS = 100;
  * node count.
  */
 export interface Bounds {
-  /** When a leader whose lease is not renewed starts fencing PostgreSQL. Null without leases. */
+  /** When a leader whose lease is not renewed stops serving. Null without leases. */
   readonly isolated_leader_fenced_ms: number | null;
   /** When an unresponsive leader is suspected and the highest-ranked node starts an election. */
   readonly suspected_ms: number;

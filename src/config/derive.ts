@@ -23,8 +23,10 @@ export interface Timings {
   readonly lease_ms: number;
   /** The interval at which the leader renews its lease. */
   readonly lease_renew_ms: number;
-  /** How long before its lease expires the leader starts fencing PostgreSQL. */
+  /** How long before its lease expires the leader suspends PostgreSQL. */
   readonly lease_fence_ms: number;
+  /** How long a leader without a lease stays suspended before it is fenced. 0: it is fenced at once. */
+  readonly suspend_limit_ms: number;
   /** How long the other nodes wait for a sidecar during a planned restart. */
   readonly away_ms: number;
   /** If the sidecar is dead or hung for longer, the fencing watchdog stops PostgreSQL. */
@@ -36,13 +38,15 @@ export const DETECT_DEFAULT_MS = 1500;
 export const DETECT_MIN_MS = 300;
 /** Above this, automatic failover would be slower than a manual one. */
 export const DETECT_MAX_MS = 60_000;
+/** Direct clients of an isolated leader wait this long. */
+export const SUSPEND_LIMIT_MAX_MS = 600_000;
 
 /** The timings of the core. Leases are safe only if all nodes use them, so there is no option to disable them. */
-export function coreTimings(detect_ms: number): CoreTimings {
-  return timingsFrom(detect_ms, { leases: true, progress: true });
+export function coreTimings(detect_ms: number, suspendLimitMs?: number): CoreTimings {
+  return timingsFrom(detect_ms, { leases: true, progress: true, suspendLimitMs });
 }
 
-export function deriveTimings(detect_ms: number): Timings {
+export function deriveTimings(detect_ms: number, suspend_limit_ms?: number): Timings {
   const {
     heartbeatMs,
     persistDeadlineMs,
@@ -51,7 +55,8 @@ export function deriveTimings(detect_ms: number): Timings {
     leaseFenceMs,
     backWithinMs: plannedRestartMs,
     fencingWatchdogMs,
-  } = coreTimings(detect_ms);
+    suspendLimitMs,
+  } = coreTimings(detect_ms, suspend_limit_ms);
   return {
     detect_ms,
     heartbeat_ms: heartbeatMs,
@@ -66,6 +71,7 @@ export function deriveTimings(detect_ms: number): Timings {
     lease_ms: leaseMs,
     lease_renew_ms: leaseRenewMs,
     lease_fence_ms: leaseFenceMs,
+    suspend_limit_ms: suspendLimitMs,
     away_ms: plannedRestartMs,
     fuse_ms: fencingWatchdogMs,
   };

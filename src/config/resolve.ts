@@ -109,7 +109,10 @@ export function resolveNode(file: string, top: FileConfig, id: string, passwords
     rejoin: rejoinOf(top, node),
     backup: backup && resolveBackup(backup, cluster, absolute),
     restore_from: restore_from && resolveRepository(restore_from, cluster, absolute),
-    timings: deriveTimings(node.timings?.detect ?? top.timings?.detect ?? DETECT_DEFAULT_MS),
+    timings: deriveTimings(
+      node.timings?.detect ?? top.timings?.detect ?? DETECT_DEFAULT_MS,
+      node.timings?.suspend_limit ?? top.timings?.suspend_limit,
+    ),
     callbacks: {
       on_role_change: node.callbacks?.on_role_change ?? top.callbacks?.on_role_change ?? null,
       on_start: node.callbacks?.on_start ?? top.callbacks?.on_start ?? null,
@@ -187,7 +190,7 @@ export function resolveCluster(file: string, top: FileConfig, policy: Policy, pa
       config_map: top.kubernetes.config_map ?? "",
       bootstrap_config_map: top.kubernetes.bootstrap_config_map ?? "",
     },
-    timings: deriveTimings(top.timings?.detect ?? DETECT_DEFAULT_MS),
+    timings: deriveTimings(top.timings?.detect ?? DETECT_DEFAULT_MS, top.timings?.suspend_limit),
     file,
   };
 }

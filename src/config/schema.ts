@@ -16,6 +16,7 @@ import {
   portNumber,
   settingValue,
   size,
+  suspendLimit,
   walSegment,
   withForm,
 } from "./value_types.js";
@@ -249,6 +250,11 @@ const perNode = {
           "Failure detection timeout: how long a node may be unreachable before the others suspect it. Must be the same on all nodes. The lease and the other timeouts are derived from it; `quorate config check --details` prints them. Below `1000ms` leases are disabled, so an isolated primary can serve stale reads.",
           { value: "1500ms" },
         ),
+        suspend_limit: key(
+          suspendLimit,
+          "How long a primary without a lease stays suspended, with its sessions open, before it is fenced. Followers wait as long for a leader whose sidecar alone is silent. Use the same value on all nodes. `0s` fences at once. Since 0.5.0.",
+          { text: "4 × `detect`" },
+        ),
       },
       { error: invalidValue("a map", "use { detect: 1500ms }, or remove this key") },
     ),
@@ -402,7 +408,7 @@ export const KNOWN_KEYS: Readonly<Record<string, readonly string[]>> = {
   tls: ["ca", "cert", "key"],
   rejoin: ["max_rate", "at_once", "keep_wal", "truncate"],
   callbacks: ["on_role_change", "on_start", "on_stop"],
-  timings: ["detect"],
+  timings: ["detect", "suspend_limit"],
   log: ["level", "postgres"],
   automatic: keys(automatic.shape),
   regions: keys(regions.shape),

@@ -1,6 +1,6 @@
 /** The types of single values in quorate.yaml, and the errors for invalid ones. */
 import * as z from "zod";
-import { DETECT_MAX_MS, DETECT_MIN_MS } from "./derive.js";
+import { DETECT_MAX_MS, DETECT_MIN_MS, SUSPEND_LIMIT_MAX_MS } from "./derive.js";
 import { readHost } from "./hosts.js";
 import { formatKilobytes, parseDuration, parseKilobytes, readBoolean, readInteger } from "./units.js";
 
@@ -80,26 +80,27 @@ export const settingValue = z.union([z.string(), z.number(), z.boolean()], {
   error: invalidValue("a valid PostgreSQL parameter value", "use a string, number or boolean"),
 });
 
-const durationType = z.unknown().transform((value, context) => {
-  const ms = typeof value === "string" ? parseDuration(value) : undefined;
-  const refuse = (message: string) => {
-    context.issues.push({ code: "custom", message, input: value });
-    return z.NEVER;
-  };
-  const bare = readInteger(value);
-  if (bare !== undefined) return refuse(`${bare} has no unit; write ${bare}${bare < DETECT_MIN_MS ? "s" : "ms"}`);
-  if (ms === undefined)
-    return refuse(`${formatValue(value)} is not a valid duration; use a value such as 1500ms or 2s`);
-  if (ms < DETECT_MIN_MS)
-    return refuse(
-      `${String(value)} is too short and would treat brief delays as failures; use ${DETECT_MIN_MS}ms or more`,
-    );
-  if (ms > DETECT_MAX_MS)
-    return refuse(`${String(value)} is too long for a failure detection timeout; use ${DETECT_MAX_MS / 1000}s or less`);
-  return ms;
-});
+function durationBetween(minMs: number, maxMs: number, what: string) {
+  const type = z.unknown().transform((value, context) => {
+    const ms = typeof value === "string" ? parseDuration(value) : undefined;
+    const refuse = (message: string) => {
+      context.issues.push({ code: "custom", message, input: value });
+      return z.NEVER;
+    };
+    const bare = readInteger(value);
+    if (bare !== undefined) return refuse(`${bare} has no unit; write ${bare}${bare < DETECT_MIN_MS ? "s" : "ms"}`);
+    if (ms === undefined)
+      return refuse(`${formatValue(value)} is not a valid duration; use a value such as 1500ms or 2s`);
+    if (ms < minMs)
+      return refuse(`${String(value)} is too short and would treat brief delays as failures; use ${minMs}ms or more`);
+    if (ms > maxMs) return refuse(`${String(value)} is too long for ${what}; use ${maxMs / 1000}s or less`);
+    return ms;
+  });
+  return withForm({ kind: "duration", minMs, maxMs }, type);
+}
 
-export const duration = withForm({ kind: "duration", minMs: DETECT_MIN_MS, maxMs: DETECT_MAX_MS }, durationType);
+export const duration = durationBetween(DETECT_MIN_MS, DETECT_MAX_MS, "a failure detection timeout");
+export const suspendLimit = durationBetween(0, SUSPEND_LIMIT_MAX_MS, "a suspension");
 
 interface Size {
   readonly min: number;

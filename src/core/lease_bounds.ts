@@ -35,7 +35,7 @@ export interface LeaseTimings {
   readonly leaseMs: number;
   /** Interval between lease requests. */
   readonly leaseRenewMs: number;
-  /** Fencing takes time, so a leader whose lease is not renewed starts it this long before expiry. */
+  /** Stopping processes takes time, so a leader whose lease is not renewed starts this long before expiry. */
   readonly leaseFenceMs: number;
 }
 

@@ -1,3 +1,4 @@
+import { excusedUntilMs } from "./detector/contact.js";
 import { leaseTicksMs } from "./leader/lease.js";
 import { leaderTransferTicksMs } from "./operations/failover.js";
 import { poolerPauseTicksMs } from "./operations/pooler_pause.js";
@@ -32,6 +33,7 @@ export function nextTickMs(state: State): number {
     scheduleIfFuture(volatile.postgres.restartAtMs - timings.restartByMs + timings.restartDelayMs);
   }
   scheduleIfFuture(volatile.suspendDetectionUntilMs);
+  if (volatile.following !== null) scheduleIfFuture(excusedUntilMs(state, volatile.following.leader));
   if (volatile.publishSoon) schedule(volatile.publishedMs + timings.publishSoonMs);
   const { election, suspicion, peers } = volatile;
   if (election.stage === "recruiting") {

@@ -59,9 +59,12 @@ export interface PostgresPort {
   emergencyFence(): void;
 }
 
-/** Stops PostgreSQL if the sidecar dies or hangs for too long (docs/development/leases.md#fencing-watchdog). */
+/**
+ * Keeps a primary suspended while it has no lease, and stops PostgreSQL if the sidecar dies or hangs for too long
+ * (docs/development/leases.md#fencing-watchdog).
+ */
 export interface FencingWatchdogPort {
-  /** Called after each step, before its effects. */
+  /** Called after each step, before its effects, and when the lease expires during a state file write. */
   update(state: State): void;
 }
 

@@ -18,6 +18,7 @@ import { coordinate } from "./coordinator/coordinator.js";
 import { onPromoteResult } from "./coordinator/promoting.js";
 import { onRecruitResult } from "./coordinator/recruiting.js";
 import { advanceRestore } from "./coordinator/restoring.js";
+import { onLeaderHostProbed, trackOwnContact } from "./detector/contact.js";
 import { detectFailure, onLocalStall, trackLeader } from "./detector/detector.js";
 import { trackForkedPeers } from "./detector/forks.js";
 import {
@@ -42,18 +43,20 @@ import {
   onRecordWritten,
   watchMembers,
 } from "./leader/leader.js";
-import { rollBackChangeToKeepLease, stepDownIfLeaseExpired, stepDownIfRemoved } from "./leader/lease.js";
+import { rollBackChangeToKeepLease, stepDownIfRemoved } from "./leader/lease.js";
 import {
   onPollAnswered,
   onPollUnanswered,
   onProbed,
   stepDownIfUnhealthy,
+  trackMissedRenewals,
   watchProbes,
   watchProgress,
 } from "./leader/progress.js";
 import { deferProposal, onRecordFailed } from "./leader/record_failure.js";
 import { assignRelays } from "./leader/relays.js";
 import { onFollowersSet } from "./leader/slots.js";
+import { onSuccessorReported, watchLease } from "./leader/suspension.js";
 import { withEntry } from "./lookup.js";
 import type { Effect } from "./messages/effects.js";
 import type { Event, Stamp } from "./messages/events.js";
@@ -77,7 +80,7 @@ import { trackTail } from "./standby/deferred_recovery.js";
 import { trackKnownPositions } from "./standby/lost_wal.js";
 import { onCopySwapped, swapPromotedCopy } from "./standby/promoted_copy.js";
 import { observeRelay, serveRelayed, trackRelay } from "./standby/relay.js";
-import { onReport, resetUnservedTimeout, trackStreaming } from "./standby/reports.js";
+import { awaitReturningLeader, onReport, resetUnservedTimeout, trackStreaming } from "./standby/reports.js";
 import { manageStandby } from "./standby/standby_manager.js";
 import { compareTakeover, onAssessed } from "./standby/takeover.js";
 import { resetListenerForNewData, trackRejection } from "./standby/tcp_listener.js";
@@ -111,7 +114,7 @@ function runPhases(ctx: StepContext, event: Event): void {
   // Check whether this leader may continue, and whether an election is needed. A ruleset change is rolled back before
   // the lease is checked, because the lease may still hold under the old ruleset alone.
   rollBackChangeToKeepLease(ctx);
-  stepDownIfLeaseExpired(ctx);
+  watchLease(ctx);
   watchDetach(ctx);
   watchProbes(ctx);
   stepDownIfUnhealthy(ctx);
@@ -164,6 +167,8 @@ export function step(before: State, event: Event, stamp: Stamp): { readonly stat
   const last = before.volatile.lastContactMs;
   const lastContactMs = event.kind === "peer_status" ? withEntry(last, event.peer, nowMs) : last;
   ctx.set({ nowMs, jitter: stamp.jitter, lastContactMs });
+  trackOwnContact(ctx, before, event);
+  trackMissedRenewals(ctx);
   if (resetsBackoffs(event)) resetBackoffs(ctx);
   dispatch(ctx, event);
   runPhases(ctx, event);
@@ -189,6 +194,10 @@ function dispatch(ctx: StepContext, event: Event): void {
       return onPeerStatus(ctx, event.peer, event.status);
     case "peer_lost":
       return markPeerDisconnected(ctx, event.peer, event.reason);
+    case "leader_host_probed":
+      return onLeaderHostProbed(ctx, event.leader, event.accepted);
+    case "successor_reported":
+      return onSuccessorReported(ctx, event.by);
     case "recruit":
       if (event.request.seen !== null && isProvenMember(ctx.state(), event.from))
         onPeerReportedPromise(ctx, event.from.node, event.request.seen);
@@ -241,6 +250,7 @@ function dispatch(ctx: StepContext, event: Event): void {
 
 /** Processes a peer's status. A repeated status has no effect unless this node's state has changed. */
 function onPeerStatus(ctx: StepContext, peer: NodeId, status: NodeStatus): void {
+  awaitReturningLeader(ctx, peer, status);
   recordPeerStatus(ctx, peer, status);
   // Accepted even from an unknown node: any report of existing data must prevent a second bootstrap.
   recordClusterExists(ctx, status);

@@ -15,7 +15,7 @@ export interface Timings extends LeaseTimings {
   readonly heartbeatMs: number;
   /** How long a display-only status change is delayed, to batch it with further changes. */
   readonly publishSoonMs: number;
-  /** If a state file write takes longer, the sidecar fences PostgreSQL, well before other nodes suspect it. */
+  /** If a state file write takes longer, the sidecar fences a primary that it cannot suspend instead. */
   readonly persistDeadlineMs: number;
   /** A coordinator with too few replies retries in the same term after this time. */
   readonly resendIntervalMs: number;
@@ -50,6 +50,8 @@ export interface Timings extends LeaseTimings {
    * If the sidecar is dead or hung for this long, the fencing watchdog stops PostgreSQL. A sidecar restart takes less.
    */
   readonly fencingWatchdogMs: number;
+  /** How long a leader without a lease stays suspended before it is fenced. 0 without leases: nothing is suspended. */
+  readonly suspendLimitMs: number;
   /** The time after startup by which a sidecar has received a status from every running node. */
   readonly peerDiscoveryMs: number;
   /** The interval at which a leader repeats `Follow` to a member that is not following. */
@@ -93,6 +95,7 @@ export interface Timings extends LeaseTimings {
 export interface TimingOptions {
   readonly leases: boolean;
   readonly progress: boolean;
+  readonly suspendLimitMs: number | undefined;
 }
 
 /** The delay after this many consecutive failures of a PostgreSQL operation. */
@@ -102,10 +105,12 @@ export function retryDelayMs({ retryMs, detectMs }: Timings, failures: number): 
 
 export function timingsFrom(
   detectMs: number,
-  { leases = false, progress = false }: Partial<TimingOptions> = {},
+  { leases = false, progress = false, suspendLimitMs = detectMs * 4 }: Partial<TimingOptions> = {},
 ): Timings {
+  const lease = leases ? leaseTimings(detectMs) : NO_LEASES;
+  const limitMs = lease.leaseMs === 0 ? 0 : suspendLimitMs;
   return {
-    ...(leases ? leaseTimings(detectMs) : NO_LEASES),
+    ...lease,
     detectMs,
     heartbeatMs: Math.max(50, Math.floor(detectMs / 3)),
     publishSoonMs: 50,
@@ -122,7 +127,8 @@ export function timingsFrom(
     checkpointAfterMs: 1000,
     unservedMs: Math.max(15_000, detectMs * 10),
     backWithinMs: detectMs * 6,
-    fencingWatchdogMs: detectMs * 4,
+    fencingWatchdogMs: Math.max(detectMs * 4, limitMs),
+    suspendLimitMs: limitMs,
     peerDiscoveryMs: detectMs * 2,
     followIntervalMs: Math.max(100, Math.floor(detectMs / 5)),
     // A record is about 100 bytes, so at this rate a 16 MB archive segment lasts for days.

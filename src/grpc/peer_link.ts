@@ -4,13 +4,14 @@
  * The subscription has three states. *Waiting*: there is no stream, and a timer opens the next one. *Opened*: the
  * stream has delivered no message yet. *Up*: it has. It returns to waiting if the stream ends, delivers an invalid
  * message or is idle for `silenceMs`. An idle stream is the only sign of a half-open connection, so in that case the
- * connection is replaced too.
+ * connection is replaced too. It is also replaced as soon as a network outage has ended.
  */
 
 import { isIP } from "node:net";
 import type { Client, ClientReadableStream, ClientUnaryCall, StatusObject } from "@grpc/grpc-js";
 import { connectivityState, Metadata, status } from "@grpc/grpc-js";
 import type { NodeStatus } from "../core/messages/nodes.js";
+import { probeTcp } from "../platform/tcp_probe.js";
 import { type RawMethod, WATCH } from "./calls.js";
 import type { Failure, Reply } from "./channel.js";
 import {
@@ -23,6 +24,7 @@ import {
   parsePeerIp,
 } from "./channel.js";
 import { isLocal } from "./listening.js";
+import { OutageDetector } from "./outage_detector.js";
 import type { DialTls } from "./tls.js";
 import type { PeerAddress } from "./wire/nodes.js";
 
@@ -109,8 +111,21 @@ export class PeerLink {
   private nameFailed = false;
   /** Failures since the last status. Unlike `failures`, not reset by `reconnectNow`. */
   private failuresSinceStatus = 0;
+  private readonly outages: OutageDetector;
 
   constructor(private readonly options: PeerLinkOptions) {
+    this.outages = new OutageDetector({
+      silenceMs: options.silenceMs,
+      probe: async (timeoutMs) =>
+        this.lastContact === null || this.reached === null
+          ? "refused"
+          : probeTcp({ host: this.lastContact.ip, port: this.reached.port }, timeoutMs),
+      onEnded: () => {
+        this.dropStream();
+        this.replaceChannel();
+        this.open();
+      },
+    });
     this.preferredAddress = options.peer;
     this.channel = this.dial();
   }
@@ -223,6 +238,7 @@ export class PeerLink {
   close(): void {
     if (this.closed) return;
     this.closed = true;
+    this.outages.stop();
     this.stopTimer();
     this.dropStream();
     this.dropChannel();
@@ -230,6 +246,7 @@ export class PeerLink {
 
   private message(bytes: Buffer): void {
     this.timer?.refresh();
+    this.outages.restart();
     let status = this.last?.bytes.equals(bytes) ? this.last.status : null;
     if (status === null) {
       const read = this.options.read(bytes);

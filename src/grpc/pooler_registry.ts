@@ -61,6 +61,7 @@ export class PoolerRegistry {
       published?.state === route.state &&
       published.term === route.term &&
       published.askedMs === route.askedMs &&
+      published.suspended === route.suspended &&
       published.port === route.port &&
       published.part?.serves === route.part?.serves &&
       published.part?.turn === route.part?.turn;
@@ -105,10 +106,10 @@ export class PoolerRegistry {
   private readonly held: handleUnaryCall<Buffer, Buffer> = (call, answer) => {
     const read = this.admit(call, HELD.request, call.request);
     if (!read.ok) return answer(read.fault);
-    const { id, name, answer: response, problems = [] } = read.body;
+    const { id, name, answer: response, problems = [], successorTerm } = read.body;
     // Ignore the response of an unsubscribed agent. If it subscribes again, it receives the request again.
     if (this.poolers.has(id)) {
-      this.poolers.set(id, { name, answer: response, ...(problems.length === 0 ? {} : { problems }) });
+      this.poolers.set(id, { name, answer: response, successorTerm, ...(problems.length === 0 ? {} : { problems }) });
       this.notifyChanged();
     }
     answer(null, HELD.response.encode(this.options.envelope(), null));

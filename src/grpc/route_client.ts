@@ -50,6 +50,7 @@ export class RouteClient {
   private isListening = false;
   private answer = NO_POOLER_RESPONSE;
   private problems: readonly Problem[] = [];
+  private successorTerm: bigint | undefined;
 
   constructor(private readonly options: RouteClientOptions) {
     this.open();
@@ -57,10 +58,10 @@ export class RouteClient {
 
   /** Responds to the node's request. A lost response counts as none, and the next one replaces it. */
   respond(answer: PoolerResponse): void {
-    const { channel, problems } = this;
+    const { channel, problems, successorTerm } = this;
     if (channel === null) return;
     this.answer = answer;
-    const bytes = HELD.request.encode(this.envelope(), { ...this.options.pooler, answer, problems });
+    const bytes = HELD.request.encode(this.envelope(), { ...this.options.pooler, answer, problems, successorTerm });
     callUnary({ channel, method: HELD.method, bytes, deadlineMs: RESPONSE_TIMEOUT_MS }, () => undefined);
   }
 
@@ -68,6 +69,13 @@ export class RouteClient {
   report(problems: readonly Problem[]): void {
     this.problems = problems;
     if (this.isListening) this.respond(this.answer);
+  }
+
+  /** Notifies a suspended leader of its successor's term. Undefined withdraws that. */
+  reportSuccessor(term: bigint | undefined): void {
+    if (term === this.successorTerm || !this.isListening) return;
+    this.successorTerm = term;
+    this.respond(this.answer);
   }
 
   close(): void {
@@ -135,6 +143,7 @@ export class RouteClient {
     this.channel = null;
     this.isListening = false;
     this.answer = NO_POOLER_RESPONSE;
+    this.successorTerm = undefined;
     stream?.cancel();
     channel?.close();
   }

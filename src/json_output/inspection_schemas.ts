@@ -75,6 +75,8 @@ export const historyShape = z.looseObject({
         duration_ms: ms.nullable(),
         /** The measuring sidecar missed part of the time, so the outage may have started later. */
         upper_bound: z.boolean(),
+        /** For how much of that time the primary was suspended, if it then resumed. */
+        suspended_ms: ms.optional(),
       }),
     )
     .optional(),

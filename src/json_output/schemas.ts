@@ -81,6 +81,7 @@ export const configShape = z.discriminatedUnion("ok", [
       lease_ms: ms,
       lease_renew_ms: ms,
       lease_fence_ms: ms,
+      suspend_limit_ms: ms.optional(),
     }),
     /** Time bounds derived from `detect`. Some are null without leases. */
     bounds: z.looseObject({

@@ -105,6 +105,12 @@ export function isSleeping(pid: number): boolean {
   return readStat(pid)?.state === "S";
 }
 
+/** Whether this process is stopped by a signal or a debugger. */
+export function isStopped({ pid, startTicks }: ProcessId): boolean {
+  const stat = readStat(pid);
+  return stat?.startTicks === startTicks && stat.state.toUpperCase() === "T";
+}
+
 const PF_EXITING = 0x4;
 
 /**

@@ -15,6 +15,7 @@ import type { NodeIdentity } from "../core/ruleset/members.js";
 import type { NodeId } from "../core/ruleset/ruleset.js";
 import { errorMessage } from "../platform/errors.js";
 import { withTimeout } from "../platform/polling.js";
+import { isStopped } from "../platform/proc_table.js";
 import { SerialQueue } from "../platform/serial_queue.js";
 import { hasData, hasDataOrIsEmpty, isRewindIncomplete } from "./data_directory/data_dir.js";
 import { finishSwap } from "./data_replacement/swap.js";
@@ -28,7 +29,13 @@ import { RulesetRepeater } from "./monitoring/ruleset_repeater.js";
 import { ServerTimesReader } from "./monitoring/server_times.js";
 import { WitnessRulesetSender } from "./monitoring/witness_ruleset_sender.js";
 import { ClientAccessManager } from "./operations/client_access.js";
-import { findRunning, type RunningInstance } from "./operations/find_running.js";
+import {
+  type FoundServer,
+  findRunning,
+  inspectOnceResumed,
+  type RecordedInstance,
+  type RunningInstance,
+} from "./operations/find_running.js";
 import { Following } from "./operations/following.js";
 import { Leading } from "./operations/leading.js";
 import { ServerLifecycle } from "./operations/lifecycle.js";
@@ -71,7 +78,7 @@ export class LocalPostgres implements PostgresPort {
   readonly restoreHost: RestoreHost;
   readonly times: ServerTimesReader;
   private readonly queue = new SerialQueue<() => Promise<void>>((execute) =>
-    Promise.all([this.fencing, this.lifecycle.reattaching]).then(execute),
+    this.deciding.then(() => Promise.all([this.fencing, this.lifecycle.reattaching])).then(execute),
   );
   /**
    * Turns fencing into a clean stop. The core always fences at shutdown, because it cannot determine how much time is
@@ -80,12 +87,13 @@ export class LocalPostgres implements PostgresPort {
   private cleanly = false;
   private catchingUp = new AbortController();
   /** The server that was running when the sidecar started, until the core decides on it in its first step. */
-  private runningInstance: RunningInstance | null = null;
+  private runningInstance: FoundServer | null = null;
   /**
    * Operations wait for emergency fencing and for the core's decision on a running server, since either may kill any
    * server.
    */
   private fencing: Promise<void> = Promise.resolve();
+  private deciding: Promise<void> = Promise.resolve();
   /** Unblocks the operations once the core has decided on the running server. */
   private decided: () => void = noop;
 
@@ -128,9 +136,11 @@ export class LocalPostgres implements PostgresPort {
       this.queue.push(() => this.following.updatePassword());
     });
     const instance = () => lifecycle.instance;
+    // A query to a suspended server would hang.
+    const responsive = () => (lifecycle.instance && isStopped(lifecycle.instance.running.process) ? null : instance());
     this.limits = new LimitsMonitor(options);
     this.times = new ServerTimesReader(instance);
-    this.leaderships = new LeadershipRecorder({ instance, evidence, warn, nowMs: () => performance.now() });
+    this.leaderships = new LeadershipRecorder({ instance: responsive, evidence, warn, nowMs: () => performance.now() });
     const { leading, leaderships, measureData: measureDataSize } = this;
     const isServing = () => this.clientAccess.isServing;
     const upstream = new UpstreamMonitor({
@@ -182,7 +192,7 @@ export class LocalPostgres implements PostgresPort {
     const present = await hasDataOrIsEmpty(dataDir);
     this.runningInstance = runningInstance;
     if (runningInstance !== null)
-      this.fencing = new Promise((resolve) => {
+      this.deciding = new Promise((resolve) => {
         this.decided = resolve;
       });
     this.measureData();
@@ -213,16 +223,31 @@ export class LocalPostgres implements PostgresPort {
   private reattach(followers: readonly NodeIdentity[]): void {
     const { runningInstance } = this;
     this.runningInstance = null;
-    if (runningInstance !== null) {
-      const { instance, facts } = runningInstance;
-      this.clientAccess.reattach(facts.clientAccess);
-      this.leading.reattach(facts, followers);
-      this.following.reattach(facts.as);
-      this.lifecycle.reattach(runningInstance);
-      this.syncStandbyNames.selfAck.update(instance, facts.as.kind === "primary" ? facts.as.syncStandbyNames : null);
-      this.refreshHba();
-    }
+    if (runningInstance?.instance === null)
+      return this.background("reattaching", () =>
+        this.attachOnceResumed(runningInstance, followers).finally(this.decided),
+      );
+    if (runningInstance !== null) this.attach(runningInstance, followers);
     this.decided();
+  }
+
+  private attach(running: RunningInstance, followers: readonly NodeIdentity[]): void {
+    const { instance, facts } = running;
+    this.clientAccess.reattach(facts.clientAccess);
+    this.leading.reattach(facts, followers);
+    this.following.reattach(facts.as);
+    this.lifecycle.reattach(running);
+    this.syncStandbyNames.selfAck.update(instance, facts.as.kind === "primary" ? facts.as.syncStandbyNames : null);
+    this.refreshHba();
+  }
+
+  private async attachOnceResumed(recorded: RecordedInstance, followers: readonly NodeIdentity[]): Promise<void> {
+    const closing = this.lifecycle.closing.signal;
+    const result = await inspectOnceResumed(recorded, this.options, closing);
+    if (typeof result !== "string") return this.attach(result, followers);
+    if (closing.aborted) return;
+    this.emergencyFence();
+    this.options.report({ kind: "exited", reason: `could not reattach to the running PostgreSQL server: ${result}` });
   }
 
   /**
@@ -235,7 +260,7 @@ export class LocalPostgres implements PostgresPort {
     try {
       if (runningInstance === null) return;
       await fence({ dataDir: this.options.start.dataDir });
-      await runningInstance.instance.detach();
+      await runningInstance.instance?.detach();
     } finally {
       this.decided();
     }
@@ -254,7 +279,7 @@ export class LocalPostgres implements PostgresPort {
     await Promise.allSettled([
       this.backlog.stop(),
       this.lifecycle.detach(),
-      this.runningInstance?.instance.detach(),
+      this.runningInstance?.instance?.detach(),
       this.rejoining.stop(),
     ]);
   }

@@ -35,7 +35,7 @@ export function haproxySection(kind: "write" | "read", bind: string, nodes: read
     srvtcpka-intvl 1s
     srvtcpka-cnt 4
     option httpchk OPTIONS ${kind === "write" ? "/primary" : "/replica"}
-    http-check expect status 200
+${kind === "write" ? "    http-check send-state\n" : ""}    http-check expect status 200
     default-server inter 500ms fall 3 rise 1 on-marked-down shutdown-sessions
 ${nodes.map(({ id, host, pgPort, httpPort }) => `    server ${id} ${host}:${pgPort} check port ${httpPort}\n`).join("")}`;
 }

@@ -84,7 +84,7 @@ export async function removeData(
   const locked = await ports.lock(pathOf(STATE_DIR));
   if (locked.kind === "refused") return { refusal: makeRefusal("sidecar_runs", locked.message, "try again") };
   try {
-    const pid = await waitForPostmasterExit(pathOf("pgdata"), ports, config.timings.detect_ms);
+    const pid = await waitForPostmasterExit(pathOf("pgdata"), ports, config.timings);
     if (pid !== null)
       return {
         refusal: makeRefusal(
@@ -118,9 +118,9 @@ function makeRefusal(code: string, reason: string, next_step: string): Refusal {
 async function waitForPostmasterExit(
   dataDir: string,
   { findPostmaster }: NodeDataPorts,
-  detectMs: number,
+  timings: ClusterConfig["timings"],
 ): Promise<number | null> {
-  const deadline = deadlineAfter(postgresExitTimeoutMs(detectMs));
+  const deadline = deadlineAfter(postgresExitTimeoutMs(timings));
   for (; ; await sleep(POLL_INTERVAL_MS)) {
     const postmaster = await findPostmaster(dataDir);
     if (postmaster === null || deadline.hasPassed()) return postmaster?.pid ?? null;

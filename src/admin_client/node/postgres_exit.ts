@@ -1,9 +1,8 @@
-import { timingsFrom } from "../../core/timings.js";
+import type { Timings } from "../../config/derive.js";
 
 const SHUTDOWN_MS = 30_000;
 
 /** How long to wait for PostgreSQL after its sidecar has stopped: until the fencing watchdog expires, and shuts it down. */
-export function postgresExitTimeoutMs(detectMs: number): number {
-  const { fencingWatchdogMs, backWithinMs } = timingsFrom(detectMs);
-  return Math.max(fencingWatchdogMs, backWithinMs) + SHUTDOWN_MS;
+export function postgresExitTimeoutMs({ fuse_ms, away_ms, lease_ms, suspend_limit_ms }: Timings): number {
+  return Math.max(fuse_ms, away_ms, lease_ms + suspend_limit_ms) + SHUTDOWN_MS;
 }

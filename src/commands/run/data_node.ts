@@ -39,7 +39,7 @@ export async function createDataNode(
   let watchdog: FencingWatchdog | null = null;
   const armWatchdog = async (): Promise<void> => {
     if (watchdog !== null) return;
-    watchdog = await startFencingWatchdog(context);
+    watchdog = await startFencingWatchdog(context, () => postgres.emergencyFence());
     renewFencingWatchdog(watchdog, core.loop.state, clock.nowMs());
   };
   const adopted = await createAdoptedPostgres(
@@ -96,19 +96,16 @@ function hasReattached({ state: { volatile } }: Loop): boolean {
 }
 
 /** The watchdog is renewed by loop steps, not by a timer, so that a leader with a hung loop is fenced. */
-function startFencingWatchdog({
-  config,
-  node,
-  environment,
-  core,
-  clock,
-  log,
-}: DataNodeContext): Promise<FencingWatchdog> {
+function startFencingWatchdog(
+  { config, node, environment, core, clock, log }: DataNodeContext,
+  fence: () => void,
+): Promise<FencingWatchdog> {
   const { dataDir, stateDir, user } = environment;
+  const { suspendLimitMs } = core.loop.state.config.timings;
   const nowMs = () => clock.nowMs();
   const warn = (text: string, cause: unknown) => log.logger.warn({ err: cause }, text);
   return FencingWatchdog.start(
-    { dataDir, stateDir, user, nowMs, warn, afterFencing: callbacksAfterFencing(config, node) },
+    { dataDir, stateDir, user, nowMs, warn, suspendLimitMs, fence, afterFencing: callbacksAfterFencing(config, node) },
     buildWatchdogUpdate(core.loop.state, nowMs()),
   );
 }

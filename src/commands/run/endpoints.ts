@@ -192,6 +192,7 @@ export class Endpoints {
         config.nodes.filter(({ id }) => id !== node.id).map((n) => ({ id: n.id, url: httpUrl(n, "/ui") })),
       source: this.source,
       cache: this.responseCache,
+      onSuccessor: () => this.options.loop.deliver({ kind: "successor_reported", by: "HAProxy" }),
       self: node.id,
       cluster: config.cluster,
       version,
@@ -250,7 +251,8 @@ export class Endpoints {
 }
 
 /** Formats the status line for `systemctl status`. */
-function formatSystemdStatus({ local: { status, leads, alive } }: View): string {
+function formatSystemdStatus({ local: { status, leads, alive, suspended } }: View): string {
+  if (suspended) return `leader in term ${status.term} without a lease, PostgreSQL is suspended`;
   const postgres = alive ? "PostgreSQL is running" : `PostgreSQL is ${status.postgres}`;
   if (leads) return `leader in term ${status.term}, ${postgres}`;
   if (status.role === "leader") return `becoming leader in term ${status.term}, ${postgres}`;

@@ -13,6 +13,7 @@ import { BackgroundChecks, dutyRoleOf } from "../../sidecar/node/background_chec
 import { certificateExpiryService } from "../../sidecar/node/certificate_expiry.js";
 import { ClientRouting } from "../../sidecar/node/client_routing.js";
 import { DivergedWalService } from "../../sidecar/node/diverged_wal.js";
+import { startLeaderHostProbe } from "../../sidecar/node/leader_host_probe.js";
 import type { LocalNode } from "../../sidecar/node/local_node.js";
 import { OutageService } from "../../sidecar/node/outages/service.js";
 import { watchPasswordFiles } from "../../sidecar/node/password_watcher.js";
@@ -21,7 +22,7 @@ import { backgroundService, type NodeContext, type Service } from "../../sidecar
 import { KnownPositionsFile } from "../../sidecar/state_files/known_positions_file.js";
 import { startClientPathProbes } from "./client_paths.js";
 import { createDataNode } from "./data_node.js";
-import { publishRoute } from "./postgres.js";
+import { peerAddressResolver, publishRoute } from "./postgres.js";
 import { createWitnessNode } from "./witness_node.js";
 
 interface Options extends Pick<AutomaticReloadOptions, "loadStatus" | "apply" | "privileged"> {
@@ -70,6 +71,9 @@ export async function createServices(context: NodeContext, options: Options) {
   const afterReady = withoutNull([
     membership,
     backgroundService("first", (loop) => startClientPathProbes(adapterContext, loop, local)),
+    backgroundService("first", (loop) =>
+      startLeaderHostProbe(loop, () => context.clock.nowMs(), peerAddressResolver(adapterContext)),
+    ),
     backgroundService("before_switchover", (loop) =>
       positions.keepCurrent(() => [loop.state.durable, loop.state.volatile.postgres.known], positionsDuty),
     ),

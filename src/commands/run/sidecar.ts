@@ -325,7 +325,7 @@ function coreConfig(
     self: node.id,
     sidecarStart: environment.sidecarStart,
     initial: initialRuleset(config),
-    timings: coreTimings(config.timings.detect_ms),
+    timings: coreTimings(config.timings.detect_ms, node.timings.suspend_limit_ms),
     host: node.host,
     postgresPort: node.postgres.port,
     postgresVersion: environment.programs?.binaries.version ?? null,

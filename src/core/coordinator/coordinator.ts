@@ -21,6 +21,7 @@ import type { Idle } from "../state/election.js";
 import type { Suspicion } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
 import { stepDown } from "../term/leadership.js";
+import { blockedBySuspension } from "../term/lease_deadlines.js";
 import { blockedByFollowers, blockedByFullDisk, hasFullDisk, refineBlocked } from "../view/blocked.js";
 import { highestTerm, isExcessiveTerm } from "../view/leaders.js";
 import { waitsForQuorum, yieldsToElection } from "../view/leadership.js";
@@ -191,7 +192,7 @@ function findQuorumLoss(ctx: StepContext, reason: Suspicion): Blocked | null {
 /** If this node leads and is waiting for a quorum, reports the missing followers in the log and in `quorate status`. */
 function reportMissingQuorum(ctx: StepContext): void {
   const { blocked } = ctx.volatile;
-  const missing = waitsForQuorum(ctx);
+  const missing = blockedBySuspension(ctx) ?? waitsForQuorum(ctx);
   const quorumBlocker = missing === null ? null : refineBlocked(ctx.state(), missing, blocked);
   if (quorumBlocker === blocked) return;
   ctx.set({ blocked: quorumBlocker });

@@ -18,6 +18,7 @@ import { membersWithStatus } from "../view/membership.js";
 import { isFresh } from "../view/peers.js";
 import { busyPeerTimeoutMs, timeoutFactor } from "../view/timeout_scaling.js";
 import { TERM_NONE } from "../wal/position.js";
+import { excusedUntilMs } from "./contact.js";
 
 /** Tracks whether an active leader is observed, and when one was last observed. */
 export function trackLeader(ctx: StepContext): void {
@@ -64,6 +65,7 @@ function suspect(state: State, known: KnownLeader | null): Finding | null {
   const toleratedMs = stallGraceMs(state) + (wasEstablished ? timings.detectMs : busyPeerTimeoutMs(state, peer));
   const isUnresponsive =
     hasPassed(state, sinceMs, toleratedMs) && (peer === undefined || isUnresponsiveFor(state, peer, toleratedMs));
+  if (wasEstablished && !hasPassed(state, excusedUntilMs(state, leader))) return null;
   if (isUnresponsive && !isExpectedBack(state, known)) {
     const lastContactMs = Math.max(lastContactMsOf(volatile, leader), sinceMs);
     const cause = () =>

@@ -16,12 +16,13 @@ import type { NodeId } from "../ruleset/ruleset.js";
 import { hasPassed } from "../state/clock.js";
 import type { StepContext } from "../state/step_context.js";
 import { type PathFailure, pathFailures } from "../view/client_path.js";
+import { isSuspended } from "../view/leadership.js";
 import { switchoverRisks } from "../view/takeover.js";
 import { stepDownIfReplaceable } from "./progress.js";
 
 export function replaceUnusablePrimary(ctx: StepContext): void {
   const { leading, progress } = ctx.volatile;
-  const failures = leading?.stage === "established" ? pathFailures(ctx.state()) : [];
+  const failures = leading?.stage === "established" && !isSuspended(ctx) ? pathFailures(ctx.state()) : [];
   const own = failures.filter(({ node, isPartial }) => node === ctx.self && isPartial !== true);
   const better = own.length === 0 ? [] : betterNodes(ctx, failures, new Set(own.map(({ reporter }) => reporter)));
   const unusableSinceMs = better.length === 0 ? null : (progress.unusableSinceMs ?? ctx.nowMs);

@@ -220,6 +220,7 @@ export function establish(ctx: StepContext): void {
 export function advanceLeader(ctx: StepContext): void {
   const { leading, postgres } = ctx.volatile;
   if (leading === null || postgres.op !== null || !hasPassed(ctx, postgres.retryAtMs) || ctx.volatile.stopping) return;
+  if (leading.suspension !== null) return;
   const mayWrite = hasPassed(ctx, leading.recordFailure?.retryAtMs ?? 0);
   if (leading.stage === "writing") return mayWrite ? writeRecord(ctx, leading) : undefined;
   // During a switchover, the leader only maintains `synchronous_standby_names` (I6).

@@ -1,5 +1,5 @@
 /**
- * A leader steps down when its lease expires, because another leader may then be elected.
+ * A leader stops serving when its lease expires (`suspension.ts`), because another leader may then be elected.
  *
  * If the lease is expiring only because of a ruleset change, the leader rolls back the change instead. Until the change
  * is marked as decided, every recruitment must satisfy the old ruleset, so a lease under that ruleset is enough.
@@ -14,31 +14,14 @@ import type { State } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
 import { updateLeading } from "../state/step_context.js";
 import { stepDown } from "../term/leadership.js";
-import { servesUntilMs } from "../term/lease_deadlines.js";
-import { awaitedLeases, holdsLease, leaseRulesets, missingGrantors, mustFenceAtMs } from "../term/lease_held.js";
+import { servesUntilMs, suspendLimitOf } from "../term/lease_deadlines.js";
+import { awaitedLeases, holdsLease, leaseRulesets, mustFenceAtMs } from "../term/lease_held.js";
 import { hasActiveLeader, knownLeader } from "../view/leaders.js";
 
-/** Steps down if the lease has expired. */
-export function stepDownIfLeaseExpired(ctx: StepContext): void {
-  const { leading } = ctx.volatile;
-  if (leading === null || leading.stage !== "established") return;
-  // The previous sidecar's lease was granted under the rulesets of that time. It applies only until this sidecar has
-  // its own grants.
+/** The previous sidecar's lease was granted under the rulesets of that time. It ends once this one has its own grants. */
+export function dropInheritedLease(ctx: StepContext, leading: Leading): void {
   if (ctx.volatile.lease.servesUntilMs > 0 && holdsLease(ctx, leaseRulesets(leading)))
     ctx.set({ lease: { ...ctx.volatile.lease, servesUntilMs: 0 } });
-  if (!hasPassed(ctx, servesUntilMs(ctx.state(), leading))) return;
-  const silent = missingGrantors(ctx, leaseRulesets(leading));
-  ctx.logEvent(
-    "warn",
-    "lease_lost",
-    `leader lease expired: no renewal from ${silent.join(" and ")}, so another leader may be elected. ` +
-      "This node steps down and fences PostgreSQL.",
-    {
-      term: Number(leading.term),
-      silent,
-    },
-  );
-  stepDown(ctx, "lease_expired", `the leader lease expired without a renewal from ${silent.join(", ")}`);
 }
 
 /** The times at which leases need another step, in ms on the clock of `nowMs`. */
@@ -48,6 +31,7 @@ export function leaseTicksMs(state: State): number[] {
   if (config.timings.leaseMs === 0 || leading === null) return [];
   const due = lease.requestedMs === null ? [] : [lease.requestedMs + config.timings.leaseRenewMs];
   if (lease.extendingSinceMs !== null) due.push(lease.extendingSinceMs + EXTENDED_LEASE_TIMEOUT_MS);
+  if (leading.suspension !== null) due.push(leading.suspension.noticedMs + suspendLimitOf(state));
   if (leading.stage === "established") due.push(servesUntilMs(state, leading), mustRollBackAtMs(state, leading));
   else due.push(...awaitedLeases(state).map((w) => w.untilMs));
   return due.filter((at) => Number.isFinite(at) && at > volatile.nowMs);

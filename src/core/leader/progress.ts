@@ -8,6 +8,7 @@
  */
 
 import { beginAction, observeFault } from "../automation/backoff.js";
+import { maxGrantDelayMs } from "../lease_bounds.js";
 import { lookUp } from "../lookup.js";
 import type { ProbeKind, ProbeReport } from "../messages/probes.js";
 import { decide } from "../proposal/decide.js";
@@ -22,12 +23,14 @@ import type { NodeReply } from "../state/election.js";
 import type { Leading, ProbeFailure } from "../state/leading.js";
 import type { StepContext } from "../state/step_context.js";
 import { stepDown } from "../term/leadership.js";
+import { mustFenceWithinMs } from "../term/lease_deadlines.js";
 import { PROBE_KINDS, probedAs, probeProblem, refusesConnections } from "../view/health.js";
-import { isConnected, isRestartingPrimary } from "../view/leadership.js";
+import { isConnected, isRestartingPrimary, isSuspended } from "../view/leadership.js";
 import { formatLsn } from "../wal/lsn.js";
 import { rollBackChange } from "./lease.js";
 
-const NEW_LEADER_STALL_FACTOR = 4;
+/** Extends the stall timeout if the cause is known and ends by itself. */
+const EXPLAINED_STALL_FACTOR = 4;
 
 /** Steps down if a health probe of the primary keeps failing while another node passes its probes. */
 export function stepDownIfUnhealthy(ctx: StepContext): void {
@@ -46,8 +49,8 @@ export function watchProgress(ctx: StepContext, isObserved: boolean): void {
   const { leading, progress } = ctx.volatile;
   const { walHeartbeatIntervalMs, detectMs, stallMs } = ctx.config.timings;
   if (walHeartbeatIntervalMs === 0 || leading === null || leading.stage !== "established") return;
-  // The restart has its own time limit.
-  if (isRestartingPrimary(ctx))
+  // Both have their own time limit.
+  if (isRestartingPrimary(ctx) || isSuspended(ctx))
     return ctx.set({ progress: { ...progress, unresponsiveSinceMs: null, walWaitingSinceMs: null } });
   const { unresponsiveSinceMs } = progress;
   if (unresponsiveSinceMs !== null) {
@@ -72,7 +75,7 @@ export function watchProgress(ctx: StepContext, isObserved: boolean): void {
   }
   if (hasPendingWal && progress.walWaitingSinceMs !== null) {
     if (!isObserved) return;
-    const factor = wasNewlyEstablished(ctx, leading, progress.walWaitingSinceMs) ? NEW_LEADER_STALL_FACTOR : 1;
+    const factor = stallFactor(ctx, leading, progress.walWaitingSinceMs);
     if (hasPassed(ctx, progress.walWaitingSinceMs, detectMs * factor))
       stepDownIfReplaceable(
         ctx,
@@ -91,6 +94,23 @@ export function watchProgress(ctx: StepContext, isObserved: boolean): void {
   if (idle) ctx.background({ kind: "write_wal_heartbeat" });
   const advancedMs = idle ? ctx.nowMs : progress.advancedMs;
   if (idle || hasPendingWal) ctx.set({ progress: { ...progress, advancedMs, walWaitingSinceMs: ctx.nowMs } });
+}
+
+/** Records when the followers have left a lease request unanswered until the next one. Runs before the step's event. */
+export function trackMissedRenewals(ctx: StepContext): void {
+  const { timings } = ctx.config;
+  if (timings.suspendLimitMs > 0 && mustFenceWithinMs(ctx.state(), ctx.nowMs) <= maxGrantDelayMs(timings))
+    ctx.set({ progress: { ...ctx.volatile.progress, renewalMissedMs: ctx.nowMs } });
+}
+
+/**
+ * A missed renewal shows that the whole network or the followers' hosts were interrupted. Replication recovers later
+ * than the sidecars do, because it waits for TCP's next retransmission or for `wal_receiver_timeout`.
+ */
+function stallFactor(ctx: StepContext, leading: Leading, sinceMs: number): number {
+  const { renewalMissedMs } = ctx.volatile.progress;
+  const wasInterrupted = renewalMissedMs !== null && sinceMs - renewalMissedMs < ctx.config.timings.stallMs;
+  return wasInterrupted || wasNewlyEstablished(ctx, leading, sinceMs) ? EXPLAINED_STALL_FACTOR : 1;
 }
 
 /**

@@ -45,6 +45,10 @@ export type Event =
   | { readonly kind: "running_server"; readonly postgres: RunningPostgres }
   | { readonly kind: "peer_status"; readonly peer: NodeId; readonly status: NodeStatus }
   | { readonly kind: "peer_lost"; readonly peer: NodeId; readonly reason: string; readonly refused: boolean }
+  /** The PostgreSQL port of a leader that sends no status has accepted or refused a TCP connection. */
+  | { readonly kind: "leader_host_probed"; readonly leader: NodeId; readonly accepted: boolean }
+  /** A proxy routes writes to another node. The report is not trusted: it can only end a suspension early. */
+  | { readonly kind: "successor_reported"; readonly by: string }
   | { readonly kind: "recruit"; readonly call: string; readonly from: Sender; readonly request: RecruitRequest }
   | { readonly kind: "promote"; readonly call: string; readonly from: Sender; readonly request: PromoteRequest }
   | { readonly kind: "follow"; readonly call: string; readonly from: Sender; readonly request: FollowRequest }

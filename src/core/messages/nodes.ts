@@ -374,6 +374,8 @@ export interface NodeStatus extends Findings, RelayStatus, RegionEvidence, WalEv
   readonly cannotFlush?: boolean;
   /** For the outage history: an established leader does not accept clients, as during a switchover. Since 0.4.0. */
   readonly rejectsClients?: boolean;
+  /** An established leader has no lease, and its PostgreSQL is suspended. Since 0.5.0. */
+  readonly suspended?: boolean;
   readonly facts: NodeFacts;
 }
 

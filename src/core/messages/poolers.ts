@@ -1,3 +1,4 @@
+import type { Term } from "../wal/position.js";
 import type { Problem } from "./postgres_facts.js";
 
 /** A pooler whose agent is connected to this node, and its latest report. */
@@ -8,6 +9,8 @@ export interface Pooler {
   readonly answer: PoolerResponse | null;
   /** Problems that the agent has detected. Absent if there are none, or if the agent does not report problems. */
   readonly problems?: readonly Problem[];
+  /** The term of another leader to which the pooler routes its clients. Reported only to a suspended leader. */
+  readonly successorTerm?: Term | undefined;
 }
 
 /**

@@ -2,9 +2,10 @@
  * What the PostgreSQL adapter reports besides WAL positions, such as rejoin progress and settings pending a restart.
  */
 
-import type { NodeId, RulesetNumber } from "../ruleset/ruleset.js";
+import type { NodeId, RulesetNumber, RulesetRecord } from "../ruleset/ruleset.js";
 import type { History } from "../wal/history.js";
 import type { KnownPositions } from "../wal/known_positions.js";
+import type { Lsn } from "../wal/lsn.js";
 import type { Term } from "../wal/position.js";
 import type { SettingsStatus } from "./cluster_settings.js";
 import type { Interlocks } from "./interlocks.js";
@@ -176,6 +177,18 @@ export interface RestartRecord {
    * detected from a newer record, or from a `synchronous_standby_names` that does not match this ruleset.
    */
   readonly settled: RulesetNumber;
+  /** Set only by the watchdog, which then suspends PostgreSQL at `untilMs` instead of fencing it. Since 0.5.0. */
+  readonly primary?: RecordedPrimary;
+}
+
+/** What the next sidecar would otherwise query. A suspended server responds only once that sidecar has a lease. */
+export interface RecordedPrimary {
+  readonly rulesets: readonly RulesetRecord[];
+  readonly syncStandbyNames: string;
+  /** The admitted nodes that are in no ruleset. */
+  readonly invited: readonly NodeId[];
+  /** A lower bound of the flush LSN, which a quorum has flushed. */
+  readonly quorumLsn: Lsn;
 }
 
 /** Free space on the disks that hold a node's data, WAL, tablespaces and state file. */

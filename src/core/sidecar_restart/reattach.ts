@@ -100,15 +100,16 @@ function findReattachBlocker(ctx: StepContext, server: RunningPostgres): Reattac
 /** Resumes the term that this node led. Returns null, or the reason why it cannot. */
 function resumeAsLeader(ctx: StepContext, server: RunningPostgres, primary: RunningPrimary): ReattachBlocker | null {
   const { promise } = ctx.durable;
-  const { leaseMs } = ctx.config.timings;
+  const { leaseMs, suspendLimitMs } = ctx.config.timings;
   const rules = effectiveRulesetsOf(server.rulesets);
   if (rules === undefined) return reattachBlocker("no_rulesets", "the ruleset table is empty");
   const timelineStart = switchPoint(server.history);
   if (primary.restartRecord === null)
     return reattachBlocker("no_restart_record", "the previous sidecar left no restart record");
-  // The restart record must be for this term, and its lease must still be valid.
-  const { term: recordTerm, untilMs, settled } = primary.restartRecord;
-  if (recordTerm !== promise.term || untilMs <= ctx.nowMs)
+  // The restart record must be for this term. Its lease must still be valid, unless the watchdog suspends the server.
+  const { term: recordTerm, untilMs, settled, primary: recorded } = primary.restartRecord;
+  const isGuarded = recorded !== undefined && suspendLimitMs > 0;
+  if (recordTerm !== promise.term || (untilMs <= ctx.nowMs && !isGuarded))
     return reattachBlocker("lease_expired", "the leader lease has expired");
   // Only the restart record shows whether older rulesets still apply to this leader; the WAL does not.
   if (timelineStart === undefined || compareNumbers(rules.newestNumber, settled) !== 0)
@@ -131,9 +132,9 @@ function resumeAsLeader(ctx: StepContext, server: RunningPostgres, primary: Runn
       flushLsn: server.flushLsn,
       decidedMarker: server.flushLsn,
       // The previous sidecar admitted every node that is streaming.
-      invited: primary.senders
-        .map(({ name }) => followerOf(name))
-        .filter((id) => memberOf(rules.newest, id) === undefined),
+      invited:
+        recorded?.invited ??
+        primary.senders.map(({ name }) => followerOf(name)).filter((id) => memberOf(rules.newest, id) === undefined),
     },
     leaderSeenMs: ctx.nowMs,
     lease: { ...ctx.volatile.lease, servesUntilMs: leaseMs > 0 ? untilMs : 0 },

@@ -8,8 +8,8 @@
 import { lookUp } from "../lookup.js";
 import type { RestartRecord } from "../messages/postgres_facts.js";
 import type { State } from "../state/state.js";
-import { mustFenceWithinMs, watchdogTimeoutMs } from "../term/lease_deadlines.js";
-import { isSwitchingOver } from "../view/leadership.js";
+import { mustFenceWithinMs, suspendLimitOf, watchdogTimeoutMs } from "../term/lease_deadlines.js";
+import { isSwitchingOver, maySuspend } from "../view/leadership.js";
 import { TERM_NONE } from "../wal/position.js";
 
 /** Null on a node that is not the leader, and for a term that the next sidecar must not resume. */
@@ -22,14 +22,36 @@ export function restartRecordOf(state: State, untilMs: number): RestartRecord | 
   return { term: leading.term, untilMs, settled: leading.number };
 }
 
+/** Adds the facts with which the next sidecar takes over a suspended server, unless an operation may be changing them. */
+function withPrimary(state: State, record: RestartRecord | null): RestartRecord | null {
+  const { leading, postgres } = state.volatile;
+  if (record === null || leading === null || !maySuspend(state) || leading.change !== null) return record;
+  const { syncStandbyNames, invited, quorumLsn } = leading;
+  if (postgres.op !== null && postgres.op.what !== "set_followers") return record;
+  if (postgres.clientAccess !== "open" || syncStandbyNames === "") return record;
+  return { ...record, primary: { rulesets: postgres.rulesets, syncStandbyNames, invited, quorumLsn } };
+}
+
+/**
+ * What the watchdog does at its deadline while the sidecar process exists. Once that has exited, `hold` and `ignore` end
+ * in fencing after the suspension limit too.
+ * - `fence`: fences PostgreSQL.
+ * - `suspend`: suspends it until a later deadline arrives, and fences it after the suspension limit.
+ * - `hold`: the same without a limit, because elections are paused.
+ * - `ignore`: nothing, because no other leader can be elected without this node.
+ */
+export type ExpiryAction = "fence" | "suspend" | "hold" | "ignore";
+
 /** The message that the sidecar sends to the fencing watchdog after each step. */
 export interface WatchdogUpdate {
   /**
-   * The watchdog fences PostgreSQL unless the next message arrives within this time. Null keeps the previous deadline.
+   * The watchdog stops PostgreSQL unless the next message arrives within this time. Null keeps the previous deadline.
+   * 0 means that the lease has expired.
    */
   readonly allowanceMs: number | null;
   /** Extra time for a message from a sidecar that was frozen together with the watchdog, or that is already fencing. */
   readonly graceMs: number;
+  readonly onExpiry: ExpiryAction;
   readonly left: RestartRecord | null;
 }
 
@@ -38,12 +60,22 @@ const GRACE_MS = 500;
 
 export function buildWatchdogUpdate(state: State, nowMs: number): WatchdogUpdate {
   // After a leader steps down, its deadline is not extended until PostgreSQL is fenced.
-  if (mayStillBePrimary(state)) return { allowanceMs: null, graceMs: 0, left: null };
+  if (mayStillBePrimary(state)) return { allowanceMs: null, graceMs: 0, onExpiry: "fence", left: null };
   const allowanceMs = watchdogTimeoutMs(state, nowMs);
   // Other nodes may elect once the lease expires, so the grace period must fit into the time reserved for fencing.
   const leads = mustFenceWithinMs(state, nowMs) !== Number.POSITIVE_INFINITY;
   const graceMs = leads ? Math.floor(state.config.timings.leaseFenceMs / 2) : GRACE_MS;
-  return { allowanceMs, graceMs, left: restartRecordOf(state, nowMs + allowanceMs) };
+  const left = withPrimary(
+    state,
+    restartRecordOf(state, state.volatile.leading?.suspension?.sinceMs ?? nowMs + allowanceMs),
+  );
+  return { allowanceMs, graceMs, onExpiry: expiryActionOf(state, leads), left };
+}
+
+function expiryActionOf(state: State, needsLease: boolean): ExpiryAction {
+  if (!maySuspend(state)) return "fence";
+  if (!needsLease) return "ignore";
+  return Number.isFinite(suspendLimitOf(state)) ? "suspend" : "hold";
 }
 
 function mayStillBePrimary({ volatile, durable: { promotionStarted } }: State): boolean {

@@ -2,9 +2,12 @@
 
 import { recordAction } from "../automation/backoff.js";
 import { LEADER_FAILURES_MAX } from "../limits.js";
+import type { NodeStatus } from "../messages/nodes.js";
 import type { ServerReport } from "../messages/postgres.js";
 import type { ClientPaths } from "../messages/probes.js";
 import { compact, effectiveRulesetsOf } from "../ruleset/effective_rulesets.js";
+import type { NodeId } from "../ruleset/node_names.js";
+import { hasPassed, lastContactMsOf } from "../state/clock.js";
 import { NOT_STREAMING, STOPPED } from "../state/postgres.js";
 import type { StepContext } from "../state/step_context.js";
 import { stepDown, stepDownAfterFailures } from "../term/leadership.js";
@@ -129,6 +132,14 @@ export function trackStreaming(ctx: StepContext, streaming: boolean): void {
 export function resetUnservedTimeout(ctx: StepContext): void {
   const { receiver } = ctx.postgres;
   if (receiver !== null) ctx.setPostgres({ receiver: { ...receiver, connectStartedMs: ctx.nowMs } });
+}
+
+/** A leader that was unreachable or suspended could serve no WAL, so that time is no reason for a clone. */
+export function awaitReturningLeader(ctx: StepContext, peer: NodeId, status: NodeStatus): void {
+  const { receiver, streaming } = ctx.postgres;
+  if (receiver?.leader !== peer || streaming) return;
+  const wasUnreachable = hasPassed(ctx, lastContactMsOf(ctx.before, peer), ctx.config.timings.detectMs);
+  if (wasUnreachable || status.suspended === true) resetUnservedTimeout(ctx);
 }
 
 function onClientPaths(ctx: StepContext, clientPaths: ClientPaths): void {

@@ -54,12 +54,21 @@ export interface Leading extends LeaderRulesetState {
   readonly startedMs: number;
   readonly promotedMs: number;
   readonly establishedMs: number | null;
+  /** Set while an established leader has no lease (`leader/suspension.ts`). */
+  readonly suspension: Suspension | null;
   /** The checkpoint after the promotion: not yet requested, running as this operation, or done. */
   readonly checkpoint: "due" | OpId | "done";
   /** The time since which a member has been refusing this leader because of a higher promise, or null. */
   readonly refusedSinceMs: number | null;
   /** The LSN that each non-voter must flush to regain its vote. `end` is null until the next poll of PostgreSQL. */
   readonly catchUpTargets: Readonly<Record<NodeId, { readonly sidecarStart: string; readonly end: CatchUpEnd | null }>>;
+}
+
+export interface Suspension {
+  /** When the lease expired. */
+  readonly sinceMs: number;
+  /** When the core first ran after that. The limit counts from here: a stalled sidecar could request no renewal. */
+  readonly noticedMs: number;
 }
 
 export interface RecordFailure {
@@ -110,6 +119,8 @@ export interface Progress {
   readonly unusableSinceMs: number | null;
   /** The last time that the followers were blocked on their disks and could not receive WAL, or null. */
   readonly disksBusyMs: number | null;
+  /** The last time that a renewal of the lease was overdue, or null. */
+  readonly renewalMissedMs: number | null;
   /** After stepping down for lack of progress, this node leaves elections to the others until this time. */
   readonly abstainUntilMs: number;
   /** Until this time, it also leaves them to another coordinator that has sufficient replies without it. */
@@ -125,6 +136,7 @@ export const NO_PROGRESS: Progress = Object.freeze({
   probes: Object.freeze({ connect: null, flush: null }),
   unusableSinceMs: null,
   disksBusyMs: null,
+  renewalMissedMs: null,
   abstainUntilMs: 0,
   yieldUntilMs: 0,
 });

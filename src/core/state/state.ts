@@ -122,6 +122,10 @@ export interface Volatile {
    * it through `clock.ts`.
    */
   readonly lastContactMs: Readonly<Record<NodeId, number>>;
+  /** When this node first and last regained contact after being cut off or stalled, since a status of its leader. */
+  readonly reconnected: { readonly firstMs: number; readonly lastMs: number } | null;
+  /** When the PostgreSQL port of a silent leader last accepted a connection; null after a refusal. */
+  readonly leaderHost: { readonly node: NodeId; readonly acceptedMs: number } | null;
   /** This node is in none of the rulesets in effect that it has received. */
   readonly notMember: boolean;
   /** The latest forced removal that a member has reported and this node's WAL lacks. */
@@ -231,6 +235,8 @@ export function initialState(config: NodeConfig, onDisk: Durable, data: StartupD
       suspendDetectionUntilMs: nowMs,
       peers: peersOnDisk(durable, nowMs),
       lastContactMs: {},
+      reconnected: null,
+      leaderHost: null,
       notMember: false,
       reportedRemoval: null,
       forkProblems: [],

@@ -14,6 +14,8 @@ export interface OutageRecord {
   readonly to_unix_ms: number;
   /** The sidecar was down for part of the time, so the old leader may have served for longer. */
   readonly upper_bound: boolean;
+  /** For how much of that time the primary was suspended, if it then resumed. Since 0.5.0. */
+  readonly suspended_ms?: number | undefined;
 }
 
 /** An outage in `quorate history -o json`. */
@@ -25,6 +27,7 @@ export interface ReportedOutage {
   readonly from_unix_ms: number | null;
   readonly to_unix_ms: number | null;
   readonly duration_ms: number | null;
+  readonly suspended_ms?: number | undefined;
   readonly upper_bound: boolean;
 }
 
@@ -92,9 +95,10 @@ export function outageLabel({ reason }: ReportedOutage): string {
 }
 
 /** Such as "for 4.2 s". Shared by `quorate history` and the web page. */
-export function outageLength({ duration_ms: ms, to_unix_ms: toMs, upper_bound }: ReportedOutage): string {
+export function outageLength({ duration_ms: ms, to_unix_ms: toMs, upper_bound, suspended_ms }: ReportedOutage): string {
   const length = ms === null ? "an unknown time" : `${formatLength(ms)}${upper_bound ? " at most" : ""}`;
-  return `for ${length}${toMs === null ? ", ongoing" : ""}`;
+  const suspended = suspended_ms === undefined ? "" : ` (primary suspended for ${formatLength(suspended_ms)})`;
+  return `for ${length}${suspended}${toMs === null ? ", ongoing" : ""}`;
 }
 
 function formatLength(ms: number): string {

@@ -25,7 +25,7 @@ import { listenerProblems } from "../view/client_path.js";
 import { forkProblems, ownRemoval } from "../view/forks.js";
 import { healthProblems } from "../view/health.js";
 import { suspectedTerm } from "../view/leaders.js";
-import { knownQuorumLsn, rejectsClients } from "../view/leadership.js";
+import { isSuspended, knownQuorumLsn, rejectsClients } from "../view/leadership.js";
 import { lostWalProblem, lostWalProblems } from "../view/lost_wal.js";
 import { FORCE_REMOVED_HINT, mayCoordinate } from "../view/membership.js";
 import { allPeerRecords, isFresh } from "../view/peers.js";
@@ -155,6 +155,7 @@ function addFaults(status: Omit<Complete, keyof Findings>, { volatile }: State):
   if (clientPaths.failed.length + clientPaths.passed.length > 0) status.clientPaths = clientPaths;
   if (volatile.automaticActions.records.length > 0) status.actions = volatile.automaticActions.records;
   if (rejectsClients({ volatile })) status.rejectsClients = true;
+  if (isSuspended({ volatile })) status.suspended = true;
   if (unreached.length > 0) status.unreached = unreached;
   if (volatile.progress.probes.connect !== null) status.cannotConnect = true;
   if (volatile.progress.probes.flush !== null) status.cannotFlush = true;

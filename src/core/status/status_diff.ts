@@ -113,6 +113,7 @@ const FIELDS: { readonly [K in Exclude<keyof NodeStatus, keyof Findings>]-?: Fie
   cannotFlush: IMMEDIATE,
   // Followers read it only with a lease request, which is published anyway.
   rejectsClients: NOT_COMPARED,
+  suspended: IMMEDIATE,
   replicationTls: IMMEDIATE,
   facts: {
     shown: ({ postmasterPid, hbaDigest, identDigest, applyDelayMs, commitGuard, phases, rejoin, divergedWal }) => [

@@ -95,6 +95,7 @@ export function initialLeaderState(
     startedMs: ctx.nowMs,
     promotedMs: ctx.nowMs,
     establishedMs: null,
+    suspension: null,
     checkpoint: "due",
     refusedSinceMs: null,
     followRefused: {},
@@ -107,6 +108,7 @@ export function stepDown(ctx: StepContext, code: string, reason: string): void {
   const { leading } = ctx.volatile;
   if (leading === null) return;
   replyToChangeOnStepDown(ctx, leading, reason);
+  logEndOfSuspension(ctx, leading, "fenced");
   ctx.set({ leading: null, stepDownReason: reason, hasLostLease: code === "lease_expired" });
   // PostgreSQL must stop serving before the lease expires. An ordinary fence would wait for the current operation, or
   // for the next start if the postmaster has died and left backends behind.
@@ -119,6 +121,21 @@ export function stepDown(ctx: StepContext, code: string, reason: string): void {
     term: Number(leading.term),
     code,
     reason,
+  });
+}
+
+export function logEndOfSuspension(
+  ctx: StepContext,
+  { term, suspension }: Leading,
+  outcome: "resumed" | "fenced",
+): void {
+  if (suspension === null) return;
+  const ms = Math.round(ctx.nowMs - suspension.sinceMs);
+  const result = outcome === "resumed" ? `the lease was renewed, and term ${term} continues` : "the primary is fenced";
+  ctx.logEvent("warn", "suspension_ended", `suspension of PostgreSQL ended after ${ms} ms: ${result}`, {
+    term: Number(term),
+    outcome,
+    ms,
   });
 }
 

@@ -5,6 +5,7 @@ import type { Problem } from "../messages/postgres_facts.js";
 import type { ClientPaths, PathFault } from "../messages/probes.js";
 import type { NodeId } from "../ruleset/ruleset.js";
 import type { State } from "../state/state.js";
+import { isSuspended } from "./leadership.js";
 import { membersWithStatus } from "./membership.js";
 import { isFresh } from "./peers.js";
 import { reportsNoSql } from "./without_sql.js";
@@ -34,7 +35,7 @@ export function listenerProblems({ volatile: { postgres } }: State): readonly Pr
 /** False if the node itself reports why a connection would fail. */
 export function shouldAcceptConnections(status: NodeStatus): boolean {
   const { postgres, cannotConnect, problems } = status;
-  if (reportsNoSql(status)) return false;
+  if (reportsNoSql(status) || status.suspended === true) return false;
   return postgres === "running" && cannotConnect !== true && !problems?.some(({ code }) => code === NO_TCP_LISTENER);
 }
 
@@ -74,7 +75,7 @@ export function pathTargets(state: State): PathTargets {
     const serves = witness === undefined && shouldAcceptConnections(peer.status);
     return serves && (established || failing.has(id) || (streaming && (compares || leading !== null))) ? [id] : [];
   });
-  const own = config.witness === true ? [] : [config.self];
+  const own = config.witness === true || isSuspended(state) ? [] : [config.self];
   return { nodes: [...own, ...others], failing: failing.size === 0 ? null : [...failing].sort().join() };
 }
 

@@ -9,7 +9,7 @@ import type { Problem } from "../messages/postgres_facts.js";
 import type { ProbeKind } from "../messages/probes.js";
 import type { ProbeFailure } from "../state/leading.js";
 import type { State } from "../state/state.js";
-import { isSwitchingOver } from "./leadership.js";
+import { isSuspended, isSwitchingOver } from "./leadership.js";
 
 export const PROBE_KINDS: readonly ProbeKind[] = ["connect", "flush"];
 
@@ -24,7 +24,10 @@ export function probedAs(state: State): "primary" | "standby" | null {
   if (config.timings.walHeartbeatIntervalMs === 0 || config.witness === true || postgres.process !== "running")
     return null;
   if (leading !== null)
-    return leading.stage === "established" && postgres.clientAccess === "open" && !isSwitchingOver(state)
+    return leading.stage === "established" &&
+      postgres.clientAccess === "open" &&
+      !isSwitchingOver(state) &&
+      !isSuspended(state)
       ? "primary"
       : null;
   if (isProbeFailing(state)) return "standby";
@@ -53,7 +56,14 @@ export function refusesConnections({ volatile }: Pick<State, "volatile">): boole
   return connect?.confirmed === true && connect.error !== null;
 }
 
+const SUSPENDED: Problem = {
+  code: "primary_suspended",
+  text: "the primary is suspended, because the leader lease has expired: all sessions wait",
+  next: "check the network and the followers' sidecars; the primary resumes as soon as the lease is renewed",
+};
+
 export function healthProblems({ volatile }: Pick<State, "volatile">): readonly Problem[] {
+  if (isSuspended({ volatile })) return [SUSPENDED];
   return PROBE_KINDS.flatMap((kind) => {
     const failure = volatile.progress.probes[kind];
     return failure?.confirmed === true ? [probeProblem(kind, failure)] : [];

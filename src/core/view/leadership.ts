@@ -51,6 +51,20 @@ export function isSwitchingOver({ volatile }: Pick<State, "volatile">): boolean 
   );
 }
 
+/** Whether this leader has no lease, so that its PostgreSQL processes are stopped. */
+export function isSuspended({ volatile }: Pick<State, "volatile">): boolean {
+  return volatile.leading?.suspension != null;
+}
+
+/**
+ * Whether the expiry of this leader's lease suspends PostgreSQL instead of fencing it. A switchover or restart ends the
+ * sessions anyway, and may start processes that a suspension would miss.
+ */
+export function maySuspend(state: Pick<State, "config" | "volatile">): boolean {
+  const { config, volatile } = state;
+  return config.timings.suspendLimitMs > 0 && volatile.leading?.stage === "established" && !isSwitchingOver(state);
+}
+
 /** Whether this node is an established leader whose client access is closed, or is being closed. */
 export function rejectsClients(state: Pick<State, "volatile">): boolean {
   const { leading, postgres } = state.volatile;

@@ -7,7 +7,7 @@ import type { Term } from "../wal/position.js";
 import { TERM_NONE } from "../wal/position.js";
 import { applyDelayMsOf } from "./apply_delay.js";
 import { refusesConnections } from "./health.js";
-import { isSwitchingOver } from "./leadership.js";
+import { isSuspended, isSwitchingOver } from "./leadership.js";
 import { newestTrustedRulesets } from "./membership.js";
 import { takeoverOf } from "./takeover.js";
 
@@ -23,7 +23,7 @@ export interface Route {
   readonly state: "serves" | "leaves" | "reads" | "closed";
   /**
    * The term in which the node leads or follows; otherwise 0. Also set on a leader that is `closed` because of a
-   * migration.
+   * migration or a suspension.
    */
   readonly term: Term;
   /**
@@ -38,6 +38,8 @@ export interface Route {
   readonly part?: MigrationRouting | undefined;
   /** How many nodes were ever force-removed. A leader that reports fewer has been replaced, whatever its term. */
   readonly forceRemoved?: number | undefined;
+  /** With `closed`: the leader of `term` is suspended. It may serve again, and should be notified of a successor. */
+  readonly suspended?: boolean | undefined;
 }
 
 /** A cluster's role in an online migration: docs/operations/major-upgrade.md#how-the-cutover-works */
@@ -60,6 +62,7 @@ export function routeOf(state: State): Route {
     return reads ? { state: "reads", term: following.term, askedMs: null, port } : closed;
   }
   const { term } = leading;
+  if (isSuspended(state)) return { ...closed, term, suspended: true };
   const requestedMs =
     leaderTransfer?.stage === "waiting" && leaderTransfer.term === term ? leaderTransfer.pauseRequestedMs : undefined;
   if (restart?.stage === "due" && restart.led === term && restart.rerouteRequest !== undefined)

@@ -28,6 +28,7 @@ import {
   type RoutingState,
   replacedLeaders,
   routesToReplacedSide,
+  successorTermFor,
   withNodes,
 } from "./decide.js";
 import { FollowerDrain } from "./service/follower_drain.js";
@@ -238,6 +239,7 @@ export class Agent {
     this.bouncer.setDesiredState({ hold, isPlanned: pendingPauseRequest(this.routing) !== null, targets });
     this.monitor.primaryCheck.setPrimary(hold || pauseExpired ? null : leader);
     this.respond();
+    for (const [id, { client }] of this.routes) client.reportSuccessor(successorTermFor(this.routing, id));
     this.followerDrain.update(this.routing.nodes);
     if (event.kind === "lost") void this.probePostgres();
   }

@@ -192,6 +192,14 @@ function isStillServing({ nodes }: RoutingState, { node, term }: Leader): boolea
   return route?.state === "serves" && route.term === term && (connected || postgresReachable !== false);
 }
 
+/** The term of the leader that has replaced this node, if the node is a suspended leader. */
+export function successorTermFor(state: RoutingState, node: string): bigint | undefined {
+  const { route, clusterIndex } = lookUp(state.nodes, node) ?? {};
+  const newest = route?.suspended === true ? newestLeader(state) : null;
+  if (newest === null || route == null || clusterIndexOf(state, newest) !== clusterIndex) return undefined;
+  return newest.term > route.term ? newest.term : undefined;
+}
+
 export interface PendingPauseRequest {
   readonly node: string;
   readonly askedMs: number;

@@ -2,10 +2,11 @@
 import type { PoolerResponse } from "../../core/messages/poolers.js";
 import type { Problem } from "../../core/messages/postgres_facts.js";
 import type { MigrationRouting, Route } from "../../core/view/route.js";
+import type { Term } from "../../core/wal/position.js";
 import * as pb from "../gen/quorate/v1/admin.js";
 import { codec } from "./codec.js";
 import { problems } from "./facts.js";
-import { count, enumOf, flag, ms, term, text, token, word } from "./kinds.js";
+import { count, enumOf, flag, ms, term, text, token, trueOrAbsent, word } from "./kinds.js";
 import { emptyBody, others, type PeerAddress } from "./nodes.js";
 import { message, orAbsent, orEmpty, orNull } from "./table.js";
 
@@ -19,6 +20,7 @@ export interface PoolerIdentity {
 export interface PoolerReport extends PoolerIdentity {
   readonly answer: PoolerResponse;
   readonly problems?: readonly Problem[];
+  readonly successorTerm?: Term | undefined;
 }
 
 export interface RouteUpdate extends Route {
@@ -45,12 +47,13 @@ export const routeUpdate = codec(
     port: count,
     part: orAbsent(part),
     forceRemoved: orAbsent(count),
+    suspended: trueOrAbsent,
     members: orEmpty(others),
   }),
 );
 export const heldRequest = codec(
   "Held",
   pb.HeldRequest,
-  message<PoolerReport, pb.HeldRequest>({ id: token, name: word, answer, problems }),
+  message<PoolerReport, pb.HeldRequest>({ id: token, name: word, answer, problems, successorTerm: orAbsent(term) }),
 );
 export const heldResponse = codec("Held response", pb.HeldResponse, emptyBody());

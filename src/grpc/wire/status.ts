@@ -172,6 +172,7 @@ export const status = message<NodeStatus, pb.NodeStatus>({
   cannotConnect: trueOrAbsent,
   cannotFlush: trueOrAbsent,
   rejectsClients: trueOrAbsent,
+  suspended: trueOrAbsent,
   durableReads: trueOrAbsent,
   unmanaged: named("unadopted", orAbsent(unmanaged)),
   replicationTls: orAbsent(tlsOffer),

@@ -12,7 +12,7 @@ export interface EventMetricsOptions {
   readonly node: string;
 }
 
-/** In seconds, from an fsync on an idle SSD to one slow enough to make a leader fence itself. */
+/** In seconds, from an fsync on an idle SSD to one slow enough to cost a leader its lease. */
 const FSYNC_BUCKETS = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5];
 /** In seconds, for one phase of a failover. */
 const PHASE_BUCKETS = [0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60];
@@ -36,6 +36,7 @@ export class EventMetrics {
   private readonly elections: Counter<"result" | "cause">;
   private readonly phases: Histogram<"phase">;
   private readonly rejoins: Counter<"method" | "outcome">;
+  private readonly suspensions: Histogram<"outcome">;
   private readonly fsync: Histogram;
   /** Cause of the current election. */
   private cause = "unknown";
@@ -72,6 +73,13 @@ export class EventMetrics {
       labelNames: ["method", "outcome"],
       registers,
     });
+    this.suspensions = new Histogram({
+      name: "quorate_suspension_seconds",
+      help: "Time in seconds for which this node's primary was suspended without a lease, by outcome (resumed, fenced)",
+      labelNames: ["outcome"],
+      buckets: PHASE_BUCKETS,
+      registers,
+    });
     this.fsync = new Histogram({
       name: "quorate_promise_fsync_seconds",
       help: "Time in seconds to write the state file durably, including the fsync of its directory",
@@ -81,6 +89,7 @@ export class EventMetrics {
     // Initialize to 0. Prometheus counts the first event as an increase only if the series already existed.
     for (const result of ["begun", "won", "given_up"])
       for (const cause of ["first_hand", "silence", "requested"]) this.elections.inc({ result, cause }, 0);
+    for (const outcome of ["resumed", "fenced"]) this.suspensions.zero({ outcome });
     for (const [method, outcome] of Object.values(REJOINS)) this.rejoins.inc({ method, outcome }, 0);
   }
 
@@ -96,6 +105,8 @@ export class EventMetrics {
     const rejoin = lookUp(REJOINS, mark);
     if (rejoin !== undefined) this.rejoins.inc({ method: rejoin[0], outcome: rejoin[1] });
     if (mark === "streaming") this.rejoins.inc({ method: String(data.method), outcome: "streams" });
+    if (mark === "suspension_ended")
+      this.suspensions.observe({ outcome: String(data.outcome) }, Number(data.ms) / 1000);
     for (const phase of ["recruit", "promote", "establish"]) {
       const ms = data[`${phase}_ms`];
       if (typeof ms === "number") this.phases.observe({ phase }, ms / 1000);

@@ -3,18 +3,24 @@
  * may run without it. It also writes the restart record when the sidecar dies. It outlives the sidecar, and the next
  * sidecar replaces it. See docs/development/leases.md#fencing-watchdog for when it fires, and
  * docs/development/postgres.md#fencing-watchdog for the implementation.
+ *
+ * Either process suspends a primary whose lease has expired, but only the watchdog resumes it. A sidecar that stalled
+ * between its decision and SIGCONT would otherwise resume a server that has been replaced.
  */
 import { type ChildProcess, spawn } from "node:child_process";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
+import type { RecordedPrimary } from "../../core/messages/postgres_facts.js";
 import type { WatchdogUpdate } from "../../core/sidecar_restart/restart_record.js";
 import { childEnvironment } from "../../platform/child_environment.js";
 import { writeFileDurably } from "../../platform/durable_files.js";
 import { hasCode } from "../../platform/errors.js";
 import type { OsUser } from "../../platform/os_user.js";
+import { deadlineAfter, pollUntil } from "../../platform/polling.js";
 import { HAS_PROC, identify, isRunning, type ProcessId, signal } from "../../platform/proc_table.js";
 import { bootId, knownPostmaster } from "../server/postmaster_record.js";
-import { formatRestartRecord, restartRecordPath } from "./restart_record.js";
+import { formatPrimary, formatRestartRecord, restartRecordPath } from "./restart_record.js";
+import { resumeServer, suspendServer } from "./suspend.js";
 import { WATCHDOG_ARGUMENTS } from "./watchdog_script.js";
 
 export interface FencingWatchdogOptions {
@@ -23,6 +29,10 @@ export interface FencingWatchdogOptions {
   readonly user: OsUser;
   /** Milliseconds since boot. */
   readonly nowMs: () => number;
+  /** `Timings.suspendLimitMs`. */
+  readonly suspendLimitMs: number;
+  /** Called if the lease has expired and the server could not be suspended. */
+  readonly fence: () => void;
   /** A shell script that runs once PostgreSQL is fenced, with the node's last role in `$role`. */
   readonly afterFencing?: string;
   readonly warn: (text: string, cause: unknown) => void;
@@ -41,14 +51,17 @@ const LEADER_RENEW_INTERVAL_MS = 50;
  */
 const RESTART_DELAY_MS = 5_000;
 
+const EXIT_TIMEOUT_MS = 100;
 const EXPIRED_REASON = "it expired because the sidecar did not renew it in time";
 
 /** The values last sent to the watchdog. */
-interface SentState {
-  /** Milliseconds since boot. */
+interface SentState extends Omit<WatchdogUpdate, "allowanceMs"> {
+  /** Milliseconds since boot. 0 once the lease has expired, because the watchdog's clock is less precise. */
   readonly untilMs: number;
-  readonly graceMs: number;
-  readonly left: WatchdogUpdate["left"];
+}
+
+function sentState({ allowanceMs, ...rest }: WatchdogUpdate, nowMs: number, previousMs: number): SentState {
+  return { ...rest, untilMs: allowanceMs === null ? previousMs : allowanceMs === 0 ? 0 : nowMs + allowanceMs };
 }
 
 export class FencingWatchdog {
@@ -61,12 +74,15 @@ export class FencingWatchdog {
   /** The postmaster that was last sent to the watchdog, as `PID:START_TICKS`. */
   private postmaster = "-";
   private role = "replica";
+  /** Whether this process has suspended the server, and the lease has not been renewed since. */
+  private hasSuspended = false;
+  /** The server may be suspended, and no running watchdog has been notified. */
+  private mustResume = true;
 
   private constructor(options: FencingWatchdogOptions, boot: string, renewal: WatchdogUpdate) {
     this.options = options;
     this.boot = boot;
-    const { allowanceMs, graceMs, left } = renewal;
-    this.lastSent = { untilMs: options.nowMs() + (allowanceMs ?? 0), graceMs, left };
+    this.lastSent = sentState(renewal, options.nowMs(), 0);
   }
 
   /**
@@ -79,6 +95,8 @@ export class FencingWatchdog {
     const before = await readWatchdogPids(options.stateDir);
     await watchdog.spawnProcess(before);
     for (const earlier of before) signal(earlier, "SIGKILL");
+    // Until it has exited, it could suspend the server again unnoticed.
+    await pollUntil(deadlineAfter(EXIT_TIMEOUT_MS), 2, () => !before.some(isRunning));
     return watchdog;
   }
 
@@ -88,24 +106,62 @@ export class FencingWatchdog {
   }
 
   /** Renews the deadline as of `nowMs`. An earlier deadline or a changed restart record is sent immediately. */
-  renew({ allowanceMs, graceMs, left }: WatchdogUpdate, nowMs: number): void {
+  renew(update: WatchdogUpdate, nowMs: number): void {
     if (this.stopped) return;
+    const next = sentState(update, nowMs, this.lastSent.untilMs);
+    const isExpired = next.untilMs === 0 && (next.onExpiry === "suspend" || next.onExpiry === "hold");
+    if (this.child === null && update.allowanceMs !== null) this.restart(next, nowMs);
+    else this.sendIfChanged(next);
+    if (isExpired && !this.hasSuspended) this.suspend();
+    this.hasSuspended = isExpired;
+    if (this.mustResume) this.resumeWithLease(next.untilMs);
+  }
+
+  private sendIfChanged(next: SentState): void {
     const { lastSent } = this;
-    if (this.child === null && allowanceMs !== null) return this.restart({ allowanceMs, graceMs, left }, nowMs);
     if (this.updatePostmaster()) this.send(`postmaster ${this.postmaster}`);
-    const untilMs = allowanceMs === null ? lastSent.untilMs : nowMs + allowanceMs;
-    const extensionMs = untilMs - lastSent.untilMs;
-    const minExtensionMs = left === null ? RENEW_INTERVAL_MS : LEADER_RENEW_INTERVAL_MS;
+    const extensionMs = next.untilMs - lastSent.untilMs;
+    const minExtensionMs = next.left === null ? RENEW_INTERVAL_MS : LEADER_RENEW_INTERVAL_MS;
+    const hasSameFacts = samePrimary(next.left?.primary, lastSent.left?.primary);
     // Ignore a deadline that is earlier by less than a millisecond, since fencing takes far longer.
     if (
       extensionMs > -1 &&
       extensionMs < minExtensionMs &&
-      graceMs === lastSent.graceMs &&
-      sameTerm(left, lastSent.left)
+      next.graceMs === lastSent.graceMs &&
+      next.onExpiry === lastSent.onExpiry &&
+      sameTerm(next.left, lastSent.left) &&
+      hasSameFacts
     )
       return;
-    this.lastSent = { untilMs, graceMs, left };
+    this.lastSent = next;
+    if (!hasSameFacts) this.sendFacts();
     this.send(this.fields().join(" "));
+  }
+
+  private sendFacts(): void {
+    const primary = this.lastSent.left?.primary;
+    if (primary !== undefined) this.send(`facts ${formatPrimary(primary)}`);
+  }
+
+  private suspend(): void {
+    const { dataDir, warn, fence } = this.options;
+    this.mustResume = true;
+    try {
+      suspendServer(knownPostmaster(dataDir));
+    } catch (error) {
+      warn("could not suspend PostgreSQL, so it is fenced", error);
+      fence();
+    }
+  }
+
+  /** Leaves this to the watchdog. Without one, nothing guards against a stall of this process anyway. */
+  private resumeWithLease(untilMs: number): void {
+    if (this.role === "primary") {
+      if (this.running) this.send("suspended");
+      else if (this.options.nowMs() < untilMs) resumeServer(knownPostmaster(this.options.dataDir));
+      else return;
+    }
+    this.mustResume = false;
   }
 
   setRole(role: "primary" | "replica"): void {
@@ -123,9 +179,9 @@ export class FencingWatchdog {
   }
 
   /** A watchdog exits after firing, but PostgreSQL is then restarted and the node may soon become leader. */
-  private restart(renewal: WatchdogUpdate & { readonly allowanceMs: number }, nowMs: number): void {
+  private restart(next: SentState, nowMs: number): void {
     if (nowMs < this.restartAtMs) return;
-    this.lastSent = { untilMs: nowMs + renewal.allowanceMs, graceMs: renewal.graceMs, left: renewal.left };
+    this.lastSent = next;
     void this.spawnProcess();
   }
 
@@ -144,10 +200,10 @@ export class FencingWatchdog {
     this.send("off");
   }
 
-  private fields(): readonly [string, string, string] {
-    const { untilMs, graceMs, left } = this.lastSent;
+  private fields(): readonly string[] {
+    const { untilMs, graceMs, onExpiry, left } = this.lastSent;
     const ms = (value: number) => `${Math.max(0, Math.floor(value))}`;
-    return [ms(untilMs), ms(graceMs), left === null ? "-" : formatRestartRecord(left, this.boot)];
+    return [ms(untilMs), ms(graceMs), onExpiry, left === null ? "-" : formatRestartRecord(left, this.boot)];
   }
 
   private send(line: string): void {
@@ -161,7 +217,7 @@ export class FencingWatchdog {
     const { dataDir, stateDir, user, warn, afterFencing } = this.options;
     this.updatePostmaster();
     const args = [...WATCHDOG_ARGUMENTS, dataDir, restartRecordPath(stateDir), ...this.fields(), this.postmaster];
-    const child = spawn("bash", [...args, this.role], {
+    const child = spawn("bash", [...args, this.role, `${this.options.suspendLimitMs}`], {
       detached: true,
       // As the PostgreSQL user, the watchdog needs no capability to inspect and kill the server or to write the restart
       // record.
@@ -182,6 +238,7 @@ export class FencingWatchdog {
         code === 0,
       ),
     );
+    this.sendFacts();
     child.unref();
     // Node.js treats the pipe as a socket, and would not exit while it is open.
     if (child.stdin !== null && "unref" in child.stdin && typeof child.stdin.unref === "function") child.stdin.unref();
@@ -202,6 +259,8 @@ export class FencingWatchdog {
     if (this.stopped || this.child !== child) return;
     const { warn, nowMs } = this.options;
     this.child = null;
+    // It may have exited in the middle of either change.
+    [this.hasSuspended, this.mustResume] = [false, true];
     this.restartAtMs = hasExpired ? Number.NEGATIVE_INFINITY : nowMs() + RESTART_DELAY_MS;
     warn(
       `the fencing watchdog, which stops PostgreSQL if this sidecar dies, is not running: ${cause}`,
@@ -213,6 +272,11 @@ export class FencingWatchdog {
 function sameTerm(a: WatchdogUpdate["left"], b: WatchdogUpdate["left"]): boolean {
   if (a === null || b === null) return a === b;
   return a.term === b.term && a.settled.term === b.settled.term && a.settled.subterm === b.settled.subterm;
+}
+
+/** An older quorum LSN is still a lower bound. */
+function samePrimary(a: RecordedPrimary | undefined, b: RecordedPrimary | undefined): boolean {
+  return a?.rulesets === b?.rulesets && a?.syncStandbyNames === b?.syncStandbyNames && a?.invited === b?.invited;
 }
 
 function pidFilePath(stateDir: string): string {

@@ -3,25 +3,63 @@
  * sidecar writes it on a planned restart, and the fencing watchdog writes it if the sidecar is killed. Times are
  * measured from boot, including suspension, so the record is invalid after a reboot.
  */
+
 import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import type { RestartRecord } from "../../core/messages/postgres_facts.js";
+import * as z from "zod";
+import type { RecordedPrimary, RestartRecord } from "../../core/messages/postgres_facts.js";
 import { writeFileDurably } from "../../platform/durable_files.js";
 import { hasCode } from "../../platform/errors.js";
+import { formatRulesetMessage, parseRulesetMessage } from "../rulesets/wal_message.js";
 import { bootId } from "../server/postmaster_record.js";
 import type { SafeStartOptions } from "../server/start_options.js";
 
 const POLL_MS = 3;
 
+const integer = z.string().regex(/^\d+$/).transform(BigInt);
+const PRIMARY = z
+  .object({
+    rulesets: z.string(),
+    synchronous_standby_names: z.string(),
+    invited: z.array(z.string()),
+    quorum_lsn: integer,
+  })
+  .transform(
+    (stored): RecordedPrimary => ({
+      rulesets: parseRulesetMessage(stored.rulesets),
+      syncStandbyNames: stored.synchronous_standby_names,
+      invited: stored.invited,
+      quorumLsn: stored.quorum_lsn,
+    }),
+  );
+const RECORD = z.object({
+  boot_id: z.string(),
+  term: integer,
+  until_ms: z.number(),
+  settled: z.tuple([integer, z.number()]),
+  primary: PRIMARY.exactOptional(),
+});
+
 export function restartRecordPath(stateDir: string): string {
   return join(stateDir, "postgres", "departure.json");
 }
 
-/** Formats the record as one line without spaces. */
-export function formatRestartRecord({ term, untilMs, settled }: RestartRecord, boot: string): string {
+/** Formats the record as one line without spaces. If it has `primary`, the watchdog appends that and the last brace. */
+export function formatRestartRecord({ term, untilMs, settled, primary }: RestartRecord, boot: string): string {
   const number = [`${settled.term}`, settled.subterm];
-  return JSON.stringify({ boot_id: boot, term: `${term}`, until_ms: Math.floor(untilMs), settled: number });
+  const json = JSON.stringify({ boot_id: boot, term: `${term}`, until_ms: Math.floor(untilMs), settled: number });
+  return primary === undefined ? json : `${json.slice(0, -1)},"primary":`;
+}
+
+export function formatPrimary({ rulesets, syncStandbyNames, invited, quorumLsn }: RecordedPrimary): string {
+  const stored: z.input<typeof PRIMARY> = {
+    rulesets: formatRulesetMessage(rulesets),
+    synchronous_standby_names: syncStandbyNames,
+    invited: [...invited],
+    quorum_lsn: `${quorumLsn}`,
+  };
+  return JSON.stringify(stored);
 }
 
 /** @throws if the record cannot be written, in which case the next sidecar has no lease. */
@@ -72,24 +110,17 @@ async function readOrNull(path: string): Promise<string | null> {
 
 /** Returns null if the record is damaged or from another boot. */
 function parse(text: string, boot: string): RestartRecord | null {
-  const { boot_id, term, until_ms, settled } = fieldsOf(text);
-  if (boot_id !== boot || typeof until_ms !== "number" || !Array.isArray(settled)) return null;
-  const [settledTerm, subterm]: readonly unknown[] = settled;
-  if (!isTerm(term) || !isTerm(settledTerm) || typeof subterm !== "number") return null;
-  return { term: BigInt(term), untilMs: until_ms, settled: { term: BigInt(settledTerm), subterm } };
+  const record = RECORD.safeParse(jsonOf(text)).data;
+  if (record?.boot_id !== boot) return null;
+  const { boot_id: _, until_ms: untilMs, settled, ...rest } = record;
+  return { ...rest, untilMs, settled: { term: settled[0], subterm: settled[1] } };
 }
 
-type Fields = Partial<Record<"boot_id" | "term" | "until_ms" | "settled", unknown>>;
-
-function fieldsOf(text: string): Fields {
+function jsonOf(text: string): unknown {
   try {
-    return (JSON.parse(text) ?? {}) as Fields;
+    return JSON.parse(text);
   } catch (error) {
-    if (error instanceof SyntaxError) return {};
+    if (error instanceof SyntaxError) return null;
     throw error;
   }
-}
-
-function isTerm(value: unknown): value is string {
-  return typeof value === "string" && /^\d+$/.test(value);
 }

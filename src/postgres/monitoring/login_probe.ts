@@ -1,7 +1,6 @@
-/** Logs in to another node's server as an application would: over TCP and TLS, with the session's own libraries. */
-import { connect } from "node:net";
 import { DatabaseError } from "pg";
 import { errorMessage, hasCode } from "../../platform/errors.js";
+import { probeTcp } from "../../platform/tcp_probe.js";
 import { connectRemote, lookupWith } from "../session/connect_remote.js";
 import { DATABASE_REFUSED, MAIN_DATABASE } from "../session/local_connector.js";
 import { ScramClient } from "../session/scram_client.js";
@@ -47,10 +46,6 @@ export function classifyLoginError(error: unknown): PathResult {
   return { kind: "failed", error: `${error.message} (SQLSTATE ${error.code})`, failsLogin: true };
 }
 
-function acceptsTcp({ host, port, known }: ServerAddress): Promise<boolean> {
-  const socket = connect({ host, port, timeout: TCP_TIMEOUT_MS, ...(known && { lookup: lookupWith(known) }) });
-  return new Promise<boolean>((resolve) => {
-    socket.once("connect", () => resolve(true));
-    socket.once("timeout", () => resolve(false)).on("error", () => resolve(false));
-  }).finally(() => socket.destroy());
+async function acceptsTcp({ host, port, known }: ServerAddress): Promise<boolean> {
+  return (await probeTcp({ host, port, ...(known && { lookup: lookupWith(known) }) }, TCP_TIMEOUT_MS)) === "accepted";
 }

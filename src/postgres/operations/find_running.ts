@@ -1,17 +1,23 @@
 /**
  * Inspects a server that is already running when the sidecar starts, and describes it to the core. It changes nothing
  * and reports only what it has observed. A server that cannot be fully inspected in time is fenced and restarted with a
- * safe start.
+ * safe start. A primary that the watchdog may have suspended is described from its restart record, and inspected later.
  */
 
+import { join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
 import type { RunningPostgres, RunningPrimary, RunningStandby } from "../../core/messages/postgres.js";
 import type { RestartRecord } from "../../core/messages/postgres_facts.js";
+import { effectiveRulesetsOf } from "../../core/ruleset/effective_rulesets.js";
 import type { RulesetRecord } from "../../core/ruleset/ruleset.js";
 import type { History } from "../../core/wal/history.js";
 import { parseLsn } from "../../core/wal/lsn.js";
 import type { Term } from "../../core/wal/position.js";
 import { errorMessage } from "../../platform/errors.js";
+import { exists } from "../../platform/exists.js";
 import { deadlineAfter, withTimeout } from "../../platform/polling.js";
+import { isStopped, type ProcessId } from "../../platform/proc_table.js";
+import { readControlData } from "../data_directory/control_data.js";
 import { readHistory } from "../data_directory/history_file.js";
 import { watchPreviousWatchdog } from "../fencing_watchdog/fencing_watchdog.js";
 import { takeRestartRecord } from "../fencing_watchdog/restart_record.js";
@@ -35,6 +41,17 @@ export interface RunningInstance {
   readonly facts: RunningPostgres;
 }
 
+/** A primary that responds only once this sidecar has a lease. Its facts are those that the previous sidecar recorded. */
+export interface RecordedInstance {
+  readonly instance: null;
+  readonly postmaster: ProcessId;
+  readonly facts: RunningPostgres & { readonly as: RunningPrimary };
+}
+
+export type FoundServer = RunningInstance | RecordedInstance;
+
+const RESUME_POLL_MS = 10;
+
 type FindOptions = Pick<LocalPostgresOptions, "self" | "start" | "idAt" | "warn">;
 
 /** A server that cannot be inspected within this time is fenced. */
@@ -46,21 +63,75 @@ const RESTART_RECORD_TIMEOUT_MS = 300;
  * Returns the server running in the data directory if it is this node's and could be inspected. Returns null if none is
  * running or it must be fenced.
  */
-export async function findRunning(options: FindOptions): Promise<RunningInstance | null> {
-  const result = await findWithTimeout(options);
+export async function findRunning(options: FindOptions): Promise<FoundServer | null> {
+  const postmaster = await findReattachablePostmaster(options.start);
+  if (postmaster === null) return null;
+  const result = typeof postmaster === "string" ? postmaster : await describe(postmaster, options).catch(errorMessage);
   if (typeof result !== "string") return result;
   options.warn(`could not reattach to the running PostgreSQL server, so it will be restarted: ${result}`, result);
   return null;
 }
 
-async function findWithTimeout(options: FindOptions): Promise<RunningInstance | string | null> {
-  const postmaster = await findReattachablePostmaster(options.start);
-  if (postmaster === null || typeof postmaster === "string") return postmaster;
+async function describe(postmaster: ProcessId, options: FindOptions): Promise<FoundServer | string> {
+  const { dataDir } = options.start;
+  const restartRecord = await readRestartRecord(options, await exists(join(dataDir, "standby.signal")));
+  if (restartRecord?.primary === undefined)
+    return isStopped(postmaster)
+      ? "the server is suspended, and the previous sidecar left no record of its state"
+      : inspectWithTimeout(postmaster, restartRecord, options);
+  const history = await historyOf(dataDir, restartRecord.term);
+  if (typeof history === "string") return history;
+  const { rulesets, syncStandbyNames, quorumLsn: flushLsn } = restartRecord.primary;
+  const systemIdentifier = String((await readControlData(dataDir)).systemIdentifier);
+  const as = { kind: "primary", syncStandbyNames, senders: [], restartRecord } as const;
+  const facts = { postmasterPid: postmaster.pid, systemIdentifier, history, rulesets, flushLsn, as };
+  return { instance: null, postmaster, facts: { ...facts, clientAccess: "open" } };
+}
+
+/**
+ * Inspects a recorded primary once it runs. The wait ends with the suspension, which the core limits.
+ * @returns the reason if the server has exited or differs from its record.
+ */
+export async function inspectOnceResumed(
+  { postmaster, facts }: RecordedInstance,
+  options: FindOptions,
+  closing: AbortSignal,
+): Promise<RunningInstance | string> {
+  for (; !closing.aborted; await delay(RESUME_POLL_MS)) {
+    if (isStopped(postmaster)) continue;
+    const result = await inspectWithTimeout(postmaster, null, options);
+    if (typeof result === "string" && isStopped(postmaster)) continue;
+    if (typeof result === "string" || (matchesRecord(result.facts, facts) && !closing.aborted)) return result;
+    await result.instance.detach();
+    return "the server's timeline, rulesets or settings have changed since the previous sidecar exited";
+  }
+  return "the sidecar is shutting down";
+}
+
+function matchesRecord(actual: RunningPostgres, recorded: RecordedInstance["facts"]): boolean {
+  const [is, was] = [actual, recorded].map(({ rulesets }) => effectiveRulesetsOf(rulesets)?.newestNumber);
+  return (
+    actual.as.kind === "primary" &&
+    actual.as.syncStandbyNames === recorded.as.syncStandbyNames &&
+    actual.clientAccess === recorded.clientAccess &&
+    actual.history.timeline === recorded.history.timeline &&
+    is?.term === was?.term &&
+    is?.subterm === was?.subterm
+  );
+}
+
+function inspectWithTimeout(
+  postmaster: ProcessId,
+  restartRecord: RestartRecord | null,
+  options: FindOptions,
+): Promise<RunningInstance | string> {
   const { start } = options;
   let timedOut = false;
   const inspection = Instance.attach({ start, superuser: start.hba.superuser, warn: options.warn }, postmaster).then(
     async (instance) => {
-      const result = await inspectInstance(instance, options).catch((error: unknown) => errorMessage(error));
+      const result = await inspectInstance(instance, restartRecord, options).catch((error: unknown) =>
+        errorMessage(error),
+      );
       // After the deadline the server is being fenced, so close the sessions.
       if (timedOut || typeof result === "string") await instance.detach();
       return result;
@@ -72,7 +143,11 @@ async function findWithTimeout(options: FindOptions): Promise<RunningInstance | 
   });
 }
 
-async function inspectInstance(instance: Instance, options: FindOptions): Promise<RunningInstance | string> {
+async function inspectInstance(
+  instance: Instance,
+  restartRecord: RestartRecord | null,
+  options: FindOptions,
+): Promise<RunningInstance | string> {
   const { session, running } = instance;
   const access = await instance.connector.probe();
   if (access.kind === "unknown")
@@ -81,7 +156,6 @@ async function inspectInstance(instance: Instance, options: FindOptions): Promis
   const { in_recovery } = await oneRow<InRecoveryRow>(session, IN_RECOVERY);
   if (!in_recovery && access.kind === "open" && !(await hasConfiguredArchiveCommand(instance, options)))
     return "the server is not archiving yet, or uses a different archive_command";
-  const restartRecord = await readRestartRecord(options, in_recovery);
   const observed = in_recovery
     ? await inspectStandby(instance, options)
     : await inspectPrimary(instance, identity, restartRecord);

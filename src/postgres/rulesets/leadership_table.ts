@@ -43,6 +43,7 @@ export const OUTAGE_RECORD = z.object({
   from_unix_ms: unixMs,
   to_unix_ms: unixMs,
   upper_bound: z.boolean(),
+  suspended_ms: ms.optional(),
 });
 /** Shares the column with `EVIDENCE`, and either may be written first. Versions before 0.4.0 ignore the key. */
 const OUTAGES = z.object({ outages: z.array(OUTAGE_RECORD) });

@@ -17,7 +17,8 @@ import type { NodeId } from "../../core/ruleset/ruleset.js";
 import type { Durable } from "../../core/state/durable.js";
 import type { State } from "../../core/state/state.js";
 import { step } from "../../core/step.js";
-import { mustFenceWithinMs } from "../../core/term/lease_deadlines.js";
+import { mustFenceWithinMs, suspendLimitOf } from "../../core/term/lease_deadlines.js";
+import { maySuspend } from "../../core/view/leadership.js";
 import { TERM_NONE } from "../../core/wal/position.js";
 import type { Recorder } from "./record.js";
 import { ReplayMeter } from "./replay_meter.js";
@@ -39,6 +40,8 @@ const EVENT_ORIGIN: Readonly<Record<Event["kind"], "outside" | "here">> = {
   shutdown: "here",
   detach: "here",
   poolers: "here",
+  leader_host_probed: "here",
+  successor_reported: "outside",
   peer_status: "outside",
   recruit: "outside",
   promote: "outside",
@@ -158,13 +161,7 @@ export class Loop {
     const early = earlyOperation(persist, after);
     if (early !== undefined) this.ports.postgres.perform(early.op, early.action);
     if (this.ended) return;
-    // A hung disk must not keep a leader in place, so a timer fences without a step. The timer also covers lease
-    // expiry, which no step can detect while the loop waits for the disk. A server that cannot be serving clients is
-    // not fenced: on a slow host, every election would otherwise kill the server that is starting.
-    const deadlineMs = Math.min(this.persistDeadlineMs, fenceInMs);
-    const cancelDeadline = mayBeServingClients(before, result.state)
-      ? clock.after(deadlineMs, () => this.ports.postgres.emergencyFence())
-      : () => undefined;
+    const cancelDeadline = this.guardWrite(before, fenceInMs);
     store.persist(persist, (error) => {
       cancelDeadline();
       this.persisting = false;
@@ -183,6 +180,26 @@ export class Loop {
       }
       this.pump();
     });
+  }
+
+  /**
+   * No step can detect the expiry of the lease while the loop waits for the disk, so timers suspend or fence the primary.
+   * A server that cannot be serving clients is left alone: on a slow host, every election would otherwise kill the
+   * server that is starting.
+   * @param fenceInMs the rest of the lease before the step. @returns a function that cancels the timers.
+   */
+  private guardWrite(before: State, fenceInMs: number): () => void {
+    const { clock, postgres, fencingWatchdog } = this.ports;
+    const state = this.current;
+    const after = (ms: number, run: () => void) => (Number.isFinite(ms) ? clock.after(ms, run) : () => undefined);
+    const fence = () => postgres.emergencyFence();
+    if (!mayBeServingClients(before, state)) return () => undefined;
+    if (!maySuspend(state)) return after(Math.min(this.persistDeadlineMs, fenceInMs), fence);
+    let cancel = after(mustFenceWithinMs(state, clock.nowMs()), () => {
+      fencingWatchdog.update(state);
+      cancel = after(suspendLimitOf(state), fence);
+    });
+    return () => cancel();
   }
 
   /**

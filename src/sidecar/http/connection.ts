@@ -17,6 +17,8 @@ export interface Request {
   readonly url: string;
   /** The `Accept` header, if any. */
   readonly accept?: string;
+  /** The header of HAProxy's `http-check send-state`, if any. */
+  readonly haproxyState?: string | undefined;
 }
 
 export interface HttpResponse {
@@ -166,7 +168,12 @@ export class Connection extends Duplex {
     const { limits, answer, onResponseSent } = this.options;
     const { method = "", url = "", headers } = request;
     clearTimeout(this.deadlineTimer);
-    const result = await answer({ method, url, accept: headers.accept ?? "" });
+    const result = await answer({
+      method,
+      url,
+      accept: headers.accept ?? "",
+      haproxyState: headers["x-haproxy-server-state"]?.toString(),
+    });
     if (this.destroyed) return;
     this.requestsLeft -= 1;
     // No route reads a body, which may have any length: close the connection instead of reading it.

@@ -85,6 +85,11 @@ function localNodeSamples({ local }: View, readings: Readings): readonly Sample[
       "1 if the local PostgreSQL server is running and responsive; absent on a witness",
       status.witness === undefined ? flag(local.alive) : null,
     ],
+    [
+      "quorate_suspended",
+      "1 if this node is a leader without a lease, whose primary is suspended",
+      flag(local.suspended),
+    ],
     ["quorate_primary", "1 if this node accepts writes (/primary returns 200)", flag(servesWrites(local))],
     [
       "quorate_replica",

@@ -39,7 +39,7 @@ export function isHealthy(path: string, query: URLSearchParams, view: View): boo
   // Quorate has no standby clusters.
   if (is("standby-leader", "standby_leader")) return false;
   if (is("leader")) return local.leads;
-  if (path === "/" || is("master", "primary", "read-write")) return servesWrites(local);
+  if (selectsPrimary(path)) return servesWrites(local);
   if (is("liveness")) return true;
   if (is("readiness")) return isFlagSet(query, "member") ? isReadyMember(query, view) : isReady(query, view);
   const tagged = () => hasTags(query, view);
@@ -57,6 +57,11 @@ export function isHealthy(path: string, query: URLSearchParams, view: View): boo
   if (is("async")) return replica() && !isQuorumStandby(view);
   if (is("sync", "quorum")) return replica() && isQuorumStandby(view);
   return false;
+}
+
+/** Whether only one node of the cluster passes this check. */
+export function selectsPrimary(path: string): boolean {
+  return path === "/" || (/leader|master|primary|read-write/.test(path) && !/standby[-_]leader/.test(path));
 }
 
 const COMMON_CHECKS = ["/", "/primary", "/master", "/leader", "/read-write", "/replica", "/read-only", "/health"];

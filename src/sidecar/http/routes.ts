@@ -2,7 +2,8 @@
 
 import type { Snapshot } from "../../json_output/status_snapshot.js";
 import type { HttpResponse, Request } from "./connection.js";
-import { isHealthy } from "./health.js";
+import { readHaproxyState } from "./haproxy_state.js";
+import { isHealthy, selectsPrimary } from "./health.js";
 import { PAGE_HEADERS, type PageOptions, renderPage } from "./page.js";
 import {
   clusterBody,
@@ -19,6 +20,8 @@ import type { StatusSource, ViewResult } from "./view.js";
 export interface RouteOptions extends PatroniOptions, PageOptions {
   readonly source: StatusSource;
   readonly cache: ResponseCache;
+  /** Called if HAProxy routes writes to another node while this leader is suspended. */
+  readonly onSuccessor: () => void;
   /** Updates what `pageContent` takes from other nodes. Waits for them only briefly. */
   readonly refreshPage: (local: Snapshot) => Promise<void>;
   /** The start of each term, from the database. Empty while PostgreSQL cannot be queried. */
@@ -38,7 +41,10 @@ export const METHODS = ["GET", "HEAD", "OPTIONS"];
  * HEAD and OPTIONS are handled like GET; connection.ts omits the body. Health checks and `/patroni` always reflect the
  * current state. Other responses may be cached briefly.
  */
-export async function routeRequest({ method, url, accept }: Request, options: RouteOptions): Promise<HttpResponse> {
+export async function routeRequest(
+  { method, url, accept, haproxyState }: Request,
+  options: RouteOptions,
+): Promise<HttpResponse> {
   if (!METHODS.includes(method)) return json(405, { error: `${method} is not supported: this endpoint is read-only` });
   const [path = "", search = ""] = url.split("?", 2);
   const query = new URLSearchParams(search);
@@ -54,9 +60,20 @@ export async function routeRequest({ method, url, accept }: Request, options: Ro
   if (viewResult.kind === "stuck")
     return page === null ? unresponsiveResponse(first, viewResult.reason, options) : { ...page, status: UNAVAILABLE };
   const { view } = viewResult;
-  const status = first === "patroni" || isHealthy(path, query, view) ? OK : UNAVAILABLE;
+  const isKept = view.local.suspended && selectsPrimary(path) && staysInHaproxy(haproxyState, options);
+  const status = first === "patroni" || isKept || isHealthy(path, query, view) ? OK : UNAVAILABLE;
   if (page !== null) return { ...page, status };
   return json(status, first === "patroni" || method === "GET" ? memberBody(view, options) : {});
+}
+
+/**
+ * A suspended leader passes HAProxy's check until another server does. Its sessions then stay open, and new connections
+ * wait instead of being closed. Only a proxy that reports a successor gets this response.
+ */
+function staysInHaproxy(header: string | undefined, { onSuccessor }: RouteOptions): boolean {
+  const state = readHaproxyState(header);
+  if (state === "replaced") onSuccessor();
+  return state === "alone";
 }
 
 type CachedRoute = "ui" | "root" | "metrics" | "metrics_patroni" | "cluster" | "config" | "history";

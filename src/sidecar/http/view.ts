@@ -10,7 +10,7 @@ import { statusOf } from "../../core/status/status.js";
 import { mustFenceWithinMs } from "../../core/term/lease_deadlines.js";
 import { refusesConnections } from "../../core/view/health.js";
 import { knownLeader } from "../../core/view/leaders.js";
-import { isSwitchingOver } from "../../core/view/leadership.js";
+import { isSwitchingOver, maySuspend } from "../../core/view/leadership.js";
 import type { History } from "../../core/wal/history.js";
 import type { Snapshot } from "../../json_output/status_snapshot.js";
 
@@ -19,6 +19,8 @@ export interface LocalNodeView {
   readonly id: NodeId;
   /** This node is the established leader of its highest known term, holds its lease and is not stopping. */
   readonly leads: boolean;
+  /** This node is an established leader without a lease, and continues if that is renewed. */
+  readonly suspended: boolean;
   /** PostgreSQL is running, has responded recently and passes its health probes. */
   readonly alive: boolean;
   /** PostgreSQL accepts client connections. */
@@ -81,6 +83,7 @@ export function buildView(state: State, { nowMs, observedAgoMs }: ViewTime, clus
         !stopping &&
         known?.leader === self &&
         (leaseLeftMs === null || leaseLeftMs > 0),
+      suspended: leaseLeftMs === 0 && maySuspend(state),
       alive:
         postgres.process === "running" &&
         postgres.sql === "accepted" &&

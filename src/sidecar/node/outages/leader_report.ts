@@ -20,6 +20,8 @@ export interface LeaderReport {
   readonly stamp: number;
   /** Why the leader certainly does not serve. */
   readonly fault: OutageReason | null;
+  /** Set if this node is the leader and is suspended. */
+  readonly suspendedSinceMs?: number | undefined;
   readonly isProbeFailing: boolean;
   /** The quorum LSN, if later WAL is waiting for a quorum. */
   readonly waitingAt: Lsn | null;
@@ -41,6 +43,7 @@ export function leaderReport(state: State): LeaderReport | null {
     atMs,
     stamp: isSelf ? volatile.nowMs : (status.leaseAsk?.stampMs ?? atMs),
     fault: faultOf(status, isSelf ? rejectsClients(state) : status.rejectsClients === true),
+    suspendedSinceMs: isSelf ? volatile.leading?.suspension?.sinceMs : undefined,
     isProbeFailing: reportsFailingProbe(status),
     waitingAt: flushLsn !== null && quorumLsn !== null && flushLsn > quorumLsn ? quorumLsn : null,
   };

@@ -39,6 +39,8 @@ export class OutageTracker {
   private last: LeaderReport | null = null;
   private waiting: { readonly lsn: Lsn; readonly sinceMs: number } | null = null;
   private faultSinceMs: number | null = null;
+  /** The total of this node's completed suspensions in the current outage. */
+  private suspendedMs: number | undefined;
 
   /** @param stallMs a hang that ends within this time, under the same leader, is not an outage. */
   constructor(
@@ -63,8 +65,11 @@ export class OutageTracker {
     const { last } = this;
     this.last = report;
     if (report === null || report.term < (this.served?.term ?? 0)) return;
-    if (report.term !== last?.term) [this.waiting, this.faultSinceMs] = [null, null];
+    if (report.term !== last?.term) [this.waiting, this.faultSinceMs, this.suspendedMs] = [null, null, undefined];
+    else if (last.suspendedSinceMs !== undefined && report.suspendedSinceMs === undefined)
+      this.suspendedMs = (this.suspendedMs ?? 0) + Math.round(now.nowMs - last.suspendedSinceMs);
     else if (report.stamp === last.stamp) return;
+    if (report.suspendedSinceMs !== undefined) return this.suspended(report.term, report.suspendedSinceMs, now);
     const hang = this.findHang(report);
     const reason = report.fault ?? hang?.reason;
     if (reason === undefined) this.serves(report, now);
@@ -92,6 +97,16 @@ export class OutageTracker {
     return { reason: "commits_blocked", sinceMs: this.waiting.sinceMs } as const;
   }
 
+  /** A suspension is an outage however short it is, and its start is known even to a restarted sidecar. */
+  private suspended(term: number, sinceMs: number, now: Moment): void {
+    this.faultSinceMs ??= sinceMs;
+    if (this.served === null || this.servedMs === null) {
+      this.servedMs = sinceMs;
+      this.served = { term, unix_ms: now.unixMs - (now.nowMs - sinceMs), fault: null };
+    }
+    if (this.served.fault === null) this.served = { ...this.served, fault: "commits_blocked" };
+  }
+
   private fails(report: LeaderReport, reason: OutageReason, sinceMs: number): void {
     this.faultSinceMs ??= sinceMs;
     const { served, servedMs } = this;
@@ -113,11 +128,11 @@ export class OutageTracker {
     const upper_bound = this.servedMs === null;
     if (served !== null && reason !== null && (isSelf || (served.term !== term && !upper_bound))) {
       const times = { from_unix_ms: this.startUnixMs(served.unix_ms, now), to_unix_ms: now.unixMs };
-      const record = { served_term: served.term, term, reason, ...times, upper_bound };
+      const record = { served_term: served.term, term, reason, ...times, upper_bound, suspended_ms: this.suspendedMs };
       this.pending = [...this.pending, record].slice(-PENDING_MAX);
     }
     if (!isSelf && this.pending.length > 0 && now.nowMs - this.resumedMs > FOLLOWER_RETENTION_MS) this.pending = [];
-    this.faultSinceMs = null;
+    [this.faultSinceMs, this.suspendedMs] = [null, undefined];
     this.servedMs = Math.max(atMs, this.resumedMs);
     this.served = { term, unix_ms: now.unixMs - (now.nowMs - this.servedMs), fault: null };
   }

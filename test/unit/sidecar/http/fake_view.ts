@@ -74,6 +74,7 @@ const LEADER_STATE: LocalNodeView = {
   standby: false,
   status: STATUS,
   leaseLeftMs: null,
+  suspended: false,
   history: {
     timeline: 3n,
     ancestors: [

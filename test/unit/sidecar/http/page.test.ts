@@ -21,6 +21,7 @@ function get(url: string, view: View | ViewResult, accept?: string) {
     startedUnixSeconds: () => null,
     apiUrlOf: () => null,
     publicSettings: () => ({}),
+    onSuccessor: () => undefined,
     termStarts: () => Promise.resolve([]),
     metrics: () => Promise.resolve({ type: "text/plain", body: "" }),
   };

@@ -52,6 +52,7 @@ test(TITLE, {
     startedUnixSeconds: () => null,
     apiUrlOf: () => null,
     publicSettings: () => ({}),
+    onSuccessor: () => undefined,
     termStarts: async () => [],
     metrics: async () => ({ type: "text/plain", body: "" }),
   };

@@ -20,6 +20,7 @@ function options(view: View | ViewResult): RouteOptions {
     apiUrlOf: (id) => (id === "n3" ? null : `http://${id}:8008/patroni`),
     publicSettings: () => ({}),
     ...fakePage(),
+    onSuccessor: () => undefined,
     termStarts: () => Promise.resolve(TERM_STARTS),
     metrics: (seen, compat) => Promise.resolve({ type: "text/plain", body: `${seen.kind} ${compat}` }),
   };

@@ -28,6 +28,7 @@ function countingNode() {
     },
     cache: new ResponseCache({ scheduler: new RequestScheduler(), nowMs: () => node.nowMs }),
     ...fakePage(),
+    onSuccessor: () => undefined,
     termStarts: () => {
       node.queries += 1;
       return Promise.resolve([]);

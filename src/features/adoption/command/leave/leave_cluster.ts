@@ -256,7 +256,7 @@ async function readDecided(work: string): Promise<"primary" | "standby" | null> 
 
 /** Waits for PostgreSQL to exit, and returns its PID if it does not. Fences a server left by an interrupted run. */
 async function waitForPostgresExit(start: SafeStartOptions, { config, warn }: LeaveRequest): Promise<number | null> {
-  const timeoutMs = postgresExitTimeoutMs(config.timings.detect_ms);
+  const timeoutMs = postgresExitTimeoutMs(config.timings);
   let warned = false;
   for (const deadline = deadlineAfter(timeoutMs); ; await delay(POLL_INTERVAL_MS)) {
     const postmaster = await findPostmaster(start.dataDir);

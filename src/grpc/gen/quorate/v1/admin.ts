@@ -38,6 +38,7 @@ export interface RouteNews {
   part?: MovePart | undefined;
   members: Place[];
   forceRemoved?: number | undefined;
+  suspended: boolean;
 }
 
 export interface MovePart {
@@ -51,6 +52,7 @@ export interface HeldRequest {
   name: string;
   answer: HeldAnswer | undefined;
   problems: Trouble[];
+  successorTerm?: bigint | undefined;
 }
 
 export interface HeldAnswer {
@@ -569,6 +571,7 @@ function createBaseRouteNews(): RouteNews {
     part: undefined,
     members: [],
     forceRemoved: undefined,
+    suspended: false,
   };
 }
 
@@ -600,6 +603,9 @@ export const RouteNews: MessageFns<RouteNews> = {
     }
     if (message.forceRemoved !== undefined) {
       writer.uint32(880).uint32(message.forceRemoved);
+    }
+    if (message.suspended !== false) {
+      writer.uint32(1920).bool(message.suspended);
     }
     return writer;
   },
@@ -681,6 +687,14 @@ export const RouteNews: MessageFns<RouteNews> = {
             message.forceRemoved = reader.uint32();
             continue;
           }
+          case 240: {
+            if (tag !== 1920) {
+              break;
+            }
+
+            message.suspended = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -752,7 +766,7 @@ export const MovePart: MessageFns<MovePart> = {
 };
 
 function createBaseHeldRequest(): HeldRequest {
-  return { envelope: undefined, id: "", name: "", answer: undefined, problems: [] };
+  return { envelope: undefined, id: "", name: "", answer: undefined, problems: [], successorTerm: undefined };
 }
 
 export const HeldRequest: MessageFns<HeldRequest> = {
@@ -771,6 +785,12 @@ export const HeldRequest: MessageFns<HeldRequest> = {
     }
     for (const v of message.problems) {
       Trouble.encode(v!, writer.uint32(42).fork()).join();
+    }
+    if (message.successorTerm !== undefined) {
+      if (BigInt.asUintN(64, message.successorTerm) !== message.successorTerm) {
+        throw new globalThis.Error("value provided for field message.successorTerm of type uint64 too large");
+      }
+      writer.uint32(1920).uint64(message.successorTerm);
     }
     return writer;
   },
@@ -826,6 +846,14 @@ export const HeldRequest: MessageFns<HeldRequest> = {
             }
 
             message.problems.push(Trouble.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 240: {
+            if (tag !== 1920) {
+              break;
+            }
+
+            message.successorTerm = reader.uint64() as bigint;
             continue;
           }
         }

@@ -449,6 +449,7 @@ export interface NodeStatus {
   cannotConnect: boolean;
   cannotFlush: boolean;
   rejectsClients: boolean;
+  suspended: boolean;
   durableReads: boolean;
   clientPaths: ClientPaths | undefined;
   actions: ActionRecord[];
@@ -3775,6 +3776,7 @@ function createBaseNodeStatus(): NodeStatus {
     cannotConnect: false,
     cannotFlush: false,
     rejectsClients: false,
+    suspended: false,
     durableReads: false,
     clientPaths: undefined,
     actions: [],
@@ -4020,6 +4022,9 @@ export const NodeStatus: MessageFns<NodeStatus> = {
     }
     if (message.rejectsClients !== false) {
       writer.uint32(1840).bool(message.rejectsClients);
+    }
+    if (message.suspended !== false) {
+      writer.uint32(1920).bool(message.suspended);
     }
     if (message.durableReads !== false) {
       writer.uint32(1280).bool(message.durableReads);
@@ -4593,6 +4598,14 @@ export const NodeStatus: MessageFns<NodeStatus> = {
             }
 
             message.rejectsClients = reader.bool();
+            continue;
+          }
+          case 240: {
+            if (tag !== 1920) {
+              break;
+            }
+
+            message.suspended = reader.bool();
             continue;
           }
           case 160: {
