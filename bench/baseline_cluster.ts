@@ -1,4 +1,4 @@
-import { execFile, spawn } from "node:child_process";
+import { execFile } from "node:child_process";
 import { once } from "node:events";
 import { chown, cp, mkdir, open, writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -10,6 +10,8 @@ import { until } from "../src/local_cluster/waiting.js";
 import { chooseOsUser, chownToUser, type OsUser, spawnIdentity } from "../src/platform/os_user.js";
 import { traitsOf } from "../src/postgres/versions.js";
 import type { Bench } from "./bench.js";
+import type { Host } from "./rto/network.js";
+import { spawnAs } from "./spawn_as.js";
 
 /**
  * The baseline: a primary and its standbys without Quorate, as an operator would configure them by hand. It has `ANY k
@@ -156,17 +158,18 @@ export async function startPostgres(
   user: OsUser,
   dataDir: string,
   settings: Readonly<Record<string, string>>,
+  host?: Host,
 ): Promise<void> {
-  const log = await open(join(home.logs, `plain-${settings.port}.log`), "a");
+  const log = await open(join(home.logs, `plain-${host?.address ?? settings.port}.log`), "a");
   try {
     if (user.drop) await chown(dataDir, user.uid, user.gid);
     const all = { unix_socket_directories: "", ...settings };
     const args = Object.entries(all).map(([name, value]) => `-c '${name}=${value}'`);
     // Starts through pg_ctl, which exits immediately: adoption refuses a server whose parent process could restart it.
-    const starter = spawn(join(binaries.binDir, "pg_ctl"), ["start", "-W", "-s", "-D", dataDir, "-o", args.join(" ")], {
+    const start = ["start", "-W", "-s", "-D", dataDir, "-o", args.join(" ")];
+    const starter = spawnAs(user, host, join(binaries.binDir, "pg_ctl"), start, {
       cwd: dataDir,
       stdio: ["ignore", log.fd, log.fd],
-      ...spawnIdentity(user),
     });
     await once(starter, "exit");
   } finally {

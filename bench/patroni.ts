@@ -1,4 +1,4 @@
-import { execFile, spawn } from "node:child_process";
+import { execFile } from "node:child_process";
 import { existsSync, openSync } from "node:fs";
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -9,9 +9,11 @@ import { freePorts } from "../src/local_cluster/free_ports.js";
 import { HOST, type NodePlan } from "../src/local_cluster/plan.js";
 import { CLUSTER_DIR_VARIABLE } from "../src/local_cluster/processes.js";
 import { until } from "../src/local_cluster/waiting.js";
-import { chownToUser, type OsUser, spawnIdentity } from "../src/platform/os_user.js";
+import { chownToUser, type OsUser } from "../src/platform/os_user.js";
+import { type Host, SUBNET } from "./rto/network.js";
+import { spawnAs } from "./spawn_as.js";
 
-/** Runs Patroni and etcd from PATH on loopback. `destroyLocalCluster` on their directory stops them. */
+/** Runs Patroni and etcd from PATH. `destroyLocalCluster` on their directory stops them. */
 
 const run = promisify(execFile);
 const [PATRONI, PATRONICTL, ETCD] = ["patroni", "patronictl", "etcd"];
@@ -28,11 +30,18 @@ export async function patroniVersion(): Promise<string> {
   return stdout.replace(/^\S+ /, "").trim();
 }
 
+interface PatroniNode extends Pick<NodePlan, "id" | "pgPort" | "dataDir"> {
+  /** Each host runs an etcd member. Nodes without a host share loopback and a single member. */
+  readonly host?: Host;
+}
+
+const addressOf = (host: Host | undefined) => host?.address ?? HOST;
+
 export interface PatroniPlan {
   readonly home: ClusterPaths;
   /** Patroni's name for the cluster. */
   readonly scope: string;
-  readonly nodes: readonly Pick<NodePlan, "id" | "pgPort" | "dataDir">[];
+  readonly nodes: readonly PatroniNode[];
   readonly binDir: string;
   readonly user: OsUser;
   /** Patroni's dynamic configuration, excluding PostgreSQL parameters. Omitted keys use Patroni's defaults. */
@@ -52,23 +61,15 @@ interface Member {
 export class PatroniCluster {
   private constructor(
     readonly plan: PatroniPlan,
-    private readonly etcd: string,
+    private readonly etcdPorts: { readonly client: number; readonly peer: number },
     private readonly restPorts: readonly number[],
     private readonly processes: Map<string, { readonly pid: number; readonly exited: Promise<unknown> }>,
   ) {}
 
   static async start(plan: PatroniPlan): Promise<PatroniCluster> {
     const [client = 0, peer = 0, ...restPorts] = await freePorts(2 + plan.nodes.length);
-    const cluster = new PatroniCluster(plan, `${HOST}:${client}`, restPorts, new Map());
-    const data = join(plan.home.dir, `etcd-${plan.scope}`);
-    await mkdir(data, { mode: 0o700 });
-    await chownToUser(plan.user, data);
-    const [clients, peers] = [`http://${HOST}:${client}`, `http://${HOST}:${peer}`];
-    cluster.spawn(`etcd-${plan.scope}`, ETCD, [
-      ...["--name", "only", "--data-dir", data, "--initial-cluster", `only=${peers}`],
-      ...["--listen-client-urls", clients, "--advertise-client-urls", clients],
-      ...["--listen-peer-urls", peers, "--initial-advertise-peer-urls", peers],
-    ]);
+    const cluster = new PatroniCluster(plan, { client, peer }, restPorts, new Map());
+    for (const host of cluster.hosts()) await cluster.startEtcd(host);
     for (const { id } of plan.nodes) {
       await cluster.configure(id);
       cluster.startNode(id);
@@ -76,11 +77,33 @@ export class PatroniCluster {
     return cluster;
   }
 
+  async startEtcd(host: Host | undefined): Promise<void> {
+    const { home, scope, user } = this.plan;
+    const nameOf = (member: Host | undefined) => `etcd-${scope}-${addressOf(member)}`;
+    const peerUrl = (member: Host | undefined) => `http://${addressOf(member)}:${this.etcdPorts.peer}`;
+    const data = join(home.dir, nameOf(host));
+    await mkdir(data, { mode: 0o700, recursive: true });
+    await chownToUser(user, data);
+    const clients = `http://${addressOf(host)}:${this.etcdPorts.client}`;
+    const members = this.hosts().map((member) => `${nameOf(member)}=${peerUrl(member)}`);
+    this.spawn(nameOf(host), host, ETCD, [
+      ...["--name", nameOf(host), "--data-dir", data, "--initial-cluster", members.join(",")],
+      ...["--listen-client-urls", clients, "--advertise-client-urls", clients],
+      ...["--listen-peer-urls", peerUrl(host), "--initial-advertise-peer-urls", peerUrl(host)],
+    ]);
+  }
+
+  /** The URL of the node's REST API. */
+  urlOf(id: string): string {
+    const index = this.plan.nodes.findIndex((node) => node.id === id);
+    return `http://${addressOf(this.plan.nodes[index]?.host)}:${this.restPorts[index]}`;
+  }
+
   /** Waits until all members are running, and returns the leader. */
   async healthy(signal: AbortSignal = new AbortController().signal): Promise<string> {
     let lastState = "no response";
     const probe = async () => {
-      const response = await fetch(`http://${HOST}:${this.restPorts[0]}/cluster`).catch(() => null);
+      const response = await fetch(`${this.urlOf(this.plan.nodes[0]?.id ?? "")}/cluster`).catch(() => null);
       if (response === null) return null;
       const { members = [] } = (await response.json()) as { members?: readonly Member[] };
       lastState = members.map(({ name, role, state }) => `${name} is ${role}, ${state}`).join("; ");
@@ -98,7 +121,7 @@ export class PatroniCluster {
   }
 
   startNode(id: string): void {
-    this.spawn(id, PATRONI, [this.fileOf(id)]);
+    this.spawn(id, this.plan.nodes.find((node) => node.id === id)?.host, PATRONI, [this.fileOf(id)]);
   }
 
   /** Stops Patroni as `systemctl stop patroni` does. */
@@ -118,18 +141,26 @@ export class PatroniCluster {
     return join(this.plan.home.dir, `patroni-${id}.yml`);
   }
 
+  private hosts(): readonly (Host | undefined)[] {
+    return [...new Set(this.plan.nodes.map(({ host }) => host))];
+  }
+
   private async configure(id: string): Promise<void> {
     const { nodes, user, scope, dynamic, shared, local, binDir } = this.plan;
     const index = nodes.findIndex((node) => node.id === id);
-    const { pgPort = 0, dataDir = "" } = nodes[index] ?? {};
-    const [rest, listen] = [`${HOST}:${this.restPorts[index]}`, `${HOST}:${pgPort}`];
+    const { pgPort = 0, dataDir = "", host } = nodes[index] ?? {};
+    const [rest, listen] = [this.restPorts[index], pgPort].map((port) => `${addressOf(host)}:${port}`);
+    const network = host === undefined ? `${HOST}/32` : SUBNET;
+    const etcd = this.hosts().map((member) => `${addressOf(member)}:${this.etcdPorts.client}`);
     await mkdir(dataDir, { recursive: true });
     await chownToUser(user, dataDir);
     const config = {
       scope,
       name: id,
       restapi: { listen: rest, connect_address: rest },
-      etcd3: { hosts: this.etcd },
+      etcd3: { hosts: etcd.join(",") },
+      // A stalled or killed Patroni must not reboot the machine.
+      watchdog: { mode: "off" },
       bootstrap: {
         dcs: { ...dynamic, postgresql: { use_pg_rewind: true, parameters: shared } },
         initdb: [{ encoding: "UTF8" }, "data-checksums"],
@@ -145,18 +176,17 @@ export class PatroniCluster {
           replication: { username: "replicator", password: "secret" },
         },
         parameters: { unix_socket_directories: dataDir, ...local },
-        pg_hba: ["local all all trust", `host all all ${HOST}/32 trust`, `host replication replicator ${HOST}/32 md5`],
+        pg_hba: ["local all all trust", `host all all ${network} trust`, `host replication replicator ${network} md5`],
       },
     };
     await writeFile(this.fileOf(id), stringify(config));
   }
 
   /** Sets the environment variable by which `destroyLocalCluster` finds the processes to kill. */
-  private spawn(name: string, binary: string, args: readonly string[]): void {
+  private spawn(name: string, host: Host | undefined, binary: string, args: readonly string[]): void {
     const { home, user } = this.plan;
     const log = openSync(join(home.logs, `${name}.patroni.log`), "a");
-    const child = spawn(binary, args, {
-      ...spawnIdentity(user),
+    const child = spawnAs(user, host, binary, args, {
       cwd: "/",
       detached: true,
       stdio: ["ignore", log, log],

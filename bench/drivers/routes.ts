@@ -6,6 +6,7 @@ import { quorateCommand } from "../../src/local_cluster/sidecars.js";
 import { until } from "../../src/local_cluster/waiting.js";
 import { chooseOsUser } from "../../src/platform/os_user.js";
 import { haproxySection, keepalivedConfig, VIRTUAL_IP_CHECK } from "../../tools/reference/proxy_configs.js";
+import type { Build } from "../build.js";
 import { ROLE } from "../rto/clients.js";
 import { type NamespaceCluster, PG_PORT } from "../rto/cluster.js";
 import { type Host, VIRTUAL_IP } from "../rto/network.js";
@@ -22,6 +23,8 @@ export interface Site {
   readonly cluster: NamespaceCluster;
   readonly services: Services;
   readonly signal: AbortSignal;
+  /** Whose pooler and HAProxy configuration to run. Defaults to this build. */
+  readonly build?: Build;
   addHost(): Promise<Host>;
 }
 
@@ -41,16 +44,16 @@ export const PROXIES: Readonly<Record<Route, ProxySetup>> = {
   "virtual-ip": { needs: [debian("haproxy", "keepalived", "curl")], start: startVirtualIp },
 };
 
-async function startHaproxy({ cluster, services }: Site, host: Host): Promise<readonly string[]> {
+async function startHaproxy({ cluster, services, build }: Site, host: Host): Promise<readonly string[]> {
   const name = `haproxy-${host.address}`;
   const file = join(cluster.home.dir, `${name}.cfg`);
   const nodes = cluster.nodes.map(({ id, host }) => ({ id, host: host.address, pgPort: PG_PORT, httpPort: HTTP_PORT }));
-  await writeFile(file, haproxySection("write", `*:${HAPROXY_PORT}`, nodes));
+  await writeFile(file, (build?.haproxySection ?? haproxySection)("write", `*:${HAPROXY_PORT}`, nodes));
   services.start(name, host, ["haproxy", "-db", "-f", file]);
   return ["--proxy", `${host.address}:${HAPROXY_PORT}`];
 }
 
-async function startPooler({ cluster, services, addHost, signal }: Site): Promise<readonly string[]> {
+async function startPooler({ cluster, services, addHost, signal, build }: Site): Promise<readonly string[]> {
   const host = await addHost();
   const [directory, user] = [join(cluster.home.dir, "pooler"), await chooseOsUser({})];
   await prepareBouncer({ binary: "pgbouncer", directory, port: PGBOUNCER_PORT, user }, "listen_addr = *\n");
@@ -58,7 +61,7 @@ async function startPooler({ cluster, services, addHost, signal }: Site): Promis
   const asUser = ["setpriv", `--reuid=${user.uid}`, `--regid=${user.gid}`, "--clear-groups"];
   services.start("pgbouncer", host, [...asUser, "pgbouncer", join(directory, "pgbouncer.ini")]);
   const files = ["-c", cluster.home.config, "--console", directory, "--file", hostsFile({ directory })];
-  services.start("pooler", host, [...asUser, process.execPath, quorateCommand(), "pooler", ...files]);
+  services.start("pooler", host, [...asUser, process.execPath, build?.program ?? quorateCommand(), "pooler", ...files]);
   const isRouted = async () => {
     services.requireRunning();
     const route = await readFile(hostsFile({ directory }), "utf8");

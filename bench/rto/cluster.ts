@@ -34,7 +34,7 @@ export const SIDECAR_PORT = 7432;
 export const LIMIT_MS = 180_000;
 const LOG_LINES = 20;
 
-const SETTINGS = {
+export const SETTINGS = {
   ...LOW_MEMORY_SETTINGS,
   shared_buffers: "128MB",
   max_wal_size: "64GB",
@@ -54,6 +54,8 @@ export interface Node {
 interface Overrides {
   /** Further keys of the `postgres` section. */
   readonly postgres?: Readonly<Record<string, unknown>>;
+  /** Added to the host numbers, so that several clusters can share the bridge. */
+  readonly hostOffset?: number;
   readonly diskBytes?: number;
   readonly settings?: Readonly<Record<string, number>>;
   readonly timings?: { readonly detect: string };
@@ -76,8 +78,8 @@ export class NamespaceCluster<N extends Node = Node> {
     this.disks = new StallingDisks(home.dir);
   }
 
-  static async create(bench: Bench): Promise<NamespaceCluster> {
-    return new NamespaceCluster(bench, await createClusterDir(join(bench.home.dir, "cell")));
+  static async create(bench: Bench, directory = "cell"): Promise<NamespaceCluster> {
+    return new NamespaceCluster(bench, await createClusterDir(join(bench.home.dir, directory)));
   }
 
   /** Creates a host that lasts until `destroy`. */
@@ -170,18 +172,17 @@ export class NamespaceCluster<N extends Node = Node> {
   }
 }
 
-/** Starts three nodes, each with its own network and file system. Resolves with the first, which is the leader. */
-export async function startThreeHosts(
+/** Adds three nodes, each with its own network and file system. Resolves with the first. */
+export async function addThreeHosts(
   cluster: NamespaceCluster,
-  entryPoint: string,
   leaderDiskCanHang: boolean,
-  overrides: Overrides = {},
+  overrides: Overrides,
 ): Promise<Node> {
   const { home, nodes } = cluster;
   for (const number of [1, 2, 3])
     nodes.push({
       id: `n${number}`,
-      host: await cluster.addHost(number),
+      host: await cluster.addHost(number + (overrides.hostOffset ?? 0)),
       pgPort: PG_PORT,
       port: SIDECAR_PORT,
       dataDir: join(home.dir, `n${number}`),
@@ -191,6 +192,18 @@ export async function startThreeHosts(
     await (leaderDiskCanHang && node === first
       ? cluster.disks.mount(node.dataDir)
       : cluster.disks.mountSeparate(node.dataDir, overrides.diskBytes));
+  return first;
+}
+
+/** Starts Quorate on three new hosts. Resolves with the first, which is the leader. */
+export async function startThreeHosts(
+  cluster: NamespaceCluster,
+  entryPoint: string,
+  leaderDiskCanHang: boolean,
+  overrides: Overrides = {},
+): Promise<Node> {
+  const { home, nodes } = cluster;
+  const first = await addThreeHosts(cluster, leaderDiskCanHang, overrides);
   const members = nodes.map(({ id, host }) => [
     id,
     { host: host.address, port: SIDECAR_PORT, data_dir: id, postgres: { port: PG_PORT } },

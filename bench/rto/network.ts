@@ -1,7 +1,9 @@
 import { execFile } from "node:child_process";
+import { readlinkSync, statSync } from "node:fs";
 import { readlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
+import { listProc, type ProcEntry } from "../../src/local_cluster/proc_files.js";
 import { UsageError } from "../options.js";
 
 const run = promisify(execFile);
@@ -47,6 +49,18 @@ export class Host {
   /** The arguments of `nsenter` that run a command on this host. */
   enter(...command: readonly string[]): string[] {
     return [`--net=${this.namespace}`, ...command];
+  }
+
+  processes(): readonly ProcEntry[] {
+    const own = `net:[${statSync(this.namespace).ino}]`;
+    return listProc().filter(({ pid }) => {
+      try {
+        return readlinkSync(`/proc/${pid}/ns/net`) === own;
+      } catch {
+        // The process has exited.
+        return false;
+      }
+    });
   }
 
   /** Drops all packets from and to these addresses or subnets. */

@@ -29,9 +29,10 @@ export interface RunningLoad {
   stop(): Promise<void>;
 }
 
-/** Runs the default script against one server, at full speed. */
-export function startPgbench(bench: Bench, primary: Node): RunningLoad {
+/** Runs the default script against one server, at full speed or at `rate` transactions per second. */
+export function startPgbench(bench: Bench, primary: Node, rate?: number): RunningLoad {
   const args = ["--no-vacuum", "--protocol=prepared", `--client=${CLIENTS}`, `--time=${LIMIT_S}`];
+  if (rate !== undefined) args.push(`--rate=${rate}`);
   const child = spawn(...command(bench, primary, args), { stdio: ["ignore", "ignore", "pipe"] });
   let errors = "";
   const collect = (text: unknown) => {
