@@ -1,0 +1,54 @@
+import { Rng } from "../../test/simulation/world/prng.js";
+
+export interface Event {
+  readonly title: string;
+  /** The rounds cycle through these. Without any, the fault lasts until all clients write to a new primary. */
+  readonly seconds: readonly number[];
+  /** False if the event needs a sidecar or a failover. */
+  readonly onPlain: boolean;
+}
+
+const UP_TO_5 = [5, 1, 2, 5, 3];
+/** The longest random delay before an event, so that it does not always hit the same phase of the timers. */
+const PHASE_MS = 500;
+
+/** The values of `--events`. */
+export const EVENTS = {
+  outage: { title: "all hosts lose each other, up to 5 s", seconds: UP_TO_5, onPlain: true },
+  "standbys-paused": { title: "all standbys pause, up to 5 s", seconds: UP_TO_5, onPlain: true },
+  repeated: { title: "three outages, up to 5 s", seconds: UP_TO_5, onPlain: true },
+  "standby-down": { title: "outage with one standby down, up to 5 s", seconds: UP_TO_5, onPlain: true },
+  "primary-cut": { title: "primary's host cut off, 1 s", seconds: [1], onPlain: true },
+  "primary-paused": { title: "primary's host paused, 1 s", seconds: [1], onPlain: true },
+  "leader-stall": { title: "leader's sidecar stalls, 3 s", seconds: [3], onPlain: false },
+  "follower-stall": { title: "follower's sidecar stalls, 3 s", seconds: [3], onPlain: false },
+  "leader-restart": { title: "leader's sidecar killed, restarted after 1 s", seconds: [1], onPlain: false },
+  crash: { title: "host crash", seconds: [], onPlain: false },
+  partition: { title: "primary's host cut off, lasting", seconds: [], onPlain: false },
+  isolation: { title: "leader cut off from its peers only, lasting", seconds: [], onPlain: false },
+} satisfies Record<string, Event>;
+
+export type EventName = keyof typeof EVENTS;
+export const EVENT_NAMES = Object.keys(EVENTS) as EventName[];
+
+export interface Step {
+  readonly event: EventName;
+  readonly round: number;
+  /** Null for a lasting fault. */
+  readonly seconds: number | null;
+  readonly phase_ms: number;
+}
+
+/** An event's rounds do not depend on which other events are selected. */
+export function planSteps(events: readonly EventName[], rounds: number, seed: number): readonly Step[] {
+  return events.flatMap((event) => {
+    const rng = new Rng(seed, event);
+    const { seconds } = EVENTS[event];
+    return Array.from({ length: rounds }, (_, i) => ({
+      event,
+      round: i + 1,
+      seconds: seconds[i % seconds.length] ?? null,
+      phase_ms: rng.below(PHASE_MS),
+    }));
+  });
+}

@@ -1,0 +1,110 @@
+/** Starts each of the compared systems on three hosts, with its default timings. */
+import { appendFile, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { fetchClusterStatus, isHealthy } from "../../src/local_cluster/cluster_status.js";
+import { chooseOsUser, chownToUser } from "../../src/platform/os_user.js";
+import { copyDataDir, runInitdb, startPostgres } from "../baseline_cluster.js";
+import type { Build } from "../build.js";
+import { PatroniCluster } from "../patroni.js";
+import { addThreeHosts, CLUSTER, type NamespaceCluster, type Node, SETTINGS, startThreeHosts } from "../rto/cluster.js";
+import { SUBNET } from "../rto/network.js";
+
+/** `beside` is a second build of Quorate. */
+export type SystemName = "quorate" | "beside" | "plain" | "patroni";
+
+const REST_TIMEOUT_MS = 3000;
+
+export interface System {
+  /** The leader and its term, or null until all these nodes are healthy. Patroni's term is the timeline. */
+  leader(running: readonly Node[]): Promise<{ readonly id: string; readonly term: number } | null>;
+  /** Starts everything that runs on a host. */
+  boot(node: Node): Promise<void>;
+  /** Plain PostgreSQL has none. */
+  readonly sidecar?: { pid(node: Node): number | null; start(node: Node): Promise<void> };
+}
+
+type Start = (cluster: NamespaceCluster, hostOffset: number, build: Build) => Promise<System>;
+
+export const SYSTEMS: Readonly<Record<SystemName, { start: Start; hostOffset: number; proxied: boolean }>> = {
+  quorate: { start: startQuorate, hostOffset: 0, proxied: true },
+  beside: { start: startQuorate, hostOffset: 10, proxied: true },
+  plain: { start: startPlain, hostOffset: 20, proxied: false },
+  patroni: { start: startPatroni, hostOffset: 30, proxied: false },
+};
+
+async function startQuorate(cluster: NamespaceCluster, hostOffset: number, { program }: Build): Promise<System> {
+  await startThreeHosts(cluster, program, false, { hostOffset });
+  const start = (node: Node) => cluster.start([node], program);
+  return {
+    boot: start,
+    sidecar: { pid: (node) => cluster.sidecarPid(node), start },
+    async leader(running) {
+      for (const node of running.filter((each) => cluster.sidecarPid(each) === null)) {
+        cluster.bench.log(`the sidecar on ${node.host.address} has exited; restarting it, as systemd would`);
+        await start(node);
+      }
+      const addresses = running.map(({ id, host, port }) => ({ id, host: host.address, port }));
+      const status = await fetchClusterStatus({ cluster: CLUSTER, nodes: addresses });
+      if (status === null || status.leader === null || status.term === null) return null;
+      const nodes = status.nodes.filter(({ id }) => running.some((node) => node.id === id));
+      return isHealthy({ ...status, nodes }) ? { id: status.leader, term: status.term } : null;
+    },
+  };
+}
+
+async function startPlain(cluster: NamespaceCluster, hostOffset: number): Promise<System> {
+  const primary = await addThreeHosts(cluster, false, { hostOffset });
+  const standbys = cluster.nodes.filter((node) => node !== primary);
+  const user = await chooseOsUser({});
+  const pgdata = ({ dataDir }: Node) => join(dataDir, "pgdata");
+  await runInitdb(cluster.bench, user, pgdata(primary), { checksums: true, segmentMb: 16 });
+  await appendFile(join(pgdata(primary), "pg_hba.conf"), `host all,replication all ${SUBNET} trust\n`);
+  for (const standby of standbys) {
+    await copyDataDir(pgdata(standby), pgdata(primary), user);
+    await writeFile(join(pgdata(standby), "standby.signal"), "");
+    await chownToUser(user, join(pgdata(standby), "standby.signal"));
+  }
+  const boot = (node: Node) => {
+    const settings = {
+      ...SETTINGS,
+      listen_addresses: node.host.address,
+      port: String(node.pgPort),
+      wal_keep_size: "1GB",
+      synchronous_standby_names: `ANY 1 (${standbys.map(({ id }) => id).join(", ")})`,
+      primary_conninfo: `host=${primary.host.address} port=${primary.pgPort} user=postgres application_name=${node.id}`,
+    };
+    return startPostgres({ ...cluster.bench, home: cluster.home }, user, pgdata(node), settings, node.host);
+  };
+  for (const node of cluster.nodes) await boot(node);
+  return { boot, leader: async () => ({ id: primary.id, term: 1 }) };
+}
+
+async function startPatroni(cluster: NamespaceCluster, hostOffset: number): Promise<System> {
+  await addThreeHosts(cluster, false, { hostOffset });
+  const patroni = await PatroniCluster.start({
+    home: cluster.home,
+    scope: CLUSTER,
+    nodes: cluster.nodes,
+    binDir: cluster.bench.binaries.binDir,
+    user: await chooseOsUser({}),
+    dynamic: { synchronous_mode: true },
+    shared: SETTINGS,
+    local: {},
+  });
+  const statusOf = async ({ id }: Node) => {
+    const response = await fetch(`${patroni.urlOf(id)}/primary`, { signal: AbortSignal.timeout(REST_TIMEOUT_MS) });
+    const { state, timeline } = (await response.json()) as { state: string; timeline: number };
+    return { id, term: timeline, state, leads: response.ok };
+  };
+  return {
+    sidecar: { pid: ({ id }) => patroni.pidOf(id), start: async ({ id }) => patroni.startNode(id) },
+    async boot({ id, host }) {
+      await patroni.startEtcd(host);
+      patroni.startNode(id);
+    },
+    async leader(running) {
+      const members = await Promise.all(running.map(statusOf));
+      return members.every(({ state }) => state === "running") ? (members.find(({ leads }) => leads) ?? null) : null;
+    },
+  };
+}
