@@ -133,8 +133,8 @@ expire() {
   local was=$suspended
   if [[ $action == fence ]] || ! suspend_server; then fire "$1"; return; fi
   if [[ -z $was && $until != 0 ]]; then report watchdog_suspended "$1" suspending & fi
-  # A working sidecar enforces the limit first, and reports the cause.
-  [[ -n $fence_at ]] || fence_at=$(( now + limit + (gone ? 0 : 500) ))
+  # A sidecar that has reported the expiry enforces the limit first, and logs the cause.
+  [[ -n $fence_at ]] || fence_at=$(( now + limit + (until == 0 && !gone ? 500 : 0) ))
   [[ $action == hold ]] || (( now < fence_at )) || fire "$1"
 }
 sidecar_died() {

@@ -4,7 +4,6 @@
  * safe start. A primary that the watchdog may have suspended is described from its restart record, and inspected later.
  */
 
-import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import type { RunningPostgres, RunningPrimary, RunningStandby } from "../../core/messages/postgres.js";
 import type { RestartRecord } from "../../core/messages/postgres_facts.js";
@@ -14,7 +13,6 @@ import type { History } from "../../core/wal/history.js";
 import { parseLsn } from "../../core/wal/lsn.js";
 import type { Term } from "../../core/wal/position.js";
 import { errorMessage } from "../../platform/errors.js";
-import { exists } from "../../platform/exists.js";
 import { deadlineAfter, withTimeout } from "../../platform/polling.js";
 import { isStopped, type ProcessId } from "../../platform/proc_table.js";
 import { readControlData } from "../data_directory/control_data.js";
@@ -74,7 +72,8 @@ export async function findRunning(options: FindOptions): Promise<FoundServer | n
 
 async function describe(postmaster: ProcessId, options: FindOptions): Promise<FoundServer | string> {
   const { dataDir } = options.start;
-  const restartRecord = await readRestartRecord(options, await exists(join(dataDir, "standby.signal")));
+  const control = await readControlData(dataDir);
+  const restartRecord = await readRestartRecord(options, control.state !== "in production");
   if (restartRecord?.primary === undefined)
     return isStopped(postmaster)
       ? "the server is suspended, and the previous sidecar left no record of its state"
@@ -82,7 +81,7 @@ async function describe(postmaster: ProcessId, options: FindOptions): Promise<Fo
   const history = await historyOf(dataDir, restartRecord.term);
   if (typeof history === "string") return history;
   const { rulesets, syncStandbyNames, quorumLsn: flushLsn } = restartRecord.primary;
-  const systemIdentifier = String((await readControlData(dataDir)).systemIdentifier);
+  const systemIdentifier = String(control.systemIdentifier);
   const as = { kind: "primary", syncStandbyNames, senders: [], restartRecord } as const;
   const facts = { postmasterPid: postmaster.pid, systemIdentifier, history, rulesets, flushLsn, as };
   return { instance: null, postmaster, facts: { ...facts, clientAccess: "open" } };
