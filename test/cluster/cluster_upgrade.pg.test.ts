@@ -3,13 +3,11 @@ import { connect, disconnect } from "../../src/local_cluster/client.js";
 import { type ClusterPlan, HOST } from "../../src/local_cluster/plan.js";
 import { changeMembership } from "./features/membership/harness/membership_request.js";
 import { HEAL_MS, TestCluster } from "./harness/cluster.js";
-import { needsReleasedSidecars, RELEASED, type Released, releasedEntryPoints } from "./harness/released.js";
+import { buildReleased, needsReleasedSidecars, RELEASED, type Released } from "./harness/released.js";
 import { loadOn } from "./harness/scenarios.js";
 import { waitFor } from "./harness/waiting.js";
 
 const NEEDS_RELEASED = await needsReleasedSidecars();
-
-const releasedBinary = releasedEntryPoints(NEEDS_RELEASED);
 
 /** Starts a healthy cluster of a released version, which is destroyed when the test ends. */
 async function releasedCluster(
@@ -22,7 +20,7 @@ async function releasedCluster(
   onTestFailed(() => {
     process.stderr.write(`sidecar logs:\n${cluster.logTail()}\n`);
   });
-  for (const id of cluster.ids) cluster.entryPoints.set(id, releasedBinary(version));
+  for (const id of cluster.ids) cluster.entryPoints.set(id, await buildReleased(version));
   cluster.startAll();
   await cluster.untilHealthy();
   return cluster;
@@ -30,34 +28,40 @@ async function releasedCluster(
 
 const postmasters = (cluster: TestCluster) => cluster.ids.map((id) => cluster.postgresOf(id)[0]?.pid);
 
-test.for(RELEASED)(
-  "a rolling upgrade from %s causes no election and no PostgreSQL restart",
-  { ...NEEDS_RELEASED, tags: ["gate"] },
-  async (version) => {
-    // On a busy machine a sidecar can be unresponsive for longer than the default timeout, which would cause a
-    // failover.
-    const cluster = await releasedCluster(version, { detect: "10s" });
-    const { leader, term } = await cluster.untilHealthy();
-    const before = postmasters(cluster);
-    const load = await loadOn(cluster);
-    for (const id of [...cluster.others(leader), leader]) {
-      expect(await cluster.stopSidecar(id)).toBe("exit code 0");
-      cluster.entryPoints.delete(id);
-      cluster.start(id);
-      const after = await cluster.untilHealthy();
-      expect([after.leader, after.term]).toEqual([leader, term]);
-      await load.expectProgress();
-    }
-    expect(postmasters(cluster)).toEqual(before);
-    // The new sidecars must be able to fail over with state that only old sidecars wrote.
-    await cluster.killNode(leader);
-    await cluster.untilLeader([leader]);
+async function expectRollingUpgrade(version: Released): Promise<void> {
+  // On a busy machine a sidecar can be unresponsive for longer than the default timeout, which would cause a
+  // failover.
+  const cluster = await releasedCluster(version, { detect: "10s" });
+  const { leader, term } = await cluster.untilHealthy();
+  const before = postmasters(cluster);
+  const load = await loadOn(cluster);
+  for (const id of [...cluster.others(leader), leader]) {
+    expect(await cluster.stopSidecar(id)).toBe("exit code 0");
+    cluster.entryPoints.delete(id);
+    cluster.start(id);
+    const after = await cluster.untilHealthy();
+    expect([after.leader, after.term]).toEqual([leader, term]);
     await load.expectProgress();
-    cluster.start(leader);
-    await load.stopAndVerify();
-    await expectSidecarRole(cluster, leader);
-  },
-);
+  }
+  expect(postmasters(cluster)).toEqual(before);
+  // The new sidecars must be able to fail over with state that only old sidecars wrote.
+  await cluster.killNode(leader);
+  await cluster.untilLeader([leader]);
+  await load.expectProgress();
+  cluster.start(leader);
+  await load.stopAndVerify();
+  await expectSidecarRole(cluster, leader);
+}
+
+/** The gate has no time for every release. */
+const OUTSIDE_GATE: readonly Released[] = ["ec86a2eb"];
+
+for (const version of RELEASED)
+  test(
+    `a rolling upgrade from ${version} causes no election and no PostgreSQL restart`,
+    { ...NEEDS_RELEASED, tags: OUTSIDE_GATE.includes(version) ? [] : ["gate"] },
+    () => expectRollingUpgrade(version),
+  );
 
 test(
   "two nodes can add a witness once both are upgraded, and then tolerate the loss of either node",
