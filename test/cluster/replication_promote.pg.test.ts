@@ -73,6 +73,31 @@ describe("promotion to a term", () => {
     });
   });
 
+  it("assigns no OID of a range that the previous primary began without its standby", async () => {
+    const query = async (node: Node, value: string) =>
+      Number((await node.session.query<{ n: string }>(`select ${value} as n`))[0]?.n);
+    const reserved = (node: Node) =>
+      checkpoint(node.session).then(() => query(node, "(pg_control_checkpoint()).next_oid"));
+    await establish();
+    const limit = await reserved(n1);
+    await n2.kill();
+    await query(n1, "(select count(pg_nextoid('pg_am', 'oid', 'pg_am_oid_index')) from generate_series(1, 8192))");
+    await n1.session.query("begin; create unlogged table public.leftover()");
+    const leftover = await query(n1, "pg_relation_filenode('public.leftover')");
+    expect(leftover).toBeGreaterThanOrEqual(limit);
+    await n1.session.query("rollback");
+    const lostLimit = await reserved(n1);
+    await n1.kill();
+
+    await n2.start({ standby: true });
+    await n2.promote(3n, { followers: ["n1"] });
+    const ownLimit = await reserved(n2);
+    await n2.session.query("begin; create table public.orders()");
+    const first = await query(n2, "pg_relation_filenode('public.orders')");
+    expect(first).toBeGreaterThanOrEqual(lostLimit);
+    expect(first).toBeLessThan(ownLimit);
+  });
+
   it("reuses the segments that PostgreSQL had recycled for the old timeline", async () => {
     const { timeline, lsn } = await n1.position();
     const segmentBytes = BigInt((await readControlData(n1.dataDir)).walSegmentBytes);

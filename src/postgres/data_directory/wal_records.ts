@@ -19,6 +19,8 @@ const RECORD_CRC_OFFSET = 20;
 const RMGR_XLOG = 0;
 const INFO_SWITCH = 0x40;
 const INFO_MASK = 0xf0;
+/** The OIDs that one NEXTOID record reserves (VAR_OID_PREFETCH). */
+export const OIDS_PER_RECORD = 8192;
 
 /** A range of WAL that begins at a segment boundary. */
 export interface WalSlice {

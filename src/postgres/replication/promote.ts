@@ -21,6 +21,7 @@ import { readHistory, realHistoriesAbove } from "../data_directory/history_file.
 import { writePlaceholders } from "../data_directory/placeholders.js";
 import { findPostmaster } from "../data_directory/postmaster_pid.js";
 import { renameRecycled } from "../data_directory/recycled_segments.js";
+import { OIDS_PER_RECORD } from "../data_directory/wal_records.js";
 import { SESSION_EXIT_MS } from "../server/client_access.js";
 import { oneRow, type SqlRunner } from "../session/runner.js";
 import { IN_RECOVERY, type InRecoveryRow } from "../sql/replication.js";
@@ -121,9 +122,26 @@ async function finish(options: PromoteOptions, deadline: Deadline): Promise<Prom
   // A repeated request may have left its signal file behind.
   await rm(join(options.dataDir, "promote"), { force: true });
   const recoveryMs = deadline.elapsedMs() - namesMs;
-  const [verified] = await Promise.all([verifyTimeline(options), restoreStandbySignal(options.dataDir, options.user)]);
+  const [verified] = await Promise.all([
+    skipOidRange(options.session).then(() => verifyTimeline(options)),
+    restoreStandbySignal(options.dataDir, options.user),
+  ]);
   if (verified.kind === "failed") return verified;
   return { ...verified, namesMs, recoveryMs };
+}
+
+/** In a select list, generate_series needs no temporary file. pg_nextoid needs no transaction ID, and changes no row. */
+const TAKE_OIDS = `
+  select count(pg_nextoid('pg_catalog.pg_am', 'oid', 'pg_catalog.pg_am_oid_index'))
+    from (select generate_series(1, $1::int)) as numbers`;
+
+/**
+ * A crashed primary can have files in the next range of OIDs, and its replay would take them for those of a relation
+ * that this server creates. One more OID reserves this server's own range before any client uses it:
+ * docs/development/postgres.md#leftover-relation-files
+ */
+async function skipOidRange(session: SqlRunner): Promise<void> {
+  await session.query(TAKE_OIDS, [OIDS_PER_RECORD + 1]);
 }
 
 const PROMOTION_START = `

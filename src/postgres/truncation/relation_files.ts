@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { formatLsn } from "../../core/wal/lsn.js";
 import { exists, ifExists } from "../../platform/exists.js";
 import type { RelationFile } from "../data_directory/record_formats.js";
-import { PAGE_BYTES } from "../data_directory/wal_records.js";
+import { OIDS_PER_RECORD, PAGE_BYTES } from "../data_directory/wal_records.js";
 import type { CheckContext, TailObstacle } from "./obstacle.js";
 import { openForReading } from "./open_file.js";
 import { hasValidChecksum, isUnwritten, type PageAddress, pageLsn } from "./page.js";
@@ -14,8 +14,6 @@ import { isBitSet } from "./visibility_map.js";
 const [DEFAULT_TABLESPACE, GLOBAL_TABLESPACE] = [1663, 1664];
 const FORK_SUFFIXES = ["", "_fsm", "_vm", "_init"];
 const CONCURRENT_READS = 16;
-/** VAR_OID_PREFETCH */
-const OIDS_PER_RECORD = 8192;
 
 type CheckedPage = PageAddress & { readonly bits?: readonly number[] };
 
@@ -87,7 +85,8 @@ async function fileObstacle(
 
 /**
  * The leader assigns the OIDs that the tail reserved again. A file with such a number can exist although its record was
- * never flushed, and replay would use it with its contents.
+ * never flushed, and replay would use it with its contents. If the tail reserved none, such a file is in the range that
+ * the leader skipped: docs/development/postgres.md#leftover-relation-files
  */
 export async function newFileObstacle(context: CheckContext, { oidLimits }: TailEffects): Promise<TailObstacle | null> {
   if (oidLimits.length === 0) return null;
