@@ -22,8 +22,11 @@ import { withVerdicts } from "../verdicts.js";
 import { MANIFEST_NAME, type Manifest, parseManifest } from "./manifest.js";
 import { hasTablespaceLinks } from "./server_files.js";
 
-/** A stored file may have a suffix such as `.lz4`. Partial segments and backup history files are not segments. */
-const SEGMENT = /^[0-9A-F]{24}(?=(\.(gz|bz2|lz4|lzma|xz|zst|br|gpg|age))*$)/;
+/** What the storage may add to a complete file. Any other suffix, such as `.tmp`, can be that of an unfinished write. */
+const SUFFIXES = "(\\.(gz|bz2|lz4|lzma|xz|zst|br|gpg|age))*$";
+/** Partial segments and backup history files are not segments. */
+const SEGMENT = new RegExp(`^[0-9A-F]{24}(?=${SUFFIXES})`);
+const COMPLETE_FILE = new RegExp(`\\.(history|json)${SUFFIXES}`);
 const HISTORY_FILE = /^[0-9A-F]{8}(?=\.history)/;
 const DETAIL_CHARS_MAX = 600;
 /** A plain copy of the data directory has these too. */
@@ -102,19 +105,22 @@ export class CommandReader implements ReadOnlyRepository {
   }
 
   /**
-   * The base names of the archived files other than segments, with any suffix that the storage adds. Parsing a million
+   * The base names that may be history files or manifests, with any suffix that the storage adds. Parsing a million
    * lines at once would block the sidecar for seconds.
    */
   protected async archivedNames(signal: AbortSignal, onSegment?: (name: string) => void): Promise<readonly string[]> {
     const names: string[] = [];
+    let hasSegments = false;
     const onLine = (line: string) => {
       const name = line.trim().split(/[\s/]/).at(-1) ?? "";
       const [segment] = SEGMENT.exec(name) ?? [];
+      hasSegments ||= segment !== undefined;
       if (segment === undefined) names.push(name);
       else onSegment?.(segment);
     };
     await this.run("list", { signal, onLine });
-    return names;
+    // A storage that adds an unknown suffix to every file must still show its backups.
+    return hasSegments ? names.filter((name) => COMPLETE_FILE.test(name)) : names;
   }
 
   /** The latest revision for each backup, oldest backup first. */

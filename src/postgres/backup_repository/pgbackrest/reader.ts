@@ -30,7 +30,9 @@ const PLAIN_RESTORE = [
   ...["link-map", "db-include", "db-exclude", "recovery-option", "tablespace-map-all"].map((name) => `--reset-${name}`),
 ];
 
-const SEGMENT = /^[0-9A-F]{24}(?=-[0-9a-f]{40})/;
+/** The checksum and the compression type. A push that fails leaves a file with the further suffix `.pgbackrest.tmp`. */
+const SEGMENT_SUFFIX = "-[0-9a-f]{40}(\\.[a-z0-9]+)?$";
+const SEGMENT = new RegExp(`^[0-9A-F]{24}(?=${SEGMENT_SUFFIX})`);
 const LABEL = /^\d{8}-\d{6}F(_\d{8}-\d{6}[DI])?$/;
 /** Each directory takes a process. Beyond this number, one recursive listing is used. */
 const DIRECTORIES_MAX = 64;
@@ -83,7 +85,11 @@ export class BackrestReader implements ReadOnlyRepository {
     const last = info?.contents.archive?.last;
     if (info === null || last === undefined) return null;
     const directory = `archive/${this.config.stanza}/${info.archiveId}/${last.slice(0, 16)}`;
-    const listed = await this.cli.run("repo-ls", ["--output=json", `--filter=^${last}`, directory], signal);
+    const listed = await this.cli.run(
+      "repo-ls",
+      ["--output=json", `--filter=^${last}${SEGMENT_SUFFIX}`, directory],
+      signal,
+    );
     const [, seconds] = /"time":(\d+)/.exec(listed.toString()) ?? [];
     return seconds === undefined ? null : Number(seconds) * 1000;
   }

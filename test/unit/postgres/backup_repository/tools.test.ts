@@ -1,11 +1,12 @@
 import { mkdir, readFile, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { afterEach, expect, test, vi } from "vitest";
+import { afterEach, expect, onTestFinished, test, vi } from "vitest";
 import { checkBackupTools } from "../../../../src/features/reload/dry_run.js";
 import { readEntry } from "../../../../src/local_cluster/proc_files.js";
 import { chooseOsUser } from "../../../../src/platform/os_user.js";
 import { checkHost } from "../../../../src/postgres/backup_repository/host_check.js";
 import { openRepository } from "../../../../src/postgres/backup_repository/open.js";
+import { BackrestCli } from "../../../../src/postgres/backup_repository/pgbackrest/cli.js";
 import { runTool } from "../../../../src/postgres/backup_repository/tool_process.js";
 import { loadText, VALID_CONFIG } from "../../config/config_text.js";
 
@@ -120,4 +121,30 @@ test("a listing may have directories, columns and compression suffixes", async (
   const { repository } = await open(commands([...lines, "00000004.history.gz"].map((l) => `echo ${l}`).join("; ")));
   expect(await repository.segments(signal)).toEqual([segment(1), segment(2)]);
   expect(await repository.timelines(signal)).toEqual({ withHistory: [4n], withWal: [3n] });
+});
+
+test("a partly written history file or manifest is not listed", async () => {
+  const segment = "000000030000000000000001";
+  const { repository } = await open(
+    commands(`echo ${segment}; echo 00000004.history.gz.tmp; echo ${segment}.20260101T000000Z.000001.json.tmp`),
+  );
+  expect(await repository.timelines(signal)).toEqual({ withHistory: [], withWal: [3n] });
+  expect(await repository.list(signal)).toMatchObject({ backups: [] });
+  const unknownSuffix = await open(commands(`echo ${segment}.enc; echo 00000003.history.enc`));
+  expect(await unknownSuffix.repository.timelines(signal)).toMatchObject({ withHistory: [3n] });
+});
+
+test("a segment that pgBackRest has partly written is not listed", async () => {
+  const { repository, directory } = await open("{ tool: pgbackrest, repository: { path: . } }");
+  const segment = (digit: number) => `00000003000000000000000${digit}`;
+  const lines = ["", ".lz4", ".pgbackrest.tmp", ".lz4.pgbackrest.tmp"].map(
+    (suffix, index) => `echo 0000000300000000/${segment(index)}-${"a".repeat(40)}${suffix}`,
+  );
+  await writeFile(join(directory, "pgbackrest"), `#!/bin/sh\n${lines.join("\n")}\n`, { mode: 0o755 });
+  vi.stubEnv("PATH", `${directory}:${process.env.PATH}`);
+  const contents = { systemIdentifier: null, major: null, backups: [], archive: null };
+  const info = vi.spyOn(BackrestCli.prototype, "info");
+  onTestFinished(() => info.mockRestore());
+  info.mockResolvedValue({ archiveId: "15-1", contents, tablespaces: [], key: 1, labels: [], isLocked: false });
+  expect(await repository.segments(signal)).toEqual([segment(0), segment(1)]);
 });
