@@ -56,13 +56,18 @@ export interface PsqlTarget {
   readonly local?: string | true | undefined;
 }
 
-/** The command that runs the statements on this cluster, each in a transaction of its own. Put it last in a hint. */
+/**
+ * The command that runs the statements on this cluster, each in a transaction of its own, until one fails. Put it last
+ * in a hint.
+ */
 export function psqlCommand({ database, local }: PsqlTarget, ...statements: readonly Sql[]): string {
   return [
     "quorate psql",
     ...(local === undefined ? [] : local === true ? ["--local"] : ["--local", "--node", shellName(local)]),
     ...(database === undefined ? [] : [`${database.startsWith("-") ? "--database=" : ""}${shellName(database)}`]),
-    ...(statements.length === 0 ? [] : ["--", ...statements.map((each) => `-c ${shellStatement(each)}`)]),
+    ...(statements.length === 0 ? [] : ["--"]),
+    ...(statements.length > 1 ? ["-v ON_ERROR_STOP=1"] : []),
+    ...statements.map((each) => `-c ${shellStatement(each)}`),
   ].join(" ");
 }
 

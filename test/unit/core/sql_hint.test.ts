@@ -11,7 +11,7 @@ test.each([
   [psqlCommand({ local: true }), "quorate psql --local"],
   [
     psqlCommand({ local: "n1", database: "shop" }, sql`ROLLBACK PREPARED ${literal("a-1")}`, sql`SELECT ${1}`),
-    `quorate psql --local --node n1 shop -- -c "ROLLBACK PREPARED 'a-1'" -c 'SELECT 1'`,
+    `quorate psql --local --node n1 shop -- -v ON_ERROR_STOP=1 -c "ROLLBACK PREPARED 'a-1'" -c 'SELECT 1'`,
   ],
   [
     psqlCommand({ database: "my shop" }, sql`DROP ROLE ${identifier("App")}`),
@@ -39,7 +39,7 @@ test("a shell passes any name on unchanged, also after the masking of passwords 
     const database = name.startsWith("-") ? `--database=${name}` : name;
     return {
       command: psqlCommand({ database: name }, ...statements),
-      words: ["psql", database, "--", ...statements.flatMap((each) => ["-c", each.sql])],
+      words: ["psql", database, "--", "-v", "ON_ERROR_STOP=1", ...statements.flatMap((each) => ["-c", each.sql])],
     };
   });
   for (const { command } of cases) expect(printable(redactText(command)).replace(/\s+/g, " ")).toBe(command);
