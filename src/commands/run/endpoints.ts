@@ -170,7 +170,9 @@ export class Endpoints {
     const withdrawn = this.options.kubernetes?.stop(how === "fence" && !isReload);
     const statusText =
       how === "fence" ? "stopping PostgreSQL and shutting down" : "shutting down; PostgreSQL keeps running";
-    await this.manager.send(isReload ? { STATUS: "reloading configuration" } : { STOPPING: "1", STATUS: statusText });
+    // The keepalive gives the reload the whole watchdog timeout.
+    const reloading = { WATCHDOG: "1", STATUS: "reloading configuration" };
+    await this.manager.send(isReload ? reloading : { STOPPING: "1", STATUS: statusText });
     await Promise.all([withdrawn, responding]);
   }
 

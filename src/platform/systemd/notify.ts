@@ -80,6 +80,8 @@ export class SystemdWatchdog {
     const intervalMs = watchdogMs / 2;
     const pauseMs = () => (this.isResponsive ? intervalMs : intervalMs / RETRIES_PER_INTERVAL);
     this.keepalives = new Periodic(() => this.sendKeepalive(), { pauseMs, keepAlive: true }).start();
+    // After a reload, systemd's timeout is already running.
+    void this.keepalives.run();
   }
 
   stop(): void {

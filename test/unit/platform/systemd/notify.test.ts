@@ -93,9 +93,24 @@ describe("systemd watchdog", () => {
     const probe = vi.fn<() => Promise<string | null>>().mockResolvedValueOnce(null).mockResolvedValue("leader");
     const watchdog = new SystemdWatchdog(manager, probe, () => undefined);
     watchdog.start();
-    await vi.advanceTimersByTimeAsync(20_000);
+    await vi.advanceTimersByTimeAsync(5_000);
     watchdog.stop();
     expect(send.mock.calls).toEqual([[{ WATCHDOG: "1", STATUS: "leader" }]]);
+  });
+
+  test("sends keepalives although each reload replaces it within its interval", async () => {
+    vi.useFakeTimers();
+    onTestFinished(() => void vi.useRealTimers());
+    const { manager } = createManager("/some/socket", { WATCHDOG_USEC: "30000000" }, "true");
+    const send = vi.spyOn(manager, "send").mockResolvedValue();
+    const probe = () => Promise.resolve("leader");
+    for (let reloads = 0; reloads < 3; reloads++) {
+      const watchdog = new SystemdWatchdog(manager, probe, () => undefined);
+      watchdog.start();
+      await vi.advanceTimersByTimeAsync(14_000);
+      watchdog.stop();
+    }
+    expect(send.mock.calls.map(([sent]) => sent.WATCHDOG)).toEqual(["1", "1", "1"]);
   });
 
   test("sends nothing after it is stopped", async () => {
