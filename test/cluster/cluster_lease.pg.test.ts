@@ -3,6 +3,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test
 import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../../src/local_cluster/client.js";
 import { HOST } from "../../src/local_cluster/plan.js";
 import { sendSignal } from "../../src/local_cluster/proc_files.js";
+import { identify, isRunning, isStopped } from "../../src/platform/proc_table.js";
 import { HEAL_MS, TestCluster } from "./harness/cluster.js";
 import { TestNetwork } from "./harness/network.js";
 import { expectReplayed } from "./harness/recordings.js";
@@ -14,6 +15,11 @@ import { waitFor, waitForValue } from "./harness/waiting.js";
 const THAWS = Number(process.env.QUORATE_THAWS ?? 1);
 const WAITING =
   "select count(*) from pg_stat_activity where wait_event = 'SyncRep' and application_name like 'waiting%'";
+
+function canRun({ pid }: { readonly pid: number }): boolean {
+  const process = identify(pid);
+  return process !== null && !isStopped(process) && isRunning(process);
+}
 
 describe("an old leader serves no reads once the next leader is established", () => {
   let cluster: TestCluster;
@@ -73,7 +79,7 @@ describe("an old leader serves no reads once the next leader is established", ()
     }
   }
 
-  test("partitioned with its clients: all kinds of sessions end before the next leader acknowledges a write", {
+  test("partitioned with its clients: all processes stop before the next leader acknowledges a write", {
     tags: ["gate"],
   }, async () => {
     const oldLeader = await cluster.leader();
@@ -83,7 +89,7 @@ describe("an old leader serves no reads once the next leader is established", ()
     const sessions = [...(await openSessions(pgPort))];
     const reader = new EagerReader();
     reader.start(pgPort);
-    const before = new Set(cluster.postgresOf(oldLeader).map(({ pid }) => pid));
+    const before = cluster.postgresOf(oldLeader);
 
     network.isolate(oldLeader);
     const cutMs = performance.now();
@@ -91,8 +97,8 @@ describe("an old leader serves no reads once the next leader is established", ()
     await waitFor("a commit to wait", HEAL_MS, async () => (await cluster.queryValue(oldLeader, WAITING)) === "1");
     const { atMs } = await firstAck(others);
 
-    // No process of the old primary remains that could answer a query.
-    expect(cluster.postgresOf(oldLeader).filter(({ pid }) => before.has(pid))).toEqual([]);
+    // No process of the old primary can answer a query.
+    expect(before.filter(canRun)).toEqual([]);
     expect(reader.since(cutMs).length, "reads served while the lease was valid").toBeGreaterThan(0);
     await waitFor("the sessions to end", HEAL_MS, () => sessions.every(({ closed }) => closed()));
     expect(cluster.logEvents(oldLeader, "lease_lost").at(-1)?.data.silent).toEqual(others);
@@ -169,7 +175,7 @@ describe("an old leader serves no reads once the next leader is established", ()
       await waitFor("the first read", HEAL_MS, () => reader.completedReads.length > 0);
       const before = cluster.postgresOf(oldLeader);
       const killed = new Set(before.map(({ pid }) => pid));
-      const leaseLossCount = cluster.logEvents(oldLeader, "lease_lost").length;
+      const steppedDown = cluster.logEvents(oldLeader, "stepped_down").length;
 
       const frozen = cluster.processesOf(oldLeader);
       for (const entry of frozen) sendSignal(entry, "SIGSTOP");
@@ -184,7 +190,7 @@ describe("an old leader serves no reads once the next leader is established", ()
       });
       const goneMs = performance.now();
       await waitFor("the sessions to end", HEAL_MS, () => sessions.every(({ closed }) => closed()));
-      expect(cluster.logEvents(oldLeader, "lease_lost").length).toBe(leaseLossCount + 1);
+      expect(cluster.logEvents(oldLeader, "stepped_down").length).toBe(steppedDown + 1);
       const stale = reader.completedReads.filter(({ completedMs }) => completedMs > thawedMs && completedMs < goneMs);
       lastMs.push(Math.round(Math.max(0, ...stale.map(({ completedMs }) => completedMs - thawedMs))));
       await reader.stop();
@@ -208,7 +214,7 @@ describe("an old leader serves no reads once the next leader is established", ()
     await expectNoAckedRowLost();
   });
 
-  test("sidecar frozen: the watchdog fences PostgreSQL before the next leader acknowledges a write", {
+  test("sidecar frozen: the watchdog stops PostgreSQL before the next leader acknowledges a write", {
     tags: ["gate"],
   }, async () => {
     const oldLeader = await cluster.leader();
@@ -217,13 +223,13 @@ describe("an old leader serves no reads once the next leader is established", ()
     const reader = new EagerReader();
     reader.start(pgPort);
     await waitFor("the first read", HEAL_MS, () => reader.completedReads.length > 0);
-    const before = new Set(cluster.postgresOf(oldLeader).map(({ pid }) => pid));
+    const before = cluster.postgresOf(oldLeader);
     const sidecar = cluster.sidecarOf(oldLeader);
     sendSignal(sidecar, "SIGSTOP");
     const frozenMs = performance.now();
 
     const { atMs } = await firstAck(cluster.others(oldLeader));
-    expect(cluster.postgresOf(oldLeader).filter(({ pid }) => before.has(pid))).toEqual([]);
+    expect(before.filter(canRun)).toEqual([]);
     expect(reader.since(frozenMs).length, "reads served while the lease was valid").toBeGreaterThan(0);
     await waitFor("the sessions to end", HEAL_MS, () => sessions.every(({ closed }) => closed()));
     expect(reader.since(atMs), "reads that the old leader served").toEqual([]);

@@ -1,5 +1,6 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
+import { rmSync, writeFileSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { type AddressInfo, connect, createServer, type Server, type Socket } from "node:net";
 import { join } from "node:path";
@@ -81,8 +82,11 @@ export class NetworkLink {
 /**
  * Runs `quorate` with its connections to some ports redirected, as by NAT. The sidecars' proxy ports cannot be in the
  * configuration: a sidecar falls back to the address that its peer advertises, for PostgreSQL too, and would bypass a cut.
+ *
+ * A proxy accepts connections even while it is cut. Bare TCP probes, which set `timeout`, therefore check a marker file.
  */
-const redirectingScript = (ports: Readonly<Record<number, number>>, entryPoint: string) => `
+const redirectingScript = (ports: Readonly<Record<number, number>>, entryPoint: string, markers: string) => `
+import { existsSync } from "node:fs";
 import { Socket } from "node:net";
 const ports = ${JSON.stringify(ports)};
 const { connect } = Socket.prototype;
@@ -91,6 +95,7 @@ Socket.prototype.connect = function (...args) {
   const list = Array.isArray(args[0]) ? args[0] : args;
   const port = ports[list[0]?.port];
   if (port !== undefined) list[0] = { ...list[0], port };
+  if (list[0]?.timeout && existsSync(${JSON.stringify(markers)} + list[0].port)) return this;
   return connect.apply(this, args);
 };
 await import(${JSON.stringify(entryPoint)});
@@ -129,7 +134,7 @@ export class TestNetwork {
     }
     this.#views.set(self, nodes);
     const wrapper = join(cluster.home.dir, `${self}-network.mjs`);
-    await writeFile(wrapper, redirectingScript(ports, cluster.entryPointOf(self)));
+    await writeFile(wrapper, redirectingScript(ports, cluster.entryPointOf(self), this.#markers));
     cluster.wrappers.set(self, wrapper);
   }
 
@@ -168,13 +173,14 @@ export class TestNetwork {
 
   /** Partitions this node from all others, in both directions. */
   isolate(id: string): void {
-    for (const link of this.#links) if (link.ends.includes(id)) link.cut = true;
+    for (const link of this.#links) if (link.ends.includes(id)) this.#dropPackets(link);
   }
 
   /** Cuts the links between two groups of nodes, in both directions. */
   partition(one: readonly string[], other: readonly string[]): void {
     for (const link of this.#links)
-      if (link.ends.some((id) => one.includes(id)) && link.ends.some((id) => other.includes(id))) link.cut = true;
+      if (link.ends.some((id) => one.includes(id)) && link.ends.some((id) => other.includes(id)))
+        this.#dropPackets(link);
   }
 
   /** Blocks connections from `from` to the PostgreSQL port of the given node, as a firewall would. */
@@ -184,7 +190,19 @@ export class TestNetwork {
   }
 
   heal(): void {
-    for (const link of this.#links) link.cut = false;
+    for (const link of this.#links) {
+      link.cut = false;
+      rmSync(`${this.#markers}${link.port}`, { force: true });
+    }
+  }
+
+  #dropPackets(link: NetworkLink): void {
+    link.cut = true;
+    writeFileSync(`${this.#markers}${link.port}`, "");
+  }
+
+  get #markers(): string {
+    return join(this.cluster.home.dir, "cut-port-");
   }
 
   async close(): Promise<void> {

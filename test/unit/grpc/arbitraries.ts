@@ -588,7 +588,13 @@ export const nodeStatus: fc.Arbitrary<NodeStatus> = fc.oneof(
     relays: [{ node: "n5", relay: "n4" }],
   })),
   withoutSettings.map((status) => ({ ...status, knowsRegions: true, restarted: true, removes: ["n1"] })),
-  withoutSettings.map((status) => ({ ...status, cannotConnect: true, cannotFlush: true, rejectsClients: true })),
+  withoutSettings.map((status) => ({
+    ...status,
+    cannotConnect: true,
+    cannotFlush: true,
+    rejectsClients: true,
+    suspended: true,
+  })),
   withoutSettings.map((status) => ({
     ...status,
     durableReads: true,

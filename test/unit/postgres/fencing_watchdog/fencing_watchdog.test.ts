@@ -3,13 +3,22 @@ import { copyFile, mkdir, readFile, rename, symlink, writeFile } from "node:fs/p
 import { constants, uptime } from "node:os";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import { afterEach, describe, expect, it, vi } from "vitest";
-import { identify, isRunning, listChildren, type ProcessId, signal } from "../../../../src/platform/proc_table.js";
+import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
+import type { WatchdogUpdate } from "../../../../src/core/sidecar_restart/restart_record.js";
+import {
+  identify,
+  isRunning,
+  isStopped,
+  listChildren,
+  type ProcessId,
+  signal,
+} from "../../../../src/platform/proc_table.js";
 import {
   FencingWatchdog,
   type FencingWatchdogOptions,
   watchPreviousWatchdog,
 } from "../../../../src/postgres/fencing_watchdog/fencing_watchdog.js";
+import { takeRestartRecord } from "../../../../src/postgres/fencing_watchdog/restart_record.js";
 import { WATCHDOG_ARGUMENTS } from "../../../../src/postgres/fencing_watchdog/watchdog_script.js";
 import { fence } from "../../../../src/postgres/server/fence.js";
 import { rememberPostmaster } from "../../../../src/postgres/server/postmaster_record.js";
@@ -62,12 +71,20 @@ function spawnWatchdog(dataDir: string, ms: number, recordFile = "/dev/null", gr
 }
 
 function renewalLine(ms: number, left = "-", grace = "0"): string {
-  return `${Math.floor(uptime() * 1000 + ms)} ${grace} ${left}`;
+  return `${Math.floor(uptime() * 1000 + ms)} ${grace} fence ${left}`;
 }
 
 function optionsOf(dataDir: string, stateDir: string, warnings: string[] = []): FencingWatchdogOptions {
   const warn = (text: string) => void warnings.push(text);
-  return { dataDir, stateDir, user: USER, nowMs: () => uptime() * 1000, warn };
+  return {
+    dataDir,
+    stateDir,
+    user: USER,
+    nowMs: () => uptime() * 1000,
+    warn,
+    suspendLimitMs: 100_000,
+    fence: () => warn("fence"),
+  };
 }
 
 function exitOf(child: ChildProcess): Promise<number | string | null> {
@@ -94,9 +111,14 @@ describe("fencing when the data directory is inaccessible", { ...NEEDS_LINUX, ti
     const elsewhere = await postgresIn(join(await tempDir(), "pgdata"));
     const options = optionsOf(dataDir, stateDir);
     if (when === "before") rememberPostmaster(dataDir, processes[0]);
-    const watchdog = await FencingWatchdog.start(options, { allowanceMs: 100_000, graceMs: 0, left: null });
+    const watchdog = await FencingWatchdog.start(options, {
+      allowanceMs: 100_000,
+      graceMs: 0,
+      onExpiry: "fence",
+      left: null,
+    });
     rememberPostmaster(dataDir, processes[0]);
-    watchdog.renew({ allowanceMs: 50, graceMs: 0, left: null }, options.nowMs());
+    watchdog.renew({ allowanceMs: 50, graceMs: 0, onExpiry: "fence", left: null }, options.nowMs());
     await expectExited(processes);
     watchdog.stop();
     expect(isAlive(elsewhere)).toBe(true);
@@ -252,7 +274,12 @@ describe("fencing watchdog", NEEDS_LINUX, () => {
       await writeFile(rc, "sleep 1000\n");
       vi.stubEnv("BASH_ENV", rc).stubEnv("HOME", stateDir).stubEnv("SHLVL", "0");
       const options = optionsOf(dataDir, stateDir);
-      const watchdog = await FencingWatchdog.start(options, { allowanceMs: 300, graceMs: 0, left: null });
+      const watchdog = await FencingWatchdog.start(options, {
+        allowanceMs: 300,
+        graceMs: 0,
+        onExpiry: "fence",
+        left: null,
+      });
       vi.unstubAllEnvs();
       await ended;
       watchdog.stop();
@@ -266,13 +293,18 @@ describe("fencing watchdog", NEEDS_LINUX, () => {
       const [stateDir, dataDir] = [await tempDir(), join(await tempDir(), "pgdata")];
       const ended = [exitOf(await postgresIn(dataDir))];
       const options = optionsOf(dataDir, stateDir);
-      const watchdog = await FencingWatchdog.start(options, { allowanceMs: 50, graceMs: 0, left: null });
+      const watchdog = await FencingWatchdog.start(options, {
+        allowanceMs: 50,
+        graceMs: 0,
+        onExpiry: "fence",
+        left: null,
+      });
       await Promise.all(ended);
       await expect.poll(() => watchdog.running, { interval: 5, timeout: DEADLINE_MS }).toBe(false);
       const again = exitOf(await postgresIn(dataDir));
-      watchdog.renew({ allowanceMs: null, graceMs: 0, left: null }, options.nowMs());
+      watchdog.renew({ allowanceMs: null, graceMs: 0, onExpiry: "fence", left: null }, options.nowMs());
       expect(watchdog.running, "not restarted while the leader is being fenced").toBe(false);
-      watchdog.renew({ allowanceMs: 50, graceMs: 0, left: null }, options.nowMs());
+      watchdog.renew({ allowanceMs: 50, graceMs: 0, onExpiry: "fence", left: null }, options.nowMs());
       expect(watchdog.running).toBe(true);
       await again;
       watchdog.stop();
@@ -291,12 +323,22 @@ describe("fencing watchdog", NEEDS_LINUX, () => {
       const stateDir = await tempDir();
       const warnings: string[] = [];
       const options = optionsOf(dataDir, stateDir, warnings);
-      const first = await FencingWatchdog.start(options, { allowanceMs: 100_000, graceMs: 500, left: null });
+      const first = await FencingWatchdog.start(options, {
+        allowanceMs: 100_000,
+        graceMs: 500,
+        onExpiry: "fence",
+        left: null,
+      });
       const before = await watchPreviousWatchdog(stateDir);
       expect(before()).toBe(true);
-      const second = await FencingWatchdog.start(options, { allowanceMs: 100_000, graceMs: 500, left: null });
+      const second = await FencingWatchdog.start(options, {
+        allowanceMs: 100_000,
+        graceMs: 500,
+        onExpiry: "fence",
+        left: null,
+      });
       while (before()) await delay(1);
-      second.renew({ allowanceMs: 200_000, graceMs: 500, left: null }, options.nowMs());
+      second.renew({ allowanceMs: 200_000, graceMs: 500, onExpiry: "fence", left: null }, options.nowMs());
       expect(second.running).toBe(true);
       first.stop();
       second.stop();
@@ -305,4 +347,95 @@ describe("fencing watchdog", NEEDS_LINUX, () => {
     },
     DEADLINE_MS,
   );
+});
+
+describe("suspension", { ...NEEDS_LINUX, timeout: DEADLINE_MS }, () => {
+  const primary = { rulesets: [], syncStandbyNames: 'ANY 1 ("n2@2")', invited: ["n4"], quorumLsn: 64n };
+  const record = { term: 2n, untilMs: 5, settled: { term: 2n, subterm: 0 } };
+
+  /** The data directory is inaccessible, which no part of a suspension may depend on. */
+  async function guardedPrimary(suspendLimitMs = 100_000) {
+    const [stateDir, dataDir] = [await tempDir(), join(await tempDir(), "pgdata")];
+    await mkdir(join(stateDir, "postgres"));
+    const processes = await onFailedDisk(dataDir);
+    rememberPostmaster(dataDir, processes[0]);
+    const warnings: string[] = [];
+    const options = { ...optionsOf(dataDir, stateDir, warnings), suspendLimitMs };
+    const initial = { allowanceMs: 100_000, graceMs: 0, onExpiry: "suspend", left: null } as const;
+    const watchdog = await FencingWatchdog.start(options, initial);
+    onTestFinished(() => watchdog.stop());
+    watchdog.setRole("primary");
+    const renew = (update: Partial<WatchdogUpdate> = {}) => watchdog.renew({ ...initial, ...update }, options.nowMs());
+    const state = () => processes.map((each) => (isStopped(each) ? "stopped" : isRunning(each) ? "running" : "exited"));
+    const until = (expected: string) => expect.poll(state, { interval: 5 }).toEqual([expected, expected]);
+    const child = Reflect.get(watchdog, "child") as ChildProcess;
+    return { watchdog, child, renew, state, until, processes, stateDir, warnings };
+  }
+
+  it.each([
+    ["the sidecar", 0],
+    ["the watchdog", 20],
+  ])("begun by %s, it outlasts a foreign SIGCONT and ends with a renewal", async (_, allowanceMs) => {
+    const { renew, until, processes } = await guardedPrimary();
+    renew({ allowanceMs });
+    await until("stopped");
+    for (const each of processes) signal(each, "SIGCONT");
+    await until("stopped");
+    renew();
+    await until("running");
+  });
+
+  it("a renewal that has expired on arrival resumes nothing", async () => {
+    const { watchdog, renew, state, until } = await guardedPrimary(200);
+    renew({ allowanceMs: 0, onExpiry: "hold" });
+    await until("stopped");
+    watchdog.renew({ allowanceMs: 1_000, graceMs: 100, onExpiry: "suspend", left: null }, uptime() * 1000 - 2_000);
+    const seen = new Set<string>();
+    // A process that has received SIGKILL appears to run while it exits.
+    for (const end = performance.now() + 100; performance.now() < end; await delay(1)) seen.add(state().join());
+    expect(seen).not.toContain("running,running");
+    await until("exited");
+  });
+
+  it.each(["hold", "ignore"] as const)("%s has a limit only once the sidecar has exited", async (onExpiry) => {
+    const { renew, until, child } = await guardedPrimary(1);
+    renew({ allowanceMs: 1, onExpiry, left: { ...record, primary } });
+    // A second server expires later, and shows that the first one has outlasted its limit.
+    const control = await guardedPrimary(300);
+    control.renew({ allowanceMs: 1 });
+    await control.until("exited");
+    await until(onExpiry === "hold" ? "stopped" : "running");
+    child.stdin?.end();
+    await until("exited");
+  });
+
+  it.each([
+    [{ ...record, primary }, "stopped"],
+    [record, "exited"],
+  ])("the server of a dead sidecar is suspended only if the next one can take it over (%#)", async (left, expected) => {
+    const { renew, until, child, stateDir } = await guardedPrimary();
+    started.push(child);
+    renew({ allowanceMs: 50, left });
+    child.stdin?.end();
+    await until(expected);
+    expect(await takeRestartRecord(stateDir, () => true)).toEqual(left);
+  });
+
+  it("without a watchdog, the sidecar suspends and resumes the server itself", async () => {
+    const { renew, until, child } = await guardedPrimary();
+    child.kill("SIGKILL");
+    await exitOf(child);
+    renew({ allowanceMs: 0 });
+    await until("stopped");
+    renew();
+    await until("running");
+  });
+
+  it("the orphans of a postmaster are fenced instead", async () => {
+    const { renew, processes, warnings } = await guardedPrimary();
+    signal(processes[0], "SIGKILL");
+    await expect.poll(() => isRunning(processes[0])).toBe(false);
+    renew({ allowanceMs: 0 });
+    expect(warnings).toContain("fence");
+  });
 });

@@ -234,3 +234,24 @@ describe("HTTP routes", () => {
     for (const url of ["*", "//", "http://[", "/%zz", "/a?%", ""]) expect((await get(url, leader())).status).toBe(503);
   });
 });
+
+test.for([
+  ["/primary", undefined, 503, 0],
+  ["/primary", "UP; name=pg/n1; weight=1/1; qcur=0", 200, 0],
+  ["/", "UP 2/3; name=pg/n1; weight=100/100; qcur=0", 200, 0],
+  ["/primary", "UP; name=pg/n1; weight=1/2; qcur=0", 503, 1],
+  // HAProxy has just started, and has not checked the other servers yet.
+  ["/primary", "UP 1/3; name=pg/n1; weight=1/3; qcur=0", 503, 0],
+  ["/primary", "DOWN; name=pg/n1; weight=1/1; qcur=0", 503, 0],
+  ["/read-only", "UP; name=pg/n1; weight=1/3; qcur=0", 503, 0],
+  ["/primary", "UP; weight=", 503, 0],
+] as const)("a suspended leader answers %s with state %s by %i", async ([url, haproxyState, status, reports]) => {
+  const view = leader();
+  const routes = options({ ...view, local: { ...view.local, leads: false, suspended: true } });
+  let reported = 0;
+  const response = await routeRequest(
+    { method: "OPTIONS", url, haproxyState },
+    { ...routes, onSuccessor: () => reported++ },
+  );
+  expect([response.status, reported]).toEqual([status, reports]);
+});
