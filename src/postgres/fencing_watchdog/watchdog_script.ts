@@ -66,8 +66,8 @@ has_input() { [[ -z $gone ]] && read -r -t 0; }
 report() {
   local at
   TZ=UTC printf -v at '%(%Y-%m-%dT%H:%M:%S)T'
-  printf '{"level":"warn","time":"%s.%.3sZ","mark":"%s","msg":"%s: the fencing watchdog is %s PostgreSQL in %s"}\\n' \\
-    "$at" "\${EPOCHREALTIME#*[.,]}" "$1" "$2" "$3" "$data" >&2
+  printf '{%s,"time":"%s.%.3sZ","msg":"%s: the fencing watchdog is %s PostgreSQL in %s"}\\n' \\
+    "$1" "$at" "\${EPOCHREALTIME#*[.,]}" "$2" "$3" "$data" >&2
 }
 read_postmaster() {
   { read -r -a stat < "/proc/\${postmaster%:*}/stat"; } 2>/dev/null &&
@@ -106,7 +106,7 @@ fire() {
   has_input && return
   (( \${#all[@]} )) || finish 0
   send QUIT "\${roots[@]}"
-  report fuse_burnt "$1" stopping &
+  report '"level":"warn","mark":"fuse_burnt"' "$1" stopping &
   for _ in {1..5}; do has_input && return; nap 0.02; done
   for _ in {1..500}; do
     list
@@ -132,7 +132,7 @@ expire() {
   [[ $action == ignore ]] && return
   local was=$suspended
   if [[ $action == fence ]] || ! suspend_server; then fire "$1"; return; fi
-  if [[ -z $was && $until != 0 ]]; then report watchdog_suspended "$1" suspending & fi
+  if [[ -z $was && $until != 0 ]]; then report '"level":"warn","mark":"watchdog_suspended"' "$1" suspending & fi
   # A sidecar that has reported the expiry enforces the limit first, and logs the cause.
   [[ -n $fence_at ]] || fence_at=$(( now + limit + (until == 0 && !gone ? 500 : 0) ))
   [[ $action == hold ]] || (( now < fence_at )) || fire "$1"

@@ -138,7 +138,9 @@ describe("config check", () => {
     tags: ["wording"],
   }, async () => {
     const { stdout } = await cli(["config", "check", "--details", await file(VALID_CONFIG)]);
-    expect(stdout).toMatch(/^lease +1177 ms, renewed every 300 ms; .* fences PostgreSQL after 1077 ms$/m);
+    expect(stdout).toMatch(
+      /^lease +1177 ms, renewed every 300 ms; .* suspends PostgreSQL after 1077 ms, and fences it 6000 ms later$/m,
+    );
     expect(stdout).toMatch(
       /^failover +the first node starts an election 1500 ms after .*, the last of 3 after 1800 ms; the old lease expires after 1499 ms/m,
     );

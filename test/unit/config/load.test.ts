@@ -71,6 +71,7 @@ describe("a valid configuration", () => {
       lease_ms: 1177,
       lease_renew_ms: 300,
       lease_fence_ms: 100,
+      suspend_limit_ms: 6000,
       away_ms: 9000,
       fuse_ms: 6000,
     });

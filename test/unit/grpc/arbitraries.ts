@@ -328,6 +328,7 @@ export const route = fc.record(
     port: fc.nat(65_535),
     part: fc.record({ serves: fc.boolean(), turn: fc.nat(100) }),
     forceRemoved: fc.nat(100),
+    suspended: fc.constant(true),
   },
   { requiredKeys: ["state", "term", "askedMs", "port"] },
 );

@@ -100,7 +100,7 @@ const KINDS: Readonly<Record<string, Kind<unknown>>> = {
   HeldRequest: kind(
     poolers.heldRequest,
     fc.record(
-      { ...any.pooler, answer: any.poolerResponse, problems: any.problems },
+      { ...any.pooler, answer: any.poolerResponse, problems: any.problems, successorTerm: fc.constant(3n) },
       { requiredKeys: ["id", "name", "answer"] },
     ),
   ),

@@ -33,6 +33,7 @@ describe("the fencing watchdog update", () => {
       term: 2n,
       untilMs: START_MS + 3000 + (allowanceMs ?? 0),
       settled: { term: 2n, subterm: 0 },
+      primary: expect.objectContaining({ syncStandbyNames: 'ANY 1 ("n2@2", "n3@2")', invited: [] }),
     });
     expect(allowanceMs).toBeGreaterThan(0);
     expect(allowanceMs).toBeLessThan(3000);
@@ -55,7 +56,7 @@ describe("the fencing watchdog update", () => {
     ]);
     expect(watchdogUpdate().left?.term).toBe(2n);
     expect(watchdogUpdate().allowanceMs).toBeLessThan(3000);
-    script.run("advance 9000\nheal\nadvance 9000");
+    script.run("advance 18000\nheal\nadvance 9000");
     expect(watchdogUpdate("n1").left).toBe(null);
     expect(watchdogUpdate("n1").allowanceMs).toBe(4 * DETECT_MS);
   });
@@ -66,7 +67,7 @@ describe("the fencing watchdog update", () => {
       "hold pg n1 revoke",
       "kill-postgres n1",
     ]);
-    expect(watchdogUpdate()).toEqual({ allowanceMs: null, graceMs: 0, left: null });
+    expect(watchdogUpdate()).toEqual({ allowanceMs: null, graceMs: 0, onExpiry: "fence", left: null });
     script.run("release");
     expect(watchdogUpdate().allowanceMs).toBeGreaterThan(0);
   });
@@ -77,7 +78,7 @@ describe("the fencing watchdog update", () => {
       // Prevent the followers from receiving the remaining WAL first.
       ...["hold wal n1->n2", "hold wal n1->n3", "settle", "names n1", "write n1 x"],
     ]);
-    expect(watchdogUpdate()).toEqual({ allowanceMs: null, graceMs: 0, left: null });
+    expect(watchdogUpdate()).toEqual({ allowanceMs: null, graceMs: 0, onExpiry: "fence", left: null });
     script.run("release");
     expect(watchdogUpdate().allowanceMs).toBeGreaterThan(0);
   });

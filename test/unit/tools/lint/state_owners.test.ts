@@ -13,7 +13,7 @@ const OWNERS: Readonly<Record<string, string>> = {
   coordinator:
     "volatile.blocked volatile.lastLoggedBlock volatile.election volatile.phases volatile.possibleSinceMs volatile.nextOp",
   detector:
-    "durable.moves durable.sawCluster volatile.suspendDetectionUntilMs volatile.leaderSeenMs volatile.forkProblems volatile.notMember volatile.peers volatile.suspicion",
+    "durable.moves durable.sawCluster volatile.suspendDetectionUntilMs volatile.leaderSeenMs volatile.forkProblems volatile.notMember volatile.peers volatile.suspicion volatile.reconnected volatile.leaderHost",
   standby: `durable.bootstrapping durable.hadData durable.joining durable.nonVoter durable.systemIdentifier volatile.rejoin
     postgres.NOT_STREAMING postgres.STOPPED postgres.restartFirst postgres.clone postgres.clonesFailed postgres.data postgres.clientAccess
     postgres.failures postgres.fault postgres.finalPosition postgres.postmasterPid postgres.previousDataKept
@@ -31,7 +31,7 @@ const OWNERS: Readonly<Record<string, string>> = {
     leading.liveIncarnations leading.decidedMarker leading.recalled leading.relays
     leading.number leading.promotedMs leading.quorumLsn leading.refusedSinceMs leading.replaceAtMs leading.effectiveRulesets
     leading.ruleset leading.senders leading.served leading.serving leading.stage leading.subterm leading.sweepAtMs
-    leading.syncStandbyNames leading.systemIdentifier leading.voidWritten`,
+    leading.syncStandbyNames leading.systemIdentifier leading.voidWritten leading.suspension`,
   operations: "durable.adopting durable.pause volatile.leaderTransfer volatile.restart volatile.restore",
   retention: "durable.removedNodes durable.settledRestore",
   sidecar_restart: "volatile.backWithinMs volatile.stopping",
