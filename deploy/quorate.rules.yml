@@ -197,7 +197,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The sidecar of node {{ $labels.node }} in cluster {{ $labels.cluster }} is unresponsive or has high fsync latency"
-          action: "A state file write must complete within a quarter of timings.detect, or the node fences itself. Check the disk of data_dir."
+          action: "A slow state file write delays elections, and can cost a leader its lease. Check the disk of data_dir."
 
       - alert: QuorateBackupOverdue
         expr: min by (cluster, repo) (quorate_backup_overdue) == 1
