@@ -131,6 +131,8 @@ function resumeAsLeader(ctx: StepContext, server: RunningPostgres, primary: Runn
       history: server.history,
       flushLsn: server.flushLsn,
       decidedMarker: server.flushLsn,
+      // Otherwise this sidecar would leave no restart record until the standbys have reconnected.
+      quorumLsn: recorded?.quorumLsn ?? term.quorumLsn,
       // The previous sidecar admitted every node that is streaming.
       invited:
         recorded?.invited ??
