@@ -7,6 +7,7 @@ import type { ScriptedCluster } from "./scripted_cluster.js";
 /** Commits a client write on this node. The commit waits for the acks that `synchronous_standby_names` requires. */
 export function writeAt(world: ScriptedCluster, { id, postgres }: Machine, write: string, bytes?: string): void {
   if (postgres.primary === null || postgres.clientAccess === "closed") return world.print(`${id} refuses ${write}`);
+  if (postgres.isSuspended) return world.print(`${id} does not respond to ${write}`);
   const lsn = postgres.append(postgres.primary, { write, ...(bytes === undefined ? {} : { bytes: BigInt(bytes) }) });
   world.unacknowledged.set(write, { leader: id, term: postgres.primary, lsn });
   world.print(`${id} writes ${write} at ${postgres.primary}:${lsn}`);

@@ -127,9 +127,9 @@ function checkOneLeaderPerTerm(
 }
 
 /**
- * Checks I8: with leases, no leader serves reads after a later one is established. Frozen processes are exempt because
- * they serve nothing. So is a server without its sidecar: the fencing watchdog would stop it, but scripts have no
- * watchdog.
+ * Checks I8: with leases, no leader serves reads after a later one is established. Frozen and suspended processes are
+ * exempt because they serve nothing. So is a server without its sidecar: the fencing watchdog would stop it, but in
+ * scripts it has no timer.
  */
 function checkStaleReads(machines: readonly Machine[], newest: Machine): string[] {
   if (!newest.leases) return [];
@@ -137,7 +137,7 @@ function checkStaleReads(machines: readonly Machine[], newest: Machine): string[
     .filter(
       ({ postgres, loop, frozen }) => loop !== null && !frozen && postgres.running && postgres.clientAccess === "open",
     )
-    .filter(({ postgres }) => postgres.primary !== null && postgres.primary < termOf(newest))
+    .filter(({ postgres }) => !postgres.isSuspended && postgres.primary !== null && postgres.primary < termOf(newest))
     .map(
       (m) =>
         `VIOLATION I8: ${m.id} serves reads of term ${m.postgres.primary}; ${newest.id} leads term ${termOf(newest)}`,

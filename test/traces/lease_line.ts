@@ -25,6 +25,6 @@ export function leaseLine({ id, loop }: Machine): string {
 
 export function watchdogLine({ id, loop }: Machine): string {
   if (loop === null) return `${id} is down`;
-  const { allowanceMs } = buildWatchdogUpdate(loop.state, loop.state.volatile.nowMs);
-  return `${id} watchdog ${allowanceMs === null ? "keeps its deadline" : `expires in ${Math.round(allowanceMs)}`}`;
+  const { allowanceMs, onExpiry } = buildWatchdogUpdate(loop.state, loop.state.volatile.nowMs);
+  return `${id} watchdog ${allowanceMs === null ? "keeps its deadline" : `expires in ${Math.round(allowanceMs)}`}: ${onExpiry}`;
 }

@@ -23,7 +23,7 @@ export function nodeLine({ id, loop, postgres }: Machine): string {
     durable.forceRemoved === true ? ", force-removed" : "",
     durable.pause.paused ? ", PAUSED" : "",
     volatile.leaderTransfer === null ? "" : `, ${volatile.leaderTransfer.kind} ${volatile.leaderTransfer.stage}`,
-    volatile.postgres.clientAccess === "open" ? ", accepts clients" : "",
+    postgres.isSuspended ? ", suspended" : volatile.postgres.clientAccess === "open" ? ", accepts clients" : "",
   ].join("");
   return `${id} ${role}, promised ${durable.promise.term}${rest}; ${log}`;
 }

@@ -66,6 +66,8 @@ export class PostgresModel {
   emptyTimeline: Term | null = null;
   readonly tail = new TailModel(this);
   running = false;
+  /** The processes are stopped, because the leader has no lease. */
+  isSuspended = false;
   /** The number of starts, used as the process id. */
   starts = 1;
   /** The term in which the server is a primary. */
@@ -173,6 +175,7 @@ export class PostgresModel {
   stop(): void {
     if (this.running) this.starts++;
     this.running = false;
+    this.isSuspended = false;
     this.primary = null;
     this.receiver = null;
     this.streaming = false;
@@ -267,13 +270,13 @@ export class PostgresModel {
         ? ({
             kind: "primary",
             syncStandbyNames: names,
-            senders: this.observation().senders,
+            senders: left?.primary === undefined ? this.observation().senders : [],
             restartRecord: left,
           } as const)
         : ({ kind: "standby", ...receiver } as const);
     const common = {
       history: this.history,
-      flushLsn: position.lsn,
+      flushLsn: left?.primary?.quorumLsn ?? position.lsn,
       postmasterPid: this.starts,
       clientAccess,
       rulesets,

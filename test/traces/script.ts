@@ -59,6 +59,8 @@ import { retentionText } from "./witness.js";
  *                                              report the result of a health probe
  *   paths N [-FAILED|!LOGIN_FAILED|~PARTLY_FAILED|+PASSED]...
  *                                              report the probes along a client's path
+ *   host-probed N LEADER accepted|refused      report a connection attempt of N to the PostgreSQL port of LEADER
+ *   successor N                                a proxy reports to N that it routes writes to another node
  *   gone N                                     the last process of a killed PostgreSQL server has exited
  *   cut A-B · cut A->B · heal                  partition in both directions or in one; remove all partitions
  *   hold KIND A->B · release [KIND A->B]       KIND: recruit promote catch_up follow answer any status ack, wal (no
@@ -463,6 +465,12 @@ export class Script {
         return;
       case "new-password":
         first().loop?.deliver({ kind: "postgres", report: { kind: "passwords_changed" } });
+        return world.settle();
+      case "host-probed":
+        first().loop?.deliver({ kind: "leader_host_probed", leader: args[1] ?? "", accepted: args[2] === "accepted" });
+        return world.settle();
+      case "successor":
+        first().loop?.deliver({ kind: "successor_reported", by: "a proxy" });
         return world.settle();
       case "gone":
         first().loop?.deliver({ kind: "postgres", report: { kind: "gone" } });

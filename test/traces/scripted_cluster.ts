@@ -32,6 +32,8 @@ import { unmanagedReport } from "./unmanaged.js";
 const STEPS_MAX = 20_000;
 /** Operations that are omitted from the trace. */
 const UNTRACED_ACTIONS = ["observe", "write_wal_heartbeat", "checkpoint"];
+/** Operations that complete while the server is suspended. */
+const SESSIONLESS_ACTIONS = ["observe", "reattach", "emergency_fence", "revoke"];
 
 /**
  * Simulated machines that run the real loop, with a network and clients. A script controls all events and their timing.
@@ -303,7 +305,9 @@ export class ScriptedCluster {
     const commitsWait = [...this.unacknowledged.values()].some((w) => w.leader === id && w.term === postgres.primary);
     const at = machine.operations.findIndex(
       (o) =>
-        (evenHeld || !held(o.report === undefined ? "pg" : "report", o)) && (o.action.kind !== "drain" || !commitsWait),
+        (!postgres.isSuspended || o.report !== undefined || SESSIONLESS_ACTIONS.includes(o.action.kind)) &&
+        (evenHeld || !held(o.report === undefined ? "pg" : "report", o)) &&
+        (o.action.kind !== "drain" || !commitsWait),
     );
     const operation = machine.operations[at];
     if (operation === undefined || machine.loop === null) return false;
@@ -329,7 +333,7 @@ export class ScriptedCluster {
     const { postgres, id } = machine;
     const { receiver } = postgres;
     const source = receiver === null ? undefined : this.machines.get(receiver.leader);
-    if (source?.frozen) return false;
+    if (source?.frozen || source?.postgres.isSuspended) return false;
     if (source !== undefined && receiver?.isRelayed === true) return streamFromRelay(this, machine, source);
     const leader = source?.postgres;
     const flows =
@@ -368,7 +372,8 @@ export class ScriptedCluster {
 
   private observe(machine: Machine): boolean {
     const { loop, postgres } = machine;
-    if (loop === null || !postgres.running || this.holds.has(`poll ${machine.id}`)) return false;
+    if (loop === null || !postgres.running || postgres.isSuspended || this.holds.has(`poll ${machine.id}`))
+      return false;
     const { leading, leaderTransfer, progress } = loop.state.volatile;
     const transferState = [leaderTransfer?.stage, leaderTransfer?.polls, loop.state.volatile.postgres.clientAccess];
     const observed = [

@@ -28,8 +28,15 @@ export function portsOf(world: ScriptedCluster, machine: Machine): Ports {
     fatal: (reason, code) => world.print(`${id}: FATAL ${code}: ${reason}`),
     fencingWatchdog: {
       update: (state: State) => {
-        if (!machine.watchdogStale)
-          machine.left = buildWatchdogUpdate(state, world.clock.nowMs * machine.clockRate).left;
+        const { left, allowanceMs, onExpiry } = buildWatchdogUpdate(state, world.clock.nowMs * machine.clockRate);
+        const { postgres } = machine;
+        if (!machine.watchdogStale) machine.left = left;
+        if (state.volatile.leading?.stage !== "established" || !postgres.running) return;
+        const isSuspended =
+          allowanceMs === 0 && (postgres.isSuspended || onExpiry === "suspend" || onExpiry === "hold");
+        if (isSuspended !== postgres.isSuspended)
+          world.print(`${id} postgres is ${isSuspended ? "suspended" : "resumed"}`);
+        postgres.isSuspended = isSuspended;
       },
     },
     store: {

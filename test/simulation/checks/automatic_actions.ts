@@ -83,7 +83,7 @@ function admitsClients(leader: Machine | undefined, fault: RecurringFault): bool
 }
 
 /** A streaming standby without which the other machines can commit and elect. */
-function dispensableStandby(world: World, leader: Machine): Machine | undefined {
+export function dispensableStandby(world: World, leader: Machine): Machine | undefined {
   const rulesets = leader.loop?.state.volatile.leading?.effectiveRulesets ?? [];
   return world.machines.find((machine) => {
     const others = world.machines.filter((other) => other !== machine);

@@ -1,4 +1,4 @@
-import { LEADER_FAULTS, RECURRING_FAULTS, WAL_LOSSES } from "../schedule/config.js";
+import { LEADER_FAULTS, RECURRING_FAULTS, TRANSIENT_FAULTS, WAL_LOSSES } from "../schedule/config.js";
 import { REGION_LOSSES } from "../schedule/regions.js";
 
 /**
@@ -90,6 +90,11 @@ const WORLD = [
     "note probe_recovered",
   ],
   ...LEADER_FAULTS.map((fault) => `failover_in_time ${fault}`),
+  ...TRANSIENT_FAULTS.map((fault) => `ridden_out ${fault}`),
+  ...["note suspension_started", "note suspension_ended", "primary_resumed", "suspended_primary_adopted"],
+  ...["watchdog_expired suspend", "watchdog_expired hold", "successor_reported", "successor_reported_late"],
+  ...["host_probe_accepted", "host_probe_refused", "connection_replaced", "replication_timed_out"],
+  "transient_with_a_standby_down",
   ...RECURRING_FAULTS.map((fault) => `few_actions ${fault}`),
   ...["note action_suspended", "established_without_a_proposal"],
   ...WAL_LOSSES.map((loss) => `wal_loss ${loss}`),

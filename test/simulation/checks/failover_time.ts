@@ -14,7 +14,7 @@ import { canVote, incarnationOf, mustElectLeader } from "./sufficient_sets.js";
 /** Interval between client writes. */
 const WRITE_EVERY_US = 100_000;
 /** Longer than any run. */
-const FOREVER_US = 3_600_000_000;
+export const FOREVER_US = 3_600_000_000;
 /** Delays caused by earlier faults end within this many failure detection timeouts plus `AFTERMATH_US`. */
 const AFTERMATH_DETECTS = 8;
 const AFTERMATH_US = 10_000_000;
@@ -33,10 +33,13 @@ export function failoverBoundUs(world: World, fault: LeaderFault, others: readon
   // If a leader that steps down cannot prove that it is fenced, its successor waits for the lease to expire.
   const stepDownMs = t.heartbeatMs + leaseMs;
   const probesMs = PROBE_EVERY_MS + FLUSH_GRACE_MS + t.stallMs + stepDownMs;
+  const suspendedMs = Math.max(t.detectMs, t.leaseMs + t.suspendLimitMs);
   const detectionMs: Record<LeaderFault, number> = {
     postmaster_killed: leaseMs,
     host_crashes: t.detectMs,
     partitioned: t.detectMs,
+    sidecar_hangs: suspendedMs,
+    sidecar_dead: suspendedMs,
     replication_cut: t.observeIdleMs + t.detectMs + stepDownMs,
     postgres_frozen: probesMs,
     storage_hangs: probesMs,
@@ -181,6 +184,10 @@ function injectFault(world: World, leader: Machine, fault: LeaderFault): void {
       return leader.postgres.killPostmaster();
     case "host_crashes":
       return leader.crashMachine(FOREVER_US);
+    case "sidecar_hangs":
+      return leader.pauseSidecar(FOREVER_US);
+    case "sidecar_dead":
+      return leader.crashSidecar(FOREVER_US);
     case "partitioned":
     case "replication_cut":
       world.network.cut(fault === "partitioned" ? "all" : "wal", own, rest, 1);

@@ -8,6 +8,7 @@ import { waitForConvergence, waitForVerdict } from "./convergence.js";
 import { assertTimelyFailover } from "./failover_time.js";
 import { assertRegionLoss } from "./region_loss.js";
 import { assertFewTerms, staySlow } from "./slow_hosts.js";
+import { assertRiddenOut } from "./transient_faults.js";
 import { assertWalLoss } from "./wal_loss.js";
 
 /**
@@ -68,6 +69,8 @@ export function assertProgress(world: World, core: readonly Machine[]): void {
   const [recurring] = world.config.recurringFaults;
   if (recurring !== undefined)
     return healAll(world, core, boundUs) ? assertFewActions(world, recurring, boundUs) : undefined;
+  const [transient] = world.config.transientFaults;
+  if (transient !== undefined) return healAll(world, core, boundUs) ? assertRiddenOut(world, transient) : undefined;
   const [fault] = world.config.leaderFaults;
   if (fault !== undefined && healAll(world, core, boundUs)) assertTimelyFailover(world, world.machines, fault);
   const [loss] = world.config.regionLosses;

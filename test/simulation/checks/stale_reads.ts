@@ -64,8 +64,8 @@ export class StaleReads {
   }
 }
 
-/** The term in which this server would serve a read as leader. Null if it rejects clients or is a standby. */
-function servingTerm({ machine, running, clientAccess, primary, orphansOf }: Postgres): bigint | null {
-  if (!machine.powered) return null;
+/** The term in which this server would serve a read as leader. Null if it rejects clients, is suspended or is a standby. */
+function servingTerm({ machine, running, clientAccess, primary, orphansOf, suspension }: Postgres): bigint | null {
+  if (!machine.powered || suspension.isActive) return null;
   return running && clientAccess === "open" ? primary : orphansOf;
 }

@@ -78,10 +78,11 @@ export const ADMIN_REQUEST_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "paused-leader-without-lease",
-    file: "src/core/leader/lease.ts",
-    find: "  if (!hasPassed(ctx, servesUntilMs(ctx.state(), leading))) return;\n",
-    replace: "  if (ctx.durable.pause.paused || !hasPassed(ctx, servesUntilMs(ctx.state(), leading))) return;\n",
-    why: "A leader without a lease is also fenced during a pause, because an operator may request a failover (docs/development/invariants.md#i8)",
+    file: "src/core/term/lease_deadlines.ts",
+    find: "return Math.max(mustFenceAtMs(state, leaseRulesets(leading)), ",
+    replace:
+      "return Math.max(mustFenceAtMs(state, leaseRulesets(leading)), state.durable.pause.paused ? Infinity : 0, ",
+    why: "A leader without a lease is also suspended during a pause, because an operator may request a failover (docs/development/invariants.md#i8)",
     script: "paused_lease_lost.txt",
   },
 ];

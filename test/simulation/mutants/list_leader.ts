@@ -235,8 +235,8 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
   {
     name: "hung-disk-keeps-leader",
     file: "src/sidecar/event_loop/loop.ts",
-    find: "clock.after(deadlineMs, () => this.ports.postgres.emergencyFence())",
-    replace: "clock.after(deadlineMs, () => {})",
+    find: "after(Math.min(this.persistDeadlineMs, fenceInMs), fence)",
+    replace: "after(Math.min(this.persistDeadlineMs, fenceInMs), () => {})",
     why: "A state file write that misses its deadline fences PostgreSQL (docs/development/leases.md#fencing)",
     script: "lease_disk_hangs.txt",
   },

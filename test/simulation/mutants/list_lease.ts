@@ -12,10 +12,10 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "lease-expiry-ignored",
-    file: "src/core/leader/lease.ts",
-    find: "if (!hasPassed(ctx, servesUntilMs(ctx.state(), leading))) return",
-    replace: "if (Boolean(1) || (!hasPassed(ctx, servesUntilMs(ctx.state(), leading)))) return",
-    why: "A leader without a lease is fenced (docs/development/invariants.md#i8)",
+    file: "src/core/term/lease_deadlines.ts",
+    find: "return Math.max(mustFenceAtMs(state, leaseRulesets(leading)), ",
+    replace: "return Math.max(mustFenceAtMs(state, leaseRulesets(leading)), Infinity, ",
+    why: "A leader without a lease stops serving (docs/development/invariants.md#i8)",
     script: "lease_isolated_leader_fences_first.txt",
   },
   {

@@ -37,8 +37,8 @@ export const RESTART_MUTANTS: readonly Mutant[] = [
   {
     name: "reattaches-without-lease",
     file: "src/core/sidecar_restart/reattach.ts",
-    find: "untilMs <= ctx.nowMs)\n    return",
-    replace: "untilMs < 0) return",
+    find: "(untilMs <= ctx.nowMs && !isGuarded)",
+    replace: "(untilMs < 0 && !isGuarded)",
     why: "A sidecar reattaches to a primary only while its lease has not expired (docs/development/leases.md#sidecar-restarts)",
     script: "killed_leader_adopted.txt",
   },

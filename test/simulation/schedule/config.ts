@@ -6,7 +6,7 @@ import { type RegionLoss, withRegions } from "./regions.js";
 import { withArbitraryRulesets } from "./rulesets.js";
 
 /** Increment this when a seed generates a different run. Saved runs record the version in which they failed. */
-export const CONFIG_VERSION = 11;
+export const CONFIG_VERSION = 12;
 
 /** Probabilities are per million, times are in microseconds of virtual time, and ranges are inclusive. */
 export interface SimConfig {
@@ -109,6 +109,8 @@ export interface SimConfig {
   readonly walLosses: readonly WalLoss[];
   /** At most one fault that automatic actions cannot repair, after convergence (I19). It replaces the leader fault. */
   readonly recurringFaults: readonly RecurringFault[];
+  /** At most one kind of disturbance that ends by itself, after convergence (I21). It replaces the leader fault. */
+  readonly transientFaults: readonly TransientFault[];
   /** For this long from the start of the faults, no node can write a ruleset record. */
   readonly refusesRecordsUs: number;
   /** At most one loss of a region with a forced promotion, after convergence (I16). */
@@ -168,7 +170,7 @@ const DNS_KINDS = ["names_lost"] as const;
 const UNHEALTHY_KINDS = ["storage_hangs", "refuses_connections"] as const;
 
 /** Leader faults that the other nodes detect. The rest of `LEADER_FAULTS` need a leader that monitors its progress. */
-export const CRASHES = ["postmaster_killed", "host_crashes", "partitioned"] as const;
+export const CRASHES = ["postmaster_killed", "host_crashes", "partitioned", "sidecar_hangs", "sidecar_dead"] as const;
 export const LEADER_FAULTS = [...CRASHES, ...UNHEALTHY_KINDS, "postgres_frozen", "replication_cut"] as const;
 export type LeaderFault = (typeof LEADER_FAULTS)[number];
 
@@ -288,7 +290,7 @@ function rare(rng: Rng, odds: number, max: number): number {
 
 /** Each feature has its own generator, so that adding one does not change the runs of existing seeds. */
 export function drawConfig(seed: number): SimConfig {
-  const config = drawMultiNodeConfig(seed);
+  const config = withTransientFault(drawMultiNodeConfig(seed));
   return config.founders === 2 && new Rng(seed, "single node").below(3) === 0 ? asSingleNode(config) : config;
 }
 
@@ -317,6 +319,7 @@ export function asSingleNode(config: SimConfig): SimConfig {
     hasHome: false,
     manualFailover: false,
     regionLosses: [],
+    transientFaults: config.transientFaults.map((fault) => (config.seed % 2 === 0 ? "single_node_stalls" : fault)),
     // Only another member can detect a reverted disk.
     faults: { ...config.faults, restored: 0 },
   };
@@ -336,6 +339,27 @@ function withRecurringFault(config: SimConfig): SimConfig {
   const isDrawn = config.progress && config.leaderFaults.length > 0 && config.walLosses.length === 0;
   const recurringFaults = isDrawn && rng.below(3) === 0 ? [rng.pick(RECURRING_FAULTS)] : [];
   return { ...config, refusesRecordsUs, recurringFaults };
+}
+
+export const TRANSIENT_FAULTS = [
+  ...(["network_outage", "standbys_pause", "leader_cut_off", "leader_pauses"] as const),
+  ...([
+    "leader_sidecar_stalls",
+    "leader_sidecar_killed",
+    "follower_sidecar_stalls",
+    "follower_sidecar_killed",
+  ] as const),
+  ...(["slow_state_write", "paused_quorum_loss", "single_node_stalls"] as const),
+] as const;
+export type TransientFault = (typeof TRANSIENT_FAULTS)[number];
+
+/** The limits assume the features of production, and like the failover bound, machines of normal speed. */
+function withTransientFault(config: SimConfig): SimConfig {
+  const rng = new Rng(config.seed, "transient faults");
+  const { leases, progress, leaderFaults, walLosses, recurringFaults, regionLosses } = config;
+  const hasOtherEnding = walLosses.length + recurringFaults.length + regionLosses.length > 0;
+  if (!leases || !progress || leaderFaults.length === 0 || hasOtherEnding || rng.below(5) >= 2) return config;
+  return { ...config, transientFaults: [rng.pick(TRANSIENT_FAULTS)] };
 }
 
 export const WAL_LOSSES = ["damage", "snapshot", "unnoticed"] as const;
@@ -475,6 +499,7 @@ export const FEATURE_DEFAULTS = {
   leaderFaults: [],
   walLosses: [],
   recurringFaults: [],
+  transientFaults: [],
   refusesRecordsUs: 0,
 } as const satisfies Partial<SimConfig>;
 

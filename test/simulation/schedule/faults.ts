@@ -291,7 +291,11 @@ function restartSidecar(world: World, machine: Machine, forUs: number): void {
         machine.postgres.kill("the sidecar cannot detach");
       }
       machine.isPlannedRestart = departure === "leaves";
-      if (machine.isPlannedRestart) machine.watchdog.detach(buildRestartRecord(loop.state, machine.nowMs()));
+      if (machine.isPlannedRestart)
+        machine.watchdog.detach(
+          buildRestartRecord(loop.state, machine.nowMs()),
+          loop.state.config.timings.backWithinMs,
+        );
       machine.endSidecar();
       machine.restartSidecarAfter(forUs);
     };

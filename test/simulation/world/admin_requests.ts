@@ -160,14 +160,18 @@ export class AdminRequests {
 
   /** Resumes elections on every running machine after the fault phase. The change propagates to the others. */
   resume(): void {
-    if (!this.paused) return;
     const { world } = this;
     const again = () => {
+      if (!this.paused) return;
       for (const machine of world.machines)
         if (machine.loop?.state.durable.pause.paused === true)
           machine.whenAwake(() => machine.deliver({ kind: "set_pause", call: "resume", paused: false }));
       world.after(world.config.detectMs * 1000, again);
     };
     again();
+  }
+
+  stopResuming(): void {
+    this.paused = false;
   }
 }

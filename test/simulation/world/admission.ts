@@ -10,7 +10,7 @@ export const CATCH_UP_SUFFIX = "c";
 export function acceptsConnection(self: Postgres, slots: Slots, down: Postgres, name: string): boolean {
   const { machine } = self;
   const { world } = machine;
-  if (!self.running || !self.listens || self.flushed === null) return false;
+  if (!self.running || !self.listens || self.suspension.isActive || self.flushed === null) return false;
   if (!world.network.bothWays(machine.index, down.machine.index, "wal")) return false;
   const { acceptsSql, servesWal } = self.hotStandby;
   if (!acceptsSql && !(servesWal && name.endsWith(CATCH_UP_SUFFIX))) return false;

@@ -112,6 +112,7 @@ export class Clients {
 
   /** Called when all sessions of this server are terminated. */
   sessionsTerminated(postgres: Postgres): void {
+    postgres.sessionTerminations++;
     for (const session of this.sessions) if (session.postgres === postgres) session.sessionsTerminated = true;
     this.sessions = this.sessions.filter((s) => !s.sessionsTerminated);
   }

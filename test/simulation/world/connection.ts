@@ -22,6 +22,8 @@ export interface Connection {
   upOpen: boolean;
   downOpen: boolean;
   sending: boolean;
+  /** Since when the walreceiver has received nothing. Tracked only by `Replication.checkTimeout`. */
+  silentSinceUs: number | null;
   /** The sender's WAL end when it last had something to send. */
   ahead: Tip | null;
   sent: Tip | null;

@@ -1,6 +1,7 @@
 import { CLOCK_LAG_MAX_MS } from "../../../src/core/lease_bounds.js";
 import type { Event } from "../../../src/core/messages/events.js";
 import type { PromiseRecord } from "../../../src/core/messages/nodes.js";
+import type { RecordedPrimary } from "../../../src/core/messages/postgres_facts.js";
 import type { Durable } from "../../../src/core/state/durable.js";
 import { initialDurable } from "../../../src/core/state/durable.js";
 import { initialState } from "../../../src/core/state/state.js";
@@ -11,6 +12,7 @@ import { markLeasesHeld } from "../checks/lease_coverage.js";
 import { markSettings } from "../checks/sync_standby_coverage.js";
 import { unmanagedOn } from "./adoption.js";
 import { FencingWatchdog } from "./fencing_watchdog.js";
+import { scheduleHostProbe } from "./host_probe.js";
 import { portsOf } from "./ports.js";
 import { Postgres } from "./postgres.js";
 import type { Rng } from "./prng.js";
@@ -55,10 +57,13 @@ export class Machine {
   readonly walBeforeRestores: { readonly incarnation: string; readonly tip: Tip }[] = [];
   /** Whether the sidecar exited for a planned restart and left PostgreSQL running. */
   isPlannedRestart = false;
+  /** The facts from which this sidecar took over a primary, if it did not inspect the server first. */
+  recordedPrimary: RecordedPrimary | undefined;
   publishedUs = 0;
   /** When the sidecar last started. */
   startedUs = 0;
   downUntilUs = 0;
+  stateFileHangsUntilUs = 0;
   diskHangsUntilUs = 0;
   /** More severe than `diskHangsUntilUs`: PostgreSQL operations block, and killed processes do not exit. */
   storageHangsUntilUs = 0;
@@ -200,7 +205,6 @@ export class Machine {
   pauseSidecar(forUs: number): void {
     const { world } = this;
     this.asleepUntilUs = Math.max(this.asleepUntilUs, world.nowUs + forUs);
-    this.watchdog.plan();
     world.after(forUs, () => this.wake());
   }
 
@@ -232,6 +236,8 @@ export class Machine {
       this.disk = initialDurable("shop", this.id, `${this.id}${"abcdefgh"[this.incarnations - 1] ?? "z"}`);
     }
     const runningPostgres = inspectRunningPostgres(this);
+    this.recordedPrimary =
+      runningPostgres?.as.kind === "primary" ? runningPostgres.as.restartRecord?.primary : undefined;
     if (runningPostgres === null) {
       postgres.kill("the sidecar starts");
       this.watchdog.disarm();
@@ -287,6 +293,7 @@ export class Machine {
       world.mark(this.isPlannedRestart ? "leader_adopted_under_a_lease" : "killed_leader_adopted_under_its_lease");
     if (leading !== null && leading.number.subterm > 0) world.mark("leader_adopted_after_a_change");
     this.isPlannedRestart = false;
+    scheduleHostProbe(this);
     this.afterEvent();
   }
 
@@ -305,7 +312,7 @@ export class Machine {
       this.writing = null;
     }
     this.postgres.sidecarGone();
-    this.watchdog.plan();
+    this.watchdog.sidecarGone();
     this.world.streams.ended(this);
   }
 

@@ -1,7 +1,14 @@
+import type { Machine } from "./machine.js";
 import type { Rng } from "./prng.js";
 import type { World } from "./world.js";
 
 export type Traffic = "wal" | "sidecars";
+
+/** Linux's first retransmission timeouts, for data and for a connection attempt. */
+const RETRANSMIT_US = 200_000;
+export const RETRANSMIT_SYN_US = 1_000_000;
+/** A replication connection is abandoned before a longer pause ends. */
+const RETRANSMIT_MAX_US = 3_200_000;
 
 /**
  * Directed links between machines. A message on a cut link is lost. WAL and statuses use connections, so they wait for
@@ -16,6 +23,8 @@ export class Network {
   private readonly nodes: number;
   /** True in the last phase of a run, when no message is lost. */
   faultsDisabled = false;
+  /** Whether a connection recovers only with its next retransmission, and not together with its link. */
+  hasBackoff = false;
   private dnsDownFromUs = Number.POSITIVE_INFINITY;
   private dnsDownUntilUs = 0;
 
@@ -80,6 +89,19 @@ export class Network {
   whenPassing(from: number, to: number, traffic: Traffic, run: () => void): void {
     if (this.passes(from, to, traffic)) run();
     else this.waiting[traffic][from * this.nodes + to]?.push(run);
+  }
+
+  /** Like `whenPassing`, for a packet that TCP retransmits with exponential backoff. */
+  whenTransmitted(from: number, to: number, traffic: Traffic, run: () => void, pauseUs = RETRANSMIT_US): void {
+    if (!this.hasBackoff || this.passes(from, to, traffic)) return this.whenPassing(from, to, traffic, run);
+    const nextUs = Math.min(2 * pauseUs, RETRANSMIT_MAX_US);
+    this.world.after(pauseUs, () => this.whenTransmitted(from, to, traffic, run, nextUs));
+  }
+
+  /** Makes one connection attempt, and calls `answered` if the other machine's kernel responds. */
+  connect(from: Machine, to: Machine, traffic: Traffic, answered: () => void): void {
+    if (!to.powered || this.world.nowUs < to.frozenUntilUs || !this.bothWays(from.index, to.index, traffic)) return;
+    this.world.after(this.latencyUs(from.index, to.index) + this.latencyUs(to.index, from.index), answered);
   }
 
   cut(what: "all" | Traffic, from: number, to: number, by: 1 | -1): void {

@@ -20,6 +20,8 @@ export const FOLLOW: Range = [1_000, 8_000];
 export abstract class OperationQueue {
   protected queue: Queued[] = [];
   protected current: Queued | null = null;
+  /** Operations wait until a server that was taken over from its restart record has been inspected. */
+  protected isInspecting = false;
 
   constructor(protected readonly postgres: Postgres) {}
 
@@ -34,7 +36,7 @@ export abstract class OperationQueue {
   }
 
   protected next(): void {
-    if (this.current !== null) return;
+    if (this.current !== null || this.isInspecting) return;
     const next = this.queue.shift();
     if (next === undefined) return;
     this.current = next;
@@ -82,8 +84,14 @@ export abstract class OperationQueue {
     this.takeStep(range, () => {
       const { postgres } = this;
       if (!postgres.running) return this.fail("PostgreSQL is not running");
+      if (postgres.suspension.isActive) {
+        const operation = this.current;
+        return postgres.suspension.afterwards(() => {
+          if (this.current === operation) this.running(range, run);
+        });
+      }
       const frozenUs = postgres.pausedUntilUs - this.world.nowUs;
-      if (frozenUs > 0) this.step(frozenUs, run);
+      if (frozenUs > 0) this.step(frozenUs, () => (postgres.suspension.isActive ? this.running(range, run) : run()));
       else run();
     });
   }

@@ -7,6 +7,7 @@ import { FOLLOW } from "./operation_queue.js";
 import { parseSyncStandbyNames, type SyncStandbyNames } from "./postgres.js";
 import { relayedName } from "./relay_slots.js";
 import { FENCE, RevocationOperations, START } from "./revocation.js";
+import { inspectOnceResumed } from "./running_postgres.js";
 import type { Tip } from "./wal.js";
 import { Branch, historyOf, holds, lsnOf, positionOf, rulesetsOf, sameTip } from "./wal.js";
 
@@ -92,6 +93,7 @@ export class Operations extends RevocationOperations {
 
   override sidecarGone(): void {
     super.sidecarGone();
+    this.isInspecting = false;
     this.permitted = null;
     this.awaitingPermit = null;
     this.clone.current = null;
@@ -103,8 +105,24 @@ export class Operations extends RevocationOperations {
   }
 
   private reattach(): void {
-    this.watched = this.postgres.running;
-    this.maybePrimary = this.postgres.primary !== null;
+    const { postgres } = this;
+    const { machine } = postgres;
+    const { recordedPrimary, boot } = machine;
+    this.maybePrimary = postgres.primary !== null;
+    this.isInspecting = recordedPrimary !== undefined;
+    this.watched = postgres.running && !this.isInspecting;
+    if (recordedPrimary === undefined) return;
+    if (postgres.suspension.isActive) this.world.mark("suspended_primary_adopted");
+    inspectOnceResumed(machine, recordedPrimary, (matches) => {
+      this.isInspecting = false;
+      this.watched = matches;
+      if (matches) postgres.poller.changed();
+      else {
+        this.killed("the inspection failed");
+        postgres.report({ kind: "exited", reason: "the inspection failed" }, boot);
+      }
+      this.next();
+    });
   }
 
   finishSwap(): void {

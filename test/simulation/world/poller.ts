@@ -40,7 +40,7 @@ export class Poller {
     const queriedUs = Math.max(machine.world.nowUs, this.polledUs + IDLE_POLL_US);
     machine.world.after(queriedUs + UNANSWERED_US - machine.world.nowUs, () => {
       const { boot } = machine;
-      const hangs = this.postgres.pausedUntilUs > machine.world.nowUs && this.postgres.epoch === epoch;
+      const hangs = this.postgres.isStopped && this.postgres.epoch === epoch;
       if (!hangs || this.as === "idle" || !this.postgres.running || !this.postgres.operations.watched) return;
       machine.whenAwake(() => {
         const report = { kind: "unanswered", ms: UNANSWERED_US / 1000 } as const;

@@ -103,7 +103,7 @@ function persist(
   const calm = world.network.faultsDisabled;
   let us = machine.slow(rng.between(persistUs[0], persistUs[1]));
   if (!calm && rng.chance(persistSlow)) us += rng.below(detectMs * 1000);
-  us = Math.max(us, machine.diskHangsUntilUs - world.nowUs);
+  us = Math.max(us, machine.diskHangsUntilUs - world.nowUs, machine.stateFileHangsUntilUs - world.nowUs);
   const fails = !calm && (rng.chance(persistFails) || world.nowUs < machine.diskFailsUntilUs);
   world.after(us, () => {
     if (machine.boot !== boot) return;

@@ -8,6 +8,7 @@ import { Probes } from "./probes.js";
 import { Replication } from "./replication.js";
 import { RestoreJob } from "./restore_job.js";
 import { RewindJob } from "./rewind_job.js";
+import { Suspension } from "./suspension.js";
 import { UnreplayedTail } from "./unreplayed_tail.js";
 import type { Tip } from "./wal.js";
 import { holds, lsnOf, positionOf, recordsBetween, rulesetsOf, sameTip, towards } from "./wal.js";
@@ -41,6 +42,7 @@ export class Postgres {
   readonly replication: Replication;
   readonly poller: Poller;
   readonly probes: Probes;
+  readonly suspension: Suspension;
   readonly commits: Commits;
   readonly hotStandby: HotStandby;
   readonly rewind: RewindJob;
@@ -80,6 +82,8 @@ export class Postgres {
    * (docs/development/postgres.md#trap-18).
    */
   streamedSinceStart = false;
+  /** How often all client sessions were terminated. */
+  sessionTerminations = 0;
   stalledUntilUs = 0;
   /** Overrides the replay rate, to inject a large replay lag. */
   ownReplayUsPerByte: number | null = null;
@@ -99,12 +103,18 @@ export class Postgres {
     this.replication = new Replication(this);
     this.poller = new Poller(this);
     this.probes = new Probes(this);
+    this.suspension = new Suspension(this);
     this.commits = new Commits(this);
     this.hotStandby = new HotStandby(this);
     this.rewind = new RewindJob(this);
     this.tail = new UnreplayedTail(this);
     this.walTail = new WalTail(this);
     this.witnessWal = new WitnessWal(this);
+  }
+
+  /** Whether the processes are frozen or suspended. */
+  get isStopped(): boolean {
+    return this.suspension.isActive || this.pausedUntilUs > this.machine.world.nowUs;
   }
 
   /** Runs after a delay if this process is still alive. A frozen process runs it after resuming. */
@@ -119,6 +129,7 @@ export class Postgres {
       if (this.epoch !== epoch || !this.running) return;
       const frozenUs = this.pausedUntilUs - this.machine.world.nowUs;
       if (frozenUs > 0) this.machine.world.after(frozenUs, fire);
+      else if (this.suspension.isActive) this.suspension.afterwards(fire);
       else run();
     };
     this.machine.world.after(us, fire);
@@ -145,6 +156,7 @@ export class Postgres {
     const { world } = machine;
     world.log(`${machine.id} postgres exited: ${reason}`);
     this.running = false;
+    this.suspension.end();
     this.epoch++;
     if (this.pending !== null && !sameTip(this.pending, this.flushed)) {
       const lost = this.flushed === null ? 0 : recordsBetween(this.flushed, this.pending);
@@ -176,9 +188,11 @@ export class Postgres {
     const { machine, primary, clientAccess } = this;
     const { world } = machine;
     if (!this.running) return;
+    // The orphans of a suspended server stay stopped.
+    const wasServing = clientAccess === "open" && !this.suspension.isActive;
     this.kill("killed");
     if (!world.config.leases) return;
-    const hasOrphans = primary !== null && clientAccess === "open" && machine.rng.below(2) === 0;
+    const hasOrphans = primary !== null && wasServing && machine.rng.below(2) === 0;
     if (hasOrphans) {
       world.mark("orphans_left");
       this.orphansOf = primary;

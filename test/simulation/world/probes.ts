@@ -55,11 +55,6 @@ export class Probes {
     world.after(this.rng.below(PROBE_EVERY_MS * 1000), () => this.tick());
   }
 
-  private get isFrozen(): boolean {
-    const { machine, pausedUntilUs } = this.postgres;
-    return machine.world.nowUs < pausedUntilUs;
-  }
-
   private get diskHangs(): boolean {
     const { world, diskHangsUntilUs } = this.postgres.machine;
     return world.nowUs < diskHangsUntilUs;
@@ -71,12 +66,12 @@ export class Probes {
     const wasFailing = machine.loop !== null && isProbeFailing(machine.loop.state);
     if (role !== null) {
       const login = () => (this.refuses ? REFUSED : this.hasLostSharedMemory ? NO_SHARED_MEMORY : OK);
-      this.run("connect", 0, () => (this.isFrozen ? PENDING : login()));
+      this.run("connect", 0, () => (this.postgres.isStopped ? PENDING : login()));
       const hasDemand = role === "standby" || !sameTip(pending, flushed);
       const graceMs = role === "primary" ? FLUSH_GRACE_MS : 0;
       this.run("flush", graceMs, () => (hasDemand && this.diskHangs ? PENDING : OK));
     }
-    this.ticking = machine.powered && (this.refusesClients || this.isFrozen || this.diskHangs || wasFailing);
+    this.ticking = machine.powered && (this.refusesClients || this.postgres.isStopped || this.diskHangs || wasFailing);
     if (this.ticking) machine.world.after(PROBE_EVERY_MS * 1000, () => this.tick());
   }
 

@@ -3,6 +3,7 @@ import type { NodeIdentity } from "../../../src/core/ruleset/members.js";
 import { acceptsConnection, admitsDiverged, markObserver } from "./admission.js";
 import type { Connection } from "./connection.js";
 import type { Machine } from "./machine.js";
+import { RETRANSMIT_SYN_US } from "./network.js";
 import type { Postgres } from "./postgres.js";
 import { checkRelayedWal, isRelayed, relaysWithinTerm } from "./relay_slots.js";
 import { SelfAck } from "./self_ack.js";
@@ -124,6 +125,21 @@ export class Replication {
         world.after(WAL_SENDER_TIMEOUT_US, () => this.dropSender(connection));
   }
 
+  /** Ends the upstream connection at both ends if it has been silent for their timeout. Called periodically. */
+  checkTimeout(): void {
+    const { up: connection, machine } = this;
+    if (connection === null) return;
+    const { network, nowUs } = machine.world;
+    const { up, down, sending } = connection;
+    const isSilent =
+      sending || up.isStopped || down.isStopped || !network.bothWays(machine.index, up.machine.index, "wal");
+    connection.silentSinceUs = isSilent ? (connection.silentSinceUs ?? nowUs) : null;
+    if (nowUs - (connection.silentSinceUs ?? nowUs) < WAL_SENDER_TIMEOUT_US) return;
+    machine.world.mark("replication_timed_out");
+    this.loseUpstream(connection);
+    up.wait(0, () => up.replication.dropSender(connection));
+  }
+
   /**
    * Stops the walreceiver permanently. Its last bytes are still flushed and reported
    * (docs/development/postgres.md#stopping-replication).
@@ -180,17 +196,22 @@ export class Replication {
     // PostgreSQL starts no walreceiver before it has replayed its local WAL.
     if (this.self.replaysSlowly && !this.isInterim && !this.self.replayedAll) return again();
     // PostgreSQL retries while the link is cut. Only the successful attempt is simulated.
-    world.network.whenPassing(index, peerIndex, "wal", () =>
-      world.network.whenPassing(peerIndex, index, "wal", () =>
-        this.self.later(world.network.latencyUs(index, peerIndex), () => {
-          if (this.connectEpoch !== connectEpoch) return;
-          const connection = leader.postgres.replication.admit(this.self, name);
-          if (connection === null) return again();
-          this.up = connection;
-          this.retries = 0;
-          this.self.poller.changed();
-        }),
-      ),
+    world.network.whenTransmitted(
+      index,
+      peerIndex,
+      "wal",
+      () =>
+        world.network.whenPassing(peerIndex, index, "wal", () =>
+          this.self.later(world.network.latencyUs(index, peerIndex), () => {
+            if (this.connectEpoch !== connectEpoch) return;
+            const connection = leader.postgres.replication.admit(this.self, name);
+            if (connection === null) return again();
+            this.up = connection;
+            this.retries = 0;
+            this.self.poller.changed();
+          }),
+        ),
+      RETRANSMIT_SYN_US,
     );
   }
 
@@ -230,6 +251,7 @@ export class Replication {
       upOpen: true,
       downOpen: true,
       sending: false,
+      silentSinceUs: null,
       sent: down.flushed,
       ahead: null,
       // A walreceiver first reports its replayed LSN as flushed.
@@ -270,10 +292,11 @@ export class Replication {
     const target = self.flushed;
     const sentWithinTerm = relaysWithinTerm(connection, this.target?.name);
     connection.sending = true;
-    world.network.whenPassing(index, peerIndex, "wal", () =>
+    world.network.whenTransmitted(index, peerIndex, "wal", () =>
       world.after(world.network.latencyUs(index, peerIndex), () => {
         // In the last phase nothing arrives from frozen machines, not even WAL in flight.
-        if (world.network.faultsDisabled && !world.network.passes(index, peerIndex, "wal")) return;
+        if (world.network.faultsDisabled && !world.network.hasBackoff && !world.network.passes(index, peerIndex, "wal"))
+          return;
         connection.sending = false;
         connection.sent = target;
         connection.down.replication.arrive(connection, target, sentWithinTerm);
@@ -285,10 +308,11 @@ export class Replication {
   private arrive(connection: Connection, tip: Tip, sentWithinTerm: boolean): void {
     const { self } = this;
     if (this.up !== connection || !self.running) return;
-    if (self.pausedUntilUs > this.machine.world.nowUs) {
+    if (self.isStopped) {
       self.later(0, () => this.arrive(connection, tip, sentWithinTerm));
       return;
     }
+    connection.silentSinceUs = null;
     if (!holds(tip, self.pending)) return;
     checkRelayedWal(connection, tip, sentWithinTerm);
     self.rewind.received(connection.up);
@@ -302,7 +326,7 @@ export class Replication {
     const { world, index } = this.machine;
     const peerIndex = connection.up.machine.index;
     const lsn = lsnOf(this.self.flushed);
-    world.network.whenPassing(index, peerIndex, "wal", () =>
+    world.network.whenTransmitted(index, peerIndex, "wal", () =>
       world.after(world.network.latencyUs(index, peerIndex), () =>
         connection.up.replication.receiveStatusUpdate(connection, lsn),
       ),
@@ -311,7 +335,7 @@ export class Replication {
 
   private receiveStatusUpdate(connection: Connection, lsn: number): void {
     if (!connection.upOpen || !this.self.running) return;
-    if (this.self.pausedUntilUs > this.machine.world.nowUs) {
+    if (this.self.isStopped) {
       this.self.later(0, () => this.receiveStatusUpdate(connection, lsn));
       return;
     }

@@ -1,5 +1,4 @@
 import type { NodeStatus } from "../../../src/core/messages/nodes.js";
-import { timingsFrom } from "../../../src/core/timings.js";
 import type { Machine } from "./machine.js";
 import type { Rng } from "./prng.js";
 import type { World } from "./world.js";
@@ -17,8 +16,11 @@ interface Stream {
   lastContactUs: number;
   watched: boolean;
   reopening: boolean;
+  /** Identifies the current series of connection attempts that detect the end of an outage. */
+  series: number;
 }
 
+const OUTAGE_PROBE_US = 75_000;
 const REOPEN_MIN_US = 50_000;
 const REOPEN_MAX_US = 250_000;
 
@@ -31,19 +33,17 @@ export class Streams {
   private readonly newest: (NodeStatus | null)[] = [];
   private readonly rng: Rng;
   private readonly timeoutUs: number;
-  private readonly heartbeatUs: number;
 
   constructor(private readonly world: World) {
     this.rng = world.rng("streams");
     this.timeoutUs = world.config.detectMs * 1000;
-    this.heartbeatUs = timingsFrom(world.config.detectMs).heartbeatMs * 1000;
   }
 
   private of(reader: Machine, writer: Machine): Stream {
     const index = reader.index * this.world.config.nodes + writer.index;
     let stream = this.all[index];
     if (stream === undefined) {
-      stream = { reader, writer, ...CLOSED };
+      stream = { reader, writer, series: 0, ...CLOSED };
       this.all[index] = stream;
     }
     return stream;
@@ -86,11 +86,13 @@ export class Streams {
   }
 
   private scheduleHeartbeat(machine: Machine, boot: number): void {
-    this.world.after(machine.publishedUs + this.heartbeatUs - this.world.nowUs, () => {
+    if (machine.loop === null) return;
+    const heartbeatUs = machine.loop.state.config.timings.heartbeatMs * 1000;
+    this.world.after(machine.publishedUs + heartbeatUs - this.world.nowUs, () => {
       if (machine.boot !== boot || machine.loop === null) return;
       machine.whenAwake(() => {
         if (machine.boot !== boot) return;
-        if (this.world.nowUs - machine.publishedUs >= this.heartbeatUs) {
+        if (this.world.nowUs - machine.publishedUs >= heartbeatUs) {
           machine.publishedUs = this.world.nowUs;
           for (const reader of this.world.machines) if (reader !== machine) this.push(this.of(reader, machine));
         }
@@ -110,7 +112,7 @@ export class Streams {
     if (status == null) return;
     const { world } = this;
     stream.writing = true;
-    world.network.whenPassing(writer.index, reader.index, "sidecars", () =>
+    world.network.whenTransmitted(writer.index, reader.index, "sidecars", () =>
       world.after(world.network.latencyUs(writer.index, reader.index), () => {
         if (stream.epoch !== epoch) return;
         stream.writing = false;
@@ -131,6 +133,51 @@ export class Streams {
     stream.lastContactUs = this.world.nowUs;
     stream.lossReported = false;
     this.watch(stream);
+    if (this.world.network.hasBackoff) this.detectOutage(stream);
+  }
+
+  /** Replaces a silent connection once a new one succeeds after a failure, as src/grpc/outage_detector.ts does. */
+  private detectOutage(stream: Stream): void {
+    const { world } = this;
+    const { reader, writer } = stream;
+    const { boot } = reader;
+    const series = ++stream.series;
+    const ifCurrent = (run: () => void) => () =>
+      reader.whenAwake(() => {
+        if (stream.series === series && reader.boot === boot && writer.loop !== null) run();
+      });
+    const attempt = (isFirst: boolean): void => {
+      world.after(
+        OUTAGE_PROBE_US,
+        ifCurrent(() => attempt(false)),
+      );
+      const answered = () => {
+        this.detectOutage(stream);
+        if (!isFirst) this.replace(stream);
+      };
+      world.network.connect(reader, writer, "sidecars", ifCurrent(answered));
+    };
+    world.after(
+      world.detectMs * 500,
+      ifCurrent(() => attempt(true)),
+    );
+  }
+
+  private replace(stream: Stream): void {
+    const epoch = stream.epoch + 1;
+    Object.assign(stream, { epoch, open: false, writing: false, waiting: false });
+    this.world.mark("connection_replaced");
+    this.world.network.connect(stream.reader, stream.writer, "sidecars", () => {
+      if (stream.epoch === epoch && !stream.open && stream.writer.loop !== null) this.open(stream);
+    });
+    this.reopen(stream);
+  }
+
+  private open(stream: Stream): void {
+    stream.open = true;
+    stream.lastContactUs = this.world.nowUs;
+    this.watch(stream);
+    stream.writer.whenAwake(() => this.push(stream));
   }
 
   /** Monitors a stream for inactivity, with one timer at a time. */
@@ -170,10 +217,7 @@ export class Streams {
           // If either end is down, the stream is opened when it starts.
           if (stream.open || reader.loop === null || writer.loop === null) return;
           if (!reader.resolves || !network.bothWays(reader.index, writer.index, "sidecars")) return this.reopen(stream);
-          stream.open = true;
-          stream.lastContactUs = this.world.nowUs;
-          this.watch(stream);
-          this.push(stream);
+          this.open(stream);
         }),
       ),
     );
