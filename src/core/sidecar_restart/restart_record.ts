@@ -26,6 +26,8 @@ export function restartRecordOf(state: State, untilMs: number): RestartRecord | 
 function withPrimary(state: State, record: RestartRecord | null): RestartRecord | null {
   const { leading, postgres } = state.volatile;
   if (record === null || leading === null || !maySuspend(state) || leading.change !== null) return record;
+  // The rulesets in memory omit a voided change, whose number the next sidecar would then use again.
+  if (leading.subterm > leading.number.subterm) return record;
   const { syncStandbyNames, invited, quorumLsn } = leading;
   if (postgres.op !== null && postgres.op.what !== "set_followers") return record;
   if (postgres.clientAccess !== "open" || syncStandbyNames === "") return record;
