@@ -42,11 +42,8 @@ export function nextTickMs(state: State): number {
     scheduleIfFuture(election.recruitLateAtMs);
     scheduleIfFuture(election.awaitAllUntilMs);
   }
-  if (election.stage === "catching_up") schedule(Math.min(election.resendAtMs, election.deadlineMs));
-  if (election.stage === "promoting") {
-    schedule(election.deadlineMs);
-    if (!election.accepted) schedule(election.resendAtMs);
-  }
+  if (election.stage === "catching_up") schedule(Math.min(election.resendAtMs, election.deadlineMs ?? due));
+  if (election.stage === "promoting" && !election.accepted) schedule(election.resendAtMs);
   if (election.stage === "idle" && suspicion !== null)
     schedule(Math.max(election.notBeforeMs, now + timings.rankDelayMs / 2));
   for (const id in peers) scheduleIfFuture(lastContactMsOf(volatile, id) + timings.detectMs);

@@ -28,6 +28,7 @@ import {
   recordRelocations,
   trackMembership,
 } from "./detector/peers.js";
+import { onWorkObserved, trackOwnAdvance, trackPeerAdvance, trackWork } from "./detector/work.js";
 import { checkInvariants } from "./invariants/invariants.js";
 import { onCancelRequest } from "./leader/change/cancel.js";
 import { onChangeRuleset } from "./leader/change/membership.js";
@@ -111,6 +112,7 @@ function runPhases(ctx: StepContext, event: Event): void {
   checkOwnWal(ctx);
   trackKnownPositions(ctx);
   recordDataHistory(ctx);
+  trackOwnAdvance(ctx);
   // Check whether this leader may continue, and whether an election is needed. A ruleset change is rolled back before
   // the lease is checked, because the lease may still hold under the old ruleset alone.
   rollBackChangeToKeepLease(ctx);
@@ -153,6 +155,7 @@ function runPhases(ctx: StepContext, event: Event): void {
   concludeLeaderTransfer(ctx);
   concludeRestore(ctx);
   // Publish the status last, so that it reflects the whole step.
+  trackWork(ctx);
   expireBackoffs(ctx);
   trackDurableReads(ctx);
   updatePolling(ctx);
@@ -251,6 +254,7 @@ function dispatch(ctx: StepContext, event: Event): void {
 /** Processes a peer's status. A repeated status has no effect unless this node's state has changed. */
 function onPeerStatus(ctx: StepContext, peer: NodeId, status: NodeStatus): void {
   awaitReturningLeader(ctx, peer, status);
+  trackPeerAdvance(ctx, peer, status);
   recordPeerStatus(ctx, peer, status);
   // Accepted even from an unknown node: any report of existing data must prevent a second bootstrap.
   recordClusterExists(ctx, status);
@@ -267,7 +271,7 @@ function onPeerStatus(ctx: StepContext, peer: NodeId, status: NodeStatus): void 
 }
 
 const BACKGROUND_REPORTS: ReadonlySet<string> = new Set<PostgresReport["kind"]>([
-  ...(["clone_progress", "cloned", "rewind_progress", "checkpointed"] as const),
+  ...(["clone_progress", "cloned", "rewind_progress", "checkpointed", "work_observed"] as const),
   ...(["copy_progress", "copy_promoted", "copy_promotion_failed"] as const),
 ]);
 
@@ -329,6 +333,8 @@ function onPostgres(ctx: StepContext, report: PostgresReport | ProbeReport): voi
       return onPollUnanswered(ctx, report.ms);
     case "poll_blocked":
       return onPollAnswered(ctx);
+    case "work_observed":
+      return onWorkObserved(ctx, report.op, report.stalled);
     case "takeover_assessed":
       return onAssessed(ctx, report.assessment);
     case "probed":

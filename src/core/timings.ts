@@ -30,9 +30,9 @@ export interface Timings extends LeaseTimings {
   readonly recruitDelayWithLagMs: number;
   /** Delay between coordinators of adjacent rank, so that they do not compete. */
   readonly rankDelayMs: number;
-  /** An elected leader that is not established after this time is suspected. */
+  /** A leader that is not established is suspected once nothing has advanced for this time (`view/advance.ts`). */
   readonly establishMs: number;
-  /** The same timeout for a bootstrap node, which first runs initdb and then serves clones. */
+  /** The same timeout during a bootstrap. */
   readonly bootstrapMs: number;
   /** A coordinator's initial backoff after a failed attempt. It doubles with each failure. */
   readonly backoffMs: number;

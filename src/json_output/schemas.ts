@@ -144,6 +144,8 @@ const statusNode = z.looseObject({
   upstream: z.string().nullable().optional(),
   /** Whether this is a standby whose reads no failover can undo, as `/replica?durable` reports. */
   durable_reads: z.boolean().optional(),
+  /** The long step that the node is performing, such as `promotion` or `crash_recovery`. */
+  work: z.looseObject({ step: z.string(), age_ms: ms, stalled: z.boolean() }).optional(),
   ack_age_ms: ms.nullable(),
   seen_age_ms: ms.nullable(),
   voter: z.boolean(),

@@ -43,6 +43,7 @@ import {
   replicationTlsJson,
   settingsJson,
   settingsVersionJson,
+  stepJson,
   takeoverJson,
   timelineJson,
 } from "./status_snapshot_parts.js";
@@ -319,6 +320,7 @@ function nodeJson(
     seen_age_ms: entry?.ageMs ?? null,
     streaming: status?.streaming ?? false,
     upstream: reachable && status?.streaming === true ? (status.upstream ?? status.leader) : null,
+    ...stepJson(reachable ? status?.work : undefined),
     durable_reads: reachable && status?.durableReads === true,
     ...replicationTlsJson(reachable ? status : null, leader),
     ...voteJson(state, address.id, entry, effective),

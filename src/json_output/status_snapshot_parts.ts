@@ -5,6 +5,7 @@ import type { NodeStatus } from "../core/messages/nodes.js";
 import type { RejoinWork } from "../core/messages/postgres_facts.js";
 import { offersTls } from "../core/messages/replication_tls.js";
 import { effectOf, ownRisks, risksOfSuccessor } from "../core/messages/takeover.js";
+import type { WorkStatus } from "../core/messages/work.js";
 import { followerName } from "../core/quorum/sync_standby_names.js";
 import type { NodeId } from "../core/ruleset/ruleset.js";
 import { type SnakeCase, snakeCase } from "../core/snake_case.js";
@@ -192,4 +193,8 @@ export function replicationTlsJson(status: NodeStatus | null, leader: NodeStatus
     replication_tls: status?.replicationTls ?? null,
     replication_encrypted: isKnown ? status.replicationTls !== undefined && offersTls(leader.replicationTls) : null,
   };
+}
+
+export function stepJson(work: WorkStatus | undefined): { work?: { step: string; age_ms: number; stalled: boolean } } {
+  return work === undefined ? {} : { work: { step: work.step, age_ms: work.ageMs, stalled: work.stalled } };
 }

@@ -64,6 +64,7 @@ export const LOG_EVENT_MEANINGS: Meanings = {
   },
   PostgreSQL: {
     postgres_exited: "The local PostgreSQL server exited unexpectedly.",
+    work_stalled: "A start, replay, promotion or other `step` shows no progress, so elections stop waiting for it.",
     postgres_failed: "An operation on the local PostgreSQL server failed.",
     postgres_from_npm:
       "The PostgreSQL binaries come from npm. They receive no security updates and are not meant for production.",

@@ -149,6 +149,8 @@ export function nodeDetail(node: StatusJson["nodes"][number], answers: readonly 
   const isReplaying = node.acknowledges_commits === true && node.promotable === false && node.eligible && node.voter;
   const readiness = isReplaying ? "acknowledges commits, not ready to be promoted" : null;
   return [
+    node.work &&
+      `${node.work.step.replaceAll("_", " ")} for ${formatDuration(node.work.age_ms)}${node.work.stalled ? ", not advancing" : ""}`,
     readiness,
     node.why_not ?? answers.find((a) => a.id === node.id)?.reason,
     lastContact,

@@ -11,6 +11,7 @@ import type { NodeId } from "../ruleset/ruleset.js";
 import { hasPassed } from "../state/clock.js";
 import type { CatchingUp, FailedCatchUp, Idle, Proposal, Recruiting } from "../state/election.js";
 import type { StepContext } from "../state/step_context.js";
+import { overdueAtMs } from "../view/advance.js";
 import { electionsKeepFailing } from "../view/timeout_scaling.js";
 import { formatPosition } from "../wal/position.js";
 import { afterProvisionalCatchUp, awaitReplay, hasReplayed, hasRulesetsAtPosition } from "./awaiting_replay.js";
@@ -34,6 +35,10 @@ export function executeProposal(ctx: StepContext, recruiting: Recruiting, propos
   const request: CatchUpRequest = { term, attempt, source, position };
   const cause = optionalCatchUpCause(ctx, recruiting, proposal);
   const timeoutMs = cause === "home" || cause === "loss" ? timings.detectMs : timings.bootstrapMs;
+  // After the deadline of an operator request any node may lead, including one that already has the WAL.
+  const deadlines = [cause === null ? null : ctx.nowMs + timeoutMs, candidateRuleEndsMs(ctx)].filter(
+    (ms) => ms !== null,
+  );
   const election: CatchingUp = {
     stage: "catching_up",
     term,
@@ -44,8 +49,8 @@ export function executeProposal(ctx: StepContext, recruiting: Recruiting, propos
     proposal,
     recruiting,
     resendAtMs: ctx.nowMs + timings.resendIntervalMs,
-    // After the deadline of an operator request any node may lead, including one that already has the WAL.
-    deadlineMs: Math.min(ctx.nowMs + timeoutMs, candidateRuleEndsMs(ctx) ?? Number.POSITIVE_INFINITY),
+    sinceMs: ctx.nowMs,
+    deadlineMs: deadlines.length === 0 ? null : Math.min(...deadlines),
   };
   ctx.set({ election, blocked: null });
   const notLeading = candidateRule(ctx).mayBeCandidate(source) ? "cannot become leader" : "is not the requested leader";
@@ -91,7 +96,9 @@ function onCaughtUp(ctx: StepContext, { recruiting, proposal }: CatchingUp): voi
 export function advanceCatchingUp(ctx: StepContext, election: CatchingUp): void {
   if (isElectionSuperseded(ctx, election.recruiting))
     return abandonElection(ctx, election, "higher_term", "superseded by a higher term", false);
-  if (hasPassed(ctx, election.deadlineMs)) return retryAfterFailedCatchUp(ctx, election, "timed out");
+  const overdueMs = overdueAtMs(ctx.state(), { sinceMs: election.sinceMs, nodes: [election.candidate] });
+  if (hasPassed(ctx, Math.min(overdueMs, election.deadlineMs ?? overdueMs)))
+    return retryAfterFailedCatchUp(ctx, election, "timed out");
   if (!hasPassed(ctx, election.resendAtMs)) return;
   ctx.set({ election: { ...election, resendAtMs: ctx.nowMs + ctx.config.timings.resendIntervalMs } });
   ctx.emit({ kind: "send_catch_up", to: election.candidate, request: election.request });

@@ -22,6 +22,7 @@ import type { Suspicion } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
 import { stepDown } from "../term/leadership.js";
 import { blockedBySuspension } from "../term/lease_deadlines.js";
+import { lastAdvanceMs, nodesInTerm } from "../view/advance.js";
 import { blockedByFollowers, blockedByFullDisk, hasFullDisk, refineBlocked } from "../view/blocked.js";
 import { highestTerm, isExcessiveTerm } from "../view/leaders.js";
 import { waitsForQuorum, yieldsToElection } from "../view/leadership.js";
@@ -217,7 +218,7 @@ function logBlocked(ctx: StepContext, blocked: Blocked, reason: Suspicion): void
 /**
  * Whether another coordinator is active, in which case a second one would only outbid it. This node waits up to 2 ×
  * `detect`, scaled by `timeoutFactor`, because the other coordinator may reach fewer nodes. It waits longer while that
- * coordinator awaits its reply. A witness also waits while that coordinator's catch-up progresses.
+ * coordinator awaits its reply, or while a node that it has recruited advances.
  */
 function isOtherCoordinatorActive(ctx: StepContext): boolean {
   const state = ctx.state();
@@ -233,7 +234,11 @@ function isOtherCoordinatorActive(ctx: StepContext): boolean {
       peer.status.electing > TERM_NONE &&
       peer.status.electing >= highest &&
       !isExcessiveTerm(ctx, peer.status.electing) &&
-      !hasPassed(ctx, peer.electingSinceMs, timeoutMs),
+      !hasPassed(
+        ctx,
+        Math.max(peer.electingSinceMs, lastAdvanceMs(state, nodesInTerm(state, peer.status.electing))),
+        timeoutMs,
+      ),
   );
 }
 

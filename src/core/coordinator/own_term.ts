@@ -3,7 +3,6 @@
  * other node has to confirm it.
  */
 
-import { establishWithinMs } from "../lease_bounds.js";
 import { suffices } from "../quorum/sufficiency.js";
 import { withLiveIncarnations } from "../ruleset/members.js";
 import { hasPassed } from "../state/clock.js";
@@ -11,14 +10,14 @@ import type { Leading } from "../state/leading.js";
 import type { Suspicion } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
 import { leaseWaitMs } from "../term/lease_held.js";
+import { nodesInTerm, overdueAtMs } from "../view/advance.js";
 import { waitsForQuorum } from "../view/leadership.js";
-import { isFresh } from "../view/peers.js";
 import { awaitsRepair } from "../view/ruleset_record.js";
-import { timeoutFactor } from "../view/timeout_scaling.js";
 
 export function reasonToEndOwnTerm(ctx: StepContext): Suspicion | null {
   const { leading } = ctx.volatile;
-  if (leading === null || leading.stage === "promoting") return null;
+  if (leading === null) return null;
+  if (leading.stage === "promoting") return neverEstablished(ctx, leading);
   return refusedByAMember(ctx, leading) ?? neverEstablished(ctx, leading) ?? markerCannotBecomeDurable(ctx, leading);
 }
 
@@ -38,27 +37,25 @@ function refusedByAMember(ctx: StepContext, leading: Leading): Suspicion | null 
 }
 
 /**
- * The leader was not established in time, perhaps because recruited nodes have failed. Another candidate may need fewer
+ * Nothing advances toward establishment, perhaps because recruited nodes have failed. Another candidate may need fewer
  * nodes, since a leader does not count toward the quorum of a ruleset in which it is ineligible. The other nodes also
  * suspect it, but may need its reply for an election.
  */
 function neverEstablished(ctx: StepContext, leading: Leading): Suspicion | null {
   if (leading.stage === "established" || awaitsRepair(leading)) return null;
-  const { timings } = ctx.config;
-  const withinMs = leading.request.bootstrapping ? timings.bootstrapMs : establishWithinMs(timings, leaseWaitMs(ctx));
-  // After a slow promotion, the followers still get the full timeout.
-  const sinceMs = Math.max(leading.startedMs, leading.promotedMs) + withinMs * timeoutFactor(ctx.state());
-  if (!hasPassed(ctx, sinceMs) || hasFollowerInState(ctx, leading, "cloning")) return null;
-  // A follower has just finished cloning, or starts slowly. Another term would abort its startup too.
-  if (!hasPassed(ctx, sinceMs + withinMs) && hasFollowerInState(ctx, leading, "starting")) return null;
-  return selfSuspicion(ctx, leading, sinceMs, `the leader of term ${leading.term} was not established in time`);
-}
-
-/** Whether a follower of this term is starting, or cloning, which takes time proportional to the data size. */
-function hasFollowerInState(ctx: StepContext, leading: Leading, what: "cloning" | "starting"): boolean {
   const state = ctx.state();
-  return Object.values(ctx.volatile.peers).some(
-    (peer) => isFresh(state, peer) && peer.status.postgres === what && peer.status.term === leading.term,
+  const sinceMs = overdueAtMs(state, {
+    sinceMs: leading.promotedMs,
+    nodes: leading.stage === "establishing" ? nodesInTerm(state, leading.term) : [ctx.self],
+    leasesMs: leaseWaitMs(ctx),
+    isBootstrap: leading.request.bootstrapping,
+  });
+  if (!hasPassed(ctx, sinceMs)) return null;
+  return selfSuspicion(
+    ctx,
+    leading,
+    sinceMs,
+    `the leader of term ${leading.term} is not established, and nothing advances`,
   );
 }
 

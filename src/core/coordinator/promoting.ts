@@ -1,6 +1,5 @@
 /** The promotion stage: the coordinator sends `Promote`, and waits until the candidate is established or has failed. */
 
-import { establishWithinMs } from "../lease_bounds.js";
 import { lookUp } from "../lookup.js";
 import type { Unreachable } from "../messages/events.js";
 import type { ElectionPhases } from "../messages/informational.js";
@@ -12,9 +11,9 @@ import { hasPassed } from "../state/clock.js";
 import type { Promoting, Proposal, Recruiting } from "../state/election.js";
 import type { StepContext } from "../state/step_context.js";
 import { earlyConnectPosition } from "../term/leadership.js";
+import { overdueAtMs } from "../view/advance.js";
 import { knownLeader } from "../view/leaders.js";
 import { describeRisks, takeoverOf, unfitnessOfNode } from "../view/takeover.js";
-import { mayBeBusy, timeoutFactor } from "../view/timeout_scaling.js";
 import { formatLsn } from "../wal/lsn.js";
 import { comparePositions, TERM_NONE } from "../wal/position.js";
 import { abandonElection, electorate } from "./election.js";
@@ -51,7 +50,6 @@ export function sendPromote(ctx: StepContext, election: Recruiting, proposal: Pr
     decidedMs: ctx.nowMs,
     suspectedMs: election.suspectedMs,
     resendAtMs: ctx.nowMs + ctx.config.timings.resendIntervalMs,
-    deadlineMs: ctx.nowMs + promotionTimeoutMs(ctx, request),
     accepted: false,
     failedAttempts: election.failedAttempts,
   };
@@ -81,13 +79,6 @@ export function sendPromote(ctx: StepContext, election: Recruiting, proposal: Pr
     if (id === proposal.candidate || member === undefined) continue;
     ctx.emit({ kind: "send_follow", to: id, request: { ...follow, memberIncarnation: member.incarnation } });
   }
-}
-
-/**
- * The candidate's time limit. It includes the leases in the request, which must expire before it can be established.
- */
-function promotionTimeoutMs({ config: { timings } }: StepContext, { bootstrapping, leases }: PromoteRequest): number {
-  return bootstrapping ? timings.bootstrapMs : establishWithinMs(timings, Math.max(0, ...leases.map(({ ms }) => ms)));
 }
 
 export function onPromoteResult(
@@ -138,7 +129,7 @@ export function advancePromoting(ctx: StepContext, election: Promoting): void {
     (election.candidate === ctx.self && election.accepted && leading === null);
   if (failed)
     return abandonElection(ctx, election, "promotion_failed", `the promotion of ${election.candidate} failed`, true);
-  if (hasPassed(ctx, election.deadlineMs + extraTimeoutMs(ctx, election)))
+  if (isOverdue(ctx, election))
     return abandonElection(
       ctx,
       election,
@@ -152,11 +143,12 @@ export function advancePromoting(ctx: StepContext, election: Promoting): void {
   }
 }
 
-/** Extra time for a candidate that is still reachable. */
-function extraTimeoutMs(ctx: StepContext, { candidate, request }: Promoting): number {
-  const state = ctx.state();
-  const isReachable = candidate === ctx.self || mayBeBusy(state, lookUp(ctx.volatile.peers, candidate));
-  return isReachable ? promotionTimeoutMs(ctx, request) * (timeoutFactor(state) - 1) : 0;
+/** The coordinator waits as long as the followers do, and not for a candidate that it suspects. */
+function isOverdue(ctx: StepContext, { candidate, request, decidedMs: sinceMs, term }: Promoting): boolean {
+  const leasesMs = Math.max(0, ...request.leases.map(({ ms }) => ms));
+  const wait = { sinceMs, nodes: [candidate, ctx.self], leasesMs, isBootstrap: request.bootstrapping };
+  const isSuspected = ctx.volatile.suspicion?.term === term && hasPassed(ctx, sinceMs, ctx.config.timings.establishMs);
+  return isSuspected || hasPassed(ctx, overdueAtMs(ctx.state(), wait));
 }
 
 /** The phase durations as this coordinator measured them. The leader times the promotion itself. */

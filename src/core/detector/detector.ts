@@ -7,16 +7,16 @@
  * nodes cannot reach the leader either.
  */
 
-import { establishWithinMs } from "../lease_bounds.js";
 import { lookUp } from "../lookup.js";
 import type { NodeId } from "../ruleset/ruleset.js";
 import { hasPassed, isLeaderlessFor, isUnresponsiveFor, lastContactMsOf, leaderlessSinceMs } from "../state/clock.js";
 import type { Peer, State, Suspicion } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
+import { overdueAtMs } from "../view/advance.js";
 import { hasActiveLeader, isExpectedBack, type KnownLeader, knownLeader } from "../view/leaders.js";
 import { membersWithStatus } from "../view/membership.js";
 import { isFresh } from "../view/peers.js";
-import { busyPeerTimeoutMs, timeoutFactor } from "../view/timeout_scaling.js";
+import { busyPeerTimeoutMs } from "../view/timeout_scaling.js";
 import { TERM_NONE } from "../wal/position.js";
 import { excusedUntilMs } from "./contact.js";
 
@@ -72,15 +72,15 @@ function suspect(state: State, known: KnownLeader | null): Finding | null {
       `no heartbeat from ${leader}, leader of term ${term}, for ${Math.round(volatile.nowMs - lastContactMs)} ms`;
     return { term, leader, firstHand: false, cause };
   }
-  // A node without data may be waiting for the initdb of a new cluster, which takes longer.
-  const establishTimeoutMs =
-    volatile.postgres.data === "absent"
-      ? timings.bootstrapMs
-      : establishWithinMs(timings, reportedLeaseWaitMs(known, peer));
-  // The leader may be waiting for this node's clone, which takes time proportional to the data size.
-  const cloning = volatile.postgres.clone?.term === term || volatile.postgres.cloneWait?.term === term;
-  if (wasEstablished || cloning || !isLeaderlessFor(state, establishTimeoutMs * timeoutFactor(state), sinceMs))
-    return null;
+  if (wasEstablished) return null;
+  // The work of other followers does not count: nodes that are sufficient without them would finish sooner.
+  const wait = {
+    sinceMs: leaderlessSinceMs(volatile, sinceMs),
+    nodes: [leader, config.self],
+    leasesMs: reportedLeaseWaitMs(known, peer),
+    isBootstrap: volatile.postgres.data === "absent",
+  };
+  if (!hasPassed(state, overdueAtMs(state, wait))) return null;
   const cause = () => {
     const unestablishedMs = Math.round(volatile.nowMs - leaderlessSinceMs(volatile, sinceMs));
     return `${leader} was chosen for term ${term} but is still not established as leader after ${unestablishedMs} ms`;

@@ -70,9 +70,7 @@ export function recordPeerStatus(ctx: StepContext, id: NodeId, status: NodeStatu
   // Time spent waiting for this node's reply does not count against a coordinator, which still needs time to use the
   // reply.
   const resetsElectionTimer =
-    known.status?.electing !== status.electing ||
-    (status.electing > TERM_NONE && isAwaited(ctx)) ||
-    (ctx.config.witness === true && isCatchUpProgressing(known.status, status));
+    known.status?.electing !== status.electing || (status.electing > TERM_NONE && isAwaited(ctx));
   const isReal = known.seen !== null && known.seen.term <= TERM_REAL_MAX;
   const seen = isReal && known.seen?.incarnation === status.incarnation ? known.seen : null;
   const lostPromise = seen !== null && isForgotten(status, seen);
@@ -100,19 +98,6 @@ export function recordPeerStatus(ctx: StepContext, id: NodeId, status: NodeStatu
     lostPromise,
   };
   if (!sameFields(known, updated)) ctx.set({ peers: withEntry(ctx.volatile.peers, id, updated) });
-}
-
-/**
- * Whether a coordinator's catch-up is progressing. Having promised its own term, it receives WAL from no leader, so its
- * replay will end soon. An election by a witness would only restart the same catch-up.
- */
-function isCatchUpProgressing(previous: NodeStatus, current: NodeStatus): boolean {
-  return (
-    current.electing === current.promise &&
-    previous.replayLsn !== null &&
-    current.replayLsn !== null &&
-    current.replayLsn > previous.replayLsn
-  );
 }
 
 /** Whether a status differs only in its lease fields, which `exchangeLease` reads from the message itself. */

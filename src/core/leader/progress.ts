@@ -24,6 +24,7 @@ import type { Leading, ProbeFailure } from "../state/leading.js";
 import type { StepContext } from "../state/step_context.js";
 import { stepDown } from "../term/leadership.js";
 import { mustFenceWithinMs } from "../term/lease_deadlines.js";
+import { isCommitting } from "../view/advance.js";
 import { PROBE_KINDS, probedAs, probeProblem, refusesConnections } from "../view/health.js";
 import { isConnected, isRestartingPrimary, isSuspended } from "../view/leadership.js";
 import { formatLsn } from "../wal/lsn.js";
@@ -38,6 +39,8 @@ export function stepDownIfUnhealthy(ctx: StepContext): void {
     const { leading, progress } = ctx.volatile;
     const failure = progress.probes[probe];
     if (failure?.confirmed !== true || leading === null) continue;
+    // A login is slow because of the load, which would follow the clients to the successor.
+    if (probe === "connect" && failure.error === null && isCommitting(ctx.state(), failure.sinceMs)) continue;
     const fault = probe === "connect" && failure.error !== null ? "primary_unusable" : "primary_stalled";
     const options = { fault, isUnhealthy: true, needsRestart: failure.needsRestart } as const;
     stepDownIfReplaceable(ctx, leading, "probe_failed", probeProblem(probe, failure).text, options);
@@ -55,7 +58,7 @@ export function watchProgress(ctx: StepContext, isObserved: boolean): void {
   const { unresponsiveSinceMs } = progress;
   if (unresponsiveSinceMs !== null) {
     // The quorum LSN is unknown while PostgreSQL does not respond.
-    if (!hasPassed(ctx, unresponsiveSinceMs, stallMs)) return;
+    if (!hasPassed(ctx, unresponsiveSinceMs, stallMs) || isCommitting(ctx.state(), unresponsiveSinceMs)) return;
     const unresponsiveMs = Math.round(ctx.nowMs - unresponsiveSinceMs);
     return stepDownIfReplaceable(
       ctx,

@@ -19,6 +19,7 @@ import type { RelayStatus } from "./relays.js";
 import type { TlsOffer } from "./replication_tls.js";
 import type { Takeover } from "./takeover.js";
 import type { UnmanagedPostgres } from "./unmanaged.js";
+import type { WorkStatus } from "./work.js";
 
 /**
  * One coordinator's try at a term. Each attempt has a new nonce, so a restarted coordinator cannot continue an earlier
@@ -376,6 +377,8 @@ export interface NodeStatus extends Findings, RelayStatus, RegionEvidence, WalEv
   readonly rejectsClients?: boolean;
   /** An established leader has no lease, and its PostgreSQL is suspended. Since 0.5.0. */
   readonly suspended?: boolean;
+  /** Absent unless a step has lasted for a heartbeat interval, and before 0.5.0. */
+  readonly work?: WorkStatus;
   readonly facts: NodeFacts;
 }
 

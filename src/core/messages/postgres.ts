@@ -205,7 +205,9 @@ export type PostgresReport =
   /** Unsolicited: a query has had no response for `ms`. The next `observed` clears this condition. */
   | { readonly kind: "unanswered"; readonly ms: number }
   /** Unsolicited: PostgreSQL responds, but a lock on a catalog has prevented an observation. */
-  | { readonly kind: "poll_blocked" };
+  | { readonly kind: "poll_blocked" }
+  /** Unsolicited: this operation has stopped advancing, or advances again. It counts as advancing until then. */
+  | { readonly kind: "work_observed"; readonly op: OpId; readonly stalled: boolean };
 
 /** Reports that concern a leader's term. */
 export type LeaderReport =

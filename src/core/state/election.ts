@@ -65,7 +65,9 @@ export interface CatchingUp {
   /** The recruitment, kept in order to choose again if this candidate fails. */
   readonly recruiting: Recruiting;
   readonly resendAtMs: number;
-  readonly deadlineMs: number;
+  readonly sinceMs: number;
+  /** When another candidate is chosen that needs no catch-up; null if this one is waited for while it advances. */
+  readonly deadlineMs: number | null;
   readonly failedAttempts: number;
 }
 
@@ -80,7 +82,6 @@ export interface Promoting {
   readonly decidedMs: number;
   readonly suspectedMs: number;
   readonly resendAtMs: number;
-  readonly deadlineMs: number;
   readonly accepted: boolean;
   readonly failedAttempts: number;
 }

@@ -38,6 +38,8 @@ export function copyVolatile(v: Volatile, change: Partial<Volatile>): Volatile {
     lastContactMs: v.lastContactMs,
     reconnected: v.reconnected,
     leaderHost: v.leaderHost,
+    work: v.work,
+    advanced: v.advanced,
     notMember: v.notMember,
     reportedRemoval: v.reportedRemoval,
     forkProblems: v.forkProblems,

@@ -20,6 +20,7 @@ import { initialLeaseState } from "./lease.js";
 import type { CatchUp, LeaderTransfer, RestartOperation, RestoreOperation } from "./operations.js";
 import type { LocalPostgres } from "./postgres.js";
 import { initialPostgresState } from "./postgres.js";
+import type { Advance, Work } from "./work.js";
 
 /** Fixed while the sidecar runs. */
 export interface NodeConfig {
@@ -126,6 +127,9 @@ export interface Volatile {
   readonly reconnected: { readonly firstMs: number; readonly lastMs: number } | null;
   /** When the PostgreSQL port of a silent leader last accepted a connection; null after a refusal. */
   readonly leaderHost: { readonly node: NodeId; readonly acceptedMs: number } | null;
+  readonly work: Work | null;
+  /** Includes this node. */
+  readonly advanced: Readonly<Record<NodeId, Advance>>;
   /** This node is in none of the rulesets in effect that it has received. */
   readonly notMember: boolean;
   /** The latest forced removal that a member has reported and this node's WAL lacks. */
@@ -189,10 +193,7 @@ export interface Peer {
   readonly status: NodeStatus | null;
   readonly connected: boolean;
   readonly lost: string | null;
-  /**
-   * The time since which the peer has been coordinating its current term. On a witness, reset whenever that peer's
-   * catch-up progresses.
-   */
+  /** The time since which the peer has been coordinating its current term. */
   readonly electingSinceMs: number;
   /** The last promise that this incarnation reported, and the sidecar start that reported it. */
   readonly seen: (PeerRecord & { readonly under: string }) | null;
@@ -237,6 +238,8 @@ export function initialState(config: NodeConfig, onDisk: Durable, data: StartupD
       lastContactMs: {},
       reconnected: null,
       leaderHost: null,
+      work: null,
+      advanced: {},
       notMember: false,
       reportedRemoval: null,
       forkProblems: [],

@@ -93,6 +93,7 @@ function isUnchangedButLease(cached: CachedStatus, { durable, volatile: v }: Sta
     was.blocked !== v.blocked ||
     was.forkProblems !== v.forkProblems ||
     was.backWithinMs !== v.backWithinMs ||
+    was.work?.published !== v.work?.published ||
     was.phases !== v.phases ||
     was.restarted !== v.restarted ||
     was.rejoin !== v.rejoin

@@ -156,6 +156,7 @@ function addFaults(status: Omit<Complete, keyof Findings>, { volatile }: State):
   if (volatile.automaticActions.records.length > 0) status.actions = volatile.automaticActions.records;
   if (rejectsClients({ volatile })) status.rejectsClients = true;
   if (isSuspended({ volatile })) status.suspended = true;
+  if (volatile.work?.published != null) status.work = volatile.work.published;
   if (unreached.length > 0) status.unreached = unreached;
   if (volatile.progress.probes.connect !== null) status.cannotConnect = true;
   if (volatile.progress.probes.flush !== null) status.cannotFlush = true;

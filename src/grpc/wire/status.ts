@@ -8,6 +8,7 @@ import type { DiskSpace } from "../../core/messages/postgres_facts.js";
 import type { ClientPaths, PathFault } from "../../core/messages/probes.js";
 import type { RelayAssignment } from "../../core/messages/relays.js";
 import type { Takeover, TakeoverRisk } from "../../core/messages/takeover.js";
+import type { WorkStatus } from "../../core/messages/work.js";
 import { isPortableName } from "../../core/ruleset/node_names.js";
 import * as pb from "../gen/quorate/v1/cluster.js";
 import { change, enforced, facts, problems, settings, unmanaged } from "./facts.js";
@@ -29,6 +30,7 @@ import {
   text,
   token,
   trueOrAbsent,
+  word,
 } from "./kinds.js";
 import { WIRE_LIMITS } from "./limits.js";
 import { allSeen, leaseAsk, leaseGrant, missingNodes, move, promises } from "./promises.js";
@@ -173,6 +175,7 @@ export const status = message<NodeStatus, pb.NodeStatus>({
   cannotFlush: trueOrAbsent,
   rejectsClients: trueOrAbsent,
   suspended: trueOrAbsent,
+  work: orAbsent(message<WorkStatus, pb.Work>({ step: word, ageMs: ms, stalled: flag })),
   durableReads: trueOrAbsent,
   unmanaged: named("unadopted", orAbsent(unmanaged)),
   replicationTls: orAbsent(tlsOffer),

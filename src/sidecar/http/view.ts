@@ -8,6 +8,7 @@ import type { NodeId } from "../../core/ruleset/ruleset.js";
 import type { State } from "../../core/state/state.js";
 import { statusOf } from "../../core/status/status.js";
 import { mustFenceWithinMs } from "../../core/term/lease_deadlines.js";
+import { isCommitting } from "../../core/view/advance.js";
 import { refusesConnections } from "../../core/view/health.js";
 import { knownLeader } from "../../core/view/leaders.js";
 import { isSwitchingOver, maySuspend } from "../../core/view/leadership.js";
@@ -87,7 +88,7 @@ export function buildView(state: State, { nowMs, observedAgoMs }: ViewTime, clus
       alive:
         postgres.process === "running" &&
         postgres.sql === "accepted" &&
-        observedAgoMs <= observedMaxMs(state) &&
+        (observedAgoMs <= observedMaxMs(state) || isCommitting(state, nowMs - observedAgoMs)) &&
         !refusesConnections(state),
       // During a switchover, report client access as closed before PostgreSQL confirms it.
       clientAccessOpen: postgres.clientAccess === "open" && !isSwitchingOver(state),

@@ -595,6 +595,7 @@ export const nodeStatus: fc.Arbitrary<NodeStatus> = fc.oneof(
     cannotFlush: true,
     rejectsClients: true,
     suspended: true,
+    work: { step: "promotion", ageMs: 1500, stalled: true },
   })),
   withoutSettings.map((status) => ({
     ...status,

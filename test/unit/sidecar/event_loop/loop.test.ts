@@ -290,7 +290,6 @@ describe("timers", () => {
           decidedMs: 0,
           suspectedMs: 0,
           resendAtMs: 1000,
-          deadlineMs: 60_000,
           accepted: true,
           failedAttempts: 0,
         },

@@ -13,7 +13,7 @@ const OWNERS: Readonly<Record<string, string>> = {
   coordinator:
     "volatile.blocked volatile.lastLoggedBlock volatile.election volatile.phases volatile.possibleSinceMs volatile.nextOp",
   detector:
-    "durable.moves durable.sawCluster volatile.suspendDetectionUntilMs volatile.leaderSeenMs volatile.forkProblems volatile.notMember volatile.peers volatile.suspicion volatile.reconnected volatile.leaderHost",
+    "durable.moves durable.sawCluster volatile.suspendDetectionUntilMs volatile.leaderSeenMs volatile.forkProblems volatile.notMember volatile.peers volatile.suspicion volatile.reconnected volatile.leaderHost volatile.work volatile.advanced",
   standby: `durable.bootstrapping durable.hadData durable.joining durable.nonVoter durable.systemIdentifier volatile.rejoin
     postgres.NOT_STREAMING postgres.STOPPED postgres.restartFirst postgres.clone postgres.clonesFailed postgres.data postgres.clientAccess
     postgres.failures postgres.fault postgres.finalPosition postgres.postmasterPid postgres.previousDataKept

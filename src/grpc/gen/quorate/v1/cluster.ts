@@ -450,6 +450,7 @@ export interface NodeStatus {
   cannotFlush: boolean;
   rejectsClients: boolean;
   suspended: boolean;
+  work: Work | undefined;
   durableReads: boolean;
   clientPaths: ClientPaths | undefined;
   actions: ActionRecord[];
@@ -524,6 +525,12 @@ export interface Interlocks {
   keepsPreviousData?: boolean | undefined;
   isDataSuspect?: boolean | undefined;
   isMigrating?: boolean | undefined;
+}
+
+export interface Work {
+  step: string;
+  ageMs: number;
+  stalled: boolean;
 }
 
 function createBaseProtocolRange(): ProtocolRange {
@@ -3777,6 +3784,7 @@ function createBaseNodeStatus(): NodeStatus {
     cannotFlush: false,
     rejectsClients: false,
     suspended: false,
+    work: undefined,
     durableReads: false,
     clientPaths: undefined,
     actions: [],
@@ -4025,6 +4033,9 @@ export const NodeStatus: MessageFns<NodeStatus> = {
     }
     if (message.suspended !== false) {
       writer.uint32(1920).bool(message.suspended);
+    }
+    if (message.work !== undefined) {
+      Work.encode(message.work, writer.uint32(1930).fork()).join();
     }
     if (message.durableReads !== false) {
       writer.uint32(1280).bool(message.durableReads);
@@ -4606,6 +4617,14 @@ export const NodeStatus: MessageFns<NodeStatus> = {
             }
 
             message.suspended = reader.bool();
+            continue;
+          }
+          case 241: {
+            if (tag !== 1930) {
+              break;
+            }
+
+            message.work = Work.decode(reader, reader.uint32());
             continue;
           }
           case 160: {
@@ -5418,6 +5437,74 @@ export const Interlocks: MessageFns<Interlocks> = {
             }
 
             message.isMigrating = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseWork(): Work {
+  return { step: "", ageMs: 0, stalled: false };
+}
+
+export const Work: MessageFns<Work> = {
+  encode(message: Work, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.step !== "") {
+      writer.uint32(10).string(message.step);
+    }
+    if (message.ageMs !== 0) {
+      writer.uint32(17).double(message.ageMs);
+    }
+    if (message.stalled !== false) {
+      writer.uint32(24).bool(message.stalled);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): Work {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseWork();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.step = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 17) {
+              break;
+            }
+
+            message.ageMs = reader.double();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.stalled = reader.bool();
             continue;
           }
         }
