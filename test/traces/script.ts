@@ -54,6 +54,7 @@ import { retentionText } from "./witness.js";
  *   clock N RATE                               set the clock rate (before `start`)
  *   detect N MS                                set `detect` for the next start
  *   unanswered N MS                            PostgreSQL has not responded to a poll for MS
+ *   stalled N                                  the current operation has stopped advancing
  *   poll-blocked N                             a poll has failed because a catalog is locked
  *   probe N connect|flush ok|hangs|fails ERROR|needs-restart
  *                                              report the result of a health probe
@@ -481,6 +482,12 @@ export class Script {
       case "unanswered":
         first().loop?.deliver({ kind: "postgres", report: { kind: "unanswered", ms: Number(args[1]) } });
         return world.settle();
+      case "stalled": {
+        const op = first().loop?.state.volatile.postgres.op?.id;
+        if (op !== undefined)
+          first().loop?.deliver({ kind: "postgres", report: { kind: "work_observed", op, stalled: true } });
+        return world.settle();
+      }
       case "probe":
         first().loop?.deliver({ kind: "postgres", report: parseProbe(args.slice(1)) });
         return world.settle();

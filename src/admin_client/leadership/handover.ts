@@ -25,6 +25,7 @@ import {
   type StatusResponse,
 } from "../sidecars/status_query.js";
 import { type Consent, confirmLosses, withFitnessConsent } from "./consent.js";
+import { awaitSlowElection } from "./slow_election.js";
 import { refuseIfUninstalled } from "./uninstalled.js";
 
 const POLL_INTERVAL_MS = 100;
@@ -161,13 +162,15 @@ async function requestTransfer(
     send: (signal) => sendAdminRequest(to, ADMIN_CALLS[kind], request, signal),
   });
   if (reply === null) return null;
+  const isUnknown = reply.ok && reply.result.kind === "unknown";
+  const late = isUnknown ? await awaitSlowElection(context, { config, tls }, before, options.to) : null;
   const head = {
     schema: `quorate.${kind}/1` as const,
     from: before.leader,
     asked: id,
     took_ms: Math.round(performance.now() - startedMs),
   };
-  const outcome = reply.ok ? handoverOutcome(reply.result) : await outcomeFromStatus(config, tls, id, reply);
+  const outcome = reply.ok ? handoverOutcome(late ?? reply.result) : await outcomeFromStatus(config, tls, id, reply);
   const { leader, term } = outcome;
   const known = outcome.ok && leader !== null && term !== null;
   const inProgress = known ? await waitUntilSettled({ config, tls, before, leader, term }) : null;

@@ -62,7 +62,8 @@ export function trackPeerAdvance(ctx: StepContext, id: NodeId, status: NodeStatu
   if (before == null) return;
   const { work } = status;
   // A sidecar before 0.5.0 reports only its clone.
-  const works = work === undefined ? status.postgres === "cloning" : !work.stalled && work.ageMs !== before.work?.ageMs;
+  const isCopying = status.postgres === "cloning" && (status.facts.rejoin?.percent ?? 0) > 0;
+  const works = work === undefined ? isCopying : !work.stalled && work.ageMs !== before.work?.ageMs;
   recordAdvance(ctx, id, works, before, status, status.role === "leader");
 }
 

@@ -14,12 +14,13 @@ import type { RestartOperation } from "../state/operations.js";
 import type { StepContext } from "../state/step_context.js";
 import { stepDown } from "../term/leadership.js";
 import { describeConflictingChange } from "../view/active_requests.js";
+import { overdueAtMs } from "../view/advance.js";
 import { waitsForQuorum } from "../view/leadership.js";
 import { completeRestart, refuseRestart } from "./replies.js";
 
 /**
- * The fraction of `unservedMs` that the restart may take. A follower that its leader has not served for that long
- * would start a clone.
+ * The fraction of `unservedMs` that the restart may take without advancing. A follower that its leader has not served
+ * for that long would start a clone.
  */
 const TIME_LIMIT_FRACTION = 2 / 3;
 
@@ -78,7 +79,8 @@ export function advancePrimaryRestart(ctx: StepContext, restart: RestartOperatio
     return outcome?.declined == null
       ? completeRestart(ctx, call, { leader: ctx.self, term: leading.term, handedOver: false })
       : refuseRestart(ctx, call, { code: "would_not_start", missing: [], ...outcome.declined });
-  if (ctx.nowMs >= restart.untilMs) return abandon(ctx, restart, "the time limit has passed");
+  const overdueMs = overdueAtMs(ctx.state(), { sinceMs: 0, nodes: [ctx.self] });
+  if (ctx.nowMs >= Math.max(restart.untilMs, overdueMs)) return abandon(ctx, restart, "it has stopped advancing");
   // The restart has made every commit in the WAL visible, also those that were still waiting
   // (docs/development/postgres.md#trap-14).
   if (restart.stage === "restarting" && outcome !== undefined && leading.quorumLsn >= outcome.flushLsn)

@@ -134,12 +134,12 @@ export function resetUnservedTimeout(ctx: StepContext): void {
   if (receiver !== null) ctx.setPostgres({ receiver: { ...receiver, connectStartedMs: ctx.nowMs } });
 }
 
-/** A leader that was unreachable or suspended could serve no WAL, so that time is no reason for a clone. */
+/** A leader serves no WAL while it is unreachable, suspended or restarting, so that time is no reason for a clone. */
 export function awaitReturningLeader(ctx: StepContext, peer: NodeId, status: NodeStatus): void {
   const { receiver, streaming } = ctx.postgres;
   if (receiver?.leader !== peer || streaming) return;
   const wasUnreachable = hasPassed(ctx, lastContactMsOf(ctx.before, peer), ctx.config.timings.detectMs);
-  if (wasUnreachable || status.suspended === true) resetUnservedTimeout(ctx);
+  if (wasUnreachable || status.suspended === true || status.work?.stalled === false) resetUnservedTimeout(ctx);
 }
 
 function onClientPaths(ctx: StepContext, clientPaths: ClientPaths): void {

@@ -36,6 +36,8 @@ export class Checker {
   /** How long each former leader remained established. */
   readonly tenureUs = new Map<bigint, number>();
   acknowledgedCount = 0;
+  /** The terms in which a sidecar has begun to promote its server. */
+  readonly promotionsBegun = new Set<bigint>();
   private readonly branches = new Map<bigint, Branch>();
   private chosen: Chosen[] = [];
   private readonly observedLeadership: ObservedLeadership[] = [];

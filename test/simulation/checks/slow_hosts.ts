@@ -4,7 +4,7 @@ import type { World } from "../world/world.js";
 import { describeMachine, highestTerm, leaderOf, waitForConvergence } from "./convergence.js";
 import { mustElectLeader } from "./sufficient_sets.js";
 
-/** Maximum number of terms that a single failure may take. */
+/** Coordinators that start together may outbid each other before any node is promoted. */
 const TERMS_MAX = 3n;
 /** A new leader must be established within this many failure detection timeouts, plus `BOUND_US` times the slowdown. */
 const BOUND_DETECTS = 60;
@@ -36,8 +36,8 @@ function scheduleStall(machine: Machine): void {
 }
 
 /**
- * I11: when the leader's PostgreSQL crashes and the nodes are slow but healthy, they elect a leader soon and in few
- * terms.
+ * I11: when the leader's PostgreSQL crashes and the nodes are slow but healthy, they elect a leader soon and with one
+ * promotion.
  */
 export function assertFewTerms(world: World, core: readonly Machine[]): void {
   const leader = leaderOf(core);
@@ -52,7 +52,10 @@ export function assertFewTerms(world: World, core: readonly Machine[]): void {
     ([term, us]) => term > before && us > BOUND_DETECTS * world.detectMs * 1000,
   );
   const terms = (lasting?.[0] ?? highestTerm(core)) - before;
-  if (terms > TERMS_MAX)
-    world.violate("I11", `a single failure took ${terms} terms: ${core.map((m) => describeMachine(m)).join("; ")}`);
+  const promotions = [...world.checker.promotionsBegun].filter((term) => term > before && term <= before + terms).length;
+  if (promotions > 1 || terms > TERMS_MAX) {
+    const nodes = core.map((m) => describeMachine(m)).join("; ");
+    world.violate("I11", `a single failure took ${promotions} promotions in ${terms} terms: ${nodes}`);
+  }
   world.mark("led_while_slow");
 }

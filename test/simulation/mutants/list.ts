@@ -25,6 +25,7 @@ import { RESTARTED_REGION_MUTANTS } from "./list_restarted_region.js";
 import { RESTORE_MUTANTS } from "./list_restore.js";
 import { REWIND_MUTANTS } from "./list_rewind.js";
 import { STANDBY_MUTANTS } from "./list_standby.js";
+import { SLOW_WORK_MUTANTS } from "./list_slow_work.js";
 import { SUSPENSION_MUTANTS } from "./list_suspension.js";
 import { SYNC_STANDBY_MUTANTS } from "./list_sync_standbys.js";
 import { TAKEOVER_MUTANTS } from "./list_takeover.js";
@@ -53,6 +54,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...SYNC_STANDBY_MUTANTS,
   ...CHANGE_MUTANTS,
   ...LEASE_MUTANTS,
+  ...SLOW_WORK_MUTANTS,
   ...SUSPENSION_MUTANTS,
   ...STANDBY_MUTANTS,
   ...RELAY_MUTANTS,

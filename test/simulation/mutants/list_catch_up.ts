@@ -83,8 +83,8 @@ export const CATCH_UP_MUTANTS: readonly Mutant[] = [
   {
     name: "unestablished-leader-stays",
     file: OWN_TERM,
-    find: '  if (!hasPassed(ctx, sinceMs) || hasFollowerInState(ctx, leading, "cloning")) return null;\n',
-    replace: "  return null;\n",
+    find: "  if (!hasPassed(ctx, sinceMs)) return null;\n  return selfSuspicion(\n",
+    replace: "  if (Boolean(1) || !hasPassed(ctx, sinceMs)) return null;\n  return selfSuspicion(\n",
     why: "A leader that cannot become established starts another election, because another node may be able to (docs/development/elections.md#establishing-a-leader)",
     script: "bootstrap_node_never_established.txt",
   },

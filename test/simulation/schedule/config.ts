@@ -421,7 +421,7 @@ function withDnsOutages(config: SimConfig): SimConfig {
 function withSlowMachines(config: SimConfig): SimConfig {
   const rng = new Rng(config.seed, "slow machines");
   if (config.ending !== "core" || rng.below(4) !== 0) return config;
-  return { ...config, slowAtTheEnd: rng.pick([3, 10, 30]) };
+  return { ...config, slowAtTheEnd: rng.pick([3, 30, 100]) };
 }
 
 /** In a quarter of the seeds, disks are temporarily full, in turn or simultaneously. */

@@ -14,6 +14,8 @@ export type WithoutOp<T> = T extends unknown ? Omit<T, "op"> : never;
 /** Minimum and maximum, in microseconds. */
 export type Range = readonly [number, number];
 
+const STALLED_DETECTS = 4;
+
 export const FOLLOW: Range = [1_000, 8_000];
 
 /** Runs operations sequentially. Each may fail before or after taking effect. */
@@ -40,6 +42,8 @@ export abstract class OperationQueue {
     const next = this.queue.shift();
     if (next === undefined) return;
     this.current = next;
+    if (next.action.kind === "promote") this.world.checker.promotionsBegun.add(next.action.term);
+    this.watchProgress(next, 0);
     if (next.action.kind === "revoke" && this.postgres.probes.refuses && !this.hasStandbySession) {
       this.step(1_000, () => this.fail("PostgreSQL accepts no connections after startup"));
       return;
@@ -54,6 +58,17 @@ export abstract class OperationQueue {
     }
     const slow = !calm && rng.chance(operationSlow) ? rng.below(detectMs * 2000) : 0;
     this.step(slow, () => this.begin(next.action));
+  }
+
+  /** Reports an operation that waits for hung storage or a frozen server, as `HangDetector` does. */
+  private watchProgress({ op, boot }: Pick<Queued, "op" | "boot">, idleDetects: number): void {
+    const { postgres, world } = this;
+    this.deadline(world.detectMs * 1000, () => {
+      const idle = postgres.isStopped || world.nowUs < postgres.machine.storageHangsUntilUs ? idleDetects + 1 : 0;
+      const stalled = idle >= STALLED_DETECTS;
+      this.watchProgress({ op, boot }, idle);
+      if (stalled !== idleDetects >= STALLED_DETECTS) postgres.report({ kind: "work_observed", op, stalled }, boot);
+    });
   }
 
   /** Schedules the next step of the current operation. It runs only if the sidecar is still alive. */
