@@ -9,6 +9,7 @@ import { createTable } from "../src/local_cluster/verify.js";
 import { pause, wallMs } from "../src/local_cluster/waiting.js";
 import { CLIENTS, Writer } from "../src/local_cluster/writer.js";
 import { type Bench, describeMachine, entryPointOf, leaderIn, runBench, startCluster } from "./bench.js";
+import { setSidecarPriority } from "./cpu_priority.js";
 import { DISTURBANCES, type Disturbance, type DisturbanceContext, disturb, loadTable } from "./disturbances.js";
 import { electionEventsSince } from "./elections.js";
 import { choicesFlag, flag, integerFlag, UsageError } from "./options.js";
@@ -19,7 +20,8 @@ import { longestPause } from "./statistics.js";
  * Counts spurious elections in a healthy cluster under a disturbance: a dump, CPU saturation, or storage that
  * repeatedly stalls for a second. There should be none.
  *
- * `taskset -c 1 npm run bench:quiet` uses one core, with ten busy processes.
+ * `taskset -c 1 npm run bench:quiet` uses one core, with ten busy processes. `--priority 10` runs the sidecars and
+ * watchdogs at nice -10.
  */
 
 const RECOVERY_TIMEOUT_MS = 300_000;
@@ -77,6 +79,9 @@ async function measureDetect(outer: Bench, options: Options, detectMs: number): 
     const prepare = async (dataDir: string) => disks?.mount(dataDir);
     const cluster = await startCluster(bench, { detect: `${detectMs}ms`, prepare, entryPoint: entryPointOf(bench) });
     await createTable(await leaderIn(cluster));
+    const priority = integerFlag(bench.flags, "priority", 0);
+    for (const pid of cluster.plan.nodes.map(({ id }) => cluster.pidOf(id)))
+      if (priority > 0 && pid !== null) await setSidecarPriority(pid, -priority);
     const { megabytes } = options;
     if (options.kinds.includes("dump")) await loadTable({ bench, cluster }, "bench_dumped", megabytes, bench.signal);
     const addresses = cluster.plan.nodes.map(({ pgPort, httpPort }) => ({
@@ -167,6 +172,7 @@ await runBench(
     minutes: "3",
     megabytes: "1000",
     checkout: "",
+    priority: "0",
   },
   measure,
   render,
