@@ -22,7 +22,7 @@ import { finishSwap } from "./data_replacement/swap.js";
 import type { ActionOf, LocalPostgresOptions, RestoreHost, Restores, StartupInspection } from "./local_options.js";
 import { DiskSpaceMonitor } from "./monitoring/disk_space_monitor.js";
 import { LimitsMonitor } from "./monitoring/limits_monitor.js";
-import { createMaintenanceTask } from "./monitoring/maintenance.js";
+import { createMaintenance } from "./monitoring/maintenance.js";
 import { Observer } from "./monitoring/observer.js";
 import { createReachabilityMonitor, type ReachabilityMonitor } from "./monitoring/reachability_monitor.js";
 import { RulesetRepeater } from "./monitoring/ruleset_repeater.js";
@@ -163,7 +163,7 @@ export class LocalPostgres implements PostgresPort {
         upstream.observe(observation.streaming);
       },
       report,
-      createMaintenanceTask({
+      createMaintenance({
         ...options,
         lifetime: lifecycle,
         limits: this.limits,

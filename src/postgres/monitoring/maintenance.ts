@@ -13,6 +13,7 @@ import { DiskMonitor } from "./disk_monitor.js";
 import { HostMonitor } from "./host_monitor.js";
 import type { LimitsMonitor } from "./limits_monitor.js";
 import { MigrationMonitor } from "./migration_monitor.js";
+import type { Maintenance } from "./observer.js";
 import { StatisticsRefresher } from "./statistics_refresher.js";
 import { UnloggedTableMonitor } from "./unlogged_table_monitor.js";
 
@@ -42,7 +43,7 @@ interface MaintenanceOptions extends LocalPostgresOptions {
  * Periodic maintenance of a running server, for which no observation waits: maintains the slots, checks the ruleset
  * table and records the leadership history.
  */
-export function createMaintenanceTask(options: MaintenanceOptions) {
+export function createMaintenance(options: MaintenanceOptions): Maintenance {
   const { lifetime, leading, leaderships, measureDataSize, duties, report } = options;
   const disks = new DiskMonitor(options);
   const host = new HostMonitor(options);
@@ -65,8 +66,13 @@ export function createMaintenanceTask(options: MaintenanceOptions) {
     table: duties.add("ruleset_table"),
     unlogged: duties.add("unlogged_tables"),
   };
-  return async (instance: Instance, role: "leader" | "follower"): Promise<void> => {
-    const isCurrent = () => lifetime.instance === instance && lifetime.maybePrimary === (role === "leader");
+  const runsAs = (instance: Instance, role: "leader" | "follower") =>
+    lifetime.instance === instance && lifetime.maybePrimary === (role === "leader");
+  const slots: Maintenance["slots"] = async (instance, role) => {
+    if (runsAs(instance, role)) await duty.slots.run(() => maintainMemberSlots(options, instance, role));
+  };
+  const checks: Maintenance["checks"] = async (instance, role) => {
+    const isCurrent = () => runsAs(instance, role);
     measureDataSize();
     await duty.disks.run(() => disks.check(instance.background));
     await duty.host.run(() => host.check(instance, role));
@@ -77,8 +83,6 @@ export function createMaintenanceTask(options: MaintenanceOptions) {
     migration.check(instance, role);
     if (role === "follower") await options.limits.checkStandby(instance);
     else await options.limits.checkPrimary(instance, leading.followers.length, options.isServing());
-    if (!isCurrent()) return;
-    await duty.slots.run(() => maintainMemberSlots(options, instance, role));
     if (role === "follower" || !isCurrent()) return;
     await duty.table.run(() => checkRulesetTable(instance));
     if (!isCurrent()) return;
@@ -88,6 +92,7 @@ export function createMaintenanceTask(options: MaintenanceOptions) {
     await duty.unlogged.run(() => unlogged.check(instance));
     if (isCurrent() && options.isServing()) await leaderships.refreshCopy();
   };
+  return { slots, checks };
 }
 
 async function maintainMemberSlots(

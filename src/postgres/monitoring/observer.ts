@@ -41,11 +41,10 @@ class WalsenderWatch {
   }
 }
 
-/**
- * An interval up to this means that a decision is waiting for an observation. Maintenance runs only at longer
- * intervals.
- */
+/** An interval up to this means that a decision is waiting for an observation, which maintenance would slow down. */
 const DECISION_INTERVAL_MS = 30;
+/** A decision that takes longer may be waiting for the maintenance, as a quorum does for a lost slot. */
+const POSTPONE_MAX_MS = 1_000;
 /** A lost or orphaned slot can wait this long. */
 const MAINTENANCE_INTERVAL_MS = 2_000;
 /** How often a follower reads the rulesets. It only reports them to other nodes and bases no decision on them. */
@@ -76,18 +75,25 @@ class BackgroundTask {
   }
 }
 
+/** Separate tasks, because a quorum needs the slots, and any other check may be waiting for a quorum or a disk. */
+export type Maintenance = Readonly<
+  Record<"slots" | "checks", (instance: Instance, role: "leader" | "follower") => Promise<void>>
+>;
+
 /** Polls the running server at the interval that the core requests, which is short while a decision is pending. */
 export class Observer {
   private readonly current: () => Instance | null;
   private readonly onObservation: (observation: Observation) => void;
   private readonly report: (report: PostgresReport) => void;
-  private readonly maintain: (instance: Instance, role: "leader" | "follower") => Promise<void>;
+  private readonly maintenance: Maintenance;
   private intervalMs = 1000;
   private role: "leader" | "follower" | "idle" = "idle";
   private timer: NodeJS.Timeout | null = null;
   private polling = false;
   private pollAgain = false;
-  private readonly maintenance = new BackgroundTask(MAINTENANCE_INTERVAL_MS);
+  private decisionSinceMs: number | null = null;
+  private readonly slots = new BackgroundTask(MAINTENANCE_INTERVAL_MS);
+  private readonly checks = new BackgroundTask(MAINTENANCE_INTERVAL_MS);
   private readonly rulesetsRead = new BackgroundTask(RULESETS_INTERVAL_MS);
   private rulesets: RulesetsCheck | null = null;
   private readonly streamingCheck = new StreamingCheck();
@@ -99,17 +105,19 @@ export class Observer {
     current: () => Instance | null,
     onObservation: (observation: Observation) => void,
     report: (report: PostgresReport) => void,
-    maintain: (instance: Instance, role: "leader" | "follower") => Promise<void>,
+    maintenance: Maintenance,
     /** Called with each observation of a primary. Must not block. */
     private readonly onLeaderView: (instance: Instance, view: LeaderView) => void = () => undefined,
   ) {
     this.current = current;
     this.onObservation = onObservation;
     this.report = report;
-    this.maintain = maintain;
+    this.maintenance = maintenance;
   }
 
   setPolling(intervalMs: number, role: "leader" | "follower" | "idle", watchWalsenders: boolean): void {
+    if (intervalMs > DECISION_INTERVAL_MS) this.decisionSinceMs = null;
+    else if (this.decisionSinceMs === null || role !== this.role) this.decisionSinceMs = performance.now();
     this.intervalMs = intervalMs;
     this.role = role;
     this.watchWalsenders = watchWalsenders;
@@ -145,7 +153,7 @@ export class Observer {
           this.onObservation(observation);
           if (this.watchWalsenders) this.connections.watch(observation.senders.map(({ pid }) => pid));
         }
-        if (this.intervalMs > DECISION_INTERVAL_MS) this.maintenance.startIfDue(() => this.maintain(instance, role));
+        this.maintain(instance, role);
       }
     } catch {
       // The session was lost, or the server changed its role during the query. The instance reports lost sessions, and
@@ -157,6 +165,12 @@ export class Observer {
     const pause = this.pollAgain ? 0 : this.intervalMs;
     this.pollAgain = false;
     this.timer = setTimeout(() => void this.poll(), pause);
+  }
+
+  private maintain(instance: Instance, role: "leader" | "follower"): void {
+    if (this.decisionSinceMs !== null && performance.now() < this.decisionSinceMs + POSTPONE_MAX_MS) return;
+    this.slots.startIfDue(() => this.maintenance.slots(instance, role));
+    this.checks.startIfDue(() => this.maintenance.checks(instance, role));
   }
 
   private async pollAs(role: "leader" | "follower", instance: Instance): Promise<Observation | null> {
@@ -184,7 +198,7 @@ export class Observer {
     const observation = await standbyObservation(instance, this.streamingCheck);
     if (observation === null) return null;
     // The node is unchecked until it has compared its slots with those of the leader.
-    if (observation.streaming && !this.wasStreaming) this.maintenance.makeDue();
+    if (observation.streaming && !this.wasStreaming) this.checks.makeDue();
     this.wasStreaming = observation.streaming;
     const rulesets = this.rulesets?.instance === instance ? this.rulesets.unreported : null;
     if (this.rulesets !== null) this.rulesets.unreported = null;

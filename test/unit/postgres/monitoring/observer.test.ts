@@ -25,18 +25,32 @@ function createObserver(pid: number) {
   const instance = { observer: { query }, running: { pid: 1 } } as unknown as Instance;
   const onObservation = vi.fn();
   const maintained = vi.fn(async () => undefined);
-  const observer = new Observer(() => instance, onObservation, report, maintained);
+  const checks = vi.fn(async () => undefined);
+  const observer = new Observer(() => instance, onObservation, report, { slots: maintained, checks });
   onTestFinished(() => observer.stop());
-  return { observer, onObservation, maintained, query, report };
+  return { observer, onObservation, maintained, checks, query, report };
 }
 
-test("maintains the leader's slots while monitoring followers, but not while a decision is pending", async () => {
-  const { observer, onObservation, maintained } = createObserver(process.pid);
-  observer.setPolling(30, "leader", false);
-  await eventually(() => expect(onObservation.mock.calls.length).toBeGreaterThan(2));
+test("postpones maintenance for a pending decision, but not until that is made", async () => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const { observer, maintained, checks } = createObserver(process.pid);
+  observer.setPolling(3, "leader", false);
+  await vi.advanceTimersByTimeAsync(100);
   expect(maintained).not.toHaveBeenCalled();
-  observer.setPolling(60, "leader", true);
-  await eventually(() => expect(maintained).toHaveBeenCalledOnce());
+  await vi.advanceTimersByTimeAsync(5_000);
+  expect(maintained).toHaveBeenCalled();
+  expect(checks).toHaveBeenCalled();
+});
+
+test("maintains the slots while another check hangs", async () => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const { observer, maintained, checks } = createObserver(process.pid);
+  checks.mockReturnValue(new Promise(() => undefined));
+  observer.setPolling(60, "leader", false);
+  await vi.advanceTimersByTimeAsync(10_000);
+  expect(maintained.mock.calls.length).toBeGreaterThan(1);
 });
 
 test("keeps polling while maintenance hangs", async () => {
