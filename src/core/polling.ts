@@ -1,5 +1,6 @@
 import { mayHaveLostSyncStandby, mayWaitForSingleStandby } from "./leader/sync_standbys.js";
 import { awaitsQuorum } from "./state/change.js";
+import { hasPassed } from "./state/clock.js";
 import type { StepContext } from "./state/step_context.js";
 import { isSwitchingOver } from "./view/leadership.js";
 import { mayDeferProposal } from "./view/ruleset_record.js";
@@ -12,22 +13,25 @@ export function updatePolling(ctx: StepContext): void {
   const as =
     leading !== null && leading.stage !== "promoting" ? "leader" : postgres.process === "running" ? "follower" : "idle";
   const closely = mayWaitForSingleStandby(ctx);
-  const everyMs = pollIntervalMs(ctx, closely);
-  const term = leading?.term ?? following?.term ?? TERM_NONE;
   const was = postgres.observing;
-  if (was?.as === as && was.everyMs === everyMs && was.closely === closely && was.term === term) return;
-  ctx.setPostgres({ observing: { as, everyMs, closely, term } });
-  ctx.background({ kind: "observe", everyMs, as, closely });
+  const awaitsWalSinceMs = awaitsWal(ctx) ? (was?.awaitsWalSinceMs ?? ctx.nowMs) : null;
+  const everyMs = pollIntervalMs(ctx, closely, awaitsWalSinceMs);
+  const term = leading?.term ?? following?.term ?? TERM_NONE;
+  const isSame = was?.as === as && was.everyMs === everyMs && was.closely === closely && was.term === term;
+  if (isSame && was.awaitsWalSinceMs === awaitsWalSinceMs) return;
+  ctx.setPostgres({ observing: { as, everyMs, closely, term, awaitsWalSinceMs } });
+  if (!isSame) ctx.background({ kind: "observe", everyMs, as, closely });
 }
 
 /** The polling interval in ms. The first matching case applies. */
-function pollIntervalMs(ctx: StepContext, closely: boolean): number {
+function pollIntervalMs(ctx: StepContext, closely: boolean, awaitsWalSinceMs: number | null): number {
   const { leading, following, postgres, progress } = ctx.volatile;
   const { observeFastMs, observeIdleMs, detectMs } = ctx.config.timings;
   const soonMs = observeFastMs * 10;
-  // Slower than the polling that a decision waits for, which leaves the sidecar no time to maintain replication slots.
+  // Slower than the polling that a decision waits for, which postpones maintenance.
   const timesPerDetect = (times: number) => Math.min(observeIdleMs, Math.max(soonMs * 2, Math.floor(detectMs / times)));
-  if (awaitsWal(ctx)) return observeFastMs;
+  // A quorum that needs a clone can take hours.
+  if (awaitsWalSinceMs !== null) return hasPassed(ctx, awaitsWalSinceMs, detectMs) ? timesPerDetect(20) : observeFastMs;
   if (following !== null && postgres.receiver !== null && !postgres.streaming) return soonMs;
   if (mayHaveLostSyncStandby(ctx)) return soonMs;
   // Commits may depend on a single follower, so the leader must detect promptly that it has become unresponsive.

@@ -125,6 +125,8 @@ export interface LocalPostgres {
     readonly everyMs: number;
     readonly closely: boolean;
     readonly term: Term;
+    /** Since when the leader's next action has waited for a quorum. */
+    readonly awaitsWalSinceMs: number | null;
   } | null;
   /** Settings pending a restart, from the running process or an earlier one. */
   readonly settings: ObservedSettings | null;
