@@ -52,15 +52,6 @@ export const PROMISES_KEPT = 8;
  */
 export const REWIND_FROM_BYTES = 2 ** 31;
 
-/** Maximum number of failed clones per hour. Each one may have read all of the leader's data. */
-export const CLONES_FAILED_PER_HOUR_MAX = 30;
-
-/**
- * Maximum delay between two clone attempts from one leader, in ms, so that a retry follows soon after an operator has
- * freed disk space.
- */
-export const CLONE_PAUSE_MAX_MS = 600_000;
-
 /** Maximum number of observers that a leader serves. Each uses a walsender and a replication slot. */
 export const OBSERVERS_MAX = 5;
 

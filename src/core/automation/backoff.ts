@@ -28,15 +28,15 @@ export function observeFault(ctx: StepContext, fault: Fault, cause?: string): vo
 }
 
 /** Whether the action against an observed fault is due. If not, `quorate status` reports that it is suspended. */
-export function mayAct(ctx: StepContext, fault: Fault): boolean {
+export function mayAct(ctx: StepContext, fault: Fault, limitMs = Number.POSITIVE_INFINITY): boolean {
   const { times, suspended } = ctx.volatile.automaticActions;
   const count = recordOf(ctx, fault)?.count ?? 0;
-  const waitMs = backoffMs(ctx.config.timings, fault, count);
+  const waitMs = Math.min(backoffMs(ctx.config.timings, fault, count), limitMs);
   const { actedMs = ctx.nowMs, cause = "" } = times[fault] ?? {};
   if (hasPassed(ctx, actedMs, waitMs)) return true;
-  if (suspended.some((each) => each.fault === fault)) return false;
+  if (suspended.some((each) => each.fault === fault && each.waitMs === waitMs)) return false;
   const problem = suspensionProblem(ctx, fault, cause, count, waitMs);
-  update(ctx, { suspended: [...suspended, { fault, problem }] });
+  update(ctx, { suspended: [...suspended.filter((each) => each.fault !== fault), { fault, waitMs, problem }] });
   ctx.logEvent("warn", "action_suspended", `${problem.text}. Hint: ${problem.next}.`, {
     code: fault,
     count,
@@ -56,6 +56,12 @@ export function beginAction(ctx: StepContext, fault: Fault, cause?: string): boo
   if (!mayAct(ctx, fault)) return false;
   recordAction(ctx, fault);
   return true;
+}
+
+/** Called when the cause of a fault has ended, although its effect remains. */
+export function endBackoff(ctx: StepContext, fault: Fault): void {
+  const record = recordOf(ctx, fault);
+  if (record !== undefined && record.count > 0) reset(ctx, record);
 }
 
 /** An operator's command means that someone is attending to the cluster, and may have repaired it. */
@@ -104,7 +110,7 @@ function suspensionProblem(ctx: StepContext, fault: Fault, cause: string, count:
   return {
     code: "action_suspended",
     text:
-      `automatic ${action} is suspended for ${Math.round(waitMs / 60_000)} min, because the fault returned after ` +
+      `automatic ${action} is suspended for ${Math.ceil(waitMs / 60_000)} min, because the fault returned after ` +
       `${count === 1 ? "the last one" : `each of the last ${count}`}: ${cause}`,
     next: `fix the cause; to try again now, run ${command}`,
   };

@@ -1,13 +1,11 @@
 /** Starts a clone from the best source, and reports why it is needed. */
 
-import { mayAct, observeFault } from "../automation/backoff.js";
 import { initialCopyProgress } from "../messages/postgres_facts.js";
 import type { FinalPosition } from "../state/postgres.js";
 import type { Following } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
 import { POSITION_EMPTY } from "../wal/position.js";
-import { cloneSource, failuresInLastHour } from "./clone_retry.js";
-import { hasQuorumWithoutSelf } from "./damaged_wal.js";
+import { cloneSource, failuresInLastHour, mayCloneForMissingWal } from "./clone_retry.js";
 import { regionalSource, waitsForRegion } from "./region_clone.js";
 import { describeDivergence } from "./rewind.js";
 
@@ -30,18 +28,17 @@ export function beginClone(ctx: StepContext, following: Following): void {
           : postgres.slotLostInTerm === term
             ? ["wal_unavailable", describeUnavailableWal(postgres.finalPosition)]
             : ["diverged", describeDivergence(postgres.finalPosition?.position ?? POSITION_EMPTY)];
-  const attempt = failuresInLastHour(postgres.clonesFailed, nowMs).length + 1;
+  const attempt = failuresInLastHour(ctx).length + 1;
   const work = { source, attempt, reason, ...initialCopyProgress("waiting") };
   ctx.set({ rejoin: { term, method: "clone", ms: 0, percent: 0, work } });
   const data = { term: Number(term), leader, code };
   ctx.logEvent("info", "cloning", `cloning from ${source}: ${reason}`, regional === null ? data : { ...data, source });
 }
 
-/** A node that loses its WAL again after each clone only adds load to the leader, unless commits wait for it. */
 function isCloneSuspended(ctx: StepContext, following: Following): boolean {
   if (ctx.postgres.slotLostInTerm !== following.term) return false;
-  observeFault(ctx, "wal_unavailable", `${describeUnavailableWal(ctx.postgres.finalPosition)} (see rejoin.keep_wal)`);
-  return hasQuorumWithoutSelf(ctx.state(), following) && !mayAct(ctx, "wal_unavailable");
+  const cause = `${describeUnavailableWal(ctx.postgres.finalPosition)} (see rejoin.keep_wal)`;
+  return !mayCloneForMissingWal(ctx, following, cause);
 }
 
 function describeUnavailableWal(local: FinalPosition | null): string {

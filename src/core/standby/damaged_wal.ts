@@ -10,6 +10,7 @@
 import { lookUp } from "../lookup.js";
 import type { WalDamage } from "../messages/postgres_facts.js";
 import { satisfiedAll } from "../quorum/policy.js";
+import { sufficesForAny } from "../quorum/sufficiency.js";
 import { effectiveRulesetsOf } from "../ruleset/effective_rulesets.js";
 import { withLiveIncarnations } from "../ruleset/members.js";
 import type { Incarnation, NodeId } from "../ruleset/ruleset.js";
@@ -18,6 +19,8 @@ import type { Following, State } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
 import { isFresh } from "../view/peers.js";
 import { POSITION_EMPTY } from "../wal/position.js";
+
+export type Leader = Pick<Following, "leader" | "term">;
 
 /** Called after an operation failed. Each start is diagnosed again, and a failed swap may have replaced the data. */
 export function recordWalDamage(ctx: StepContext, failed: string | null, damage: WalDamage | undefined): void {
@@ -63,7 +66,20 @@ export function mayReclone(ctx: StepContext, following: Following): boolean {
 }
 
 /** Whether the leader is established, and it and the voters that stream from it satisfy every ruleset in effect. */
-export function hasQuorumWithoutSelf(state: State, { leader, term }: Following): boolean {
+export function hasQuorumWithoutSelf(state: State, following: Leader): boolean {
+  const others = otherVoters(state, following);
+  return others !== null && satisfiedAll(others.rules, following.leader, new Set(others.ids));
+}
+
+/** Whether those nodes could also elect a leader after the loss of any one of them. */
+export function toleratesFailureWithoutSelf(state: State, following: Leader): boolean {
+  const others = otherVoters(state, following);
+  if (others === null) return false;
+  const { rules, ids } = others;
+  return ids.every((lost) => sufficesForAny(rules, new Set(ids.filter((id) => id !== lost))));
+}
+
+function otherVoters(state: State, { leader, term }: Leader) {
   const { peers } = state.volatile;
   const holders: Record<NodeId, Incarnation> = {};
   for (const [id, peer] of Object.entries(peers)) {
@@ -71,8 +87,8 @@ export function hasQuorumWithoutSelf(state: State, { leader, term }: Following):
     if (id === leader ? peer.status.established : peer.status.streaming) holders[id] = peer.status.incarnation;
   }
   const rules = effectiveRulesetsOf(lookUp(peers, leader)?.status?.rulesets ?? [])?.effectiveRulesets;
-  if (rules === undefined || lookUp(holders, leader) === undefined) return false;
-  return satisfiedAll(withLiveIncarnations(rules, holders), leader, new Set(Object.keys(holders)));
+  if (rules === undefined || lookUp(holders, leader) === undefined) return null;
+  return { rules: withLiveIncarnations(rules, holders), ids: Object.keys(holders) };
 }
 
 /**

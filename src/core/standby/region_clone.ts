@@ -11,17 +11,15 @@ import { effectiveRulesetsOf } from "../ruleset/effective_rulesets.js";
 import { withLiveIncarnations } from "../ruleset/members.js";
 import { regionOf } from "../ruleset/regions.js";
 import { hasPassed } from "../state/clock.js";
-import type { Following } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
 import { isFresh } from "../view/peers.js";
 import { reportsNoSql } from "../view/without_sql.js";
 import { isEmptyPosition, type Term } from "../wal/position.js";
 import { failuresInLastHour } from "./clone_retry.js";
+import type { Leader } from "./damaged_wal.js";
 
 /** The leader must still have the WAL that follows the clone, and its `wal_keep_size` is larger than this. */
 const SOURCE_LAG_MAX_BYTES = 64n * 2n ** 20n;
-
-type Leader = Pick<Following, "leader" | "term">;
 
 interface Region {
   readonly leader: NodeStatus;
@@ -46,10 +44,13 @@ function remoteRegion(ctx: StepContext, { leader: id, term }: Leader): Region | 
   // The leader lacks the WAL after this node's last clone, and another one from the region could end as early.
   if (postgres.slotLostInTerm === term && volatile.rejoin?.method === "clone" && postgres.cloneWait?.term !== term)
     return null;
-  const failed = failuresInLastHour(postgres.clonesFailed, ctx.nowMs);
+  const failed = failuresInLastHour(ctx);
   const nodes = reachableStatuses(ctx)
     .filter((status) => regionOf(status.facts) === own && hasUsableData(status))
-    .filter(({ node }) => !postgres.unreached.includes(node) && !failed.some((each) => each.corruptSource === node))
+    .filter(
+      ({ node }) =>
+        !postgres.unreached.includes(node) && !failed.some((each) => each.sourceIsCorrupt && each.source === node),
+    )
     .sort((a, b) => (a.node < b.node ? -1 : 1));
   return { leader, nodes, failures: failed.filter((each) => each.term === term).length };
 }

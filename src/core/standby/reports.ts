@@ -15,7 +15,7 @@ import { retryDelayMs } from "../timings.js";
 import { previousDataToKeep } from "../view/restore.js";
 import { WITHOUT_SQL, whyBlocked } from "../view/without_sql.js";
 import { POSITION_EMPTY, TERM_NONE } from "../wal/position.js";
-import { describeCloneRetry, withFailure } from "./clone_retry.js";
+import { describeCloneRetry, recordCloneFailure } from "./clone_retry.js";
 import { clearWalDamage, recordWalDamage } from "./damaged_wal.js";
 import { recordDeferral } from "./deferred_recovery.js";
 import { checkFlushedWal } from "./lost_wal.js";
@@ -296,12 +296,9 @@ function onFailed(ctx: StepContext, report: Extract<ServerReport, { kind: "faile
   const { op, reason, data } = report;
   const { postgres, volatile } = ctx;
   const failures = postgres.failures + 1;
-  const { retryMs } = ctx.config.timings;
-  const cloneFailed = postgres.clone?.op === op;
-  const { clone, clonesFailed: before } = postgres;
-  const corruptSource = report.sourceIsCorrupt === true ? (clone?.source ?? null) : null;
-  const clonesFailed =
-    cloneFailed && clone !== null ? withFailure(before, { term: clone.term, atMs: ctx.nowMs, corruptSource }) : before;
+  const { clone } = postgres;
+  const cloneFailed = clone !== null && clone.op === op;
+  if (cloneFailed) recordCloneFailure(ctx, clone, report.sourceIsCorrupt);
   const previousOp = ctx.before.postgres.op;
   const what = previousOp?.id === op ? previousOp.what : null;
   const { leading } = volatile;
@@ -319,11 +316,7 @@ function onFailed(ctx: StepContext, report: Extract<ServerReport, { kind: "faile
   ctx.setPostgres({
     data: dataAfterFailure(postgres.data, what, data),
     failures,
-    fault:
-      cloneFailed && clone !== null
-        ? `${reason}; ${describeCloneRetry(clonesFailed, clone.term, retryMs, ctx.nowMs)}`
-        : reason,
-    clonesFailed,
+    fault: cloneFailed ? `${reason}; ${describeCloneRetry(ctx, clone)}` : reason,
     retryAtMs: ctx.nowMs + retryDelayMs(ctx.config.timings, failures),
     // After a failed clone, the follower tries to connect to its leader again.
     ...(cloneFailed ? { clone: null, slotLostInTerm: TERM_NONE } : NOT_STREAMING),

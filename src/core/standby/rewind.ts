@@ -94,7 +94,7 @@ export function tryRewind(ctx: StepContext, following: Following): boolean {
     else reportRewindWait(ctx, following);
     return true;
   }
-  if (postgres.rejoinOptions !== null && postgres.cloneWait?.term !== following.term && isCloneDue(ctx, following.term))
+  if (postgres.rejoinOptions !== null && postgres.cloneWait?.term !== following.term && isCloneDue(ctx, following))
     ctx.logEvent("info", "clone_instead_of_rewind", `cloning instead of rewinding: ${method.why}`, {
       leader: following.leader,
       code: method.code,

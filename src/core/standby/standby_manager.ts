@@ -34,7 +34,7 @@ import type { Lsn } from "../wal/lsn.js";
 import { comparePositions, formatPosition, isEmptyPosition, POSITION_EMPTY, TERM_NONE } from "../wal/position.js";
 import { tryArchiveFirst } from "./archived_wal.js";
 import { beginClone } from "./begin_clone.js";
-import { isCloneDue, withFailure } from "./clone_retry.js";
+import { isCloneDue, recordCloneFailure } from "./clone_retry.js";
 import { mayReclone, swapDamaged } from "./damaged_wal.js";
 import { advanceDeferral, beginRecovery, deferralOption } from "./deferred_recovery.js";
 import { discardDivergedWal, hasWrongDelay, keepDelayedData } from "./delayed.js";
@@ -356,7 +356,7 @@ function reportDivergedAdoption(ctx: StepContext, leader: NodeId): void {
 function cloneOrSwap(ctx: StepContext, following: Following): void {
   const { postgres } = ctx;
   if (postgres.clone === null || postgres.clone.term !== following.term) {
-    if (isCloneDue(ctx, following.term) && isServed(ctx, following)) beginClone(ctx, following);
+    if (isCloneDue(ctx, following) && isServed(ctx, following)) beginClone(ctx, following);
     return;
   }
   const { ready } = postgres.clone;
@@ -380,11 +380,8 @@ function cloneOrSwap(ctx: StepContext, following: Following): void {
       {},
     );
     ctx.background({ kind: "cancel_clone" });
-    ctx.setPostgres({
-      clone: null,
-      clonesFailed: withFailure(postgres.clonesFailed, { term: following.term, atMs: ctx.nowMs, corruptSource: null }),
-      retryAtMs: ctx.nowMs + ctx.config.timings.retryMs,
-    });
+    recordCloneFailure(ctx, postgres.clone);
+    ctx.setPostgres({ clone: null, retryAtMs: ctx.nowMs + ctx.config.timings.retryMs });
     return;
   }
   if (postgres.data === "wal_damaged") return swapDamaged(ctx, following);

@@ -24,7 +24,7 @@ export interface AutomaticActions {
   readonly records: readonly ActionRecord[];
   readonly times: Readonly<Partial<Record<Fault, FaultTimes>>>;
   /** The faults against which this node would act now, but for the backoff. */
-  readonly suspended: readonly { readonly fault: Fault; readonly problem: Problem }[];
+  readonly suspended: readonly { readonly fault: Fault; readonly waitMs: number; readonly problem: Problem }[];
 }
 
 export const NO_AUTOMATIC_ACTIONS: AutomaticActions = Object.freeze({ records: [], times: {}, suspended: [] });

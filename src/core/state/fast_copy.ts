@@ -98,6 +98,7 @@ export function copyPostgres(p: LocalPostgres, change: Partial<LocalPostgres>): 
     clone: p.clone,
     cloneWait: p.cloneWait,
     clonesFailed: p.clonesFailed,
+    leaderWal: p.leaderWal,
     previousDataKept: p.previousDataKept,
     position: p.position,
     rulesets: p.rulesets,

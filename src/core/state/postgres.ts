@@ -110,6 +110,8 @@ export interface LocalPostgres {
   readonly cloneWait: CloneWait | null;
   /** Clones that failed within the last hour, oldest first. */
   readonly clonesFailed: readonly CloneFailure[];
+  /** While a clone is suspended: the leader's flush LSN at the start of the current measurement of its WAL rate. */
+  readonly leaderWal: { readonly lsn: Lsn; readonly atMs: number } | null;
   /** The old data is kept beside a swapped-in clone until the clone streams. */
   readonly previousDataKept: boolean;
   readonly position: Position;
@@ -235,6 +237,7 @@ export function initialPostgresState(data: StartupData): LocalPostgres {
     clone: null,
     cloneWait: null,
     clonesFailed: [],
+    leaderWal: null,
     previousDataKept: data.previousDataKept,
     position: POSITION_EMPTY,
     rulesets: [],
@@ -259,10 +262,8 @@ export function initialPostgresState(data: StartupData): LocalPostgres {
 }
 
 /** A failed clone. A clone made obsolete by a newer leader does not count. */
-export interface CloneFailure {
-  readonly term: Term;
+export interface CloneFailure extends Pick<Clone, "term" | "leader" | "source"> {
   /** On this node's clock. */
   readonly atMs: number;
-  /** The source, if it has corrupt pages; otherwise null. */
-  readonly corruptSource: NodeId | null;
+  readonly sourceIsCorrupt: boolean;
 }
