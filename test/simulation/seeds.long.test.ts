@@ -43,8 +43,8 @@ describe("runs that once violated an invariant", () => {
   });
 
   test.for([
-    ["an observer whose WAL is removed twice is cloned after one minute", 624_152_006_570],
-    ["a standby whose WAL is removed four times is cloned after 16 minutes", 624_152_007_649],
+    ["an observer whose WAL is removed twice is cloned in time", 624_152_006_570],
+    ["a standby whose WAL is removed four times is cloned in time", 624_152_007_649],
     ["the watchdog ends the orphans of a postmaster whose sidecar dies just after it", 624_152_008_572],
     ["a restarted sidecar does not reuse the number of a voided change", 143_940_683_667],
   ] as const)("%s", ([, seed]) => {

@@ -15,10 +15,9 @@ const RECHECK_US = 120_000_000;
 
 /**
  * I9: waits until a leader is established, writes are acknowledged, the others follow, and elections have stopped.
- * If only clones remain that I19 delays, the bound is extended once by their backoff.
  * @returns false if the ruleset has changed so that these machines are no longer sufficient.
  */
-export function waitForConvergence(world: World, core: readonly Machine[], boundUs: number, mayExtend = true): boolean {
+export function waitForConvergence(world: World, core: readonly Machine[], boundUs: number): boolean {
   const detectUs = world.config.detectMs * 1000;
   const quietUs = (world.config.slowAtTheEnd > 0 ? QUIET_DETECTS_SLOW : QUIET_DETECTS) * detectUs;
   const until = world.nowUs + boundUs;
@@ -53,28 +52,12 @@ export function waitForConvergence(world: World, core: readonly Machine[], bound
     waitForVerdict(world, core, boundUs);
     return false;
   }
-  const backoffUs = Math.max(...core.map(cloneBackoffUs));
-  if (mayExtend && backoffUs > 0 && quietUntil > 0 && isSettled(core.filter((m) => cloneBackoffUs(m) === 0)))
-    return waitForConvergence(world, core, backoffUs + boundUs, false);
   const states = core.map((m) => describeMachine(m)).join("; ");
   return world.violate(
     "I9",
     `${core.map((m) => m.id).join(", ")} are sufficient, but did not converge within ${(until / 1e6).toFixed(0)} ` +
       `s: ${states}`,
   );
-}
-
-/** From docs/operations/automatic-actions.md, and not from the core, so that a longer backoff is a violation. */
-const DOCUMENTED_BACKOFF_MINUTES = [1, 4, 16, 64, 256];
-
-/** Zero unless the node reports that its clone is suspended. */
-function cloneBackoffUs({ id, loop }: Machine): number {
-  if (loop === null) return 0;
-  const { suspended, records } = loop.state.volatile.automaticActions;
-  if (!suspended.some(({ fault }) => fault === "wal_unavailable")) return 0;
-  const count = records.find(({ fault, node }) => fault === "wal_unavailable" && node === id)?.count ?? 0;
-  const minutes = DOCUMENTED_BACKOFF_MINUTES.slice(0, count).at(-1) ?? 0;
-  return minutes * Math.max(60_000, 20 * loop.state.config.timings.detectMs) * 1000;
 }
 
 /** A blocked cluster must report that for this many failure detection timeouts, without starting a term. */
