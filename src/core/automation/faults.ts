@@ -23,7 +23,8 @@ export const FAULTS: Readonly<Record<Fault, FaultPolicy>> = {
   operations_fail: { of: "leader", action: "leader change", factorMax: OUTAGE_FACTOR_MAX },
   primary_unusable: { of: "leader", action: "leader change", factorMax: FACTOR_MAX },
   disk_full: { of: "leader", action: "switchover", factorMax: FACTOR_MAX },
-  logins_fail: { of: "node", action: "restart with a TCP listener", factorMax: FACTOR_MAX },
+  // Only an attempt shows whether this fault has ended.
+  logins_fail: { of: "node", action: "restart with a TCP listener", factorMax: QUIET_FACTOR },
   wal_unavailable: { of: "node", action: "clone", factorMax: FACTOR_MAX },
 };
 
