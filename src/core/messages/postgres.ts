@@ -149,7 +149,14 @@ export type PostgresAction =
    */
   | { readonly kind: "set_followers"; readonly followers: readonly NodeIdentity[] }
   /** Build a clone of `source` (default: the leader) beside the data directory, in the background. */
-  | { readonly kind: "clone"; readonly leader: NodeId; readonly source?: NodeId; readonly term: Term }
+  | {
+      readonly kind: "clone";
+      readonly leader: NodeId;
+      readonly source?: NodeId;
+      readonly term: Term;
+      /** Clones keep failing, so a backup is tried even where a base backup would be faster. */
+      readonly triesBackup?: true;
+    }
   | { readonly kind: "cancel_clone" }
   /**
    * Replace the data directory with the finished clone, and keep the old one beside it; permanently if `keepDamaged`,

@@ -5,7 +5,8 @@ import type { FinalPosition } from "../state/postgres.js";
 import type { Following } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
 import { POSITION_EMPTY } from "../wal/position.js";
-import { cloneSource, failuresInLastHour, mayCloneForMissingWal } from "./clone_retry.js";
+import { failuresInLastHour, mayCloneForMissingWal } from "./clone_retry.js";
+import { cloneSource, isBackupsTurn } from "./clone_source.js";
 import { regionalSource, waitsForRegion } from "./region_clone.js";
 import { describeDivergence } from "./rewind.js";
 
@@ -15,8 +16,10 @@ export function beginClone(ctx: StepContext, following: Following): void {
   if (isCloneSuspended(ctx, following)) return;
   const regional = regionalSource(ctx, { leader, term });
   if (regional === null && waitsForRegion(ctx, { leader, term })) return;
-  const source = regional ?? cloneSource(ctx, { leader, term });
-  const op = ctx.background({ kind: "clone", leader, term, ...(source === leader ? {} : { source }) });
+  const source = cloneSource(ctx, following, regional);
+  const from = source === leader ? {} : { source };
+  const backup = isBackupsTurn(ctx, following) ? ({ triesBackup: true } as const) : {};
+  const op = ctx.background({ kind: "clone", leader, term, ...from, ...backup });
   ctx.setPostgres({ clone: { op, leader, source, term, startedMs: nowMs, percent: 0, ready: null }, cloneWait: null });
   const [code, reason] =
     postgres.data === "absent"
@@ -32,7 +35,7 @@ export function beginClone(ctx: StepContext, following: Following): void {
   const work = { source, attempt, reason, ...initialCopyProgress("waiting") };
   ctx.set({ rejoin: { term, method: "clone", ms: 0, percent: 0, work } });
   const data = { term: Number(term), leader, code };
-  ctx.logEvent("info", "cloning", `cloning from ${source}: ${reason}`, regional === null ? data : { ...data, source });
+  ctx.logEvent("info", "cloning", `cloning from ${source}: ${reason}`, { ...data, ...from });
 }
 
 function isCloneSuspended(ctx: StepContext, following: Following): boolean {

@@ -12,7 +12,6 @@ import { hasPassed } from "../state/clock.js";
 import type { Clone, CloneFailure } from "../state/postgres.js";
 import type { StepContext } from "../state/step_context.js";
 import { retryDelayMs } from "../timings.js";
-import { isFresh } from "../view/peers.js";
 import type { Lsn } from "../wal/lsn.js";
 import { hasQuorumWithoutSelf, type Leader, toleratesFailureWithoutSelf } from "./damaged_wal.js";
 
@@ -90,25 +89,4 @@ function endBackoffAfterLoad(ctx: StepContext, lsn: Lsn): void {
   const lagRate = Number(lsn - position.lsn) / (nowMs - clonedMs);
   const walRate = Number(lsn - before.lsn) / (nowMs - before.atMs);
   if (walRate * LOAD_DROP_FACTOR < lagRate) endBackoff(ctx, "wal_unavailable");
-}
-
-/**
- * The node to clone from: the leader, unless a clone found corrupt pages on it within the last hour. In that case it is
- * the follower that has flushed the most WAL, whose pages may be intact. Whatever the source, the clone is swapped in
- * only if it is contained in the leader's history.
- */
-export function cloneSource(ctx: StepContext, { leader, term }: Leader): NodeId {
-  const { volatile } = ctx;
-  const corrupt = new Set(failuresInLastHour(ctx).flatMap((each) => (each.sourceIsCorrupt ? [each.source] : [])));
-  if (!corrupt.has(leader)) return leader;
-  let best: { readonly id: NodeId; readonly flushed: bigint } | null = null;
-  for (const [id, peer] of Object.entries(volatile.peers)) {
-    if (id === leader || corrupt.has(id) || !isFresh(ctx.state(), peer)) continue;
-    const { streaming, term: followed, flushLsn, witness, facts } = peer.status;
-    // A witness has no data to clone.
-    if (witness !== undefined || !streaming || followed !== term || flushLsn === null) continue;
-    if (facts.applyDelayMs !== undefined) continue;
-    if (best === null || flushLsn > best.flushed) best = { id, flushed: flushLsn };
-  }
-  return best?.id ?? leader;
 }

@@ -29,7 +29,7 @@ interface Region {
   readonly failures: number;
 }
 
-function reachableStatuses(ctx: StepContext): NodeStatus[] {
+export function reachableStatuses(ctx: StepContext): NodeStatus[] {
   const state = ctx.state();
   return Object.values(ctx.volatile.peers).flatMap((peer) => (isFresh(state, peer) ? [peer.status] : []));
 }
@@ -55,7 +55,7 @@ function remoteRegion(ctx: StepContext, { leader: id, term }: Leader): Region | 
   return { leader, nodes, failures: failed.filter((each) => each.term === term).length };
 }
 
-function hasUsableData({ witness, facts, cannotConnect, problems = [] }: NodeStatus): boolean {
+export function hasUsableData({ witness, facts, cannotConnect, problems = [] }: NodeStatus): boolean {
   const isHealthy = cannotConnect !== true && !problems.some(({ code }) => code === "corrupt_pages");
   return isHealthy && !reportsNoSql({ problems }) && witness === undefined && facts.applyDelayMs === undefined;
 }
@@ -64,10 +64,10 @@ function lagOf({ replayLsn }: NodeStatus, leader: NodeStatus): bigint {
   return (leader.flushLsn ?? 0n) - (replayLsn ?? 0n);
 }
 
-/** The node of this region to clone from, if any. After a failure, the attempts alternate with the leader. */
+/** The node of this region to clone from, if any. */
 export function regionalSource(ctx: StepContext, following: Leader): string | null {
   const region = remoteRegion(ctx, following);
-  if (region === null || region.failures % 2 === 1) return null;
+  if (region === null) return null;
   const { term } = following;
   const { position } = ctx.postgres;
   const isSource = (status: NodeStatus) =>

@@ -27,6 +27,7 @@ import { hasVote } from "../view/self.js";
 import type { Position } from "../wal/position.js";
 import { comparePositions, formatPosition, POSITION_EMPTY } from "../wal/position.js";
 import { isCloneDue } from "./clone_retry.js";
+import { clonesKeepFailing } from "./clone_source.js";
 
 export interface RejoinChoiceFacts {
   readonly rejoinOptions: RejoinOptions | null;
@@ -34,6 +35,7 @@ export interface RejoinChoiceFacts {
   readonly fromBytes: number;
   /** A rewind was tried in this term, and the node is still diverged. */
   readonly tried: boolean;
+  readonly clonesKeepFailing: boolean;
   /** Whether the other nodes alone could elect a leader. `not_yet`: only with nodes that are not streaming yet. */
   readonly others: "suffice" | "not_yet" | "too_few";
   /** The leader is established and has completed a checkpoint in its term. */
@@ -62,8 +64,8 @@ export function chooseRejoinMethod(facts: RejoinChoiceFacts): RejoinMethod {
   if (facts.tried) return clone("rewind_ineffective", "the data is still diverged after a rewind in this term");
   if (rejoinOptions.noRewind !== null) return clone("rewind_unavailable", rejoinOptions.noRewind);
   if (rejoinOptions.bytes === null) return clone("size_unknown", "the data size is unknown");
-  // If a clone would not fit on the disk, even a small data directory is rewound.
-  if (rejoinOptions.bytes < fromBytes && (rejoinOptions.noClone ?? null) === null)
+  // If a clone would not fit on the disk or keeps failing, even a small data directory is rewound.
+  if (rejoinOptions.bytes < fromBytes && (rejoinOptions.noClone ?? null) === null && !facts.clonesKeepFailing)
     return clone(
       "small_data",
       `cloning ${megabytes(rejoinOptions.bytes)} is fast, and the node keeps its data meanwhile`,
@@ -111,6 +113,7 @@ function rejoinFacts(ctx: StepContext, following: Following): RejoinChoiceFacts 
     rejoinOptions: postgres.rejoinOptions,
     fromBytes: config.rewindFromBytes ?? REWIND_FROM_BYTES,
     tried: postgres.rewindTerm === following.term,
+    clonesKeepFailing: clonesKeepFailing(ctx, following),
     others: hasVote(ctx)
       ? sufficiencyWithoutSelf(ctx, following, effectiveRulesetsOf(status?.rulesets ?? [])?.all ?? [])
       : "suffice",

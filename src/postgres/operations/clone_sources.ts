@@ -17,7 +17,7 @@ import type { LocalPostgresOptions } from "../local_options.js";
 
 type SourceKind = "local" | "in_place" | "backup";
 
-/** The archive is used at most once in this time, so that a fault that recurs with it cannot cause a loop. */
+/** After a clone from the archive, base backups come first for this long, in case the archive causes the fault. */
 const RETRY_AFTER_MS = 3_600_000;
 const LIST_MS = 20_000;
 /** The longest wait for the repository once commits wait for this node. */
@@ -36,9 +36,9 @@ export class CloneSources {
   ) {}
 
   /** Returns null if a base backup is needed. */
-  async build(build: BuildContext): Promise<BuiltClone | null> {
+  async build(build: BuildContext, triesBackup: boolean): Promise<BuiltClone | null> {
     const { localCopies, start, warn, isAwaited } = this.options;
-    const label = this.isDue("in_place") ? await readRestoredLabel(start.dataDir) : null;
+    const label = triesBackup || this.isDue("in_place") ? await readRestoredLabel(start.dataDir) : null;
     if (localCopies === undefined && label === null && start.repository === undefined) return null;
     const state = await inspectLeader(build.leader).catch((error: unknown) => {
       build.leader.signal.throwIfAborted();
@@ -59,21 +59,25 @@ export class CloneSources {
       const built = await this.attempt("in_place", context, () => recoverInPlace(label, origin, context));
       if (built !== null) return built;
     }
-    for (const repository of this.isDue("backup") ? ownRepositories(start) : []) {
-      const built = await this.attempt("backup", context, () => this.fromRepository(repository, context));
+    for (const repository of triesBackup || this.isDue("backup") ? ownRepositories(start) : []) {
+      const built = await this.attempt("backup", context, () => this.fromRepository(repository, context, triesBackup));
       if (built !== null) return built;
     }
     return null;
   }
 
-  private async fromRepository(repository: Repository, context: RepositoryContext): Promise<BuiltClone | null> {
+  private async fromRepository(
+    repository: Repository,
+    context: RepositoryContext,
+    isLastResort: boolean,
+  ): Promise<BuiltClone | null> {
     const { start, isAwaited } = this.options;
     const { leader, state } = context;
     const requested = await readRequestedSource(start.dataDir);
     if (requested === "leader") return this.skip("requested", "quorate reinit requested the leader");
     if (requested === null && !repository.config.replicas) return null;
     await pollUntil(deadlineAfter(STATUSES_MS), 100, () => leader.signal.aborted || isAwaited?.() !== "perhaps");
-    if (isAwaited?.() !== "no")
+    if (!isLastResort && isAwaited?.() !== "no")
       return this.skip("node_needed", "commits may be waiting for this node, and must not depend on the repository");
     const guard = { what: "listing the backups", signal: leader.signal, limitMs: () => LIST_MS };
     const contents = await withStallGuard(guard, (signal) => repository.list(signal));
@@ -81,7 +85,8 @@ export class CloneSources {
     const backup = isOwn ? chooseBackup(contents.backups, state.history, { kind: "latest" }) : null;
     if (backup === null)
       return this.skip("no_backup", "the repository has no intact backup in the leader's timeline history");
-    if (requested === null && backup.databaseBytes < SMALL_BYTES && state.flushed.lsn - backup.start.lsn > SMALL_BYTES)
+    const isSlower = backup.databaseBytes < SMALL_BYTES && state.flushed.lsn - backup.start.lsn > SMALL_BYTES;
+    if (requested === null && !isLastResort && isSlower)
       return this.skip("small_data", `the data is smaller than the WAL written since backup ${backup.label}`);
     const origin = `backup ${backup.label}`;
     this.announce("backup", origin, context);

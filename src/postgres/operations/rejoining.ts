@@ -119,7 +119,7 @@ export class Rejoining {
       return {
         source: this.sources.of(action, "clone"),
         leader: { source: this.sources.of({ leader, term }, "clone"), term },
-        buildOtherwise: (context) => this.cloneSources.build(context),
+        buildOtherwise: (context) => this.cloneSources.build(context, action.triesBackup === true),
       };
     });
   }

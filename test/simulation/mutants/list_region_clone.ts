@@ -22,9 +22,9 @@ export const REGION_CLONE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "region-clone-without-fallback",
-    file,
-    find: "region === null || region.failures % 2 === 1",
-    replace: "region === null",
+    file: "src/core/standby/clone_source.ts",
+    find: "turns(id) < turns(best)",
+    replace: "turns(id) < 0",
     why: "A source that always fails must not keep a node from cloning",
     script: "region_clone_sources.txt",
   },

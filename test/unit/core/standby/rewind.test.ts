@@ -5,6 +5,7 @@ const FACTS: RejoinChoiceFacts = {
   rejoinOptions: { bytes: 5000, noRewind: null },
   fromBytes: 5000,
   tried: false,
+  clonesKeepFailing: false,
   others: "suffice",
   checkpointed: true,
   waitedMs: 0,
