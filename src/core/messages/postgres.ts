@@ -288,6 +288,8 @@ export type ServerReport =
       readonly withoutHotStandby?: true;
       /** PostgreSQL was not started, and has this much crash recovery to do. `follow` starts it. */
       readonly deferredRecovery?: "short" | "long";
+      /** With `deferredRecovery`: no earlier WAL is left to send to a candidate. */
+      readonly oldestLsn?: Lsn;
       /** Why a former primary was started despite `defersRecovery`. */
       readonly tailObstacle?: TailObstacle;
     }

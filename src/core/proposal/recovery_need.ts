@@ -5,10 +5,11 @@
 
 import type { NodeStatus } from "../messages/nodes.js";
 import { revokes } from "../quorum/sufficiency.js";
-import { memberOf } from "../ruleset/ruleset.js";
+import type { Decision } from "../state/election.js";
 import type { State } from "../state/state.js";
 import { newestTrustedRulesets, reachableMembers } from "../view/membership.js";
 import { isRecoveringAhead, reportsNoSql } from "../view/without_sql.js";
+import { LSN_ZERO } from "../wal/lsn.js";
 import { isEmptyPosition } from "../wal/position.js";
 import { decide } from "./decide.js";
 import { byRank, predictReplies } from "./pre_vote.js";
@@ -69,16 +70,20 @@ function areOthersSufficient(state: State): boolean {
 
 function hasFasterCandidate(state: State): boolean {
   const { tail, position } = state.volatile.postgres;
-  const ruleset = newestTrustedRulesets(state)?.newest;
-  if (tail.deferral?.isRecoveryLong !== true || ruleset === undefined) return false;
-  return reachableMembers(state).some(
+  if (tail.deferral?.isRecoveryLong !== true) return false;
+  const ready = reachableMembers(state).filter(
     (status) =>
-      status.voter &&
-      status.postgres === "running" &&
-      status.position.timeline === position.timeline &&
-      memberOf(ruleset, status.node)?.eligible === true &&
-      !reportsNoSql(status),
+      status.postgres === "running" && status.position.timeline === position.timeline && !reportsNoSql(status),
   );
+  return predictElection(state, (id) => ready.some(({ node }) => node === id)).ok;
+}
+
+/** The election's decision, if this node offers all the WAL that it has. */
+function predictElection(state: State, mayBeCandidate: (id: string) => boolean): Decision {
+  const { self, initial } = state.config;
+  const walFrom = state.volatile.postgres.tail.deferral?.oldestLsn ?? LSN_ZERO;
+  const replies = predictReplies(state, RECRUITED).map((reply) => (reply.id === self ? { ...reply, walFrom } : reply));
+  return decide(replies, initial, byRank(state), [], mayBeCandidate);
 }
 
 function canElect(state: State, votes: (id: string) => boolean): boolean {

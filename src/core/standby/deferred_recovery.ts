@@ -18,6 +18,7 @@ import { mayStream } from "../view/restore.js";
 import { hasVote } from "../view/self.js";
 import { isBeforeTruncation, recoveryDeferred, WITHOUT_SQL } from "../view/without_sql.js";
 import { contains, type History } from "../wal/history.js";
+import { LSN_ZERO } from "../wal/lsn.js";
 import { comparePositions, formatPosition, type Position, TERM_NONE } from "../wal/position.js";
 import { advanceTruncation, endDeferral, updateTail } from "./truncation.js";
 
@@ -74,7 +75,8 @@ export function recordDeferral(ctx: StepContext, report: Extract<ServerReport, {
     return updateTail(ctx, { deferral: null, replayed: replayed ?? report.tailObstacle ?? REPLAYED });
   const isRecoveryLong = report.deferredRecovery === "long";
   const servesWal = report.walFrom !== report.position.lsn;
-  updateTail(ctx, { deferral: { isRecoveryLong, servesWal, neededSinceMs: null, checked: null } });
+  const { oldestLsn = LSN_ZERO } = report;
+  updateTail(ctx, { deferral: { isRecoveryLong, servesWal, oldestLsn, neededSinceMs: null, checked: null } });
   ctx.setPostgres({ process: "stopped", flushLsn: report.position.lsn, replayLsn: null, postmasterPid: null });
   if (before === null)
     ctx.logEvent("info", "recovery_deferred", recoveryDeferred(ctx.self).text, {

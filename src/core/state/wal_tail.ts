@@ -1,4 +1,5 @@
 import type { DivergedWal, TailObstacle } from "../messages/wal_tail.js";
+import type { Lsn } from "../wal/lsn.js";
 import type { Position } from "../wal/position.js";
 
 /** The end of a former primary's WAL, which the next leader may lack (`standby/deferred_recovery.ts`). */
@@ -13,6 +14,8 @@ export interface TailState {
 export interface Deferral {
   readonly isRecoveryLong: boolean;
   readonly servesWal: boolean;
+  /** A standby before this LSN cannot catch up from this node. */
+  readonly oldestLsn: Lsn;
   /** Since when an election may have been waiting for this node's recovery. */
   readonly neededSinceMs: number | null;
   /** The branch point for which the check has passed. */

@@ -109,6 +109,15 @@ export class WalFiles {
     return new WalFiles(join(dataDir, "pg_wal"), BigInt(walSegmentBytes), file.history);
   }
 
+  /** The start of the oldest segment. */
+  async oldestLsn(): Promise<Lsn> {
+    const { segmentBytes } = this;
+    const numbers = (await readdir(this.directory)).flatMap(
+      (name) => parseSegmentName(name, segmentBytes)?.number ?? [],
+    );
+    return numbers.reduce((a, b) => (a < b ? a : b), numbers[0] ?? 0n) * segmentBytes;
+  }
+
   async lastSegmentFrom(first: bigint): Promise<bigint> {
     const { segmentBytes } = this;
     const numbers = (await readdir(this.directory)).map(

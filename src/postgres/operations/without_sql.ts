@@ -87,6 +87,7 @@ export class WithoutSql {
       ...(await this.factsOf(stopped)),
       replayLsn: tail.redoLsn,
       deferredRecovery: lsn - tail.redoLsn >= LONG_RECOVERY_BYTES ? "long" : "short",
+      oldestLsn: await stopped.files.oldestLsn(),
       ...(servesWal === true ? {} : { walFrom: lsn }),
     };
   }
