@@ -313,11 +313,14 @@ function onFailed(ctx: StepContext, report: Extract<ServerReport, { kind: "faile
       reason,
       failures,
     });
+  const { timings } = ctx.config;
+  const delayMs = retryDelayMs(timings, failures);
   ctx.setPostgres({
     data: dataAfterFailure(postgres.data, what, data),
     failures,
     fault: cloneFailed ? `${reason}; ${describeCloneRetry(ctx, clone)}` : reason,
-    retryAtMs: ctx.nowMs + retryDelayMs(ctx.config.timings, failures),
+    // Clones have their own delay, which must hold up neither a vote nor a clone from the next leader.
+    retryAtMs: ctx.nowMs + (cloneFailed ? Math.min(delayMs, timings.heartbeatMs) : delayMs),
     // After a failed clone, the follower tries to connect to its leader again.
     ...(cloneFailed ? { clone: null, slotLostInTerm: TERM_NONE } : NOT_STREAMING),
   });
