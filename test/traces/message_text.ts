@@ -41,7 +41,7 @@ export function actionText(action: PostgresAction): string {
     case "write_record":
       return `write ${action.record.state} (${action.record.number.term}, ${action.record.number.subterm})`;
     case "clone":
-      return `clone ${action.source ?? action.leader} under ${action.term}`;
+      return `clone ${action.source ?? action.leader} under ${action.term}${action.triesBackup ? ", or a backup" : ""}`;
     case "follow":
       if (action.relay !== undefined) return `follow ${action.leader} under ${action.term}, through ${action.relay}`;
       return `follow ${action.leader} under ${action.term}${action.interimFrom ? ", by the interim receiver" : ""}`;

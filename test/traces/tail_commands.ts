@@ -4,6 +4,7 @@ import type { ScriptedCluster } from "./scripted_cluster.js";
 /**
  *   on · off          before `start`: set `rejoin.truncate`
  *   long              crash recovery would take long
+ *   recycled          the WAL before the current position is gone
  *   written WRITE     the page of this write has reached the disk
  *   loses WRITE       while down: the WAL from this write on is gone, which no policy tolerates
  *   committed LSN     while down: the positions file is outdated
@@ -15,6 +16,7 @@ export function tailCommand(world: ScriptedCluster, machine: Machine, [word, arg
   const index = postgres.log.findIndex(({ write }) => write === argument);
   if (word === "on" || word === "off") postgres.tail.isEnabled = word === "on";
   else if (word === "long") postgres.tail.isRecoveryLong = true;
+  else if (word === "recycled") postgres.tail.oldestLsn = postgres.position.lsn;
   else if (word === "unstarted") postgres.tail.isInProduction = true;
   else if (word === "written") postgres.tail.written = postgres.log[index];
   else if (word === "loses") {

@@ -10,6 +10,7 @@ export class TailModel {
   isInProduction = false;
   isRecoveryLong = false;
   servesWal = false;
+  oldestLsn = 0n;
   /** A record that has reached the data files. */
   written: Entry | undefined;
   /** The records that were truncated, which must include no acknowledged write. */
@@ -35,6 +36,7 @@ export class TailModel {
       withoutSql: true,
       replayLsn: 0n,
       deferredRecovery: this.isRecoveryLong ? "long" : "short",
+      oldestLsn: this.oldestLsn,
       rejoinOptions: { bytes: null, noRewind: null, history },
     };
   }

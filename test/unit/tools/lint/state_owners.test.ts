@@ -15,7 +15,8 @@ const OWNERS: Readonly<Record<string, string>> = {
   detector:
     "durable.moves durable.sawCluster volatile.suspendDetectionUntilMs volatile.leaderSeenMs volatile.forkProblems volatile.notMember volatile.peers volatile.suspicion volatile.reconnected volatile.leaderHost volatile.work volatile.advanced",
   standby: `durable.bootstrapping durable.hadData durable.joining durable.nonVoter durable.systemIdentifier volatile.rejoin
-    postgres.NOT_STREAMING postgres.STOPPED postgres.restartFirst postgres.clone postgres.clonesFailed postgres.data postgres.clientAccess
+    postgres.NOT_STREAMING postgres.STOPPED postgres.restartFirst postgres.clone postgres.clonesFailed
+    postgres.leaderWal postgres.data postgres.clientAccess
     postgres.failures postgres.fault postgres.finalPosition postgres.postmasterPid postgres.previousDataKept
     postgres.primaryGone postgres.process postgres.receiver postgres.rejoinOptions postgres.restartAtMs
     postgres.retryAtMs postgres.rewindTerm postgres.delay postgres.settings postgres.slotLostInTerm postgres.problems
