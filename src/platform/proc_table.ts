@@ -35,6 +35,7 @@ interface ProcStat {
   readonly parent: number;
   readonly session: number;
   readonly flags: number;
+  readonly cpuTicks: number;
   readonly startTicks: string;
 }
 
@@ -68,7 +69,8 @@ function readStat(pid: number): ProcStat | null {
   const startTicks = fields[19];
   if (state === undefined || parent === undefined || startTicks === undefined) return null;
   const name = text.slice(text.indexOf("(") + 1, nameEnd);
-  return { name, state, parent: Number(parent), session: Number(session), flags: Number(flags), startTicks };
+  const cpuTicks = Number(fields[11]) + Number(fields[12]);
+  return { name, state, parent: Number(parent), session: Number(session), flags: Number(flags), cpuTicks, startTicks };
 }
 
 /** An unreaped zombie, as in a container without an init process, still appears alive to kill(pid, 0). */
@@ -155,6 +157,36 @@ export function listChildren(pid: number): ProcessId[] {
     const stat = readStat(child);
     return stat !== null && stat.parent === pid && isLive(stat) ? [{ pid: child, startTicks: stat.startTicks }] : [];
   });
+}
+
+/** Lists the children of these processes, their children, and so on. */
+export function listDescendants(roots: readonly number[]): number[] {
+  if (!HAS_PROC) return [];
+  const all = pids().map((pid) => ({ pid, parent: readStat(pid)?.parent }));
+  const found = new Set(roots);
+  for (const each of found) for (const { pid, parent } of all) if (parent === each) found.add(pid);
+  return [...found].filter((pid) => !roots.includes(pid));
+}
+
+export function listOwnThreads(): number[] {
+  return HAS_PROC ? readdirSync(`${PROC}/self/task`).map(Number) : [];
+}
+
+export interface Usage {
+  /** As in `ps`: R is running or waiting for a CPU, D waiting for a disk, S sleeping, T stopped. */
+  readonly state: string;
+  readonly cpuMs: number;
+}
+
+const MS_PER_TICK = 10;
+
+/** Takes a process or thread ID. Returns null if it has exited. */
+export function readUsage(id: number): Usage | null {
+  const stat = readStat(id);
+  if (stat === null || !isLive(stat)) return null;
+  // Clock ticks miss the short runs between two disk requests, but not every kernel has scheduler statistics.
+  const nanoseconds = Number.parseInt(readProcFile(id, "schedstat") ?? "", 10);
+  return { state: stat.state.toUpperCase(), cpuMs: nanoseconds / 1e6 || stat.cpuTicks * MS_PER_TICK };
 }
 
 export interface DataDirProcess extends ProcessId {

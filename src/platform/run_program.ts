@@ -3,6 +3,8 @@ import { type ChildProcess, type StdioOptions, spawn } from "node:child_process"
 import { createInterface } from "node:readline";
 import type { Readable } from "node:stream";
 import { hasCode } from "./errors.js";
+import { HAS_PROC, listDescendants } from "./proc_table.js";
+import { PROBE_INTERVAL_MS, ProgressDeadline, processProgress } from "./progress.js";
 
 export interface ProgramOptions {
   /** An `OsUser`. By default, the user of this process. */
@@ -16,6 +18,8 @@ export interface ProgramOptions {
   /** Connects the program to the terminal or to files. Only the output of pipes is collected. */
   readonly stdio?: StdioOptions;
   readonly timeoutMs?: number;
+  /** A timeout that restarts whenever the program prints output, or it or one of its children works. Needs /proc. */
+  readonly stallMs?: number;
   readonly signal?: AbortSignal | undefined;
   /** Sent on a timeout or abort. The default is SIGTERM, which SIGKILL follows. */
   readonly killSignal?: "SIGTERM" | "SIGKILL";
@@ -94,8 +98,8 @@ export async function programOutput(
   throw new Error(`${program} failed with ${failure}${stderr && `: ${stderr.trim()}`}`);
 }
 
-function describeFailure({ code, signal, timedOut }: Exit, { timeoutMs }: ProgramOptions): string | null {
-  if (timedOut) return `timeout after ${timeoutMs} ms`;
+function describeFailure({ code, signal, timedOut }: Exit, { timeoutMs, stallMs }: ProgramOptions): string | null {
+  if (timedOut) return stallMs === undefined ? `timeout after ${timeoutMs} ms` : `no progress for ${stallMs} ms`;
   return code === 0 ? null : (signal ?? `exit code ${code}`);
 }
 
@@ -110,6 +114,17 @@ function collect(stream: Readable | null, onLine?: LineHandler, tailBytes = Numb
       while (bytes - (chunks[0]?.length ?? 0) > tailBytes) bytes -= chunks.shift()?.length ?? 0;
     });
   return () => Buffer.concat(chunks).subarray(Math.max(0, bytes - tailBytes));
+}
+
+function onStall({ pid = -1, stdout, stderr }: ChildProcess, stallMs: number, expire: () => void): NodeJS.Timeout {
+  const tasks = () => ({ workers: [pid, ...listDescendants([pid])] });
+  const deadline = new ProgressDeadline(stallMs, processProgress(tasks, stallMs));
+  for (const pipe of [stdout, stderr]) pipe?.on("data", deadline.advanced);
+  const timer: NodeJS.Timeout = setTimeout(
+    () => (deadline.hasPassed() ? expire() : timer.refresh()),
+    PROBE_INTERVAL_MS,
+  );
+  return timer;
 }
 
 function untilEnded(child: ChildProcess, options: ProgramOptions): Promise<Exit> {
@@ -142,6 +157,7 @@ function untilEnded(child: ChildProcess, options: ProgramOptions): Promise<Exit>
       stop();
     };
     if (timeoutMs !== undefined) timers.push(setTimeout(expire, timeoutMs));
+    if (options.stallMs !== undefined && HAS_PROC) timers.push(onStall(child, options.stallMs, expire));
     signal?.addEventListener("abort", stop, { once: true });
     child.on("error", reject).once("close", (code, killedBy) => {
       // An interrupted program has not waited for its workers. A hung one would keep their lock, such as pgBackRest's.
