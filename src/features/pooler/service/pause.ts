@@ -21,7 +21,7 @@ import {
 } from "./console.js";
 import type { Guard } from "./guard.js";
 import { MARKER } from "./hosts_file.js";
-import { FIRST_LOGINS_MS, hasPoolWithoutServers, suspendForLogins } from "./server_logins.js";
+import { FIRST_LOGINS_MS, poolsWithoutServers, suspendForLogins } from "./server_logins.js";
 
 /** What distinguishes the cluster's databases from those on other servers. */
 export interface Scope {
@@ -119,14 +119,14 @@ export class Pause {
    * `suspendForLogins`.
    * @returns false if PgBouncer stays paused because it is shutting down.
    */
-  async end(logInFirst: boolean): Promise<boolean> {
+  async end(logInFirst: boolean, loginsMs = FIRST_LOGINS_MS): Promise<boolean> {
     const { console, spare, guard, paused, suspendFailed } = this.options;
     this.isOver = true;
     await this.watching;
     const names = new Set(paused);
-    const needsLogin = () => hasPoolWithoutServers(console, (database) => this.isGlobal || names.has(database));
+    const pending = () => poolsWithoutServers(console, (database) => this.isGlobal || names.has(database));
     // After this query returns, RESUME cannot overtake a PAUSE sent on another console.
-    const suspends = (await needsLogin()) && logInFirst;
+    const suspends = (await pending()).length > 0 && logInFirst;
     this.close();
     // A suspended PgBouncer accepts no new console connection. One that is shutting down may not either, in which case
     // SUSPEND is skipped.
@@ -138,9 +138,9 @@ export class Pause {
       await resumeDatabases(console, paused);
       if (!resumable) return !this.isGlobal;
       if (suspending === undefined) return true;
-      guard?.arm(FIRST_LOGINS_MS / 1000);
-      const withinMs = this.isGlobal ? FIRST_LOGINS_MS : FIRST_LOGINS_SHARED_MS;
-      const failure = await suspendForLogins(suspending, needsLogin, withinMs);
+      guard?.arm(Math.floor((this.isGlobal ? loginsMs : FIRST_LOGINS_MS) / 1000));
+      const withinMs = this.isGlobal ? loginsMs : FIRST_LOGINS_SHARED_MS;
+      const failure = await suspendForLogins(suspending, pending, withinMs);
       if (failure !== null) suspendFailed(failure);
       return await resumeAll(console);
     } finally {

@@ -16,7 +16,7 @@ import { listenerOn } from "./listener.js";
 import { argumentOf, Pause, resumeDatabases, resumeLeftovers, type Scope } from "./pause.js";
 import type { Placeholder } from "./placeholder.js";
 import { RouteLoader } from "./route_loader.js";
-import { awaitNoLogins, awaitReplacements, FIRST_LOGINS_MS } from "./server_logins.js";
+import { awaitNoLogins, awaitReplacements, FIRST_LOGINS_MS, SLOW_LOGINS_MS } from "./server_logins.js";
 import { DeadServers, exceptOnePerPool, killClientsOf, serverAddress, staleServers } from "./stale_clients.js";
 import { TlsFiles } from "./tls_files.js";
 
@@ -329,10 +329,10 @@ export class PgBouncerController {
   private async endPause(pause: Pause): Promise<void> {
     // Cleared before RESUME, so that clients are not reported as paused to a leader in the meantime.
     this.pause = null;
+    const loginsMs = Math.min(SLOW_LOGINS_MS, this.pauseRemainingMs(pause));
     // Only the guard could end a SUSPEND if the console connection failed.
-    const logInFirst =
-      this.hasSuspend && this.guard?.isRunning === true && this.pauseRemainingMs(pause) > FIRST_LOGINS_MS;
-    const resumed = await pause.end(logInFirst).finally(() => pause.close());
+    const logInFirst = this.hasSuspend && this.guard?.isRunning === true && loginsMs > FIRST_LOGINS_MS;
+    const resumed = await pause.end(logInFirst, loginsMs).finally(() => pause.close());
     this.spare.prepare();
     this.guard?.disarm();
     if (resumed) this.options.log.info("resumed client connections", "clients_resumed");

@@ -4,7 +4,7 @@ import { appendFile, chmod, readFile } from "node:fs/promises";
 import { createConnection, createServer, type Socket } from "node:net";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { Console } from "../../../../src/features/pooler/service/console.js";
 import { PgBouncerController } from "../../../../src/features/pooler/service/pgbouncer_controller.js";
 import { connect, LONG_CONNECT_TIMEOUT_MS } from "../../../../src/local_cluster/client.js";
@@ -19,12 +19,6 @@ import { testUser } from "../../server_harness/instance.js";
 import { KILLS_CLIENTS, NEEDS_PGBOUNCER, PGBOUNCER, SUSPENDS } from "./harness/bouncer.js";
 
 const LOGIN_MS = 200;
-
-// On a saturated CPU, a login can take longer than the agent waits for it.
-vi.mock(import("../../../../src/platform/polling.js"), async (original) => {
-  const polling = await original();
-  return { ...polling, deadlineAfter: (ms: number) => polling.deadlineAfter(8 * ms) };
-});
 
 async function startPooler() {
   const directory = await tempDir();
