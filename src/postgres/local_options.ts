@@ -27,6 +27,8 @@ export interface LocalPostgresOptions {
   readonly start: SafeStartOptions;
   /** Identifies the current authentication rules in the status. */
   readonly ruleDigests?: () => RuleDigests;
+  /** `timings.detect`, from which the limits for operations without progress are derived. */
+  readonly detectMs?: number;
   readonly analyzeAfterPromotion?: boolean;
   /** `postgres.commit_guard`. */
   readonly commitGuard?: boolean;

@@ -57,6 +57,9 @@ import { TakeoverMonitor } from "./takeover/monitor.js";
 /** How long an operation in progress may delay a restart of the sidecar. */
 const DETACH_TIMEOUT_MS = 2_000;
 
+/** These operations fence a hung server. Those of a primary do not, because it may be suspended. */
+const WAIT_FOR_RECOVERY: ReadonlySet<PostgresAction["kind"]> = new Set(["revoke", "catch_up", "promote"]);
+
 const noop = () => undefined;
 
 export class LocalPostgres implements PostgresPort {
@@ -443,9 +446,13 @@ export class LocalPostgres implements PostgresPort {
 
   private async execute(op: OpId, kind: PostgresAction["kind"], run: () => Promise<PostgresReport>): Promise<void> {
     const startedMs = performance.now();
+    const onStalled = (stalled: boolean) => this.options.report({ kind: "work_observed", op, stalled });
+    const abandon = WAIT_FOR_RECOVERY.has(kind) ? this.lifecycle.abandon : undefined;
     try {
-      await this.diskSpace.prepare(kind);
-      const report = await run();
+      const report = await this.lifecycle.hangs.watch({ kind, onStalled, abandon }, async () => {
+        await this.diskSpace.prepare(kind);
+        return run();
+      });
       this.options.timed(kind, performance.now() - startedMs);
       this.options.report(report);
     } catch (error) {

@@ -85,6 +85,7 @@ export function postgresOptions(wiring: Wiring): LocalPostgresOptions {
     self: node.id,
     incarnation: environment.durable.incarnation,
     start: startOptionsOf(wiring, () => settings.effective),
+    detectMs: config.timings.detect_ms,
     commitGuard: node.postgres.commit_guard,
     ruleDigests: () => ruleDigestsOf(settings.effective ?? node.postgres),
     walSegmentSizeMb: node.postgres.wal_segment_kb / 1024,

@@ -15,6 +15,7 @@ import { conflictingTimeline, type History } from "../../core/wal/history.js";
 import type { Term } from "../../core/wal/position.js";
 import { childEnvironment } from "../../platform/child_environment.js";
 import { CodedError, errorMessage } from "../../platform/errors.js";
+import { noteProgress } from "../../platform/progress.js";
 import { runProgram } from "../../platform/run_program.js";
 import { isExecutable } from "../binaries/binaries.js";
 import { readControlData } from "../data_directory/control_data.js";
@@ -59,10 +60,8 @@ const CONNECT_TIMEOUT_S = 5;
  */
 const SOURCE_CHECK_INTERVAL_MS = 1_000;
 const MAX_FAILED_SOURCE_CHECKS = 5;
-/**
- * Only a guard against hangs, not a limit on the work. Loss of the source host is detected by the connection itself.
- */
-const PG_REWIND_TIMEOUT_MS = 6 * 3_600_000;
+/** pg_rewind is idle while the source lists its files. Loss of the source host is detected by the connection itself. */
+const PG_REWIND_STALL_MS = 600_000;
 /** The number of pg_rewind output lines to include in an error message. */
 const ERROR_OUTPUT_LINES = 4;
 /** The output of --progress, in kB: https://www.postgresql.org/docs/current/app-pgrewind.html */
@@ -179,6 +178,7 @@ async function runPgRewind({ source, start, signal, onProgress, logLine }: Rewin
   const lines: string[] = [];
   const tracker = new ProgressTracker();
   const handleLine = (line: string) => {
+    noteProgress();
     const [, done, total] = PROGRESS.exec(line) ?? [];
     if (done !== undefined) {
       const [bytes, totalBytes] = [Number(done) * 1024, Number(total) * 1024];
@@ -195,7 +195,7 @@ async function runPgRewind({ source, start, signal, onProgress, logLine }: Rewin
     cwd: "/",
     env: { ...childEnvironment(process.env), PGPASSWORD: credentials.replicationPassword },
     signal,
-    timeoutMs: PG_REWIND_TIMEOUT_MS,
+    stallMs: PG_REWIND_STALL_MS,
     killSignal: "SIGKILL",
     onLine: { stdout: handleLine, stderr: handleLine },
     onSpawn: ({ pid }) => lowerPriority(pid, logLine),

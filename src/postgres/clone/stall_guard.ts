@@ -1,6 +1,7 @@
 /** Ends a step of a clone that waits for the repository without progress. */
 import { setTimeout as delay } from "node:timers/promises";
 import { CodedError } from "../../platform/errors.js";
+import { ProgressDeadline } from "../../platform/progress.js";
 
 export interface StallGuardOptions {
   /** Completes the message "... made no progress". */
@@ -23,21 +24,19 @@ export async function withStallGuard<T>(
   const { what, limitMs, measure, check, intervalMs = 1_000 } = options;
   const ended = new AbortController();
   const failed = new AbortController();
-  let advancedMs = performance.now();
-  const advanced = () => {
-    advancedMs = performance.now();
-  };
+  const progress = new ProgressDeadline(Number.POSITIVE_INFINITY);
+  const { advanced } = progress;
   const watch = async (): Promise<never> => {
-    let [measured, measuredMs] = [0, advancedMs];
+    let [measured, measuredMs] = [0, performance.now()];
     for (;;) {
       await delay(intervalMs, undefined, { signal: ended.signal });
       check?.();
-      if (measure !== undefined && performance.now() - Math.max(advancedMs, measuredMs) > limitMs() / 2) {
+      if (measure !== undefined && Math.min(progress.idleMs(), performance.now() - measuredMs) > limitMs() / 2) {
         const value = await measure();
         if (value !== measured) advanced();
         [measured, measuredMs] = [value, performance.now()];
       }
-      if (performance.now() - advancedMs > limitMs())
+      if (progress.idleMs() > limitMs())
         throw new CodedError("clone_stalled", `${what} made no progress for ${Math.round(limitMs() / 1000)} s`);
     }
   };

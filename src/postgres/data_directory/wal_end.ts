@@ -7,6 +7,7 @@ import type { History } from "../../core/wal/history.js";
 import { type Lsn, maxLsn } from "../../core/wal/lsn.js";
 import type { Position } from "../../core/wal/position.js";
 import { ifExists } from "../../platform/exists.js";
+import { noteProgress } from "../../platform/progress.js";
 import { readControlData } from "./control_data.js";
 import { historyAt, readHistory } from "./history_file.js";
 import { newestTimeline } from "./normalize.js";
@@ -223,6 +224,7 @@ export class WalFiles {
     const handle = await ifExists(open(path, "r"));
     if (handle === null) return into.subarray(0, 0);
     try {
+      if (into.length > PAGE_HEADER_LONG_BYTES) noteProgress();
       return into.subarray(0, (await handle.read(into, 0, into.length, Number(lsn % this.segmentBytes))).bytesRead);
     } finally {
       await handle.close();

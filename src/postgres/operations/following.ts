@@ -30,13 +30,11 @@ import type { Sources } from "../session/sources.js";
 import { traitsOf } from "../versions.js";
 import type { ClientAccessManager } from "./client_access.js";
 import { DelayedStandby } from "./delayed_standby.js";
+import { UNTIL_HUNG_MS } from "./hang_detector.js";
 import type { ServerLifecycle } from "./lifecycle.js";
 import type { ReplayBacklog } from "./replay_backlog.js";
 import type { SyncStandbyNames } from "./sync_standby_names.js";
 import { WithoutSql } from "./without_sql.js";
-
-/** Replay can take long, and a failover waits for it. This deadline only guards against hangs. */
-export const REVOKE_DEADLINE_MS = 600_000;
 
 /** The server to stream from. `leader` is a relay if `isRelayed` is set. */
 type Upstream = Pick<ActionOf<"follow">, "leader" | "term" | "begins"> & { readonly isRelayed?: boolean };
@@ -304,7 +302,7 @@ export class Following {
     const acceptsUnreplayed = revocation.acceptsUnreplayed === true && !backlog.distrustsFiles;
     const stop = async () =>
       (await this.delayed.position(instance)) ??
-      stopReplication({ instance, extraSettings, acceptsUnreplayed, deadlineMs: REVOKE_DEADLINE_MS });
+      stopReplication({ instance, extraSettings, acceptsUnreplayed, deadlineMs: UNTIL_HUNG_MS });
     const fail = (error: unknown) => {
       this.failedInstance = instance;
       throw error;

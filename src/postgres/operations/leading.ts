@@ -21,12 +21,13 @@ import { LEADER_TIMEOUTS } from "../server/timeouts.js";
 import { writeWalRecord } from "../session/wal_record.js";
 import type { ClientAccessManager } from "./client_access.js";
 import type { Following } from "./following.js";
+import { UNTIL_HUNG_MS } from "./hang_detector.js";
 import type { ServerLifecycle } from "./lifecycle.js";
 import { checkPreparedTransactions, readFlushLsn } from "./primary_restart.js";
 import type { StartingServer } from "./starting_server.js";
 import type { SyncStandbyNames } from "./sync_standby_names.js";
 
-const PROMOTE_DEADLINE_MS = 10_000;
+const PREPARE_DEADLINE_MS = 10_000;
 const FOLLOWERS_DEADLINE_MS = 5_000;
 
 /** Promotes PostgreSQL and performs the operations that only a leader needs. */
@@ -143,7 +144,8 @@ export class Leading {
         this.options.timed("promote: client access closed", performance.now() - startedMs);
       },
       permitted,
-      deadlineMs: PROMOTE_DEADLINE_MS,
+      deadlineMs: PREPARE_DEADLINE_MS,
+      stallMs: UNTIL_HUNG_MS,
     });
   }
 
@@ -157,8 +159,6 @@ export class Leading {
     await permitted;
     server.isPromoted = true;
     await signalPromotion({ ...target, dataDir, user });
-    if (await server.outlasts(PROMOTE_DEADLINE_MS))
-      throw new Error(`PostgreSQL accepts no connections ${PROMOTE_DEADLINE_MS} ms after the promotion was requested`);
     await server.instance;
   }
 

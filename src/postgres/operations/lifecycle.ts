@@ -16,6 +16,7 @@ import { type Instance, STOP_DEADLINE_MS } from "../server/instance.js";
 import { LogRotator } from "../server/log_files.js";
 import { type SafeStartOptions, serverPaths } from "../server/start_options.js";
 import { startAccepted } from "../validation/accepted_settings.js";
+import { HangDetector, operationProgress, runningPostmaster } from "./hang_detector.js";
 import { shutDownPrimary } from "./primary_restart.js";
 import { type Listening, StartingServer } from "./starting_server.js";
 
@@ -37,10 +38,15 @@ export class ServerLifecycle extends EventEmitter<{ gone: [string]; over: []; re
   private hbaUpdate: Promise<void> = Promise.resolve();
   private readonly options: LocalPostgresOptions;
   readonly settings: SettingsMonitor;
+  readonly hangs: HangDetector;
 
   constructor(options: LocalPostgresOptions, serialized: Serializer) {
     super();
     this.options = options;
+    const backends = () => this.running?.backendPids ?? [];
+    this.hangs = new HangDetector(options.detectMs ?? 0, (ms) =>
+      operationProgress(options.start.dataDir, backends, ms),
+    );
     const shutdownSignal = this.closing.signal;
     new LogRotator({ ...options, logFile: serverPaths(options.start.stateDir).logFile, shutdownSignal });
     this.settings = new SettingsMonitor(options, {
@@ -179,7 +185,7 @@ export class ServerLifecycle extends EventEmitter<{ gone: [string]; over: []; re
   }
 
   /**
-   * Shuts down cleanly, and kills any processes left at the deadline. @throws if PostgreSQL could not be started again
+   * Shuts down cleanly, and kills any processes left once that stalls. @throws if PostgreSQL could not be started again
    * afterwards.
    */
   async stop(): Promise<void> {
@@ -232,6 +238,15 @@ export class ServerLifecycle extends EventEmitter<{ gone: [string]; over: []; re
     await (running?.fence() ?? fence({ dataDir: this.options.start.dataDir }));
     this.over();
   }
+
+  /** Ends an operation that waits for a hung server. To the core, this is a crash. */
+  readonly abandon = {
+    isPossible: () => runningPostmaster(this.options.start.dataDir) !== undefined,
+    run: async ({ message }: Error) => {
+      await this.fence();
+      this.emit("gone", message);
+    },
+  };
 
   private over(): void {
     this.promoted = false;

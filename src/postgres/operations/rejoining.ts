@@ -25,11 +25,12 @@ import {
 import type { ActionOf, LocalPostgresOptions, RestoreHost, Restores } from "../local_options.js";
 import type { Sources } from "../session/sources.js";
 import { CloneSources } from "./clone_sources.js";
-import { REVOKE_DEADLINE_MS } from "./following.js";
 import type { ServerLifecycle } from "./lifecycle.js";
 
 /** How long a node reports corrupt pages that its clone found on another node. */
 const CORRUPTION_WARNING_MS = 24 * 3_600_000;
+/** The first start after a rewind waits for WAL from the source, and its failure costs a clone. */
+const REWOUND_STALL_MS = 600_000;
 
 type Keep = ActionOf<"swap"> | Pick<ActionOf<"swap_copy">, "kind" | "keepPrevious">;
 
@@ -187,7 +188,7 @@ export class Rejoining {
       source,
       start,
       startReceiving: (receive) =>
-        this.lifecycle.start({ receive, withoutListener: true, deadlineMs: REVOKE_DEADLINE_MS }),
+        this.lifecycle.start({ receive, withoutListener: true, deadlineMs: REWOUND_STALL_MS }),
       signal: this.lifecycle.closing.signal,
       onProgress: (update) => report({ kind: "rewind_progress", op, ...update }),
       logLine,

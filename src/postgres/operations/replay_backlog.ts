@@ -6,7 +6,6 @@
 import type { Observation } from "../../core/messages/postgres.js";
 import { type Lsn, maxLsn } from "../../core/wal/lsn.js";
 import { errorMessage } from "../../platform/errors.js";
-import { deadlineAfter } from "../../platform/polling.js";
 import type { LocalPostgresOptions } from "../local_options.js";
 import type { Serializer } from "../monitoring/settings_monitor.js";
 import { replayUntil } from "../replication/revoke.js";
@@ -59,7 +58,8 @@ export class ReplayBacklog {
       query: (text, values) => (signal.aborted ? Promise.reject(signal.reason) : instance.session.query(text, values)),
     };
     const standby = { session, dataDir: instance.start.dataDir };
-    const replayed = replayUntil(standby, deadlineAfter(Number.POSITIVE_INFINITY), () => false, POLL_MS)
+    // After a hang, the core stops replication again, and that operation restarts the server.
+    const replayed = replayUntil(standby, this.lifecycle.hangs.deadline("revoke"), () => false, POLL_MS)
       .catch(
         (error: unknown) =>
           isCurrent() && this.options.warn("could not wait for WAL replay to finish on this standby", error),

@@ -6,7 +6,6 @@ import type { Lsn } from "../../core/wal/lsn.js";
 import { comparePositions, formatPosition, type Position } from "../../core/wal/position.js";
 import { errorMessage } from "../../platform/errors.js";
 import { exists, listDirectory } from "../../platform/exists.js";
-import { abortAfter } from "../../platform/polling.js";
 import { listByDataDir } from "../../platform/proc_table.js";
 import { readControlData } from "../data_directory/control_data.js";
 import { isRewindIncomplete } from "../data_directory/data_dir.js";
@@ -18,8 +17,6 @@ import { checkTail, controlObstacle } from "../truncation/check.js";
 import { truncateTail } from "../truncation/truncate.js";
 import { readWalOnDisk, type WalOnDisk } from "./starting_server.js";
 
-/** The node cannot vote during the check. */
-const CHECK_DEADLINE_MS = 60_000;
 const UNREADABLE = "wal_unreadable";
 
 export class UnreplayedTail {
@@ -68,12 +65,11 @@ export class UnreplayedTail {
     return new UnreplayedTail(start, { ...wal, rulesets: message.rulesets }, message, redoLsn);
   }
 
-  async check(branch: Position, closing: AbortSignal): Promise<Omit<TailChecked, "kind" | "op">> {
+  async check(branch: Position, signal: AbortSignal): Promise<Omit<TailChecked, "kind" | "op">> {
     const { dataDir, binaries } = this.start;
     const { files, position } = this.wal;
     this.passed = null;
     await this.requireUnstarted();
-    const signal = abortAfter(CHECK_DEADLINE_MS, closing);
     const obstacle = await checkTail({ dataDir, major: binaries.major, branch, end: position.lsn, signal });
     if (obstacle !== null) return { branch, obstacle, rulesets: [], writesRulesets: false };
     const isInTail = this.message.at > branch.lsn;

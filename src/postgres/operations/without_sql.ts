@@ -9,10 +9,11 @@ import { followerName } from "../../core/quorum/sync_standby_names.js";
 import type { NodeId, RulesetRecord } from "../../core/ruleset/ruleset.js";
 import { comparePositions, formatPosition, type Position, type Term } from "../../core/wal/position.js";
 import { errorMessage } from "../../platform/errors.js";
+import { ProgressDeadline } from "../../platform/progress.js";
 import { readControlData } from "../data_directory/control_data.js";
 import { truncatePartialRecord } from "../data_directory/partial_record.js";
 import type { ActionOf, LocalPostgresOptions, RevokedFacts } from "../local_options.js";
-import { CatchUpProgress } from "../replication/catch_up.js";
+import { awaitMoreWal, CATCH_UP_STALL_MS } from "../replication/catch_up.js";
 import { slotName } from "../replication/slots.js";
 import { inspectTrailingWal } from "../replication/stop_replication.js";
 import { readRulesetsInWal } from "../rulesets/rulesets_in_wal.js";
@@ -207,7 +208,13 @@ export class WithoutSql {
   }
 
   private async awaitReplay(server: StartingServer, stopped: Stopped): Promise<void> {
-    if (!(await server.untilBlocked(stopped, () => this.stopped !== stopped)) || this.stopped !== stopped) return;
+    const { hangs } = this.lifecycle;
+    const deadline = hangs.deadline("revoke");
+    const isCancelled = () => {
+      if (this.stopped === stopped && deadline.hasPassed()) throw hangs.recordHang("revoke", deadline);
+      return this.stopped !== stopped;
+    };
+    if (!(await server.untilBlocked(stopped, isCancelled)) || this.stopped !== stopped) return;
     this.stopped = { ...stopped, isReplayed: true };
     this.options.report({ kind: "replay_ended" });
   }
@@ -261,9 +268,9 @@ export class WithoutSql {
   /** The caller then stops replication again. */
   async catchUp({ source, term, position }: ActionOf<"catch_up">, signal: AbortSignal): Promise<void> {
     const sink = await this.receive(source, position.timeline, `${this.options.self}-catchup@${term}`, null);
-    const progress = new CatchUpProgress(position);
+    const progress = new ProgressDeadline(CATCH_UP_STALL_MS);
     while (!signal.aborted && comparePositions({ timeline: sink.timeline, lsn: sink.flushedTo }, position) < 0)
-      await progress.wait(sink.flushedTo);
+      await awaitMoreWal(progress, sink.flushedTo, position);
   }
 
   private async receive(leader: NodeId, timeline: Term, name: string, slot: string | null): Promise<PgWalSink> {

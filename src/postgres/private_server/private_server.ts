@@ -9,7 +9,7 @@ import { formatLsn, type Lsn, maxLsn, parseLsn } from "../../core/wal/lsn.js";
 import type { Position } from "../../core/wal/position.js";
 import { writeFileDurably } from "../../platform/durable_files.js";
 import { CodedError, errorMessage } from "../../platform/errors.js";
-import { withTimeout } from "../../platform/polling.js";
+import { type Deadline, pollUntil, withTimeout } from "../../platform/polling.js";
 import { HAS_PROC, listChildren, signal, title } from "../../platform/proc_table.js";
 import { readControlData } from "../data_directory/control_data.js";
 import { historyAt } from "../data_directory/history_file.js";
@@ -18,6 +18,7 @@ import { parseSegmentName } from "../data_directory/segment_name.js";
 import { findWalEnd } from "../data_directory/wal_end.js";
 import { readLogPart } from "../server/collector_log.js";
 import { readLogErrorsSince } from "../server/log_files.js";
+import { serverDeadline } from "../server/server_progress.js";
 import { LocalConnector } from "../session/local_connector.js";
 import { oneRow } from "../session/runner.js";
 import type { Session, SessionOptions } from "../session/session.js";
@@ -31,7 +32,6 @@ const POLL_MS = 50;
 /** Finding the startup process reads the whole process table. */
 const PROGRESS_MS = 500;
 const STALL_MS = 600_000;
-const STOP_MS = 600_000;
 const LOG_TAIL_BYTES = 64 * 1024;
 /** A repository may fail for a moment. The count restarts when replay advances. */
 const FETCH_ATTEMPTS = 3;
@@ -77,7 +77,6 @@ export class PrivateServer {
   private session: Session | null = null;
   private reached: Lsn = -1n;
   private reachedInRun: Lsn = -1n;
-  private advancedMs = performance.now();
   private trackedMs = 0;
   private outOfWalMs: number | null = null;
   private failedFetches = 0;
@@ -125,6 +124,11 @@ export class PrivateServer {
     await this.supervise(async () => (await this.acceptsConnections()) || undefined);
   }
 
+  /** Passes once the current run has made no progress for this long. */
+  deadline(stallMs = STALL_MS): Deadline {
+    return serverDeadline(this.run.child, stallMs);
+  }
+
   /** Opens a superuser session, which the caller closes. */
   connect(overrides: Pick<SessionOptions, "database" | "lockTimeoutMs"> = {}): Promise<Session> {
     return this.connector.open(overrides);
@@ -164,7 +168,7 @@ export class PrivateServer {
   async stop(): Promise<void> {
     await this.closeSession();
     if (this.run.postmaster !== null) signal(this.run.postmaster, "SIGINT");
-    await withTimeout(this.run.child.exited, STOP_MS, () => undefined);
+    await pollUntil(this.deadline(), POLL_MS, () => !this.isRunning);
     await this.kill();
     this.options.signal.throwIfAborted();
     const { state } = await readControlData(this.options.dir);
@@ -199,7 +203,7 @@ export class PrivateServer {
 
   private async supervise<T>(check: () => Promise<T | undefined>): Promise<T> {
     const { signal: aborted, stallMs = STALL_MS } = this.options;
-    this.advancedMs = performance.now();
+    let deadline = this.deadline(stallMs);
     try {
       for (;;) {
         aborted.throwIfAborted();
@@ -208,9 +212,12 @@ export class PrivateServer {
         const result = await check();
         if (result !== undefined) return result;
         aborted.throwIfAborted();
-        if (!wasRunning || (await this.needsHigherParameters())) await this.restart(wasRunning);
+        if (!wasRunning || (await this.needsHigherParameters())) {
+          await this.restart(wasRunning);
+          deadline = this.deadline(stallMs);
+        }
         this.trackProgress();
-        if (HAS_PROC && performance.now() - this.advancedMs > stallMs)
+        if (HAS_PROC && deadline.hasPassed())
           throw await this.failure("replay_stalled", `made no progress for ${Math.round(stallMs / 1000)} s`);
         await delay(POLL_MS);
       }
@@ -289,7 +296,6 @@ export class PrivateServer {
       const segment = parseSegmentName(SEGMENT_IN_TITLE.exec(title(pid) ?? "")?.[1] ?? "", size);
       if (segment === null || segment.number * size <= this.reachedInRun) continue;
       this.reachedInRun = segment.number * size;
-      this.advancedMs = performance.now();
       if (this.reachedInRun > this.reached) [this.reached, this.failedFetches] = [this.reachedInRun, 0];
       this.options.onProgress?.(this.reachedInRun);
     }

@@ -1,11 +1,10 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Credentials } from "../../core/ports.js";
-import type { Lsn } from "../../core/wal/lsn.js";
-import { maxLsn } from "../../core/wal/lsn.js";
 import type { Position } from "../../core/wal/position.js";
 import { formatPosition } from "../../core/wal/position.js";
-import { deadlineAfter } from "../../platform/polling.js";
+import { noteProgress, type ProgressDeadline } from "../../platform/progress.js";
 import type { Instance } from "../server/instance.js";
+import { serverDeadline } from "../server/server_progress.js";
 import { walsenderOptions } from "../server/timeouts.js";
 import { conninfo } from "../session/conninfo.js";
 import { libpqTarget, type ServerAddress } from "../session/server_address.js";
@@ -25,9 +24,8 @@ export interface CatchUpOptions {
 }
 
 const POLL_MS = 20;
-/** If no WAL arrives for this long, the source has removed it or is unreachable. */
-const STALLED_MS = 5_000;
-const REPLAY_STALLED_MS = 60_000;
+/** If the server is idle for this long, the source has removed the WAL or is unreachable. */
+export const CATCH_UP_STALL_MS = 5_000;
 
 /**
  * Streams from another standby until replay reaches the position or the signal aborts. The caller must then stop
@@ -53,36 +51,24 @@ export async function catchUp(options: CatchUpOptions): Promise<void> {
   await control.reload();
   // An election is waiting for this replay, so conflicting queries are canceled immediately.
   const conflicts = new ReplayConflicts(instance.session);
-  const progress = new CatchUpProgress(position);
+  const progress = serverDeadline(instance.running, CATCH_UP_STALL_MS);
   while (!signal.aborted) {
     const { receiveLsn, replayLsn } = await observeStandby(instance.session);
     if (replayLsn !== null && replayLsn >= position.lsn) return;
     await conflicts.resolve();
-    await progress.wait((receiveLsn ?? 0n) + (replayLsn ?? 0n), receiveLsn !== null && receiveLsn >= position.lsn);
+    // Slow replay is no fault of the source.
+    if (receiveLsn !== null && receiveLsn >= position.lsn) progress.advanced();
+    await awaitMoreWal(progress, (receiveLsn ?? 0n) + (replayLsn ?? 0n), position);
   }
 }
 
-/** Detects a source that sends no WAL. */
-export class CatchUpProgress {
-  private reached: Lsn = 0n;
-  private deadline = deadlineAfter(STALLED_MS);
-
-  constructor(private readonly target: Position) {}
-
-  /**
-   * Waits for the next poll. @throws if `progress` has not grown for too long.
-   * @param hasAllWal one record can take long to replay, which is no fault of the source.
-   */
-  async wait(progress: bigint, hasAllWal = false): Promise<void> {
-    if (progress > this.reached) this.deadline = deadlineAfter(hasAllWal ? REPLAY_STALLED_MS : STALLED_MS);
-    this.reached = maxLsn(progress, this.reached);
-    if (this.deadline.hasPassed())
-      throw new Error(
-        `could not catch up to ${formatPosition(this.target)}: ` +
-          (hasAllWal
-            ? `WAL replay has not advanced for ${REPLAY_STALLED_MS} ms`
-            : `no WAL arrived for ${STALLED_MS} ms. The source standby has removed the WAL or is unreachable.`),
-      );
-    await sleep(POLL_MS);
-  }
+/** Waits for the next poll. @throws if `reached` has not grown for too long. */
+export async function awaitMoreWal(deadline: ProgressDeadline, reached: bigint, target: Position): Promise<void> {
+  if (deadline.reached(reached)) noteProgress();
+  if (deadline.hasPassed())
+    throw new Error(
+      `could not catch up to ${formatPosition(target)}: no WAL arrived for ${deadline.limitMs} ms. The source ` +
+        "standby has removed the WAL or is unreachable.",
+    );
+  await sleep(POLL_MS);
 }

@@ -23,6 +23,8 @@ import { findPostmaster } from "../data_directory/postmaster_pid.js";
 import { renameRecycled } from "../data_directory/recycled_segments.js";
 import { OIDS_PER_RECORD } from "../data_directory/wal_records.js";
 import { SESSION_EXIT_MS } from "../server/client_access.js";
+import { knownPostmaster } from "../server/postmaster_record.js";
+import { serverDeadline } from "../server/server_progress.js";
 import { oneRow, type SqlRunner } from "../session/runner.js";
 import { IN_RECOVERY, type InRecoveryRow } from "../sql/replication.js";
 import type { PostgresControl } from "./revoke.js";
@@ -52,7 +54,10 @@ export interface PromoteOptions {
   readonly closeClientAccess: () => Promise<void>;
   /** Resolves once the state file records the promotion. Until then the server is only prepared. */
   readonly permitted: Promise<void>;
+  /** For the round trips of the preparation. */
   readonly deadlineMs: number;
+  /** How long the end of recovery may make no progress. Defaults to `deadlineMs`. */
+  readonly stallMs?: number;
 }
 
 export interface Promoted {
@@ -117,8 +122,10 @@ export async function completePromotion(options: PromoteOptions): Promise<Promot
 
 async function finish(options: PromoteOptions, deadline: Deadline): Promise<PromoteOutcome> {
   const namesMs = deadline.elapsedMs();
-  const recoveryEnded = await endRecovery(options.session, deadline);
-  if (recoveryEnded === undefined) return failed(`PostgreSQL is still in recovery after ${options.deadlineMs} ms`);
+  const { session, dataDir, stallMs = options.deadlineMs } = options;
+  const recoveryEnded = await endRecovery(session, serverDeadline(knownPostmaster(dataDir), stallMs));
+  if (recoveryEnded === undefined)
+    return failed(`PostgreSQL is still in recovery after ${stallMs} ms without progress`);
   // A repeated request may have left its signal file behind.
   await rm(join(options.dataDir, "promote"), { force: true });
   const recoveryMs = deadline.elapsedMs() - namesMs;

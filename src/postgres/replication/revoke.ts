@@ -9,9 +9,12 @@ import { formatLsn, parseLsn } from "../../core/wal/lsn.js";
 import type { Position, Term } from "../../core/wal/position.js";
 import { hasCode } from "../../platform/errors.js";
 import { type Deadline, deadlineAfter, poll } from "../../platform/polling.js";
+import { noteProgress } from "../../platform/progress.js";
 import { readControlData } from "../data_directory/control_data.js";
 import { readHistory } from "../data_directory/history_file.js";
 import { findWalEnd } from "../data_directory/wal_end.js";
+import { knownPostmaster } from "../server/postmaster_record.js";
+import { serverDeadline } from "../server/server_progress.js";
 import { oneRow, type SqlRunner } from "../session/runner.js";
 import { REVOCATION_STATE, type RevocationStateRow } from "../sql/replication.js";
 import { ReplayConflicts } from "./replay_conflicts.js";
@@ -41,7 +44,7 @@ export interface PostgresControl {
 export interface RevokeOptions {
   readonly session: SqlRunner;
   readonly control: PostgresControl;
-  /** Only meant to detect a hang. Replay can take long, and a failover must wait for it. */
+  /** How long the server may make no progress. Replay can take long, and a failover must wait for it. */
   readonly deadlineMs: number;
 }
 
@@ -138,7 +141,7 @@ function terminate(pid: number): void {
  *    the parent timeline.
  */
 export async function finalPosition({ session, control, dataDir, deadlineMs }: PositionOptions): Promise<Position> {
-  const deadline = deadlineAfter(deadlineMs);
+  const deadline = serverDeadline(knownPostmaster(dataDir), deadlineMs);
   for (let round = 0; round < ROUNDS_MAX; round++) {
     const replayed = await waitForEndOfWal({ session, dataDir }, deadline);
     const identity = await control.identify();
@@ -217,6 +220,7 @@ export async function replayUntil(
   const conflicts = new ReplayConflicts(session);
   const replayed = await poll(deadline, intervalMs, async () => {
     const state = await readState(session);
+    if (state.replayLsn !== last?.replayLsn) noteProgress();
     last = state;
     if (state.pauseState !== NOT_PAUSED) await session.query(REPLAY_RESUME);
     // The startup process started another walreceiver before it loaded the empty primary_conninfo.
@@ -231,7 +235,7 @@ export async function replayUntil(
   if (replayed !== undefined) return replayed;
   const lsnText = last?.replayLsn === undefined || last.replayLsn === null ? "unknown" : formatLsn(last.replayLsn);
   throw new RevokeFailed(
-    `WAL replay did not finish in time (replay LSN: ${lsnText}, wait event: ${last?.startupWait ?? "none"}). Hint: ` +
+    `WAL replay has stopped advancing (replay LSN: ${lsnText}, wait event: ${last?.startupWait ?? "none"}). Hint: ` +
       "cancel the queries that conflict with recovery, or retry.",
   );
 }
@@ -247,7 +251,8 @@ function partialRecordCheck(dataDir: string): (lsn: Lsn, state: State) => Promis
     if (!stalled.deadline.hasPassed() || startupWait?.toLowerCase() !== "walread") return false;
     const { checkpointTimeline: timeline } = await readControlData(dataDir);
     const end = await findWalEnd(dataDir, { timeline, lsn: lsn - 1n }, { isIntact: true });
-    stalled = { lsn, deadline: deadlineAfter(100 * REREADING_MS) };
+    // Reading the files counts as progress, so a constant interval would hide a hang.
+    stalled = { lsn, deadline: deadlineAfter(Math.max(100 * REREADING_MS, 2 * stalled.deadline.elapsedMs())) };
     return end?.lsn === lsn;
   };
 }

@@ -1,10 +1,11 @@
 /** Determines the final position of a revoked standby with replay lag: docs/development/postgres.md#replay-lag */
 import type { Lsn } from "../../core/wal/lsn.js";
 import type { Position } from "../../core/wal/position.js";
-import { deadlineAfter } from "../../platform/polling.js";
 import { readControlData } from "../data_directory/control_data.js";
 import { findWalEnd } from "../data_directory/wal_end.js";
 import { PAGE_BYTES } from "../data_directory/wal_records.js";
+import { knownPostmaster } from "../server/postmaster_record.js";
+import { serverDeadline } from "../server/server_progress.js";
 import { oneRow } from "../session/runner.js";
 import { observeStandby } from "./observe.js";
 import { type PositionOptions, replayUntil, retryOnRecoveryConflict } from "./revoke.js";
@@ -34,7 +35,7 @@ const READ_AHEAD = "select setting as bytes from pg_settings where name = 'wal_d
  */
 export async function unreplayedPosition(options: PositionOptions): Promise<Unreplayed | null> {
   const { session, control, dataDir } = options;
-  const deadline = deadlineAfter(options.deadlineMs);
+  const deadline = serverDeadline(knownPostmaster(dataDir), options.deadlineMs);
   const until = (isFarEnough: (lsn: Lsn) => boolean) => replayUntil(options, deadline, isFarEnough, POLL_MS);
   if ((await until(() => true)).hasEnded) return null;
   const { timeline } = await control.identify();

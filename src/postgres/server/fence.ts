@@ -9,12 +9,14 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { promisify } from "node:util";
 import { CodedError } from "../../platform/errors.js";
-import { deadlineAfter, pollUntil } from "../../platform/polling.js";
+import { pollUntil } from "../../platform/polling.js";
 import type { DataDirProcess, ProcessId } from "../../platform/proc_table.js";
 import { isRunning, listByDataDir, listChildren, signal } from "../../platform/proc_table.js";
+import { noteProgress, ProgressDeadline, processProgress } from "../../platform/progress.js";
 import { listSegments } from "../../platform/server_memory.js";
 import { findPostmaster, PID_FILE, readPostmasterPid } from "../data_directory/postmaster_pid.js";
 import { knownPostmaster } from "./postmaster_record.js";
+import { serverDeadline } from "./server_progress.js";
 
 const run = promisify(execFile);
 
@@ -36,7 +38,7 @@ export interface FenceOptions {
   readonly dataDir: string;
   /** Time from SIGQUIT to SIGKILL, 100 by default. 0 sends SIGKILL immediately. */
   readonly graceMs?: number;
-  /** How long to wait for all processes to exit, 10 s by default. */
+  /** How long to wait while no process exits or works, 10 s by default. */
   readonly deadlineMs?: number;
   /**
    * Terminated first, with its children, before any disk access. Defaults to the postmaster that this process last
@@ -74,13 +76,15 @@ export async function fence(options: FenceOptions): Promise<FenceReport> {
     await waitForExit(known, startedAt + graceMs);
     processes = list(options.dataDir, known);
   }
-  const deadline = startedAt + (options.deadlineMs ?? DEADLINE_MS);
+  // A backend that has touched much shared memory needs CPU time to exit.
+  const exiting = processProgress(() => ({ workers: [...known.values()].filter(isRunning).map(({ pid }) => pid) }), 0);
+  const deadline = new ProgressDeadline(options.deadlineMs ?? DEADLINE_MS, exiting);
   for (;;) {
     const alive = [...known.values()].filter(isRunning);
     if (alive.length === 0) break;
+    if (deadline.reached(BigInt(known.size - alive.length))) noteProgress();
     // If this process stalled, the deadline may have expired before the first SIGKILL.
-    if (kill(alive, roots(processes), killedPids) === 0 && performance.now() > deadline)
-      throw unkillableError(options, alive);
+    if (kill(alive, roots(processes), killedPids) === 0 && deadline.hasPassed()) throw unkillableError(options, alive);
     await waitForExit(known, performance.now() + RELIST_INTERVAL_MS);
     // The postmaster may have forked another process before it received the signal.
     processes = list(options.dataDir, known);
@@ -147,14 +151,14 @@ export async function sweepOrphans(options: FenceOptions): Promise<FenceReport> 
   return report;
 }
 
-/** Performs a fast shutdown (SIGINT). Rejects at the deadline, in which case the caller fences. */
+/** Performs a fast shutdown (SIGINT). Rejects after `deadlineMs` without progress, in which case the caller fences. */
 export async function stopFast(options: { readonly dataDir: string; readonly deadlineMs: number }): Promise<void> {
   const postmaster = await findPostmaster(options.dataDir);
   if (postmaster === null) return;
   signal(postmaster, "SIGINT");
-  if (!(await pollUntil(deadlineAfter(options.deadlineMs), POLL_MS, () => !isRunning(postmaster))))
+  if (!(await pollUntil(serverDeadline(postmaster, options.deadlineMs), POLL_MS, () => !isRunning(postmaster))))
     throw new Error(
-      `PostgreSQL (PID ${postmaster.pid}) did not shut down within ${options.deadlineMs} ms and must be fenced`,
+      `PostgreSQL (PID ${postmaster.pid}) made no progress in its shutdown for ${options.deadlineMs} ms and must be fenced`,
     );
 }
 

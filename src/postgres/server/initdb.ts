@@ -35,6 +35,7 @@ export interface InitdbOptions {
 }
 
 const OUTPUT_TAIL_CHARS = 2000;
+const STALL_MS = 60_000;
 
 /**
  * Creates a data directory atomically, so that a crash leaves either all of it or nothing. Refuses a non-empty
@@ -118,6 +119,7 @@ async function runInitdb(options: InitdbOptions, directory: string): Promise<voi
   const { failure, stdout, stderr } = await runProgram(join(binDir, "initdb"), initdbArguments(options, directory), {
     user: options.user,
     cwd: directory,
+    stallMs: STALL_MS,
     env: childEnvironment(process.env),
   }).catch((cause: unknown) => {
     throw new Error(`could not run initdb in ${binDir}`, { cause });

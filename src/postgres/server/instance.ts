@@ -25,6 +25,7 @@ export interface InstanceOptions {
   readonly warn: (text: string, cause: unknown) => void;
 }
 
+/** How long a shutdown may make no progress. */
 export const STOP_DEADLINE_MS = 10_000;
 /** After losing a session, wait this long for the postmaster's exit to be reported before reconnecting. */
 const SESSION_GRACE_MS = 50;

@@ -7,7 +7,7 @@ import { syncDirectory } from "../../platform/durable_files.js";
 import { CodedError, errorMessage } from "../../platform/errors.js";
 import { chownToUser, findInaccessibleDirectory, type OsUser } from "../../platform/os_user.js";
 import { deadlineAfter, pollUntil } from "../../platform/polling.js";
-import { identify, listByDataDir, listChildren, type ProcessId, title } from "../../platform/proc_table.js";
+import { identify, listByDataDir, type ProcessId } from "../../platform/proc_table.js";
 import type { Binaries } from "../binaries/binaries.js";
 import { type AutoConfChanges, writeAutoConf } from "../data_directory/auto_conf.js";
 import { readControlData } from "../data_directory/control_data.js";
@@ -30,6 +30,7 @@ import { findPortConflict } from "./port_conflict.js";
 import { recordPostmaster } from "./postmaster_record.js";
 import { type PostgresChild, spawnPostgres } from "./process.js";
 import { choosePublicSockets, type PublicSockets } from "./public_sockets.js";
+import { serverDeadline } from "./server_progress.js";
 import { fileSettings, NO_SYNC_STANDBY } from "./settings.js";
 import { parametersOf, startArguments, writeSettingsFile } from "./settings_file.js";
 import {
@@ -40,46 +41,6 @@ import {
   serverPaths,
 } from "./start_options.js";
 import { standbyTimeouts } from "./timeouts.js";
-
-const CHECK_MS = 1_000;
-/** The title of the startup process names the segment being replayed or awaited, regardless of locale. */
-const RECOVERING = /\bstartup\s+(?:recovering|waiting for) [0-9A-F]{8}([0-9A-F]{16})\b/;
-
-/**
- * A deadline that restarts whenever recovery reaches a new segment. Crash recovery can take arbitrarily long, and would
- * start over if aborted.
- */
-export class StartDeadline {
-  private segment = "";
-  private checkedMs: number;
-  private progressMs: number;
-
-  /** @param titles returns the process titles of the postmaster's children. */
-  constructor(
-    private readonly ms: number,
-    private readonly titles: () => readonly string[],
-    private readonly nowMs: () => number = () => performance.now(),
-  ) {
-    this.checkedMs = nowMs();
-    this.progressMs = this.checkedMs;
-  }
-
-  static of(postmasterPid: number, ms: number): StartDeadline {
-    return new StartDeadline(ms, () => listChildren(postmasterPid).flatMap(({ pid }) => title(pid) ?? []));
-  }
-
-  hasPassed(): boolean {
-    const nowMs = this.nowMs();
-    if (nowMs - this.checkedMs >= CHECK_MS) {
-      this.checkedMs = nowMs;
-      const later = this.titles()
-        .map((text) => RECOVERING.exec(text)?.[1] ?? "")
-        .find((segment) => segment > this.segment);
-      if (later !== undefined) [this.segment, this.progressMs] = [later, nowMs];
-    }
-    return nowMs - this.progressMs > this.ms;
-  }
-}
 
 export interface Running {
   readonly child: PostgresChild | null;
@@ -306,7 +267,7 @@ interface WaitOptions extends SocketOwner {
  */
 async function waitUntilReady(options: WaitOptions): Promise<string> {
   const { child, paths } = options;
-  const deadline = StartDeadline.of(child.pid, options.deadlineMs);
+  const deadline = serverDeadline(child, options.deadlineMs);
   let lastState = "starting";
   for (;;) {
     const exit = child.exitStatus();
@@ -333,7 +294,7 @@ async function waitUntilReady(options: WaitOptions): Promise<string> {
     }
     if (deadline.hasPassed()) {
       throw new Error(
-        `PostgreSQL was stopped because it was not ready after ${options.deadlineMs} ms (${lastState}): ` +
+        `PostgreSQL was stopped because its start made no progress for ${options.deadlineMs} ms (${lastState}): ` +
           `${await readStartErrors(options.dataDir, paths.logFile, options.logFrom)}`,
       );
     }

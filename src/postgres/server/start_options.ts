@@ -66,7 +66,7 @@ export interface SafeStartOptions {
   /** Reports that the mode of the data directory was repaired. */
   readonly warn?: (text: string) => void;
   readonly fast?: boolean;
-  /** 60 s by default, since crash recovery can take long. */
+  /** How long the start may make no progress; 60 s by default. */
   readonly deadlineMs?: number;
 }
 

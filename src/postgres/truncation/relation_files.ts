@@ -3,6 +3,7 @@ import { opendir, readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { formatLsn } from "../../core/wal/lsn.js";
 import { exists, ifExists } from "../../platform/exists.js";
+import { noteProgress } from "../../platform/progress.js";
 import type { RelationFile } from "../data_directory/record_formats.js";
 import { OIDS_PER_RECORD, PAGE_BYTES } from "../data_directory/wal_records.js";
 import type { CheckContext, TailObstacle } from "./obstacle.js";
@@ -73,6 +74,7 @@ async function fileObstacle(
     blocks.sort((a, b) => a.block - b.block);
     for (let at = 0; at < blocks.length; at += CONCURRENT_READS) {
       signal.throwIfAborted();
+      noteProgress();
       const results = await Promise.all(blocks.slice(at, at + CONCURRENT_READS).map(check));
       const obstacle = results.find((result) => result !== null);
       if (obstacle !== undefined) return obstacle;
@@ -95,6 +97,7 @@ export async function newFileObstacle(context: CheckContext, { oidLimits }: Tail
   for (const directory of await databaseDirectories(context)) {
     for await (const { name } of await opendir(join(context.dataDir, directory), { bufferSize: 1024 })) {
       context.signal.throwIfAborted();
+      noteProgress();
       if (/^\d/.test(name) && isReused(Number.parseInt(name, 10)))
         return {
           code: "file_created",

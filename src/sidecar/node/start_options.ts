@@ -3,7 +3,7 @@ import { isLoopback } from "../../config/hosts.js";
 import type { SafeStartOptions } from "../../postgres/server/start_options.js";
 import { repositoriesOf, withArchiving } from "./repositories.js";
 
-/** Crash recovery can take a long time, and fencing would only restart it. */
+/** A server without SQL may be idle until WAL arrives. `HangDetector` ends a hung start that anything waits for. */
 const REDO_DEADLINE_MS = 24 * 3_600_000;
 
 interface StartEnvironment

@@ -25,7 +25,7 @@ import { openUnmanagedSession } from "./session.js";
 export const AUTO_CONF_BACKUP = "postgresql.auto.conf.before-quorate";
 
 /**
- * The shutdown checkpoint of a large server can take long. The shutdown continues past the deadline, and the next
+ * How long the shutdown may make no progress, as with a slow archiver. It continues past the deadline, and the next
  * attempt waits for it again.
  */
 const STOP_DEADLINE_MS = 300_000;

@@ -11,6 +11,7 @@ import { CodedError, errorMessage } from "../../../../platform/errors.js";
 import { exists } from "../../../../platform/exists.js";
 import { formatBytes, formatMicros } from "../../../../platform/format.js";
 import { deadlineAfter, withTimeout } from "../../../../platform/polling.js";
+import { ProgressDeadline } from "../../../../platform/progress.js";
 import { readRemovals } from "../../../../postgres/rulesets/force_removed_table.js";
 import type { Instance } from "../../../../postgres/server/instance.js";
 import { codeOf, Job } from "../../../../sidecar/node/jobs.js";
@@ -209,12 +210,12 @@ export class LostService {
 
   private untilReplayed(end: Lsn, progress: Progress): Promise<void> {
     return this.withDatabase("postgres", async (session) => {
-      let [last, stall] = [0n, deadlineAfter(REPLAY_STALL_MS)];
+      const stall = new ProgressDeadline(REPLAY_STALL_MS);
       for (;;) {
         const [row] = await session.query<{ lsn: string | null }>("select pg_last_wal_replay_lsn() as lsn");
         const replayed = parseLsn(row?.lsn ?? "0/0");
         if (replayed >= end) return;
-        if (replayed > last) [last, stall] = [replayed, deadlineAfter(REPLAY_STALL_MS)];
+        stall.reached(replayed);
         if (stall.hasPassed())
           throw new CodedError(
             "replay_stalled",

@@ -7,7 +7,6 @@ import { join } from "node:path";
 import { contains, type History } from "../../../../core/wal/history.js";
 import { comparePositions, formatPosition, type Position, type Term } from "../../../../core/wal/position.js";
 import { syncDirectory } from "../../../../platform/durable_files.js";
-import { deadlineAfter } from "../../../../platform/polling.js";
 import { readControlData } from "../../../../postgres/data_directory/control_data.js";
 import { readHistory } from "../../../../postgres/data_directory/history_file.js";
 import { normalize } from "../../../../postgres/data_directory/normalize.js";
@@ -47,8 +46,6 @@ export interface PromotedDirectory {
   readonly history: History;
   readonly systemIdentifier: string;
 }
-
-const END_RECOVERY_MS = 600_000;
 
 /** Without `archive_mode`, the new timeline's files would not be queued. The empty command archives nothing. */
 const QUEUE_FOR_ARCHIVE = { archive_mode: "on", archive_command: "" };
@@ -113,8 +110,8 @@ async function promoteAndWrite(server: PrivateServer, promotion: Promotion): Pro
   if (!(await server.acceptsConnections())) await server.promote();
   let session = await server.connect();
   try {
-    if ((await endRecovery(session, deadlineAfter(END_RECOVERY_MS))) === undefined)
-      throw new Error(`PostgreSQL on ${dir} is still in recovery after ${END_RECOVERY_MS} ms`);
+    if ((await endRecovery(session, server.deadline())) === undefined)
+      throw new Error(`PostgreSQL on ${dir} is still in recovery and makes no progress`);
     onProgress();
     const verified = await verifyTimeline({ session, dataDir: dir, term, position: end });
     if (verified.kind === "failed") throw new Error(verified.reason);

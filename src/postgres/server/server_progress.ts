@@ -1,0 +1,62 @@
+/** Selects the processes that show whether a start, replay, promotion or shutdown advances. */
+import { listChildren, title } from "../../platform/proc_table.js";
+import {
+  anyProgress,
+  ProgressDeadline,
+  type ProgressProbe,
+  processProgress,
+  type Tasks,
+} from "../../platform/progress.js";
+
+/** The title of the startup process names the segment being replayed or awaited, regardless of locale. */
+const RECOVERING = /\bstartup\s+(?:recovering|waiting for) [0-9A-F]{8}([0-9A-F]{16})\b/;
+const WORKER = /: (?:startup|checkpointer)\b/;
+const WALRECEIVER = /: walreceiver\b/;
+
+/**
+ * Client backends do not count, because their work would hide a hung startup process.
+ * @param others further processes that take part in the work.
+ */
+export function serverProgress(
+  postmaster: () => number | undefined,
+  oneRequestMs: number,
+  others: () => Tasks = () => ({ workers: [] }),
+): ProgressProbe {
+  let children: { readonly pid: number; readonly title: string }[] = [];
+  const matching = (pattern: RegExp) => children.filter((child) => pattern.test(child.title)).map(({ pid }) => pid);
+  const list = (): Tasks => {
+    const [pid, more] = [postmaster(), others()];
+    children = (pid === undefined ? [] : listChildren(pid)).map(({ pid }) => ({ pid, title: title(pid) ?? "" }));
+    if (pid === undefined) return more;
+    const workers = matching(WORKER);
+    return {
+      // The postmaster works alone at first and at last. In between, every rejected connection costs it CPU time.
+      workers: [...more.workers, ...(workers.length === 0 ? [pid] : workers)],
+      pollers: [...(more.pollers ?? []), pid, ...matching(WALRECEIVER)],
+    };
+  };
+  return anyProgress(
+    processProgress(list, oneRequestMs),
+    segmentProgress(() => children.map((child) => child.title)),
+  );
+}
+
+/** Replay that waits for a slow network or archive is mostly asleep, but reaches later segments. */
+export function segmentProgress(titles: () => readonly string[]): ProgressProbe {
+  let reached = "";
+  return () => {
+    const later = titles()
+      .map((text) => RECOVERING.exec(text)?.[1] ?? "")
+      .find((segment) => segment > reached);
+    reached = later ?? reached;
+    return later !== undefined;
+  };
+}
+
+/** Passes once this server has made no progress for `limitMs`. */
+export function serverDeadline(postmaster: { readonly pid: number } | undefined, limitMs: number): ProgressDeadline {
+  return new ProgressDeadline(
+    limitMs,
+    serverProgress(() => postmaster?.pid, limitMs),
+  );
+}
