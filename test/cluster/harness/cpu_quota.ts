@@ -1,15 +1,17 @@
 import { accessSync, constants, existsSync, mkdirSync, readFileSync, rmdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
-const CGROUP_ROOT = "/sys/fs/cgroup/cpu";
+const V2_CONTROLLERS = "/sys/fs/cgroup/cgroup.subtree_control";
+const IS_V2 = existsSync(V2_CONTROLLERS);
+const CGROUP_ROOT = IS_V2 ? "/sys/fs/cgroup" : "/sys/fs/cgroup/cpu";
 const PERIOD_US = 100_000;
 
-/** Whether a test can limit CPU time on this machine. Requires root and cgroup v1. */
+/** Whether a test can limit CPU time on this machine. Requires root and the cgroup controller `cpu`. */
 export function canLimitCpu(): boolean {
   try {
-    accessSync(join(CGROUP_ROOT, "cpu.cfs_quota_us"), constants.R_OK);
     accessSync(CGROUP_ROOT, constants.W_OK);
-    return true;
+    if (IS_V2) return /\bcpu\b/.test(readFileSync(V2_CONTROLLERS, "utf8"));
+    return existsSync(join(CGROUP_ROOT, "cpu.cfs_quota_us"));
   } catch {
     return false;
   }
@@ -22,8 +24,11 @@ export class CpuQuota {
   constructor(name: string, fraction: number) {
     this.group = join(CGROUP_ROOT, `quorate-test-${process.pid}-${name}`);
     mkdirSync(this.group);
-    writeFileSync(join(this.group, "cpu.cfs_period_us"), String(PERIOD_US));
-    writeFileSync(join(this.group, "cpu.cfs_quota_us"), String(Math.round(fraction * PERIOD_US)));
+    const quotaUs = Math.round(fraction * PERIOD_US);
+    const files = IS_V2
+      ? { "cpu.max": `${quotaUs} ${PERIOD_US}` }
+      : { "cpu.cfs_period_us": PERIOD_US, "cpu.cfs_quota_us": quotaUs };
+    for (const [file, value] of Object.entries(files)) writeFileSync(join(this.group, file), String(value));
   }
 
   add(pid: number): void {
