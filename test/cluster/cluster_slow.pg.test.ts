@@ -4,53 +4,109 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { StallingDisks } from "../../bench/stalling_disk.js";
-import type { LocalStatus } from "../../src/local_cluster/cluster_status.js";
 import { TestCluster } from "./harness/cluster.js";
+import { quorate } from "./harness/command.js";
 import { CpuQuota, canLimitCpu } from "./harness/cpu_quota.js";
 import { dedicatedCluster, loadOn } from "./harness/scenarios.js";
+import { hasCompiler, slowDisk } from "./harness/slow_disk.js";
 import { DEFAULT_TIMINGS } from "./harness/timings.js";
-import { waitForValue } from "./harness/waiting.js";
 
 const CPU_SHARE = 0.1;
-/** `initdb` alone takes more than 30 s on 10% of a CPU. */
-const TIMEOUT_MS = 240_000;
-/** The most terms that a single failure may use. */
-const TERMS_MAX = 3;
+const ROUND_MS = 900_000;
+const FSYNC_MS = 20;
+/** Over seven times `timings.detect`, in a single fsync. */
+const SLOW_PROMOTION_MS = 11_000;
 
-test(
-  "three nodes with 10% of a CPU each bootstrap and fail over",
-  async (context) => {
-    context.skip(!canLimitCpu(), "cannot limit CPU time with cgroups");
-    const created = await TestCluster.create(3, DEFAULT_TIMINGS);
-    const cpuLimits = new Map(created.ids.map((id) => [id, new CpuQuota(id, CPU_SHARE)]));
-    // Hooks run in reverse order, so the processes are killed before their cgroups are removed.
-    onTestFinished(() => {
-      for (const cpuLimit of cpuLimits.values()) cpuLimit.release();
-    });
-    const cluster = await dedicatedCluster(context, created);
-    cluster.startAll();
-    for (const [id, cpuLimit] of cpuLimits) cpuLimit.add(cluster.sidecarOf(id).pid);
-    const waitForLeaderAfter = (after: number): Promise<LocalStatus> =>
-      waitForValue(`a leader after term ${after}`, TIMEOUT_MS, async () => {
-        const status = await cluster.status();
-        return status?.established === true && (status.term ?? 0) > after ? status : null;
-      });
+/** Includes those that were abandoned. */
+const promotionsOf = (cluster: TestCluster) => cluster.logs().filter(({ mark }) => mark === "promoting").length;
 
-    // The first term is 2.
-    const { leader, term } = await waitForLeaderAfter(1);
-    expect(term).toBeLessThanOrEqual(1 + TERMS_MAX);
-    const followers = cluster.others(leader ?? "");
-    await waitForValue("a streaming follower", TIMEOUT_MS, async () => {
-      const status = await cluster.status();
-      return status?.nodes.some(({ id, streaming }) => followers.includes(id) && streaming === true) === true || null;
-    });
-    const before = (await waitForLeaderAfter(1)).term ?? 0;
-    await cluster.killPostmaster((await waitForLeaderAfter(1)).leader ?? "");
-    const next = await waitForLeaderAfter(before);
-    expect(next.term).toBeLessThanOrEqual(before + TERMS_MAX);
-  },
-  3 * TIMEOUT_MS,
-);
+/** A bootstrap, a failover with the rejoin of the failed node, a switchover, and a restart of all nodes. */
+async function expectOnePromotionEach(
+  cluster: TestCluster,
+  start: (id: string) => void,
+  beforeFailover?: () => Promise<void>,
+): Promise<void> {
+  const expectPromotions = async (step: string, count: number) => {
+    const status = await cluster.untilHealthy();
+    expect(promotionsOf(cluster), `promotions after the ${step}`).toBe(count);
+    return status;
+  };
+  for (const id of cluster.ids) start(id);
+  const first = await expectPromotions("bootstrap", 1);
+  await cluster.queryValue(first.leader, "create table kept as select 1 as n");
+
+  await beforeFailover?.();
+  await cluster.killNode(first.leader);
+  await cluster.untilLeaderAfter(first.term);
+  start(first.leader);
+  await expectPromotions("failover and rejoin", 2);
+
+  expect(await quorate(["switchover", "-c", cluster.home.config, "--deadline", "60s"])).toMatchObject({ code: 0 });
+  await expectPromotions("switchover", 3);
+
+  await cluster.killNodes(cluster.ids);
+  for (const id of cluster.ids) start(id);
+  const { leader } = await expectPromotions("restart of all nodes", 4);
+  expect(await cluster.queryValue(leader, "select n from kept")).toBe("1");
+}
+
+test("with a slow disk, each leader change takes one promotion", {
+  tags: ["gate"],
+  timeout: ROUND_MS,
+}, async (context) => {
+  context.skip(!hasCompiler(), "requires a C compiler");
+  const cluster = await dedicatedCluster(context, await TestCluster.create(3, DEFAULT_TIMINGS));
+  const disk = await slowDisk(cluster, FSYNC_MS);
+  await expectOnePromotionEach(
+    cluster,
+    (id) => cluster.start(id),
+    () => disk.delayNextPromotion(SLOW_PROMOTION_MS),
+  );
+  expect(await disk.hasAffectedPromotion()).toBe(true);
+});
+
+test("with a CPU quota, each leader change takes one promotion", { timeout: ROUND_MS }, async (context) => {
+  context.skip(!canLimitCpu(), "cannot limit CPU time with cgroups");
+  const created = await TestCluster.create(3, DEFAULT_TIMINGS);
+  const cpuLimits = new Map(created.ids.map((id) => [id, new CpuQuota(id, CPU_SHARE)]));
+  // Hooks run in reverse order, so the processes are killed before their cgroups are removed.
+  onTestFinished(() => {
+    for (const cpuLimit of cpuLimits.values()) cpuLimit.release();
+  });
+  const cluster = await dedicatedCluster(context, created);
+  await expectOnePromotionEach(cluster, (id) => {
+    cluster.start(id);
+    cpuLimits.get(id)?.add(cluster.sidecarOf(id).pid);
+  });
+});
+
+test("a hung promotion is replaced, even if the next election needs its node", async (context) => {
+  context.skip(!hasCompiler(), "requires a C compiler");
+  const cluster = await dedicatedCluster(context, await TestCluster.create(3, DEFAULT_TIMINGS));
+  const disk = await slowDisk(cluster, 0);
+  cluster.startAll();
+  const first = await cluster.untilHealthy();
+  await cluster.queryValue(first.leader, "create table kept as select 1 as n");
+  await disk.hangNextPromotion();
+  await cluster.killNode(first.leader);
+  const next = await cluster.untilLeaderAfter(first.term);
+  expect(await cluster.queryValue(next, "update kept set n = n + 1 returning n")).toBe("2");
+  expect(promotionsOf(cluster)).toBe(3);
+  expect(cluster.logs().find(({ mark }) => mark === "work_stalled")).toMatchObject({ data: { step: "promotion" } });
+});
+
+test("a standby whose replay hangs is restarted for the election", async (context) => {
+  const cluster = await dedicatedCluster(context, await TestCluster.create(3, DEFAULT_TIMINGS));
+  cluster.startAll();
+  const first = await cluster.untilHealthy();
+  for (const id of cluster.others(first.leader)) {
+    const pid = await cluster.queryValue(id, "select pid from pg_stat_activity where backend_type = 'startup'");
+    process.kill(Number(pid ?? Number.NaN), "SIGSTOP");
+  }
+  await cluster.queryValue(first.leader, "create table kept as select 1 as n");
+  await cluster.killNode(first.leader);
+  expect(await cluster.queryValue(await cluster.untilLeaderAfter(first.term), "select n from kept")).toBe("1");
+});
 
 /** A leader that was slow to be established tolerates a stall of four times `timings.detect`. */
 const STALL_S = 10;
