@@ -6,6 +6,7 @@ import { deadlineAfter, pollUntil } from "../../platform/polling.js";
 import { isRunning, signal } from "../../platform/proc_table.js";
 import { readControlData } from "../data_directory/control_data.js";
 import type { Instance } from "../server/instance.js";
+import { serverDeadline } from "../server/server_progress.js";
 import { endPreparedHint } from "../server/wraparound.js";
 import { oneRow, type SqlRunner } from "../session/runner.js";
 
@@ -51,8 +52,9 @@ export async function shutDownPrimary(instance: Instance, deadlineMs: number): P
   await instance.session.query(TERMINATE_OTHER_WALSENDERS);
   await instance.detach();
   signal(postmaster, "SIGINT");
-  await pollUntil(deadlineAfter(deadlineMs), POLL_MS, async () => !isRunning(postmaster) || (await isShutDown()));
-  if (!(await isShutDown())) throw new Error(`the primary did not shut down cleanly within ${deadlineMs} ms`);
+  const deadline = serverDeadline(postmaster, deadlineMs);
+  await pollUntil(deadline, POLL_MS, async () => !isRunning(postmaster) || (await isShutDown()));
+  if (!(await isShutDown())) throw new Error("the primary did not shut down cleanly");
   await pollUntil(deadlineAfter(EXIT_GRACE_MS), POLL_MS, () => !isRunning(postmaster));
 }
 
