@@ -66,22 +66,23 @@ describe("a process or node is killed under load", () => {
     const victim = await cluster.leader();
     const orphaned = cluster.postgresOf(victim);
     await cluster.killSidecar(victim);
-    // Without its sidecar the old primary still accepts writes but acknowledges none, so some clients hang on it.
+    // Without its sidecar the old primary is suspended, so some clients hang on it.
     await cluster.untilLeader([victim]);
     cluster.start(victim);
     await load.stopAndVerify();
     expectFencedAndRestarted(cluster, victim, orphaned);
   });
 
-  test("leader's sidecar, restarted before it is suspected: fences the orphaned server", async () => {
+  test("leader's sidecar, restarted before it is suspected: takes over the running server", async ({ expect }) => {
     const cluster = shared();
     const load = await loadOn(cluster, "saturating");
-    const victim = await cluster.leader();
-    const orphaned = cluster.postgresOf(victim);
-    await cluster.killSidecar(victim);
-    cluster.start(victim);
+    const { leader, term } = await cluster.untilHealthy();
+    const [postmaster] = cluster.postgresOf(leader);
+    await cluster.killSidecar(leader);
+    cluster.start(leader);
     await load.stopAndVerify();
-    expectFencedAndRestarted(cluster, victim, orphaned);
+    expect(await cluster.untilHealthy()).toMatchObject({ leader, term });
+    expect(cluster.postgresOf(leader)[0]?.pid).toBe(postmaster?.pid);
   });
 
   test("leader's node, with truncated WAL files afterwards: reclones and keeps the damaged data", {

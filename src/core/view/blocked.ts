@@ -146,7 +146,8 @@ function describeNodeState(state: State, id: NodeId): string {
   if (status.whyNot !== null) return status.whyNot;
   if (status.postgres !== "running") return `its PostgreSQL server is ${status.postgres}`;
   if (volatile.leading !== null) return "its PostgreSQL server is not streaming yet";
-  if (status.leader !== null && status.leader !== config.self && status.suspects === TERM_NONE)
+  if (status.work?.stalled === true) return `its step ${status.work.step} has stopped advancing`;
+  if (status.leader !== null && ![config.self, id].includes(status.leader) && status.suspects === TERM_NONE)
     return `it can reach ${status.leader} while ${config.self} cannot: repair that connection`;
   return "it is not participating yet";
 }

@@ -100,7 +100,7 @@ export class ClientAccessManager {
   private optionsFor(instance: Instance): ClientAccessOptions {
     const common = clientAccessOptions(instance, this.options.start);
     const hba = { ...common.hba, requiresTls: this.options.tls?.isRequired === true };
-    return { ...common, hba, deadlineMs: DEADLINE_MS };
+    return { ...common, hba, deadlineMs: this.lifecycle.hangs.stepLimitMs(DEADLINE_MS) };
   }
 }
 

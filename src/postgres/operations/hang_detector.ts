@@ -15,6 +15,7 @@ import { serverProgress } from "../server/server_progress.js";
 /** In multiples of `timings.detect` without progress. */
 const STALLED_DETECTS = 4;
 const HUNG_DETECTS = 8;
+const DOUBLINGS_MAX = 6;
 /** An operation may sleep for several seconds, for example until a lock timeout. Without /proc, most work is invisible. */
 const DETECT_MIN_MS = HAS_PROC ? 1_500 : 75_000;
 
@@ -31,6 +32,8 @@ export interface WatchedOperation {
 export class HangDetector {
   /** By kind of operation, since its last success. */
   private readonly hangs = new Map<string, number>();
+  private readonly failures = new Map<string, number>();
+  private currentKind = "";
   private readonly detectMs: number;
 
   constructor(
@@ -44,6 +47,11 @@ export class HangDetector {
   deadline(kind: string): ProgressDeadline {
     const unitMs = this.detectMs * 2 ** (this.hangs.get(kind) ?? 0);
     return new ProgressDeadline(HUNG_DETECTS * unitMs, this.newProbe(STALLED_DETECTS * unitMs));
+  }
+
+  /** The limit for a short step of the current operation, such as a reload. Each failure of that kind doubles it. */
+  stepLimitMs(firstMs: number): number {
+    return firstMs * 2 ** Math.min(this.failures.get(this.currentKind) ?? 0, DOUBLINGS_MAX);
   }
 
   recordHang(kind: string, { limitMs }: ProgressDeadline): Error {
@@ -70,7 +78,10 @@ export class HangDetector {
     };
     // If fencing fails, the next pass or the next operation repeats it.
     const timer = new Periodic(check, { intervalMs: PROBE_INTERVAL_MS / 2, onError: () => undefined }).start();
+    this.currentKind = kind;
     const [result] = await Promise.allSettled([run()]);
+    this.currentKind = "";
+    this.failures.set(kind, result.status === "rejected" ? (this.failures.get(kind) ?? 0) + 1 : 0);
     await timer.stop();
     // Even a result describes a server that has been fenced.
     if (hang !== null) throw hang;

@@ -144,7 +144,7 @@ export class Leading {
         this.options.timed("promote: client access closed", performance.now() - startedMs);
       },
       permitted,
-      deadlineMs: PREPARE_DEADLINE_MS,
+      deadlineMs: this.lifecycle.hangs.stepLimitMs(PREPARE_DEADLINE_MS),
       stallMs: UNTIL_HUNG_MS,
     });
   }
@@ -263,7 +263,8 @@ export class Leading {
 
   async setFollowers(followers: readonly NodeIdentity[]): Promise<void> {
     this.servedFollowers = followers;
-    await restrictToFollowers(this.lifecycle.requireInstance().session, followers, FOLLOWERS_DEADLINE_MS);
+    const limitMs = this.lifecycle.hangs.stepLimitMs(FOLLOWERS_DEADLINE_MS);
+    await restrictToFollowers(this.lifecycle.requireInstance().session, followers, limitMs);
   }
 
   /** Uses a permanent session, because a new connection would cost a fork in the middle of a failover. */

@@ -42,7 +42,7 @@ export class SyncStandbyNames {
       control,
       names,
       confirmed,
-      deadlineMs: DEADLINE_MS,
+      deadlineMs: lifecycle.hangs.stepLimitMs(DEADLINE_MS),
     });
     if (outcome.kind === "failed") throw new Error(outcome.reason);
     this.verifiedNames = names;

@@ -52,7 +52,9 @@ export function assertFewTerms(world: World, core: readonly Machine[]): void {
     ([term, us]) => term > before && us > BOUND_DETECTS * world.detectMs * 1000,
   );
   const terms = (lasting?.[0] ?? highestTerm(core)) - before;
-  const promotions = [...world.checker.promotionsBegun].filter((term) => term > before && term <= before + terms).length;
+  const promotions = [...world.checker.promotionsBegun].filter(
+    (term) => term > before && term <= before + terms,
+  ).length;
   if (promotions > 1 || terms > TERMS_MAX) {
     const nodes = core.map((m) => describeMachine(m)).join("; ");
     world.violate("I11", `a single failure took ${promotions} promotions in ${terms} terms: ${nodes}`);

@@ -56,3 +56,19 @@ test("a hang is only reported while there is no server to fence", async () => {
   finish();
   expect([await outcome, events]).toEqual(["done", [true]]);
 });
+
+test("doubles the limit of a short step after each failure of its operation, until that succeeds", async () => {
+  const detector = new HangDetector(1_500, () => () => true);
+  const limits: number[] = [];
+  const attempt = (kind: string, fails: boolean) =>
+    detector.watch({ kind, onStalled: () => undefined }, async () => {
+      limits.push(detector.stepLimitMs(10));
+      if (fails) throw new Error("timeout");
+    });
+  await expect(attempt("promote", true)).rejects.toThrow();
+  await attempt("revoke", false);
+  await expect(attempt("promote", true)).rejects.toThrow();
+  await attempt("promote", false);
+  await attempt("promote", false);
+  expect(limits).toEqual([10, 10, 20, 40, 10]);
+});
