@@ -91,7 +91,7 @@ export function onWorkObserved(ctx: StepContext, op: OpId, stalled: boolean): vo
   if (work?.op !== op || work.stalled === stalled) return;
   ctx.set({ work: { ...work, stalled } });
   if (stalled)
-    ctx.logEvent("warn", "work_stalled", `step ${work.step} of the local PostgreSQL server has stopped advancing`, {
+    ctx.logEvent("warn", "work_stalled", `PostgreSQL makes no progress in step "${work.step}"`, {
       step: work.step,
     });
 }

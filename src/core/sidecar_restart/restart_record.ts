@@ -36,7 +36,7 @@ function withPrimary(state: State, record: RestartRecord | null): RestartRecord 
 
 /**
  * What the watchdog does at its deadline while the sidecar process exists. Once that has exited, `hold` and `ignore` end
- * in fencing after the suspension limit too.
+ * in fencing too, after ten suspension limits and after one.
  * - `fence`: fences PostgreSQL.
  * - `suspend`: suspends it until a later deadline arrives, and fences it after the suspension limit.
  * - `hold`: the same without a limit, because elections are paused.

@@ -145,6 +145,7 @@ function describeNodeState(state: State, id: NodeId): string {
   if (status === null) return "it has not reported its status yet";
   if (status.whyNot !== null) return status.whyNot;
   if (status.postgres !== "running") return `its PostgreSQL server is ${status.postgres}`;
+  if (volatile.leading?.suspension != null) return "it has not renewed the leader's lease";
   if (volatile.leading !== null) return "its PostgreSQL server is not streaming yet";
   if (status.work?.stalled === true) return `its step ${status.work.step} has stopped advancing`;
   if (status.leader !== null && ![config.self, id].includes(status.leader) && status.suspects === TERM_NONE)

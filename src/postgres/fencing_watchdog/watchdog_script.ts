@@ -141,7 +141,8 @@ sidecar_died() {
   local reason="the sidecar exited unexpectedly"
   read_uptime
   [[ $action == ignore ]] && until=$(( now + limit )) action=fence
-  [[ $action == hold ]] && action=suspend fence_at=
+  # No successor is elected while elections are paused, so the next sidecar may take longer.
+  [[ $action == hold ]] && action=suspend fence_at= limit=$(( limit * 10 ))
   if [[ $record == *: ]]; then record+="$facts}"; else action=fence; fi
   # The trailing newline marks the record as complete.
   [[ $record != - ]] && { printf '%s\\n' "$record" > "$record_file"; } 2>/dev/null &
@@ -159,7 +160,7 @@ while :; do
     slice=$(( grace_ends - now ))
     (( slice > 0 )) || { grace=0; continue; }
   else
-    expire "the sidecar did not renew the deadline in time"
+    if (( until == 0 )); then expire "the lease has expired"; else expire "the sidecar did not renew the deadline in time"; fi
     slice=100
   fi
   (( slice < 1000 )) || slice=1000

@@ -124,6 +124,7 @@ export class FencingWatchdog {
     if (this.onExpiry === "ignore") this.deadlineUs = this.machine.world.nowUs + this.limitUs;
     const suspends = (this.onExpiry === "suspend" || this.onExpiry === "hold") && this.left?.primary !== undefined;
     if (!suspends || this.onExpiry === "hold") this.fenceAtUs = null;
+    if (this.onExpiry === "hold") this.limitUs *= 10;
     this.onExpiry = suspends ? "suspend" : "fence";
     this.graceUs = 0;
     this.plan();

@@ -409,6 +409,16 @@ describe("suspension", { ...NEEDS_LINUX, timeout: DEADLINE_MS }, () => {
     await until("exited");
   });
 
+  it("waits longer for the next sidecar while elections are paused", async () => {
+    const [paused, control] = [await guardedPrimary(500), await guardedPrimary(700)];
+    started.push(paused.child);
+    paused.renew({ allowanceMs: 1, onExpiry: "hold", left: { ...record, primary } });
+    paused.child.stdin?.end();
+    control.renew({ allowanceMs: 1 });
+    await control.until("exited");
+    expect(paused.state()).toEqual(["stopped", "stopped"]);
+  });
+
   it.each([
     [{ ...record, primary }, "stopped"],
     [record, "exited"],
