@@ -80,6 +80,22 @@ test("with a CPU quota, each leader change takes one promotion", { timeout: ROUN
   });
 });
 
+test("a switchover reports success after a promotion that outlasts its request", async (context) => {
+  context.skip(!hasCompiler(), "requires a C compiler");
+  const cluster = await dedicatedCluster(context);
+  const disk = await slowDisk(cluster, 0);
+  cluster.startAll();
+  const [to = ""] = cluster.others((await cluster.untilHealthy()).leader);
+  // The sidecar responds seven times `timings.detect` after the deadline.
+  await disk.delayNextPromotion(36_000);
+  const switchover = quorate(["switchover", "-c", cluster.home.config, "--to", to, "--deadline", "4s"]);
+  await cluster.untilStatus("the promotion to be shown", ({ nodes }) =>
+    nodes.some(({ id, work }) => id === to && work?.step === "promotion" && work.age_ms > 0),
+  );
+  expect(await switchover).toMatchObject({ code: 0 });
+  expect(promotionsOf(cluster)).toBe(2);
+});
+
 test("a hung promotion is replaced, even if the next election needs its node", async (context) => {
   context.skip(!hasCompiler(), "requires a C compiler");
   const cluster = await dedicatedCluster(context, await TestCluster.create(3, DEFAULT_TIMINGS));

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { HandoverResult } from "../../core/messages/admin_requests.js";
 import { timingsFrom } from "../../core/timings.js";
 import type { StatusJson } from "../../json_output/schemas.js";
-import { deadlineAfter } from "../../platform/polling.js";
+import { type Deadline, deadlineAfter } from "../../platform/polling.js";
 import type { AdminContext, Cluster } from "../context.js";
 import { fetchAllStatuses, mostCurrentStatus } from "../sidecars/status_query.js";
 
@@ -19,7 +19,7 @@ export async function awaitSlowElection(
 ): Promise<HandoverResult | null> {
   const { establishMs } = timingsFrom(config.timings.detect_ms);
   let shown = "";
-  for (let deadline = deadlineAfter(0); ; await sleep(POLL_INTERVAL_MS)) {
+  for (let deadline: Deadline | undefined; ; await sleep(POLL_INTERVAL_MS)) {
     const now = mostCurrentStatus(await fetchAllStatuses(config, tls));
     if (now?.established === true && now.leader !== null && (now.term ?? 0) > (before.term ?? 0)) {
       const next = { leader: now.leader, term: BigInt(now.term ?? 0) };
@@ -29,6 +29,8 @@ export async function awaitSlowElection(
     const steps = (now?.nodes ?? [])
       .flatMap(({ id, work }) => (work?.stalled === false ? [`${work.step} on ${id}`] : []))
       .join(", ");
+    // The sidecars also give a stalled step this long.
+    deadline ??= deadlineAfter(now?.nodes.some(({ work }) => work !== undefined) ? establishMs : 0);
     if (steps === "" && deadline.hasPassed()) return null;
     if (steps === "") continue;
     deadline = deadlineAfter(establishMs);
