@@ -47,6 +47,8 @@ describe("runs that once violated an invariant", () => {
     ["a standby whose WAL is removed four times is cloned in time", 624_152_007_649],
     ["the watchdog ends the orphans of a postmaster whose sidecar dies just after it", 624_152_008_572],
     ["a restarted sidecar does not reuse the number of a voided change", 143_940_683_667],
+    ["followers wait for a candidate's slow write of its state file", 369_729_841_196],
+    ["a stalled node does not outbid a coordinator that stalled just before it", 369_729_841_915],
   ] as const)("%s", ([, seed]) => {
     expect(runSeed(seed).violation).toBeNull();
   });

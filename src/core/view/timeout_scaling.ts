@@ -38,7 +38,9 @@ function backoffFactor(terms: number): number {
  */
 export function busyPeerTimeoutMs(state: State, peer: Peer | undefined): number {
   const factor = timeoutFactor(state);
-  return state.config.timings.detectMs * (peer?.connected === true ? factor : Math.min(factor, BACKOFF_BASE));
+  const { detectMs, heartbeatMs } = state.config.timings;
+  // Its last status may already be a heartbeat interval old when first that node stalls, and then this one.
+  return peer?.connected === true ? detectMs * factor + heartbeatMs : detectMs * Math.min(factor, BACKOFF_BASE);
 }
 
 export function mayBeBusy(state: State, peer: Peer | undefined): peer is Peer & { readonly status: NodeStatus } {

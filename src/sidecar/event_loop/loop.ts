@@ -9,6 +9,7 @@ import { InvariantBroken } from "../../core/assert.js";
 import { lookUp } from "../../core/lookup.js";
 import type { Effect, Reply, Request } from "../../core/messages/effects.js";
 import type { Event, Stamp } from "../../core/messages/events.js";
+import type { NodeStatus } from "../../core/messages/nodes.js";
 import type { RunningPostgres } from "../../core/messages/postgres.js";
 import { PASSWORD_NOT_KNOWN } from "../../core/messages/unmanaged.js";
 import { nextTickMs } from "../../core/next_tick.js";
@@ -22,6 +23,7 @@ import { maySuspend } from "../../core/view/leadership.js";
 import { TERM_NONE } from "../../core/wal/position.js";
 import type { Recorder } from "./record.js";
 import { ReplayMeter } from "./replay_meter.js";
+import { reportSlowWrite } from "./slow_write.js";
 
 /** A timer that fires at least this late indicates that the process was stalled, not merely busy. */
 const STALL_THRESHOLD_MS = 100;
@@ -66,6 +68,7 @@ export class Loop {
   private current: State;
   private readonly ports: Ports;
   private readonly mailbox: Event[] = [];
+  private published: NodeStatus | null = null;
   private persisting = false;
   private pumping = false;
   private ended = false;
@@ -162,8 +165,10 @@ export class Loop {
     if (early !== undefined) this.ports.postgres.perform(early.op, early.action);
     if (this.ended) return;
     const cancelDeadline = this.guardWrite(before, fenceInMs);
+    const endReport = this.published && reportSlowWrite(this.ports, before.config.timings, this.published);
     store.persist(persist, (error) => {
       cancelDeadline();
+      endReport?.();
       this.persisting = false;
       if (error === null) this.recorder?.persisted();
       if (this.ended) return;
@@ -233,8 +238,10 @@ export class Loop {
     } else if ("call" in effect) {
       if (effect.call.startsWith(LOCAL_CALL_PREFIX)) this.handleLocalReply(effect);
       else transport.answer(effect);
-    } else if (effect.kind === "publish") transport.publish(effect.status);
-    else if (effect.kind === "note") eventLog.logEvent(effect);
+    } else if (effect.kind === "publish") {
+      this.published = effect.status;
+      transport.publish(effect.status);
+    } else if (effect.kind === "note") eventLog.logEvent(effect);
     else {
       postgres.perform(effect.op, effect.action);
       this.permit(effect);

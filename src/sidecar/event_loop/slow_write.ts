@@ -1,0 +1,31 @@
+/** No step runs during a write of the state file, so a timer reports it: docs/development/detection.md#slow-work */
+
+import type { NodeStatus } from "../../core/messages/nodes.js";
+import type { Ports } from "../../core/ports.js";
+import type { Timings } from "../../core/timings.js";
+
+/** As for a single disk request of PostgreSQL. */
+const STALLED_DETECTS = 8;
+
+/**
+ * Adds the write to the last published status, which reveals nothing that is not durable yet.
+ * @returns a function to call when the write has ended.
+ */
+export function reportSlowWrite(
+  { clock, transport }: Pick<Ports, "clock" | "transport">,
+  { heartbeatMs, detectMs }: Timings,
+  published: NodeStatus,
+): () => void {
+  let ageMs = 0;
+  const report = () => {
+    ageMs += heartbeatMs;
+    const stalled = ageMs >= STALLED_DETECTS * detectMs;
+    transport.publish({ ...published, work: { step: "state_file_write", ageMs: Math.floor(ageMs), stalled } });
+    if (!stalled) cancel = clock.after(heartbeatMs, report);
+  };
+  let cancel = clock.after(heartbeatMs, report);
+  return () => {
+    cancel();
+    if (ageMs > 0) transport.publish(published);
+  };
+}
