@@ -22,11 +22,12 @@ const STEP_NAMES: Readonly<Record<string, string>> = {
   swap_copy: "restore",
 };
 
-function currentStep({ op, clone, process, sql, tail }: LocalPostgres): Pick<Work, "op" | "step"> | null {
+function currentStep({ op, clone, process, sql, streaming, tail }: LocalPostgres): Pick<Work, "op" | "step"> | null {
   if (op?.what === "revoke" && process !== "running") return { op: op.id, step: "start" };
   if (op !== null) return { op: op.id, step: lookUp(STEP_NAMES, op.what) ?? op.what };
   if (clone !== null) return { op: clone.op, step: "clone" };
-  const isRecovering = sql === "recovering" && process === "running" && tail.deferral === null;
+  // A standby that streams may stay without SQL long after its recovery, and shows its progress by its position.
+  const isRecovering = sql === "recovering" && process === "running" && !streaming && tail.deferral === null;
   return isRecovering ? { op: null, step: "crash_recovery" } : null;
 }
 

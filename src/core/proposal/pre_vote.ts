@@ -3,6 +3,7 @@
  * the coordinators.
  */
 
+import { lookUp } from "../lookup.js";
 import type { NodeStatus } from "../messages/nodes.js";
 import { isLowOnDiskSpace } from "../messages/postgres_facts.js";
 import type { Unfitness } from "../messages/takeover.js";
@@ -27,6 +28,7 @@ import { unfitnessOfNode } from "../view/takeover.js";
 import { electionDelayFactor } from "../view/timeout_scaling.js";
 import { reportsNoSql, reportsRecovery } from "../view/without_sql.js";
 import { TERM_NONE } from "../wal/position.js";
+import { isReplayed } from "./decide.js";
 
 /**
  * The probable `Recruit` replies, derived from statuses so that no node is disturbed. If the leader is merely
@@ -118,11 +120,14 @@ export const byRank = memoizeByState((state: State): ((a: NodeId, b: NodeId) => 
   for (const [id, peer] of Object.entries(volatile.peers))
     if (id !== config.self && isFresh(state, peer)) {
       if (reportsNoSql(peer.status)) withoutSql.add(id);
+      // A node may notice the end of its recovery only when it is recruited, and its reply precedes its next status.
+      const reply = volatile.election.stage === "recruiting" ? lookUp(volatile.election.replies, id) : undefined;
+      const isRecovering = reportsRecovery(peer.status) && (reply === undefined || !isReplayed(reply));
       readiness.set(
         id,
         readinessOf(peer.status) +
           diskSpaceScore(peer.status) +
-          healthScore(reportsFailingProbe(peer.status) || reportsRecovery(peer.status)) -
+          healthScore(reportsFailingProbe(peer.status) || isRecovering) -
           unreachablePenalty(id),
       );
     }
