@@ -320,7 +320,9 @@ export class Checker {
 
   private establish(machine: Machine, term: bigint): void {
     this.world.forcedPromotions.established(machine, term);
-    const tip = this.firstRecords.get(term) ?? this.promotionRecord(term);
+    // A proposal whose write was reported as failed may be in the WAL, but the leader does not rely on it.
+    const isDeferred = machine.loop?.state.volatile.leading?.lateProposal === "due";
+    const tip = (isDeferred ? undefined : this.firstRecords.get(term)) ?? this.promotionRecord(term);
     if (tip === undefined)
       this.world.violate("I1", `${machine.id} was established in term ${term} without a first record`);
     if (tip.branch.writer !== machine.index)
