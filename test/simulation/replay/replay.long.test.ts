@@ -59,6 +59,7 @@ const REFUSED: Readonly<Record<string, RegExp>> = {
   ),
   // n4 leads a separate cluster.
   "unknown_node_status_ignored.txt": /^I1: n4\/n4-a .* term 10 /,
+  "h7_restored_node_votes.txt": /^n3: run 2: I5: it began with .* having left /,
   "restored_directory_is_quarantined.txt": /^n3: run 2: I5: it began with .* having left /,
   // A stale instance of a node runs instead of the current one.
   ...Object.fromEntries(
