@@ -3,6 +3,7 @@ import { appendFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { fetchClusterStatus, isHealthy } from "../../src/local_cluster/cluster_status.js";
 import { chooseOsUser, chownToUser } from "../../src/platform/os_user.js";
+import { abortAfter } from "../../src/platform/polling.js";
 import { copyDataDir, runInitdb, startPostgres } from "../baseline_cluster.js";
 import type { Build } from "../build.js";
 import { PatroniCluster } from "../patroni.js";
@@ -92,7 +93,7 @@ async function startPatroni(cluster: NamespaceCluster, hostOffset: number): Prom
     local: {},
   });
   const statusOf = async ({ id }: Node) => {
-    const response = await fetch(`${patroni.urlOf(id)}/primary`, { signal: AbortSignal.timeout(REST_TIMEOUT_MS) });
+    const response = await fetch(`${patroni.urlOf(id)}/primary`, { signal: abortAfter(REST_TIMEOUT_MS) });
     const { state, timeline } = (await response.json()) as { state: string; timeline: number };
     return { id, term: timeline, state, leads: response.ok };
   };
