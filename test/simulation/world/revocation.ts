@@ -13,6 +13,8 @@ import { walFromOf } from "./witness_wal.js";
 export const FENCE: Range = [5_000, 150_000];
 export const START: Range = [20_000, 150_000];
 const REVOKE: Range = [4_000, 30_000];
+/** As in `src/postgres/replication/catch_up.ts`. */
+const CATCH_UP_STALL_US = 5_000_000;
 const KILL: Range = [1_000, 20_000];
 /** Operations that use a session, and so fail when PostgreSQL exits. */
 const SESSIONS: ReadonlySet<string> = new Set(["write_record", "set_client_access", "set_names", "set_followers"]);
@@ -231,6 +233,7 @@ export abstract class RevocationOperations extends OperationQueue {
       postgres.replication.connect(source, `${postgres.machine.id}@${action.term}${CATCH_UP_SUFFIX}`);
       const operation = this.current;
       const { epoch } = postgres;
+      let advancedUs = world.nowUs;
       const poll = () => {
         if (this.current !== operation) return;
         if (!postgres.running || postgres.epoch !== epoch) return this.fail("PostgreSQL crashed during the operation");
@@ -242,6 +245,8 @@ export abstract class RevocationOperations extends OperationQueue {
         if (hasReachedTarget || this.cancelled === operation?.op) return this.caughtUp();
         if (!postgres.replication.streams && hasRemovedWal(source.postgres, postgres))
           return this.fail(`${action.source} has removed the required WAL`);
+        if (!postgres.replayedAll || !sameTip(postgres.pending, postgres.flushed)) advancedUs = world.nowUs;
+        if (world.nowUs - advancedUs > CATCH_UP_STALL_US) return this.fail("no WAL arrived");
         this.step(5_000, poll);
       };
       poll();
