@@ -26,14 +26,10 @@ export function onCatchUp(ctx: StepContext, call: string, from: Sender, request:
   const isRepeated =
     catchUp?.request.source === request.source && comparePositions(catchUp.request.position, request.position) === 0;
   if (catchUp !== null && isRepeated) {
-    if (catchUp.calls.length >= PENDING_CALLS_MAX)
-      return refuseCalls(
-        ctx,
-        [call],
-        "not_ready",
-        `${ctx.self} already has ${catchUp.calls.length} catch-up requests waiting`,
-      );
-    ctx.set({ catchUp: { ...catchUp, calls: [...catchUp.calls, call] } });
+    // The oldest calls may have timed out. If only they learned of a failure, the next one would repeat the catch-up.
+    const calls = [...catchUp.calls, call];
+    refuseCalls(ctx, calls.slice(0, -PENDING_CALLS_MAX), "not_ready", `${ctx.self} is still catching up`);
+    ctx.set({ catchUp: { ...catchUp, calls: calls.slice(-PENDING_CALLS_MAX) } });
     return;
   }
   refuseCalls(
