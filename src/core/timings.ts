@@ -145,3 +145,6 @@ export function timingsFrom(
     observeFastMs: 3,
   };
 }
+
+/** A single disk request counts as progress for this many times `detect`. After that, the disk may be hung. */
+export const DISK_REQUEST_DETECTS = 8;

@@ -49,6 +49,8 @@ describe("runs that once violated an invariant", () => {
     ["a restarted sidecar does not reuse the number of a voided change", 143_940_683_667],
     ["followers wait for a candidate's slow write of its state file", 369_729_841_196],
     ["a stalled node does not outbid a coordinator that stalled just before it", 369_729_841_915],
+    ["a catch-up from a frozen source ends", 512_206_642_832],
+    ["a new leader waits for its followers' slow flush of its first record", 512_206_643_028],
   ] as const)("%s", ([, seed]) => {
     expect(runSeed(seed).violation).toBeNull();
   });

@@ -8,6 +8,7 @@ import { hasPassed } from "../state/clock.js";
 import type { LocalPostgres } from "../state/postgres.js";
 import type { StepContext } from "../state/step_context.js";
 import type { Work } from "../state/work.js";
+import { DISK_REQUEST_DETECTS } from "../timings.js";
 import type { Lsn } from "../wal/lsn.js";
 
 /** The steps that are not shown under the name of their operation. */
@@ -68,7 +69,7 @@ export function trackPeerAdvance(ctx: StepContext, id: NodeId, status: NodeStatu
   recordAdvance(ctx, id, works, before, status, status.role === "leader");
 }
 
-type Positions = Pick<NodeStatus, "flushLsn" | "replayLsn">;
+type Positions = Pick<NodeStatus, "flushLsn" | "replayLsn" | "receiverBusy">;
 
 function recordAdvance(
   ctx: StepContext,
@@ -81,10 +82,14 @@ function recordAdvance(
   // A primary's background processes write WAL even if no follower can receive it.
   const hasGrown = (before: Lsn | null, now: Lsn | null) => !leads && before !== null && now !== null && now > before;
   const hasFlushed = hasGrown(was.flushLsn, is.flushLsn);
-  if (!works && !hasFlushed && !hasGrown(was.replayLsn, is.replayLsn)) return;
   const { advanced, nowMs } = ctx.volatile;
-  const flushMs = hasFlushed ? nowMs : (lookUp(advanced, id)?.flushMs ?? 0);
-  ctx.set({ advanced: withEntry(advanced, id, { anyMs: nowMs, flushMs }) });
+  const last = lookUp(advanced, id);
+  const writeMs = hasFlushed || was.receiverBusy !== true ? nowMs : (last?.writeMs ?? nowMs);
+  const writes =
+    is.receiverBusy === true && !hasPassed(ctx, writeMs, DISK_REQUEST_DETECTS * ctx.config.timings.detectMs);
+  if (!works && !writes && !hasFlushed && !hasGrown(was.replayLsn, is.replayLsn)) return;
+  const flushMs = hasFlushed ? nowMs : (last?.flushMs ?? 0);
+  ctx.set({ advanced: withEntry(advanced, id, { anyMs: nowMs, flushMs, writeMs }) });
 }
 
 export function onWorkObserved(ctx: StepContext, op: OpId, stalled: boolean): void {

@@ -16,4 +16,6 @@ export interface Advance {
   /** By a step in progress, or by flushing or replaying WAL. */
   readonly anyMs: number;
   readonly flushMs: number;
+  /** When its walreceiver began the current disk request. */
+  readonly writeMs: number;
 }

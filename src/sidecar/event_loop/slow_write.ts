@@ -2,10 +2,7 @@
 
 import type { NodeStatus } from "../../core/messages/nodes.js";
 import type { Ports } from "../../core/ports.js";
-import type { Timings } from "../../core/timings.js";
-
-/** As for a single disk request of PostgreSQL. */
-const STALLED_DETECTS = 8;
+import { DISK_REQUEST_DETECTS, type Timings } from "../../core/timings.js";
 
 /**
  * Adds the write to the last published status, which reveals nothing that is not durable yet.
@@ -19,7 +16,7 @@ export function reportSlowWrite(
   let ageMs = 0;
   const report = () => {
     ageMs += heartbeatMs;
-    const stalled = ageMs >= STALLED_DETECTS * detectMs;
+    const stalled = ageMs >= DISK_REQUEST_DETECTS * detectMs;
     transport.publish({ ...published, work: { step: "state_file_write", ageMs: Math.floor(ageMs), stalled } });
     if (!stalled) cancel = clock.after(heartbeatMs, report);
   };
