@@ -43,6 +43,22 @@ const MANAGED: Readonly<Record<string, string>> = {
   ignore_checksum_failure: "it would serve data from damaged pages",
 };
 
+/** Lower values would leave followers and clones without walsenders or slots, and the sidecar without connections. */
+export const MINIMUMS: Readonly<Record<string, number>> = {
+  max_wal_senders: 10,
+  max_replication_slots: 16,
+  superuser_reserved_connections: 5,
+};
+
+export function minimumOf(name: string): number {
+  return lookUp(MINIMUMS, name) ?? Number.NEGATIVE_INFINITY;
+}
+
+/** Whether the value is below Quorate's minimum and is therefore raised. */
+export function isRaised(name: string, value: string): boolean {
+  return Number(value) < minimumOf(name);
+}
+
 export interface SettingRejection {
   readonly reason: string;
   /**
@@ -91,18 +107,23 @@ const RESTRICTED: Readonly<Record<string, (value: string, needed: number) => Set
     ["off", "false", "no", "0"].includes(value)
       ? undefined
       : { kind: "remove", reason: "it changes every user name at login, so that no existing role could log in" },
-  max_wal_senders: atLeast,
-  max_replication_slots: atLeast,
+  max_wal_senders: enoughForFollowers("max_wal_senders"),
+  max_replication_slots: enoughForFollowers("max_replication_slots"),
 };
 
 function mustBeOn(reason: string): (value: string) => SettingRejection | undefined {
   return (value) => (["on", "true", "yes", "1"].includes(value) ? undefined : { kind: "remove", reason });
 }
 
-function atLeast(value: string, needed: number): SettingRejection | undefined {
-  return /^\d+$/.test(value) && Number(value) >= needed
-    ? undefined
-    : correct(`${value} is too low for the number of followers in this cluster; use ${needed} or more, or remove it`);
+function enoughForFollowers(name: string): (value: string, needed: number) => SettingRejection | undefined {
+  return (value, needed) => {
+    if (/^\d+$/.test(value) && Number(value) >= needed) return undefined;
+    // A value below the minimum would be accepted, but raised.
+    const lowest = Math.max(needed, minimumOf(name));
+    return correct(
+      `${value} is too low for the number of followers in this cluster; use ${lowest} or more, or remove it`,
+    );
+  };
 }
 
 /**

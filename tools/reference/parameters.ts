@@ -1,10 +1,10 @@
 /** docs/reference/parameters-set.md: what the code that configures PostgreSQL returns, with parameter_reasons.ts. */
 import { HOT_STANDBY_SETTINGS } from "../../src/core/messages/postgres_facts.js";
 import { PRELOAD_PARAMETER } from "../../src/postgres/commit_guard/commit_guard.js";
-import { checkSetting } from "../../src/postgres/managed_settings.js";
+import { checkSetting, minimumOf } from "../../src/postgres/managed_settings.js";
 import { LOG_FILE_DEFAULTS } from "../../src/postgres/server/log_settings.js";
 import { standbySettings } from "../../src/postgres/server/safe_start.js";
-import { commandLine, minimumOf } from "../../src/postgres/server/settings.js";
+import { commandLine } from "../../src/postgres/server/settings.js";
 import { parametersOf } from "../../src/postgres/server/settings_file.js";
 import { standbyTimeouts, WALSENDER } from "../../src/postgres/server/timeouts.js";
 import { DEFAULT_MAX_WAL_BYTES, retentionSettings } from "../../src/postgres/server/wal_budget.js";

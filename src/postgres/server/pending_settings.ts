@@ -11,10 +11,10 @@ import {
   type PendingSetting,
 } from "../../core/messages/postgres_facts.js";
 import { MANAGED_AUTO_CONF_PARAMETERS } from "../data_directory/auto_conf.js";
-import { checkSetting, hasSeveralDots } from "../managed_settings.js";
+import { checkSetting, hasSeveralDots, minimumOf } from "../managed_settings.js";
 import type { PendingSettingRow } from "../sql/configuration.js";
 import { type HintedServer, removeAlteredHint } from "./alter_system_hint.js";
-import { minimumOf, SLOT_TIMEOUT } from "./settings.js";
+import { SLOT_TIMEOUT } from "./settings.js";
 import { LEADER_TIMEOUTS } from "./timeouts.js";
 
 export interface Settings {

@@ -6,7 +6,7 @@
 import { release } from "node:os";
 import { lookUp } from "../../core/lookup.js";
 import { HOT_STANDBY_SETTINGS } from "../../core/messages/postgres_facts.js";
-import { checkSetting, hasSeveralDots } from "../managed_settings.js";
+import { checkSetting, hasSeveralDots, MINIMUMS } from "../managed_settings.js";
 import { parametersFor, traitsOf } from "../versions.js";
 import { archiveCommandOf } from "./archiving.js";
 import { logCommandLine, withLogDestination } from "./log_settings.js";
@@ -170,22 +170,6 @@ function managed(options: CommandLineOptions): Record<string, string> {
 function syncfsReportsErrors({ platform = process.platform, kernel = release() }: CommandLineOptions): boolean {
   const [major = 0, minor = 0] = kernel.split(".").map((part) => Number.parseInt(part, 10));
   return platform === "linux" && (major > 5 || (major === 5 && minor >= 8));
-}
-
-/** Lower values would leave followers and clones without walsenders or slots, and the sidecar without connections. */
-const MINIMUMS: Readonly<Record<string, number>> = {
-  max_wal_senders: 10,
-  max_replication_slots: 16,
-  superuser_reserved_connections: 5,
-};
-
-export function minimumOf(name: string): number {
-  return lookUp(MINIMUMS, name) ?? Number.NEGATIVE_INFINITY;
-}
-
-/** Whether the value is below Quorate's minimum and is therefore raised. */
-export function isRaised(name: string, value: string): boolean {
-  return Number(value) < minimumOf(name);
 }
 
 /** Raises a value to the minimum. A non-numeric value is kept, so that PostgreSQL reports the error. */

@@ -1,6 +1,5 @@
 import { type ConnectTarget, connect, disconnect } from "../../../src/local_cluster/client.js";
-import { checkSetting } from "../../../src/postgres/managed_settings.js";
-import { isRaised } from "../../../src/postgres/server/settings.js";
+import { checkSetting, isRaised } from "../../../src/postgres/managed_settings.js";
 import type { Part } from "./part.js";
 
 const CONNECT_MS = 20_000;
