@@ -42,9 +42,9 @@ export class PlainListener {
     return port;
   }
 
-  /** Stops accepting connections. The gRPC server closes the existing ones. */
-  close(): void {
-    this.server.close();
+  /** Stops accepting connections, and resolves when all have ended. The gRPC server closes the existing ones. */
+  close(): Promise<void> {
+    return new Promise((resolve) => this.server.close(() => resolve()));
   }
 
   destroyConnections(): void {

@@ -187,27 +187,21 @@ export class PeerServer {
    * Ends streams and calls with a reason, so that peers notice immediately, and destroys the remaining connections
    * after `CLOSE_MS`.
    */
-  close(): Promise<void> {
-    if (this.closed) return Promise.resolve();
+  async close(): Promise<void> {
+    if (this.closed) return;
     this.closed = true;
     this.calls.failAll(stopping(this.options.self));
     this.watchers.close();
     this.poolers.close();
-    this.listener.close();
-    return new Promise((resolve) => {
-      const ended = (): void => {
-        this.listener.destroyConnections();
-        resolve();
-      };
-      const force = setTimeout(() => {
-        this.server.forceShutdown();
-        ended();
-      }, CLOSE_MS);
-      this.server.tryShutdown(() => {
-        clearTimeout(force);
-        ended();
-      });
-    });
+    const ended = this.listener.close();
+    // On Node.js 24, the callback does not wait for injected connections, whose responses may still be unsent.
+    this.server.tryShutdown(() => undefined);
+    const force = setTimeout(() => {
+      this.server.forceShutdown();
+      this.listener.destroyConnections();
+    }, CLOSE_MS);
+    await ended;
+    clearTimeout(force);
   }
 
   private envelope(): Envelope {

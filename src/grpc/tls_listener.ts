@@ -71,9 +71,9 @@ export class TlsListener {
     return port;
   }
 
-  /** Stops accepting connections. The gRPC server closes the authenticated ones. */
-  close(): void {
-    this.server.close();
+  /** Stops accepting connections, and resolves when all have ended. The gRPC server closes the authenticated ones. */
+  close(): Promise<void> {
+    return new Promise((resolve) => this.server.close(() => resolve()));
   }
 
   /** Destroys all remaining connections, including those still in the handshake. */

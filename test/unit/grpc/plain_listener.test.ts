@@ -16,7 +16,7 @@ test("a client that exhausts the connection limit loses only its own connections
   onTestFinished(() => {
     for (const socket of open) socket.destroy();
     listener.destroyConnections();
-    listener.close();
+    return listener.close();
   });
   const client = async (localAddress: string) => {
     const socket = connect({ host: HOST, port, localAddress }).on("error", () => undefined);
