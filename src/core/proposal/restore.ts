@@ -125,7 +125,7 @@ function checkMembers(ruleset: Ruleset, replies: readonly RestoreReply[], self: 
       "others_away",
       `a restore requires every member, but the WAL position of ${missing.join(" and ")} is unknown`,
       missing,
-      "wait until quorate status shows all members as running, or remove the lost ones, then retry",
+      "wait until quorate status shows no member as unreachable or starting, or remove the lost ones, then retry",
     );
   const older = idsOf(replies.filter(({ restores }) => !restores));
   if (older.length > 0)
