@@ -78,7 +78,10 @@ export function followerSlotProblems(
   late: readonly string[],
 ): readonly Problem[] {
   const synced = new Set(local.filter((slot) => slot.synced && slot.wal_status !== "lost").map((s) => s.slot_name));
-  const missing = leader.filter((slot) => slot.failover && slot.wal_status !== "lost" && !synced.has(slot.slot_name));
+  const missing = leader.filter(
+    (slot) =>
+      slot.failover && slot.wal_status !== "lost" && !synced.has(slot.slot_name) && !isCopyingTable(slot, leader),
+  );
   const problems: Problem[] = [];
   if (missing.length > 0 && missing.every(({ active }) => !active))
     problems.push(unconsumedProblem(LOGICAL_UNCONSUMED, missing));
@@ -113,6 +116,19 @@ export function followerSlotProblems(
       next: `wait for the consumer to catch up before a switchover to this node${dropHint(lateSlots)}`,
     });
   return problems;
+}
+
+/**
+ * A table synchronization slot is inactive while its subscriber copies the table, which can take hours. After a
+ * failover, the subscriber repeats that copy with a new slot. A stopped subscriber may have finished it already.
+ */
+function isCopyingTable(slot: UserSlot, all: readonly UserSlot[]): boolean {
+  const isTableSync = ({ slot_name }: UserSlot) => /^pg_\d+_sync_\d+_\d+$/.test(slot_name);
+  // Empty for a migration, which repeats the copy in either case.
+  const subscriptions = all.filter(
+    (other) => other.failover && other.database === slot.database && !isTableSync(other),
+  );
+  return isTableSync(slot) && !slot.active && subscriptions.every(({ active }) => active);
 }
 
 /** A warning, because no repair of the node ends it. A switchover to the node still needs consent. */

@@ -72,7 +72,8 @@ describe("a migration whose source is a Quorate cluster", NEEDS_DUMP, () => {
      */
     const waitForSlotSync = async () => {
       const { leader } = await source.untilHealthy();
-      const syncedSql = "select count(*) from pg_replication_slots where synced and not temporary";
+      const syncedSql =
+        "select count(*) from pg_replication_slots where synced and not temporary and slot_name !~ '_sync_'";
       for (const id of syncsSlots ? source.others(leader) : [])
         await waitFor(`${id} to have the slot`, HEAL_MS, async () => (await source.queryValue(id, syncedSql)) === "1");
       return leader;

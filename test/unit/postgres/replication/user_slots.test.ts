@@ -98,6 +98,19 @@ describe("logical slots", () => {
     expect(unconsumed.map(({ code }) => code)).toEqual(["logical_slot_unconsumed", "physical_slot_unconsumed"]);
     for (const persistent of [[], unconsumed])
       expect(reportedSlotProblems(unconsumed, persistent).filter(isOnlyWarning).filter(needsConsent)).toHaveLength(2);
+    const duringTableSync = (subscriber: boolean, table: boolean) =>
+      followerSlotProblems(
+        [
+          logical("sub", { failover: true, active: subscriber }),
+          logical("pg_1_sync_2_3", { failover: true, active: table }),
+        ],
+        [logical("sub", { synced: true })],
+        [],
+      ).map(({ code }) => code);
+    expect(duringTableSync(true, false)).toEqual([]);
+    expect(followerSlotProblems([logical("pg_1_sync_2_3", { failover: true, active: false })], [], [])).toEqual([]);
+    expect(duringTableSync(true, true)).toEqual(["logical_slot_not_synchronized"]);
+    expect(duringTableSync(false, false)).toEqual(["logical_slot_unconsumed"]);
     const leader = [logical("sync", { failover: true, active: true })];
     const missing = followerSlotProblems(leader, [], []);
     expect(reportedSlotProblems(missing, [])).toMatchObject([{ code: "logical_slot_synchronizing" }]);
