@@ -156,9 +156,25 @@ test("if no survivor can detect a revert, the former leader keeps the commits", 
   expect(readdirSync(pathOf(cluster, leader)).filter((name) => name.startsWith("pgdata.discarded."))).toHaveLength(1);
 });
 
+/**
+ * The leader repeats the rulesets after the first checkpoint in a segment. With damage before that message, a witness
+ * does not abstain, but refuses to start (`wal_missing` in wal_store.test.ts).
+ */
+async function untilRulesetsRepeated(cluster: TestCluster, witness: string): Promise<void> {
+  const leader = await cluster.leader();
+  await cluster.queryValue(leader, "create table before_switch ()");
+  const switched = parseLsn((await cluster.queryValue(leader, "select pg_switch_wal()")) ?? "");
+  await cluster.queryValue(leader, "checkpoint");
+  await waitFor("the witness to store the rulesets", HEAL_MS, async () => {
+    const { rules } = JSON.parse(await readFile(pathOf(cluster, witness, "wal", "log.json"), "utf8"));
+    return BigInt(rules.at) > switched;
+  });
+}
+
 test("a witness with damaged WAL abstains, and only give-up continues without the commits", async (context) => {
   const cluster = await dedicatedCluster(context, await TestCluster.bootstrap({}, withLastAsWitness));
   cluster.losesCommits = true;
+  await untilRulesetsRepeated(cluster, "n3");
   const { leader, lagging, victim } = await damageOnlyCopy(cluster, true);
   await cluster.stopSidecar(victim);
   await writeFile(pathOf(cluster, victim, "state", ACCEPT_LOST_WAL), "");
