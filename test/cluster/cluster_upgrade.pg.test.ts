@@ -55,13 +55,13 @@ async function expectRollingUpgrade(version: Released): Promise<void> {
   await expectSidecarRole(cluster, leader);
 }
 
-/** The gate has no time for every release. */
-const OUTSIDE_GATE: readonly Released[] = ["ec86a2eb"];
+/** The full run upgrades from every release. */
+const IN_GATE = RELEASED.slice(-2);
 
 for (const version of RELEASED)
   test(
     `a rolling upgrade from ${version} causes no election and no PostgreSQL restart`,
-    { ...NEEDS_RELEASED, tags: OUTSIDE_GATE.includes(version) ? [] : ["gate"] },
+    { ...NEEDS_RELEASED, tags: IN_GATE.includes(version) ? ["gate"] : [] },
     () => expectRollingUpgrade(version),
   );
 
