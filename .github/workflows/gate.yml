@@ -21,12 +21,13 @@ jobs:
       fail-fast: false
       matrix:
         include:
+          # Node.js 20 is the oldest supported version. The packages and the image ship 24.
           - { script: test, postgres: 19, node: 20 }
-          - { script: "test:long", postgres: 19, node: 20 }
-          - { script: "test:gate", postgres: 15, node: 20 }
+          - { script: test, postgres: 19, node: 24 }
+          - { script: "test:long", postgres: 19, node: 24 }
+          - { script: "test:gate", postgres: 15, node: 24 }
           - { script: "test:gate:newest", postgres: 19, node: 24 }
           - { script: "test:gate:tools", postgres: 18, node: 24 }
-          - { script: "test:smoke", postgres: 19, node: 24 }
           - { script: "test:smoke", postgres: 19, node: 26 }
     steps:
       - uses: actions/checkout@v6
