@@ -176,6 +176,10 @@ export interface Usage {
   /** As in `ps`: R is running or waiting for a CPU, D waiting for a disk, S sleeping, T stopped. */
   readonly state: string;
   readonly cpuMs: number;
+  /** The time in the run queue. 0 if the kernel has no scheduler statistics. */
+  readonly cpuWaitMs: number;
+  /** Read and written, also through the page cache. Null if the kernel does not show it to this user. */
+  readonly ioBytes: number | null;
 }
 
 const MS_PER_TICK = 10;
@@ -185,8 +189,14 @@ export function readUsage(id: number): Usage | null {
   const stat = readStat(id);
   if (stat === null || !isLive(stat)) return null;
   // Clock ticks miss the short runs between two disk requests, but not every kernel has scheduler statistics.
-  const nanoseconds = Number.parseInt(readProcFile(id, "schedstat") ?? "", 10);
-  return { state: stat.state.toUpperCase(), cpuMs: nanoseconds / 1e6 || stat.cpuTicks * MS_PER_TICK };
+  const [ranNs = 0, waitedNs = 0] = (readProcFile(id, "schedstat") ?? "").split(" ").map(Number);
+  const [, read, written] = /^rchar: (\d+)\nwchar: (\d+)/.exec(readProcFile(id, "io") ?? "") ?? [];
+  return {
+    state: stat.state.toUpperCase(),
+    cpuMs: ranNs / 1e6 || stat.cpuTicks * MS_PER_TICK,
+    cpuWaitMs: waitedNs / 1e6,
+    ioBytes: read === undefined ? null : Number(read) + Number(written),
+  };
 }
 
 export interface DataDirProcess extends ProcessId {

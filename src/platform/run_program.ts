@@ -4,8 +4,8 @@ import { createInterface } from "node:readline";
 import type { Readable } from "node:stream";
 import { hasCode } from "./errors.js";
 import { atLowPriority } from "./low_priority.js";
-import { HAS_PROC, listDescendants } from "./proc_table.js";
-import { PROBE_INTERVAL_MS, ProgressDeadline, processProgress } from "./progress.js";
+import { HAS_PROC } from "./proc_table.js";
+import { noteProcess, processProgress, watchProgress } from "./progress.js";
 
 export interface ProgramOptions {
   /** An `OsUser`. By default, the user of this process. */
@@ -78,7 +78,7 @@ export async function runProgram(
   // A write fails if the program exits without reading its input. The exit status reports why.
   child.stdin?.on("error", () => undefined).end(input);
   options.onSpawn?.(child);
-  const exit = await untilEnded(child, options);
+  const exit = await untilEndedOrStalled(child, options);
   signal?.throwIfAborted();
   const stdoutBytes = stdout();
   return {
@@ -122,19 +122,21 @@ function collect(stream: Readable | null, onLine?: LineHandler, tailBytes = Numb
   return () => Buffer.concat(chunks).subarray(Math.max(0, bytes - tailBytes));
 }
 
-function onStall({ pid = -1, stdout, stderr }: ChildProcess, stallMs: number, expire: () => void): NodeJS.Timeout {
-  const tasks = () => ({ workers: [pid, ...listDescendants([pid])] });
-  const deadline = new ProgressDeadline(stallMs, processProgress(tasks, stallMs));
-  for (const pipe of [stdout, stderr]) pipe?.on("data", deadline.advanced);
-  const timer: NodeJS.Timeout = setTimeout(
-    () => (deadline.hasPassed() ? expire() : timer.refresh()),
-    PROBE_INTERVAL_MS,
+function untilEndedOrStalled(child: ChildProcess, options: ProgramOptions): Promise<Exit> {
+  const { stallMs: limitMs } = options;
+  if (limitMs === undefined || !HAS_PROC) return untilEnded(child, options);
+  return watchProgress(
+    { limitMs, probe: (processes) => processProgress(() => ({ workers: processes() }), { oneRequestMs: limitMs }) },
+    (stalled, advanced) => {
+      for (const pipe of [child.stdout, child.stderr]) pipe?.on("data", advanced);
+      return untilEnded(child, options, stalled);
+    },
   );
-  return timer;
 }
 
-function untilEnded(child: ChildProcess, options: ProgramOptions): Promise<Exit> {
+function untilEnded(child: ChildProcess, options: ProgramOptions, stalled?: AbortSignal): Promise<Exit> {
   const { signal, timeoutMs, killSignal = "SIGTERM", processGroup } = options;
+  noteProcess(child);
   const timers: NodeJS.Timeout[] = [];
   let timedOut = false;
   let stop = (): void => undefined;
@@ -163,7 +165,7 @@ function untilEnded(child: ChildProcess, options: ProgramOptions): Promise<Exit>
       stop();
     };
     if (timeoutMs !== undefined) timers.push(setTimeout(expire, timeoutMs));
-    if (options.stallMs !== undefined && HAS_PROC) timers.push(onStall(child, options.stallMs, expire));
+    stalled?.addEventListener("abort", expire, { once: true });
     signal?.addEventListener("abort", stop, { once: true });
     child.on("error", reject).once("close", (code, killedBy) => {
       // An interrupted program has not waited for its workers. A hung one would keep their lock, such as pgBackRest's.

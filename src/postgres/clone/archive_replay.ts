@@ -1,10 +1,12 @@
 /** Brings a restored backup up to the leader: from the WAL archive on a private server, and then by streaming. */
+
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import type { Lsn } from "../../core/wal/lsn.js";
 import { formatPosition, type Position } from "../../core/wal/position.js";
 import { checkDiskSpace, KEEP_FREE_BYTES } from "../../platform/disk_space.js";
 import { CodedError, errorMessage, hasCode } from "../../platform/errors.js";
+import { watchProgress } from "../../platform/progress.js";
 import type { FetchCommand } from "../backup_repository/repository.js";
 import { guardedRestoreCommand } from "../backup_repository/restore_command.js";
 import { readControlData } from "../data_directory/control_data.js";
@@ -14,8 +16,8 @@ import { startPrivateServer } from "../private_server/private_server.js";
 import type { SafeStartOptions } from "../server/start_options.js";
 import { WAL_REMOVED } from "../wal_stream/stream.js";
 import type { BuildContext } from "./built_clone.js";
+import { cloneStalled } from "./clone_stalled.js";
 import { appendLeaderWal, inspectLeader, type LeaderState, readWalEnd } from "./leader_wal.js";
-import { withStallGuard } from "./stall_guard.js";
 
 /** Includes the sync of all files when PostgreSQL starts. */
 const REPLAY_STALL_MS = 300_000;
@@ -97,12 +99,12 @@ async function replayUntilWithin(reachBytes: bigint, replay: Replay, context: Re
     return lacksWal || (reachBytes > 0n && leaderLsn - replayed <= reachBytes);
   };
   const guard = {
-    what: "replay from the WAL archive",
+    stalled: cloneStalled("replay from the WAL archive"),
     signal: leader.signal,
     limitMs: () => limitMs(REPLAY_STALL_MS),
     check: () => checkFreeSpace(disks),
   };
-  const server = await withStallGuard(guard, async (signal, advanced) => {
+  const server = await watchProgress(guard, async (signal, advanced) => {
     const started = await startPrivateServer({
       binaries: start.binaries,
       stateDir: start.stateDir,

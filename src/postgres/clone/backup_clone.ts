@@ -1,10 +1,12 @@
 /** Builds a clone from a base backup in the repository, or from one that someone has restored in place. */
+
 import { symlinkSync } from "node:fs";
 import { mkdir, readdir, rm, symlink } from "node:fs/promises";
 import { join } from "node:path";
 import { syncDirectory } from "../../platform/durable_files.js";
 import { chownToUser } from "../../platform/os_user.js";
 import { abortAfter } from "../../platform/polling.js";
+import { watchProgress } from "../../platform/progress.js";
 import { ownRepositories, readEach } from "../backup_repository/read_each.js";
 import type { BaseBackup, ReadOnlyRepository } from "../backup_repository/repository.js";
 import { shellFetchCommand } from "../backup_repository/restore_command.js";
@@ -17,9 +19,9 @@ import { checkFreeSpace, type RepositoryContext, replayAndCatchUp } from "./arch
 import { writeClone } from "./base_backup.js";
 import type { BuiltClone } from "./built_clone.js";
 import { type CloneLayout, type CloneLocation, planTablespace, planWal } from "./clone_locations.js";
+import { cloneStalled } from "./clone_stalled.js";
 import { checkContained } from "./leader_wal.js";
 import { directorySize } from "./rejoin_check.js";
-import { withStallGuard } from "./stall_guard.js";
 
 const RESTORE_STALL_MS = 120_000;
 
@@ -70,7 +72,7 @@ async function restore(source: BackupSource, layout: CloneLayout, context: Repos
   const roots = () => [cloneDir, ...locations.map(({ root }) => root)];
   let bytes: number | null = null;
   const guard = {
-    what: "the restore",
+    stalled: cloneStalled("the restore"),
     signal: leader.signal,
     limitMs: () => limitMs(RESTORE_STALL_MS),
     // The tool reports only complete files.
@@ -81,7 +83,7 @@ async function restore(source: BackupSource, layout: CloneLayout, context: Repos
     // The size of each tablespace is unknown.
     check: () => bytes !== null && checkFreeSpace(roots(), locations.length === 0 ? totalBytes - bytes : 0),
   };
-  await withStallGuard(guard, (signal, advanced) =>
+  await watchProgress(guard, (signal, advanced) =>
     repository.restore({
       label: backup.label,
       directory: cloneDir,

@@ -2,6 +2,7 @@
 
 import { errorMessage } from "../../platform/errors.js";
 import { deadlineAfter, pollUntil } from "../../platform/polling.js";
+import { watchProgress } from "../../platform/progress.js";
 import { readRequestedSource } from "../../platform/requested_source.js";
 import { chooseBackup } from "../backup_repository/choose_backup.js";
 import { ownRepositories } from "../backup_repository/read_each.js";
@@ -10,9 +11,9 @@ import { readDataMajorVersion } from "../binaries/selection.js";
 import type { RepositoryContext } from "../clone/archive_replay.js";
 import { cloneFromBackup, recoverInPlace } from "../clone/backup_clone.js";
 import type { BuildContext, BuiltClone } from "../clone/built_clone.js";
+import { cloneStalled } from "../clone/clone_stalled.js";
 import { inspectLeader } from "../clone/leader_wal.js";
 import { cloneFromLocalCopy } from "../clone/local_copy.js";
-import { withStallGuard } from "../clone/stall_guard.js";
 import { readRestoredLabel } from "../data_directory/restored_backup.js";
 import type { LocalPostgresOptions } from "../local_options.js";
 
@@ -81,8 +82,8 @@ export class CloneSources {
     await pollUntil(deadlineAfter(STATUSES_MS), 100, () => leader.signal.aborted || isAwaited?.() !== "perhaps");
     if (!isLastResort && isAwaited?.() !== "no")
       return this.skip("node_needed", "commits may be waiting for this node, and must not depend on the repository");
-    const guard = { what: "listing the backups", signal: leader.signal, limitMs: () => LIST_MS };
-    const contents = await withStallGuard(guard, (signal) => repository.list(signal));
+    const guard = { stalled: cloneStalled("listing the backups"), signal: leader.signal, limitMs: () => LIST_MS };
+    const contents = await watchProgress(guard, (signal) => repository.list(signal));
     const isOwn =
       contents?.systemIdentifier === String(state.systemIdentifier) && contents.major === start.binaries.major;
     const backup = isOwn ? chooseBackup(contents.backups, state.history, { kind: "latest" }) : null;

@@ -1,13 +1,12 @@
-/** Reports and ends operations that have stopped advancing: docs/development/postgres.md#progress-of-long-operations */
+/** The limits after which an operation is stalled or hung: docs/development/postgres.md#progress-of-long-operations */
 import { CodedError } from "../../platform/errors.js";
-import { Periodic } from "../../platform/periodic.js";
-import { HAS_PROC, isRunning, listDescendants, listOwnThreads, readProcess } from "../../platform/proc_table.js";
+import { HAS_PROC, isRunning, listOwnThreads, readProcess } from "../../platform/proc_table.js";
 import {
-  anyProgress,
-  notedProgress,
-  PROBE_INTERVAL_MS,
+  type ActivityLimits,
+  cpuWaits,
   ProgressDeadline,
   type ProgressProbe,
+  watchProgress,
 } from "../../platform/progress.js";
 import { knownPostmaster } from "../server/postmaster_record.js";
 import { serverProgress } from "../server/server_progress.js";
@@ -15,6 +14,8 @@ import { serverProgress } from "../server/server_progress.js";
 /** In multiples of `timings.detect` without progress. */
 const STALLED_DETECTS = 4;
 const HUNG_DETECTS = 8;
+/** How long CPU time without I/O counts as progress. */
+const CPU_ONLY_DETECTS = 8;
 const DOUBLINGS_MAX = 6;
 /** An operation may sleep for several seconds, for example until a lock timeout. Without /proc, most work is invisible. */
 const DETECT_MIN_MS = HAS_PROC ? 1_500 : 75_000;
@@ -29,24 +30,46 @@ export interface WatchedOperation {
   readonly abandon?: { isPossible(): boolean; run(error: Error): Promise<void> } | undefined;
 }
 
+export interface Evidence {
+  readonly probe: (limits: ActivityLimits, processes: () => readonly number[]) => ProgressProbe;
+  readonly cpuWaits?: () => () => number;
+}
+
 export class HangDetector {
   /** By kind of operation, since its last success. */
   private readonly hangs = new Map<string, number>();
   private readonly failures = new Map<string, number>();
+  /** Consecutive attempts that stalled. The core may abandon one before it counts as hung, or although it succeeds. */
+  private readonly stalls = new Map<string, number>();
   private currentKind = "";
   private readonly detectMs: number;
 
   constructor(
     detectMs: number,
-    private readonly newProbe: (oneRequestMs: number) => ProgressProbe,
+    private readonly evidence: Evidence,
   ) {
     this.detectMs = Math.max(detectMs, DETECT_MIN_MS);
   }
 
   /** Each hang doubles the limit, in case the work advances in a way that no probe shows. */
-  deadline(kind: string): ProgressDeadline {
+  private limitsOf(kind: string) {
     const unitMs = this.detectMs * 2 ** (this.hangs.get(kind) ?? 0);
-    return new ProgressDeadline(HUNG_DETECTS * unitMs, this.newProbe(STALLED_DETECTS * unitMs));
+    return {
+      stalledMs: STALLED_DETECTS * unitMs,
+      hungMs: HUNG_DETECTS * unitMs,
+      oneRequestMs: STALLED_DETECTS * unitMs,
+      cpuOnlyMs: CPU_ONLY_DETECTS * this.detectMs * 2 ** (this.stalls.get(kind) ?? 0),
+    };
+  }
+
+  /** For work that continues after its operation. */
+  deadline(kind: string): ProgressDeadline {
+    const limits = this.limitsOf(kind);
+    return new ProgressDeadline(
+      limits.hungMs,
+      this.evidence.probe(limits, () => []),
+      this.evidence.cpuWaits?.(),
+    );
   }
 
   /** The limit for a short step of the current operation, such as a reload. Each failure of that kind doubles it. */
@@ -54,7 +77,7 @@ export class HangDetector {
     return firstMs * 2 ** Math.min(this.failures.get(this.currentKind) ?? 0, DOUBLINGS_MAX);
   }
 
-  recordHang(kind: string, { limitMs }: ProgressDeadline): Error {
+  recordHang(kind: string, limitMs: number): Error {
     this.hangs.set(kind, (this.hangs.get(kind) ?? 0) + 1);
     return new CodedError(
       "operation_hung",
@@ -63,26 +86,31 @@ export class HangDetector {
     );
   }
 
-  /** Uses a timer and /proc only, so it also works while the operation waits for a query or a file. */
   async watch<T>({ kind, onStalled, abandon }: WatchedOperation, run: () => Promise<T>): Promise<T> {
-    const deadline = this.deadline(kind);
-    let wasStalled = false;
+    const limits = this.limitsOf(kind);
+    let [wasStalled, hasStalled] = [false, false];
     let hang = null as Error | null;
-    const check = async () => {
-      const isStalled = deadline.idleMs() >= (deadline.limitMs * STALLED_DETECTS) / HUNG_DETECTS;
+    let fencing: Promise<unknown> | undefined;
+    const check = async (idleMs: number) => {
+      const isStalled = idleMs >= limits.stalledMs;
       if (isStalled !== wasStalled) onStalled(isStalled);
       wasStalled = isStalled;
-      if (!deadline.hasPassed() || abandon?.isPossible() !== true) return;
-      hang ??= this.recordHang(kind, deadline);
-      await abandon.run(hang);
+      hasStalled ||= isStalled;
+      if (idleMs < limits.hungMs || abandon?.isPossible() !== true) return;
+      hang ??= this.recordHang(kind, limits.hungMs);
+      // If fencing fails, the next check or the next operation repeats it.
+      fencing = Promise.allSettled([abandon.run(hang)]);
+      await fencing;
     };
-    // If fencing fails, the next pass or the next operation repeats it.
-    const timer = new Periodic(check, { intervalMs: PROBE_INTERVAL_MS / 2, onError: () => undefined }).start();
+    const probe = (processes: () => readonly number[]) => this.evidence.probe(limits, processes);
+    const watch = { limitMs: UNTIL_HUNG_MS, probe, cpuWaitMs: this.evidence.cpuWaits?.(), check };
     this.currentKind = kind;
-    const [result] = await Promise.allSettled([run()]);
+    const [result] = await Promise.allSettled([watchProgress(watch, run)]);
     this.currentKind = "";
     this.failures.set(kind, result.status === "rejected" ? (this.failures.get(kind) ?? 0) + 1 : 0);
-    await timer.stop();
+    if (hasStalled) this.stalls.set(kind, (this.stalls.get(kind) ?? 0) + 1);
+    else if (result.status === "fulfilled") this.stalls.delete(kind);
+    await fencing;
     // Even a result describes a server that has been fenced.
     if (hang !== null) throw hang;
     if (result.status === "rejected") throw result.reason;
@@ -99,17 +127,17 @@ export function runningPostmaster(dataDir: string): number | undefined {
 
 const TOOLS: ReadonlySet<string | undefined> = new Set(["initdb", "postgres", "pg_rewind"]);
 
-/** The server, the sidecar's backends and file access, and the programs that run while the server is down. */
-export function operationProgress(
-  dataDir: string,
-  backends: () => readonly number[],
-  oneRequestMs: number,
-): ProgressProbe {
+/** The server, the sidecar's backends and file access, and the operation's programs while the server is down. */
+export function operationEvidence(dataDir: string, backends: () => readonly number[]): Evidence {
   const postmaster = () => runningPostmaster(dataDir);
-  const tools = () => listDescendants([process.pid]).filter((pid) => TOOLS.has(readProcess(pid)?.name));
-  const others = () => ({
-    workers: postmaster() === undefined ? tools() : [],
-    pollers: [...backends(), ...listOwnThreads()],
-  });
-  return anyProgress(notedProgress(), serverProgress(postmaster, oneRequestMs, others));
+  const pollers = () => [...backends(), ...listOwnThreads()];
+  return {
+    probe(limits, processes) {
+      const tools = () => processes().filter((pid) => TOOLS.has(readProcess(pid)?.name));
+      const others = () => ({ workers: postmaster() === undefined ? tools() : [], pollers: pollers() });
+      return serverProgress(postmaster, limits, others);
+    },
+    // V8's background threads compete for a CPU without delaying the operation.
+    cpuWaits: () => cpuWaits(() => [process.pid, ...backends()]),
+  };
 }

@@ -19,7 +19,7 @@ import { type Instance, MANUAL_STOP_HINT, STOP_DEADLINE_MS } from "../server/ins
 import { LogRotator } from "../server/log_files.js";
 import { type SafeStartOptions, serverPaths } from "../server/start_options.js";
 import { startAccepted } from "../validation/accepted_settings.js";
-import { HangDetector, operationProgress, runningPostmaster } from "./hang_detector.js";
+import { HangDetector, operationEvidence, runningPostmaster } from "./hang_detector.js";
 import { shutDownPrimary } from "./primary_restart.js";
 import { type Listening, StartingServer } from "./starting_server.js";
 
@@ -50,9 +50,7 @@ export class ServerLifecycle extends EventEmitter<{ gone: [string]; over: []; re
     super();
     this.options = options;
     const backends = () => this.running?.backendPids ?? [];
-    this.hangs = new HangDetector(options.detectMs ?? 0, (ms) =>
-      operationProgress(options.start.dataDir, backends, ms),
-    );
+    this.hangs = new HangDetector(options.detectMs ?? 0, operationEvidence(options.start.dataDir, backends));
     const shutdownSignal = this.closing.signal;
     new LogRotator({ ...options, logFile: serverPaths(options.start.stateDir).logFile, shutdownSignal });
     this.settings = new SettingsMonitor(options, {

@@ -211,7 +211,7 @@ export class WithoutSql {
     const { hangs } = this.lifecycle;
     const deadline = hangs.deadline("revoke");
     const isCancelled = () => {
-      if (this.stopped === stopped && deadline.hasPassed()) throw hangs.recordHang("revoke", deadline);
+      if (this.stopped === stopped && deadline.hasPassed()) throw hangs.recordHang("revoke", deadline.limitMs);
       return this.stopped !== stopped;
     };
     if (!(await server.untilBlocked(stopped, isCancelled)) || this.stopped !== stopped) return;

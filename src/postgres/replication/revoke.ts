@@ -8,8 +8,8 @@ import type { Lsn } from "../../core/wal/lsn.js";
 import { formatLsn, parseLsn } from "../../core/wal/lsn.js";
 import type { Position, Term } from "../../core/wal/position.js";
 import { hasCode } from "../../platform/errors.js";
-import { type Deadline, deadlineAfter, poll } from "../../platform/polling.js";
-import { noteProgress } from "../../platform/progress.js";
+import { deadlineAfter, poll } from "../../platform/polling.js";
+import { noteProgress, type ProgressDeadline } from "../../platform/progress.js";
 import { readControlData } from "../data_directory/control_data.js";
 import { readHistory } from "../data_directory/history_file.js";
 import { findWalEnd } from "../data_directory/wal_end.js";
@@ -195,7 +195,7 @@ export const REPLAY_RESUME = "select pg_wal_replay_resume()";
 
 type Standby = Pick<PositionOptions, "session" | "dataDir">;
 
-async function waitForEndOfWal(standby: Standby, deadline: Deadline): Promise<Lsn> {
+async function waitForEndOfWal(standby: Standby, deadline: ProgressDeadline): Promise<Lsn> {
   return (await replayUntil(standby, deadline, () => false, POLL_MS)).lsn;
 }
 
@@ -211,7 +211,7 @@ export interface Replayed {
  */
 export async function replayUntil(
   { session, dataDir }: Standby,
-  deadline: Deadline,
+  deadline: ProgressDeadline,
   isFarEnough: (lsn: Lsn) => boolean,
   intervalMs: number,
 ): Promise<Replayed> {
@@ -220,7 +220,7 @@ export async function replayUntil(
   const conflicts = new ReplayConflicts(session);
   const replayed = await poll(deadline, intervalMs, async () => {
     const state = await readState(session);
-    if (state.replayLsn !== last?.replayLsn) noteProgress();
+    if (deadline.reached(state.replayLsn ?? 0n)) noteProgress();
     last = state;
     if (state.pauseState !== NOT_PAUSED) await session.query(REPLAY_RESUME);
     // The startup process started another walreceiver before it loaded the empty primary_conninfo.
@@ -261,7 +261,7 @@ function partialRecordCheck(dataDir: string): (lsn: Lsn, state: State) => Promis
 export const REPLAY_PAUSE = "select pg_wal_replay_pause()";
 
 /** Makes the startup process search for WAL once more, and returns the replay LSN. */
-async function pauseAndResume(standby: Standby, deadline: Deadline): Promise<Lsn> {
+async function pauseAndResume(standby: Standby, deadline: ProgressDeadline): Promise<Lsn> {
   const { session } = standby;
   await session.query(REPLAY_PAUSE);
   const conflicts = new ReplayConflicts(session);

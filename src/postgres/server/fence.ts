@@ -77,7 +77,9 @@ export async function fence(options: FenceOptions): Promise<FenceReport> {
     processes = list(options.dataDir, known);
   }
   // A backend that has touched much shared memory needs CPU time to exit.
-  const exiting = processProgress(() => ({ workers: [...known.values()].filter(isRunning).map(({ pid }) => pid) }), 0);
+  const exiting = processProgress(() => ({ workers: [...known.values()].filter(isRunning).map(({ pid }) => pid) }), {
+    oneRequestMs: 0,
+  });
   const deadline = new ProgressDeadline(options.deadlineMs ?? DEADLINE_MS, exiting);
   for (;;) {
     const alive = [...known.values()].filter(isRunning);

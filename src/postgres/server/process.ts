@@ -1,4 +1,5 @@
 /** Starts the postmaster with its own environment, as a process that outlives the sidecar. */
+
 import type { ChildProcess } from "node:child_process";
 import { spawn } from "node:child_process";
 import { open } from "node:fs/promises";
@@ -7,6 +8,7 @@ import { postgresEnvironment } from "../../platform/child_environment.js";
 import { atLowPriority } from "../../platform/low_priority.js";
 import type { OsUser } from "../../platform/os_user.js";
 import { chownToUser, spawnIdentity } from "../../platform/os_user.js";
+import { noteProcess, noteProgress } from "../../platform/progress.js";
 import type { Binaries } from "../binaries/binaries.js";
 
 export interface SpawnPostgresOptions {
@@ -74,6 +76,9 @@ function watch(child: ChildProcess, binary: string): Promise<PostgresChild> {
     });
   });
   child.unref();
+  noteProcess(child);
+  // The time that the preparations took must not count against this server.
+  noteProgress();
   return new Promise((done, fail) => {
     child.once("error", (cause) =>
       fail(

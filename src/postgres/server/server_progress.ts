@@ -1,6 +1,7 @@
 /** Selects the processes that show whether a start, replay, promotion or shutdown advances. */
 import { listChildren, title } from "../../platform/proc_table.js";
 import {
+  type ActivityLimits,
   anyProgress,
   ProgressDeadline,
   type ProgressProbe,
@@ -19,7 +20,7 @@ const WALRECEIVER = /: walreceiver\b/;
  */
 export function serverProgress(
   postmaster: () => number | undefined,
-  oneRequestMs: number,
+  limits: ActivityLimits,
   others: () => Tasks = () => ({ workers: [] }),
 ): ProgressProbe {
   let children: { readonly pid: number; readonly title: string }[] = [];
@@ -36,7 +37,7 @@ export function serverProgress(
     };
   };
   return anyProgress(
-    processProgress(list, oneRequestMs),
+    processProgress(list, limits),
     segmentProgress(() => children.map((child) => child.title)),
   );
 }
@@ -57,6 +58,6 @@ export function segmentProgress(titles: () => readonly string[]): ProgressProbe 
 export function serverDeadline(postmaster: { readonly pid: number } | undefined, limitMs: number): ProgressDeadline {
   return new ProgressDeadline(
     limitMs,
-    serverProgress(() => postmaster?.pid, limitMs),
+    serverProgress(() => postmaster?.pid, { oneRequestMs: limitMs }),
   );
 }

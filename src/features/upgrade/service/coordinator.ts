@@ -18,7 +18,7 @@ import type { UpgradePeers } from "./peers.js";
 import { awaitArchiver, whilePrimaryIsDown } from "./primary_shutdown.js";
 import type { UpgradeRecordFile } from "./record_file.js";
 import { findTargetBinaries } from "./rehearsal/host.js";
-import { whileAdvancing } from "./stall.js";
+import { awaitCheckpointer, runStep } from "./stall.js";
 
 export interface CoordinatorParts {
   readonly context: NodeContext;
@@ -174,7 +174,11 @@ export class Coordinator {
 
   private prepare(): Promise<Build> {
     const { context, local } = this.parts;
-    const checkpoint = () => runningInstance(local).withSession((session) => session.query("checkpoint"));
+    const checkpoint = () =>
+      awaitCheckpointer(
+        local.start.dataDir,
+        runningInstance(local).withSession((session) => session.query("checkpoint")),
+      );
     return this.locally(async (signal) => {
       await removeScratch(local.start.dataDir, signal);
       const binaries = await findTargetBinaries(context.node, local.start, this.to);
@@ -214,7 +218,7 @@ export class Coordinator {
   }
 
   private locally<T>(work: (signal: AbortSignal) => Promise<T>): Promise<T> {
-    return whileAdvancing(this.parts.local.start.dataDir, this.job.signal, work);
+    return runStep(this.parts.local.start.dataDir, this.job.signal, work);
   }
 
   private enter(step: keyof typeof UPGRADE_STEPS): void {

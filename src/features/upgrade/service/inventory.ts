@@ -1,9 +1,11 @@
 /** Reads from the running server what an upgrade needs. The queries read only catalogs. */
+
 import { CodedError } from "../../../platform/errors.js";
 import { noteProgress } from "../../../platform/progress.js";
 import { libraryEntry } from "../../../postgres/commit_guard/location.js";
 import type { Instance } from "../../../postgres/server/instance.js";
 import { oneRow, type SqlRunner } from "../../../postgres/session/runner.js";
+import { awaitBackend } from "./stall.js";
 
 type DatabaseRow = {
   /** The paths of the relations that pg_upgrade transfers without reading them. */
@@ -65,7 +67,10 @@ const OLD_PREPARED = "select gid from pg_prepared_xacts where prepared < now() -
 
 export function inDatabase<T>(instance: Instance, database: string, use: (session: SqlRunner) => Promise<T>) {
   noteProgress();
-  return instance.withSession(use, { database, lockTimeoutMs: LOCK_TIMEOUT_MS });
+  return instance.withSession((session) => awaitBackend(session.backendPid, use(session)), {
+    database,
+    lockTimeoutMs: LOCK_TIMEOUT_MS,
+  });
 }
 
 export async function readServerFacts(instance: Instance): Promise<ServerFacts> {

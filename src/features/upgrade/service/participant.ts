@@ -12,7 +12,7 @@ import type { UpgradePlan, UpgradeRequest, UpgradeResponse } from "../schema.js"
 import { removeScratch, scratchPaths } from "./files/scratch.js";
 import type { LocalSteps } from "./local_steps.js";
 import type { UpgradeRecordFile } from "./record_file.js";
-import { whileAdvancing } from "./stall.js";
+import { awaitCheckpointer, runStep } from "./stall.js";
 
 type Step = Exclude<UpgradeRequest, { kind: "rehearse" | "start" | "vote" }>;
 
@@ -25,6 +25,7 @@ export class Participant {
   isStopped: boolean;
   private readonly liveDir: string;
   private shutdown: Promise<[PromiseSettledResult<void>]> | null = null;
+  private lastWatched: Promise<unknown> = Promise.resolve();
   private last: Promise<unknown> = Promise.resolve();
 
   constructor(
@@ -48,13 +49,17 @@ export class Participant {
     );
   }
 
-  /** A step of a cancelled attempt may still be running. */
+  /** A step of a cancelled attempt may still be running. The next one waits for as long as that advances. */
   private serialized<T>(work: (signal: AbortSignal) => Promise<T>): Promise<T> {
-    return whileAdvancing(this.liveDir, this.closing, (signal) => {
-      const done = this.last.then(() => signal.throwIfAborted()).then(() => work(signal));
-      this.last = Promise.allSettled([done]);
-      return done;
-    });
+    const watched = this.lastWatched.then(() =>
+      runStep(this.liveDir, this.closing, (signal) => {
+        const done = this.last.then(() => signal.throwIfAborted()).then(() => work(signal));
+        this.last = Promise.allSettled([done]);
+        return done;
+      }),
+    );
+    this.lastWatched = Promise.allSettled([watched]);
+    return watched;
   }
 
   private async perform(step: Step, signal: AbortSignal): Promise<UpgradeResponse> {
@@ -79,7 +84,7 @@ export class Participant {
       case "replay":
         this.requireUndisturbed(step.id);
         await this.replayBeyond(BigInt(step.beyond), signal);
-        if (step.restartpoint) await local.restartpoint();
+        if (step.restartpoint) await awaitCheckpointer(liveDir, local.restartpoint());
         return DONE;
       case "stop":
         this.requireUndisturbed(step.id);
@@ -87,7 +92,7 @@ export class Participant {
         return DONE;
       case "stage": {
         const { id, term } = this.requireUndisturbed(step.id);
-        const [stopped] = (await this.shutdown) ?? [];
+        const [stopped] = this.shutdown === null ? [] : await awaitCheckpointer(liveDir, this.shutdown);
         if (stopped?.status !== "fulfilled") throw stopped?.reason ?? new Error("the node has not stopped");
         await local.stage({ timeline: BigInt(term), lsn: BigInt(step.checkpoint) }, step.wal, signal);
         await file.update(id, { checkpoint: step.checkpoint });

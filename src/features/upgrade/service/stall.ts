@@ -1,38 +1,52 @@
-import { CodedError } from "../../../platform/errors.js";
-import { Periodic } from "../../../platform/periodic.js";
-import { listByDataDir, listDescendants } from "../../../platform/proc_table.js";
-import { anyProgress, notedProgress, ProgressDeadline, processProgress } from "../../../platform/progress.js";
+/** The evidence that a step of an upgrade advances. The clients of the running server are none. */
+import { listByDataDir } from "../../../platform/proc_table.js";
+import { type ProgressWatch, processProgress, watchProgress, withEvidence } from "../../../platform/progress.js";
+import { runningPostmaster } from "../../../postgres/operations/hang_detector.js";
+import { serverProgress } from "../../../postgres/server/server_progress.js";
 import { scratchDataDirs } from "./files/scratch.js";
 
 const STALL_MS = 60_000;
-const CHECK_MS = 1_000;
+const LIMITS = { oneRequestMs: STALL_MS };
 
-/**
- * Runs a local step for as long as it advances. After an abort or a stall, this rejects without waiting for the step,
- * whose disk may be hung.
- */
-export async function whileAdvancing<T>(
+/** After an abort or a stall, this rejects without waiting for the step, whose disk may be hung. */
+export function runStep<T>(
   liveDir: string,
   cancelled: AbortSignal,
-  work: (signal: AbortSignal) => Promise<T>,
+  step: (signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
-  cancelled.throwIfAborted();
-  const stalled = new AbortController();
-  const signal = AbortSignal.any([cancelled, stalled.signal]);
   // The servers that pg_upgrade starts are not its children.
-  const servers = () => [liveDir, ...scratchDataDirs(liveDir)].flatMap(listByDataDir).map(({ pid }) => pid);
-  const tasks = () => ({ workers: [...new Set([...listDescendants([process.pid]), ...servers()])] });
-  const deadline = new ProgressDeadline(STALL_MS, anyProgress(notedProgress(), processProgress(tasks, STALL_MS)));
-  const check = () => {
-    if (deadline.hasPassed()) throw new CodedError("work_stalled", `no progress for ${STALL_MS / 1000} s`);
+  const servers = () =>
+    scratchDataDirs(liveDir)
+      .flatMap(listByDataDir)
+      .map(({ pid }) => pid);
+  const watch: ProgressWatch = {
+    limitMs: STALL_MS,
+    signal: cancelled,
+    probe: (processes) => processProgress(() => ({ workers: [...processes(), ...servers()] }), LIMITS),
   };
-  const timer = new Periodic(check, { intervalMs: CHECK_MS, onError: (error) => stalled.abort(error) }).start();
-  try {
-    return await new Promise<T>((resolve, reject) => {
-      signal.addEventListener("abort", () => reject(signal.reason), { once: true });
-      work(signal).then(resolve, reject);
-    });
-  } finally {
-    void timer.stop();
-  }
+  return watchProgress(
+    watch,
+    (signal) =>
+      new Promise<T>((resolve, reject) => {
+        signal.throwIfAborted();
+        signal.addEventListener("abort", () => reject(signal.reason), { once: true });
+        step(signal).then(resolve, reject);
+      }),
+  );
+}
+
+/** Waits for a checkpoint or the shutdown of the running server. */
+export function awaitCheckpointer<T>(liveDir: string, done: Promise<T>): Promise<T> {
+  return withEvidence(
+    serverProgress(() => runningPostmaster(liveDir), LIMITS),
+    done,
+  );
+}
+
+/** Waits for the step's own queries on the running server. */
+export function awaitBackend<T>(pid: number, done: Promise<T>): Promise<T> {
+  return withEvidence(
+    processProgress(() => ({ workers: [pid] }), LIMITS),
+    done,
+  );
 }

@@ -25,7 +25,7 @@ function begin(detector: HangDetector, isPossible = true) {
 
 test("reports a stall and its end, and never abandons work that advances", async () => {
   let advances = false;
-  const { events, finish, outcome } = begin(new HangDetector(DETECT_MS, () => () => advances));
+  const { events, finish, outcome } = begin(new HangDetector(DETECT_MS, { probe: () => () => advances }));
   await pass(3.9);
   expect(events).toEqual([]);
   await pass(0.2);
@@ -36,7 +36,7 @@ test("reports a stall and its end, and never abandons work that advances", async
 });
 
 test("a hung operation fails, and the limit doubles until one succeeds", async () => {
-  const detector = new HangDetector(DETECT_MS, () => () => false);
+  const detector = new HangDetector(DETECT_MS, { probe: () => () => false });
   for (const detects of [8, 16]) {
     const { events, outcome } = begin(detector);
     await pass(detects - 0.1);
@@ -51,14 +51,14 @@ test("a hung operation fails, and the limit doubles until one succeeds", async (
 });
 
 test("a hang is only reported while there is no server to fence", async () => {
-  const { events, finish, outcome } = begin(new HangDetector(DETECT_MS, () => () => false), false);
+  const { events, finish, outcome } = begin(new HangDetector(DETECT_MS, { probe: () => () => false }), false);
   await pass(9);
   finish();
   expect([await outcome, events]).toEqual(["done", [true]]);
 });
 
 test("doubles the limit of a short step after each failure of its operation, until that succeeds", async () => {
-  const detector = new HangDetector(1_500, () => () => true);
+  const detector = new HangDetector(1_500, { probe: () => () => true });
   const limits: number[] = [];
   const attempt = (kind: string, fails: boolean) =>
     detector.watch({ kind, onStalled: () => undefined }, async () => {
@@ -71,4 +71,21 @@ test("doubles the limit of a short step after each failure of its operation, unt
   await attempt("promote", false);
   await attempt("promote", false);
   expect(limits).toEqual([10, 10, 20, 40, 10]);
+});
+
+test("the limit for CPU time doubles after each attempt that stalled, even if it was never fenced", async () => {
+  const limits: number[] = [];
+  const detector = new HangDetector(DETECT_MS, {
+    probe: ({ cpuOnlyMs = 0 }) => {
+      limits.push(cpuOnlyMs / DETECT_MS);
+      return () => false;
+    },
+  });
+  for (const detects of [4.1, 4.1, 0, 0]) {
+    const { finish, outcome } = begin(detector);
+    await pass(detects);
+    finish();
+    await outcome;
+  }
+  expect(limits).toEqual([8, 16, 32, 8]);
 });
