@@ -60,6 +60,7 @@ export const DUTIES = {
   kubernetes: { ...FREQUENT, scope: "always", action: "publish this node's role in Kubernetes" },
   client_path: { ...MINOR, scope: "member", action: "determine whether clients can log in" },
   file_edits: { ...MINOR, scope: "member", action: "check postgresql.conf and pg_hba.conf for edits" },
+  debian_cluster: { ...MINOR, scope: "member", action: "check or end Debian's registration of the data directory" },
   migration: { ...MINOR, scope: "member", action: "read the state of quorate migrate" },
   server_certificate: { ...MINOR, scope: "member", action: "read the expiry of the certificate in ssl_cert_file" },
   durability: { ...MINOR, scope: "leader", action: "check synchronous_commit of the databases and roles" },

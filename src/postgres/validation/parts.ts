@@ -72,7 +72,11 @@ function lastOfEach(parts: readonly Part[]): Part[] {
 }
 
 /** Returns the lines of a file and its includes, without comments. */
-async function readConfigFile(path: string, depth: number, onPath: (path: string) => void): Promise<readonly Part[]> {
+export async function readConfigFile(
+  path: string,
+  depth = 0,
+  onPath: (path: string) => void = () => undefined,
+): Promise<readonly Part[]> {
   onPath(path);
   const text = await readFile(path, "utf8").catch((error: unknown) => {
     if (hasCode(error, "ENOENT") && depth === 0) return "";

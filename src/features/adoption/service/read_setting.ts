@@ -3,14 +3,13 @@ import { childEnvironment } from "../../../platform/child_environment.js";
 import type { OsUser } from "../../../platform/os_user.js";
 import { runProgram } from "../../../platform/run_program.js";
 import type { Binaries } from "../../../postgres/binaries/binaries.js";
+import type { ConfigLocation } from "../config_location.js";
 
 const TIMEOUT_MS = 10_000;
 
-export interface ConfigSource {
+export interface ConfigSource extends Pick<ConfigLocation, "dir" | "file"> {
   readonly binaries: Binaries;
   readonly user: OsUser;
-  /** The directory that contains `postgresql.conf`. */
-  readonly dir: string;
 }
 
 /**
@@ -18,11 +17,11 @@ export interface ConfigSource {
  * https://www.postgresql.org/docs/current/app-postgres.html
  * @throws PostgreSQL's error message if it rejects the configuration.
  */
-export async function readSetting({ binaries, user, dir }: ConfigSource, name: string): Promise<string> {
+export async function readSetting({ binaries, user, dir, file }: ConfigSource, name: string): Promise<string> {
   const options = { user, cwd: "/", env: childEnvironment(process.env), timeoutMs: TIMEOUT_MS };
   const { failure, stdout, stderr } = await runProgram(
     join(binaries.binDir, "postgres"),
-    ["-D", dir, "-C", name],
+    ["-D", dir, "-c", `config_file=${join(dir, file)}`, "-C", name],
     options,
   );
   if (failure === null) return stdout.replace(/\n$/, "");

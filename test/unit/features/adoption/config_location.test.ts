@@ -16,7 +16,10 @@ test("finds a Debian cluster by data_directory, also if Patroni moved it to an i
     await mkdir(join(root, path, ".."), { recursive: true });
     await writeFile(join(root, path), text);
   }
-  expect(await findConfigLocation("/srv/plain", root)).toEqual({ dir: join(root, "15/plain"), debian: "15 plain" });
-  expect(await findConfigLocation("/srv/main", root)).toEqual({ dir: join(root, "15/main"), debian: "15 main" });
-  expect(await findConfigLocation("/srv/other", root)).toEqual({ dir: "/srv/other", debian: null });
+  expect(await findConfigLocation("/srv/plain", root)).toMatchObject({
+    dir: join(root, "15/plain"),
+    debian: "15 plain",
+  });
+  expect(await findConfigLocation("/srv/main", root)).toMatchObject({ dir: join(root, "15/main"), debian: "15 main" });
+  expect(await findConfigLocation("/srv/other", root)).toMatchObject({ dir: "/srv/other", debian: null });
 });

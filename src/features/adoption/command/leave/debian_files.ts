@@ -6,9 +6,10 @@ import { statSync } from "node:fs";
 import { type FileHandle, open, readdir, readFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { findUnsafeComponent } from "../../../../platform/path_safety.js";
-import { dataDirectoryIn, debianRoot } from "../../config_location.js";
+import { CONFIG_FILE, dataDirectoryIn, debianRoot, UNREGISTERED_FILE } from "../../config_location.js";
 
-const FILES = ["postgresql.conf", "pg_hba.conf", "pg_ident.conf", "start.conf"];
+const CONFIG_FILES = [CONFIG_FILE, UNREGISTERED_FILE];
+const FILES = [...CONFIG_FILES, "pg_hba.conf", "pg_ident.conf", "start.conf"];
 
 /**
  * Opens the files that only root can write or replace, keyed by path. Empty unless the process is root. The cluster is
@@ -19,8 +20,8 @@ export async function openDebianFiles(dataDir: string): Promise<ReadonlyMap<stri
   const opened = new Map<string, FileHandle>();
   if (process.geteuid?.() !== 0) return opened;
   for (const directory of await listClusterDirs(debianRoot())) {
-    const config = join(directory, "postgresql.conf");
-    if (!isRootControlled(config)) continue;
+    const config = CONFIG_FILES.map((name) => join(directory, name)).find(isRootControlled);
+    if (config === undefined) continue;
     const configuredDataDir = dataDirectoryIn(await readFile(config, "utf8"));
     if (configuredDataDir === null || resolve(configuredDataDir) !== resolve(dataDir)) continue;
     for (const path of FILES.map((name) => join(directory, name)).filter(isRootControlled))

@@ -26,8 +26,9 @@ import {
   readAutoConf,
   writeAutoConf,
 } from "../../../../postgres/data_directory/auto_conf.js";
-import { readConfigParts } from "../../../../postgres/validation/parts.js";
+import { readConfigFile } from "../../../../postgres/validation/parts.js";
 import { type ConfigLocation, findConfigLocation } from "../../config_location.js";
+import { findRegistrationProblems, register } from "../../debian_registration.js";
 import { readSetting } from "../../service/read_setting.js";
 import type { StandaloneLocalAccess } from "./local_access.js";
 import { hbaText, linesInEffect, neutralizeStaleSettings, withSettings } from "./standalone_config.js";
@@ -55,6 +56,8 @@ export interface StandaloneFiles {
   readonly revived: readonly string[];
   /** PostgreSQL's error for the new files, or null if it accepts them. */
   readonly refused: string | null;
+  /** What the operator must do about Debian's cluster. */
+  readonly debianSteps: readonly string[];
 }
 
 const NEW_FILE_MODE = 0o600;
@@ -62,7 +65,8 @@ const NEW_FILE_MODE = 0o600;
 export async function writeStandaloneFiles(options: StandaloneFilesOptions): Promise<StandaloneFiles> {
   const { dataDir, binaries, user, hba, localAccess, conninfo } = options;
   const config = await findConfigLocation(dataDir);
-  const configSource = { binaries, user, dir: config.dir };
+  const configSource = { binaries, user, ...config };
+  const configFile = join(config.dir, config.file);
   const kept: string[] = [];
   const write = async (path: string, edit: (text: string) => string) => {
     const file = options.rootOwnedFiles.get(path) ?? (await openIfNotReplaceable(path));
@@ -71,8 +75,7 @@ export async function writeStandaloneFiles(options: StandaloneFilesOptions): Pro
       : editInPlace(file, join(dataDir, basename(path)), edit));
     if (copy !== null) kept.push(copy);
   };
-  const before = await readConfigParts(config.dir);
-  const names = before.flatMap(({ from, name }) => (from === "own" ? [name] : []));
+  const names = [...new Set((await readConfigFile(configFile)).map(({ name }) => name))];
   const settings = { ...neutralizeStaleSettings(names), ...options.settings, ...localAccess.settings };
   const { ident, localLines } = localAccess;
   if (ident !== null) {
@@ -83,7 +86,7 @@ export async function writeStandaloneFiles(options: StandaloneFilesOptions): Pro
   }
   // The old configuration may set hba_file. If it is invalid, the final check reports that.
   const hbaFile = await readSetting(configSource, "hba_file").catch(() => join(config.dir, "pg_hba.conf"));
-  await write(join(config.dir, "postgresql.conf"), (text) => withSettings(text, settings));
+  await write(configFile, (text) => withSettings(text, settings));
   await write(hbaFile, (text) => hbaText(text, hba, localLines));
   const startConf = join(config.dir, "start.conf");
   // If this file does not exist, Debian starts the server anyway.
@@ -105,7 +108,16 @@ export async function writeStandaloneFiles(options: StandaloneFilesOptions): Pro
       ? []
       : names.filter((name) => !Object.hasOwn(settings, name) && !DEBIAN_LAYOUT_PARAMETERS.has(name)),
     refused: await readSetting(configSource, "data_directory").then(() => null, errorMessage),
+    // Last, so that Debian's tools cannot start the server with incomplete files.
+    debianSteps: await returnToDebian(dataDir, config),
   };
+}
+
+async function returnToDebian(dataDir: string, config: ConfigLocation): Promise<string[]> {
+  if (config.debian === null)
+    return (await findRegistrationProblems(dataDir)).map(({ text, next }) => `${text}: ${next}`);
+  const command = await register(config);
+  return command === null ? [] : [`register the cluster with Debian's tools again: ${command}`];
 }
 
 /** Parameters written by Debian's tools that have no Quorate equivalent. */

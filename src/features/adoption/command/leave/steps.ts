@@ -7,7 +7,7 @@ import { literal, runOnServer, sql } from "../../../../core/sql_hint.js";
 import { shellQuote } from "../../../../platform/shell_quote.js";
 import { defaultHbaLines } from "../../../../postgres/server/client_access.js";
 import type { SafeStartOptions } from "../../../../postgres/server/start_options.js";
-import { findConfigLocation } from "../../config_location.js";
+import { findConfigLocation, UNREGISTERED_FILE } from "../../config_location.js";
 import type { UninstallNotice } from "../../schema.js";
 import type { FinalizeResult } from "./finalize_data.js";
 import { allowsReplication } from "./standalone_config.js";
@@ -58,13 +58,14 @@ function hbaAddress(host: string): string {
 
 /** Describes the steps for a dry run. */
 export async function describeDryRun({ node, as }: LeaveRequest, dataDir: string): Promise<readonly string[]> {
-  const { dir } = await findConfigLocation(dataDir);
+  const { dir, file } = await findConfigLocation(dataDir);
   return [
     `move the sidecar state to ${join(node.data_dir, "state.left-...")}, after which ${node.id} belongs to no ` +
       "cluster",
     ...(as.kind === "standby" ? [] : ["start a new timeline", "drop Quorate's schema, roles and replication slots"]),
     `write the current settings and pg_hba.conf lines to the configuration files in ${dir}, keeping a backup ` +
       "of each file",
+    ...(file === UNREGISTERED_FILE ? [`rename ${file}, which registers the cluster with Debian's tools again`] : []),
   ];
 }
 
@@ -89,6 +90,7 @@ export function nextSteps({
   const witnesses = config.nodes.filter(({ witness }) => witness).map(({ id }) => id);
   const conninfo = `host=${node.host} port=${node.postgres.port} user=${role} passfile=FILE`;
   return [
+    ...files.debianSteps,
     ...(refused === null ? [] : [`fix ${conf}, which PostgreSQL rejects: ${refused}`]),
     ...(revived.length === 0
       ? []
