@@ -78,12 +78,14 @@ describe("leadership", () => {
     for (const command of ["quorate failover", "quorate resume"]) {
       await cluster.killPostmaster(await cluster.untilLeader());
       const { blocked } = await cluster.untilStatus("the pause", (status) => status.blocked?.code === "paused");
+      const logged = () => cluster.ids.flatMap((id) => cluster.logEvents(id, "blocked_paused"));
+      await expect.poll(logged, { timeout: HEAL_MS, interval: 250 }).not.toEqual([]);
+      // After an uninstall, it would create a second primary.
+      expect(JSON.stringify(logged())).not.toContain("resume");
       await followHint(cluster, blocked?.next_step ?? "", command);
       await cluster.untilLeader();
     }
     await expectReplication("resumed");
-    // After an uninstall, it would create a second primary.
-    expect(JSON.stringify(cluster.ids.map((id) => cluster.logEvents(id, "blocked_paused")))).not.toContain("resume");
   });
 
   // Follows admin_client/analysis/status_summary.ts: cancel
