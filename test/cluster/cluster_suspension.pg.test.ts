@@ -8,13 +8,12 @@ import { deadlineAfter } from "../../src/platform/polling.js";
 import { identify, isStopped } from "../../src/platform/proc_table.js";
 import { HEAL_MS, TestCluster } from "./harness/cluster.js";
 import { quorate } from "./harness/command.js";
-import { needsReleasedSidecars, releasedEntryPoints } from "./harness/released.js";
+import { buildReleased, needsReleasedSidecars } from "./harness/released.js";
 import { dedicatedCluster, loadOn, sharedCluster } from "./harness/scenarios.js";
 import { DEFAULT_TIMINGS } from "./harness/timings.js";
 import { waitFor } from "./harness/waiting.js";
 
 const NEEDS_RELEASED = await needsReleasedSidecars();
-const releasedBinary = releasedEntryPoints(NEEDS_RELEASED);
 const shared = sharedCluster(DEFAULT_TIMINGS);
 const GATE = { tags: ["gate"] };
 
@@ -157,7 +156,7 @@ test(
   async (context) => {
     const cluster = await dedicatedCluster(context, await TestCluster.create(3, DEFAULT_TIMINGS));
     const [, old = ""] = cluster.ids;
-    cluster.entryPoints.set(old, releasedBinary("f9681936"));
+    cluster.entryPoints.set(old, await buildReleased("f9681936"));
     cluster.startAll();
     if ((await cluster.untilHealthy()).leader === old) await run(cluster, "switchover");
     const load = await loadOn(cluster);

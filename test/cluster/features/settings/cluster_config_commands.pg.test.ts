@@ -3,7 +3,7 @@ import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../../../../src/lo
 import { HOST } from "../../../../src/local_cluster/plan.js";
 import { HEAL_MS } from "../../harness/cluster.js";
 import { quorate } from "../../harness/command.js";
-import { needsReleasedSidecars, releasedEntryPoints } from "../../harness/released.js";
+import { buildReleased, needsReleasedSidecars } from "../../harness/released.js";
 import { dedicatedCluster, loadOn, sharedCluster } from "../../harness/scenarios.js";
 import { enableTls } from "../../harness/tls.js";
 import { waitFor } from "../../harness/waiting.js";
@@ -152,12 +152,11 @@ test("apply can be retried from the start of a new cluster with TLS until it suc
 });
 
 const NEEDS_RELEASED = await needsReleasedSidecars();
-const released = releasedEntryPoints(NEEDS_RELEASED, ["ae7a391f"]);
 
 test("a member with a released sidecar delays the first change until its upgrade", NEEDS_RELEASED, async (context) => {
   const cluster = await dedicatedCluster(context);
   const [older = "", current = ""] = cluster.ids;
-  cluster.entryPoints.set(older, released("ae7a391f"));
+  cluster.entryPoints.set(older, await buildReleased("ae7a391f"));
   cluster.startAll();
   for (const leader of [older, current]) {
     await waitFor(`${leader} to be the leader`, HEAL_MS, async () => {
