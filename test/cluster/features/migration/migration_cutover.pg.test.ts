@@ -72,7 +72,9 @@ describe("a cutover", NEEDS_DUMP, () => {
     expect(await pair.source.query("select count(*) from orders", "shop")).toBe("1");
   });
 
-  test("keeps the inactive cluster read-only despite BEGIN READ WRITE, with no trigger on the active one", async () => {
+  test("keeps the inactive cluster read-only despite BEGIN READ WRITE, with no trigger on the active one", {
+    tags: ["gate"],
+  }, async () => {
     const pair = await MigrationPair.begin();
     const { source, target } = pair;
     await pair.run(
