@@ -1,10 +1,8 @@
 import { execFileSync, spawnSync } from "node:child_process";
-import { appendFileSync, existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
+import { appendFileSync, mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { isAllowedSkip } from "./allowed_skips.js";
-import { subjectsOf } from "./area.js";
 import { Journal } from "./journal.js";
 import { skipUnless } from "./skip.js";
 
@@ -13,7 +11,8 @@ const NEEDS_GIT = skipUnless(spawnSync("git", ["--version"]).status === 0, "need
 const RESTORE = "test/cluster/features/restore/a.pg.test.ts";
 const FENCE = "test/cluster/fence.pg.test.ts";
 const SEARCH = "test/simulation/random.long.test.ts";
-const FILES = [RESTORE, FENCE, SEARCH];
+const CHECKS = "test/unit/tools/checks.long.test.ts";
+const FILES = [RESTORE, FENCE, SEARCH, CHECKS];
 
 function checkout() {
   const root = mkdtempSync(join(tmpdir(), "quorate-journal-"));
@@ -27,7 +26,7 @@ function checkout() {
   git("init", "-q");
   append("package.json", '{ "version": "1.0.0" }');
   for (const file of FILES) append(file);
-  append(FENCE, 'import "../../src/config/load.js";');
+  append(".gitignore", "dist");
   /** Runs at a new commit, and returns the files that ran. */
   const run = (env: NodeJS.ProcessEnv = {}, failing?: string) => {
     git("commit", "-q", "--allow-empty", "--no-gpg-sign", "-m", "change");
@@ -52,24 +51,19 @@ test("repeats a file whose last run failed, even if an earlier one passed", NEED
 });
 
 test.for([
-  ["docs/README.md", []],
-  ["src/features/restore/service/copy.ts", [RESTORE]],
-  ["src/config/load.ts", [FENCE]],
-  ["src/postgres/fence.ts", [RESTORE, FENCE]],
-  ["src/core/step.ts", FILES],
-  [FENCE, [FENCE]],
+  ["src/platform/durable_files.ts", FILES],
+  ["test/cluster/harness/cluster.ts", FILES],
+  ["package-lock.json", FILES],
+  ["vitest.config.ts", FILES],
+  ["docs/README.md", [RESTORE, FENCE, CHECKS]],
+  ["CHANGELOG.md", [CHECKS]],
+  [FENCE, [FENCE, CHECKS]],
+  ["dist/main.js", []],
 ] as const)("a change of %s repeats %j", NEEDS_GIT, ([path, repeated]) => {
   const { append, run } = checkout();
   run();
   append(path);
   expect(run()).toEqual(repeated);
-});
-
-test("the subjects of every test file exist", () => {
-  const files = readdirSync("test", { recursive: true, encoding: "utf8" }).filter((name) => name.endsWith(".test.ts"));
-  const subjects = [...new Set(files.flatMap((name) => subjectsOf(`test/${name}`)))];
-  expect(subjects).toContain("src/postgres");
-  expect(subjects.filter((path) => !existsSync(path))).toEqual([]);
 });
 
 test("another PostgreSQL version repeats no search, and a torn entry loses no result", NEEDS_GIT, () => {
@@ -78,12 +72,4 @@ test("another PostgreSQL version repeats no search, and a torn entry loses no re
   append(".git/quorate-tests/1.0.0.jsonl", '\n{"file":');
   expect(run({ QUORATE_TEST_POSTGRES: "npm" })).toEqual([RESTORE, FENCE]);
   expect([run(), run({ QUORATE_TEST_POSTGRES: "npm" })]).toEqual([[], []]);
-});
-
-test.for([
-  ["requires PostgreSQL 17", true, true],
-  ["needs root", true, false],
-  ["", false, false],
-] as const)("the skip reason %j: allowed %s, in test:all %s", ([reason, usually, inTestAll]) => {
-  expect([isAllowedSkip(reason, false), isAllowedSkip(reason, true)]).toEqual([usually, inTestAll]);
 });

@@ -2,7 +2,7 @@
 import { execFileSync } from "node:child_process";
 import { appendFileSync, existsSync, mkdirSync, readFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
-import { areaDigest } from "./area.js";
+import { inputDigests } from "./inputs.js";
 
 export interface FileResult {
   /** Relative to the root of the repository. */
@@ -15,7 +15,7 @@ export interface FileResult {
 
 interface Entry extends FileResult {
   readonly settings: string;
-  readonly area: string;
+  readonly digest: string;
   readonly commit: string;
 }
 
@@ -25,7 +25,7 @@ export class Journal {
   /** The earlier results that stand in for files of this run. */
   readonly reused: Entry[] = [];
   /** Computed before the run, so that an edit during it does not count as tested. */
-  readonly #areas = new Map<string, string>();
+  readonly #digests = new Map<string, string>();
   readonly #path: string;
   readonly #commit: string;
 
@@ -41,23 +41,24 @@ export class Journal {
     this.#commit = revParse("--short", "HEAD");
   }
 
-  /** Returns the files that must run: all except those whose last run passed, in an area that is unchanged since. */
+  /** Returns the files that must run: all except those whose last run passed, and whose inputs are unchanged since. */
   pending(files: readonly string[]): string[] {
     const entries = this.env.QUORATE_TEST_AGAIN === undefined ? this.#read() : [];
+    const digestOf = inputDigests(this.root);
     return files.filter((file) => {
-      const area = areaDigest(this.root, file);
-      this.#areas.set(file, area);
+      const digest = digestOf(file);
+      this.#digests.set(file, digest);
       const last = entries.findLast((entry) => entry.file === file && entry.settings === this.#settingsOf(file));
-      if (last === undefined || last.failed.length > 0 || last.area !== area) return true;
+      if (last === undefined || last.failed.length > 0 || last.digest !== digest) return true;
       this.reused.push(last);
       return false;
     });
   }
 
   add(result: FileResult): void {
-    const area = this.#areas.get(result.file);
-    if (area === undefined) throw new Error(`${result.file} is not part of this run`);
-    const entry: Entry = { ...result, area, settings: this.#settingsOf(result.file), commit: this.#commit };
+    const digest = this.#digests.get(result.file);
+    if (digest === undefined) throw new Error(`${result.file} is not part of this run`);
+    const entry: Entry = { ...result, digest, settings: this.#settingsOf(result.file), commit: this.#commit };
     mkdirSync(dirname(this.#path), { recursive: true });
     appendFileSync(this.#path, `\n${JSON.stringify(entry)}\t`);
   }
@@ -65,8 +66,8 @@ export class Journal {
   /** Unit tests and searches do not depend on PostgreSQL, so one result counts for all its versions. */
   #settingsOf(file: string): string {
     const { QUORATE_TEST_DEPTH, QUORATE_TEST_POSTGRES, QUORATE_TEST_ROUNDS } = this.env;
-    if (!USES_POSTGRES.test(file)) return JSON.stringify([QUORATE_TEST_DEPTH]);
-    return JSON.stringify([QUORATE_TEST_DEPTH, QUORATE_TEST_POSTGRES, QUORATE_TEST_ROUNDS]);
+    if (!USES_POSTGRES.test(file)) return JSON.stringify([process.version, QUORATE_TEST_DEPTH]);
+    return JSON.stringify([process.version, QUORATE_TEST_DEPTH, QUORATE_TEST_POSTGRES, QUORATE_TEST_ROUNDS]);
   }
 
   #read(): readonly Entry[] {
