@@ -6,7 +6,7 @@ import pg from "pg";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { HOST } from "../../src/local_cluster/plan.js";
 import { writeAutoConf } from "../../src/postgres/data_directory/auto_conf.js";
-import { traitsOf } from "../../src/postgres/versions.js";
+import { unlessPostgres } from "../support/runner/postgres_versions.js";
 import { authority, DAY_MS, material, node } from "../unit/grpc/certificates.js";
 import { lastingAlerts, NEEDS_PROMTOOL } from "../unit/sidecar/http/promtool.js";
 import { clusterBinaries } from "./harness/binaries.js";
@@ -115,7 +115,7 @@ describe("a cluster", NEEDS_PROMTOOL, () => {
   });
 
   test("announces that multixact members run out", async (context) => {
-    context.skip(!traitsOf((await clusterBinaries()).major).membersWrapAround, "applies only before PostgreSQL 19");
+    context.skip(...unlessPostgres((await clusterBinaries()).major, { before: 19 }));
     const cluster = shared();
     const leader = await cluster.leader();
     // Empty files stand for 20 GB of members.

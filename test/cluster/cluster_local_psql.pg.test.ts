@@ -6,6 +6,7 @@ import { describe, expect, onTestFinished, test } from "vitest";
 import { parseDocument } from "yaml";
 import { withLastAsWitness } from "../../src/local_cluster/plan.js";
 import { sendSignal } from "../../src/local_cluster/proc_files.js";
+import { unlessPostgres } from "../support/runner/postgres_versions.js";
 import { firstSkip, NEEDS_LINUX, NEEDS_ROOT } from "../support/runner/skip.js";
 import { errorCode } from "../unit/cli/cli_run.js";
 import { clusterBinaries } from "./harness/binaries.js";
@@ -108,7 +109,7 @@ describe("with a leader", NEEDS_USERS, () => {
   });
 
   test("a login trigger does not lock the session out", { tags: ["gate-newest"] }, async ({ skip }) => {
-    skip((await clusterBinaries()).major < 17, "requires PostgreSQL 17");
+    skip(...unlessPostgres((await clusterBinaries()).major, { since: 17 }));
     const leader = await shared().leader();
     await run(leader, "create database triggered;");
     expect(await run(leader, "show event_triggers;", "triggered")).toBe("on\n");

@@ -2,6 +2,7 @@ import { existsSync } from "node:fs";
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import { unlessPostgres } from "../support/runner/postgres_versions.js";
 import { clusterBinaries } from "./harness/binaries.js";
 import { HEAL_MS, TestCluster } from "./harness/cluster.js";
 import { mountFor } from "./harness/private_disks.js";
@@ -22,7 +23,7 @@ test("a new cluster converts the case of non-ASCII characters on every node", as
 
 // Since PostgreSQL 18, no operating system locale is needed.
 test("falls back to ASCII-only case conversion and reports it if one host has no UTF-8 locale", async (context) => {
-  context.skip(major >= 18, "applies only before PostgreSQL 18");
+  context.skip(...unlessPostgres(major, { before: 18 }));
   context.skip(!(await canCreateMountNamespace()), "cannot create a mount namespace");
   const cluster = await dedicatedCluster(context, await TestCluster.create());
   const emptyDir = join(cluster.home.dir, "none");

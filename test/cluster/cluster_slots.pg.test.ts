@@ -1,6 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { HOST, LOW_MEMORY_SETTINGS } from "../../src/local_cluster/plan.js";
 import { ARCHIVE_SLOT } from "../../src/postgres/replication/slots.js";
+import { unlessPostgres } from "../support/runner/postgres_versions.js";
 import { clusterBinaries } from "./harness/binaries.js";
 import { HEAL_MS, TestCluster } from "./harness/cluster.js";
 import { quorate } from "./harness/command.js";
@@ -9,7 +10,6 @@ import { DEFAULT_TIMINGS } from "./harness/timings.js";
 import { waitFor, waitForValue } from "./harness/waiting.js";
 
 const { major } = await clusterBinaries();
-const SYNCS_SLOTS = major >= 17;
 
 describe("user-created replication slots", () => {
   const shared = sharedCluster({ settings: { ...LOW_MEMORY_SETTINGS, wal_level: "logical" } });
@@ -113,7 +113,7 @@ describe("user-created replication slots", () => {
   test("logical failover slots survive a switchover and a failover without missing a row", {
     tags: ["gate-newest"],
   }, async ({ skip }) => {
-    skip(!SYNCS_SLOTS, "requires PostgreSQL 17");
+    skip(...unlessPostgres(major, { since: 17 }));
     const cluster = shared();
     const first = (await cluster.untilHealthy()).leader;
     await cluster.queryValue(first, "create table sold (n int primary key)");
@@ -201,7 +201,7 @@ describe("user-created replication slots", () => {
 });
 
 test("under wal_level = replica, failover slots wait for a quorum, and the conflict slot stays on the leader", async (context) => {
-  context.skip(major < 19, "requires PostgreSQL 19");
+  context.skip(...unlessPostgres(major, { since: 19 }));
   const settings = { ...LOW_MEMORY_SETTINGS, sync_replication_slots: "on", hot_standby_feedback: "on" };
   const cluster = await dedicatedCluster(context, await TestCluster.create(3, { settings }));
   cluster.startAll();

@@ -11,6 +11,7 @@ import { TARGET } from "../../src/features/migration/schema.js";
 import { requireNoPreparedTransactions } from "../../src/features/migration/service/cutover/completeness.js";
 import { formatFinishResult } from "../../src/features/migration/text.js";
 import type { StatusJson } from "../../src/json_output/schemas.js";
+import { unlessPostgres } from "../support/runner/postgres_versions.js";
 import { clusterBinaries } from "./harness/binaries.js";
 import { HEAL_MS } from "./harness/cluster.js";
 import { commandIn, NEEDS_PSQL, paste } from "./harness/hints.js";
@@ -128,7 +129,7 @@ describe("SQL hints", NEEDS_PSQL, () => {
 
   // Follows postgres/server/alter_system_hint.ts: psql
   test("a value of ALTER SYSTEM on a standby that overrides the configuration, or is rejected", async ({ skip }) => {
-    skip((await clusterBinaries()).major >= 17, "applies only before PostgreSQL 17");
+    skip(...unlessPostgres((await clusterBinaries()).major, { before: 17 }));
     const [standby = ""] = shared().others(await shared().leader());
     const client = await sessionOn(standby);
     for (const statement of ["alter system set work_mem = '6MB'", "select pg_reload_conf()"])

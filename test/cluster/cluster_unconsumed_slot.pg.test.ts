@@ -1,4 +1,6 @@
 import { expect, test } from "vitest";
+import { unlessPostgres } from "../support/runner/postgres_versions.js";
+import { clusterBinaries } from "./harness/binaries.js";
 import { HEAL_MS } from "./harness/cluster.js";
 import { paste } from "./harness/hints.js";
 import { sharedCluster } from "./harness/scenarios.js";
@@ -9,7 +11,7 @@ const shared = sharedCluster({ detect: "3s", settings: { wal_level: "logical" } 
 test("a failover slot without a consumer leaves the cluster healthy after a switchover", async (context) => {
   const cluster = shared();
   const old = await cluster.leader();
-  context.skip(Number(await cluster.queryValue(old, "show server_version_num")) < 170_000, "needs PostgreSQL 17");
+  context.skip(...unlessPostgres((await clusterBinaries()).major, { since: 17 }));
   await cluster.queryValue(old, "select pg_create_logical_replication_slot('cdc', 'test_decoding', failover => true)");
   for (const id of cluster.others(old))
     await waitFor(`the slot on ${id}`, HEAL_MS, async () => {

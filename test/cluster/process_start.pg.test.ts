@@ -16,6 +16,7 @@ import { initdb } from "../../src/postgres/server/initdb.js";
 import { STOP_DEADLINE_MS } from "../../src/postgres/server/instance.js";
 import { safeStart } from "../../src/postgres/server/safe_start.js";
 import { traitsOf } from "../../src/postgres/versions.js";
+import { unlessPostgres } from "../support/runner/postgres_versions.js";
 import { binaries, Instance, SUPERUSER, testUser, until } from "./server_harness/instance.js";
 
 /** As `pg_controldata` prints it. */
@@ -50,7 +51,7 @@ describe("starting PostgreSQL", () => {
   });
 
   it("keeps the slots of unreachable nodes despite idle_replication_slot_timeout", async ({ skip }) => {
-    skip(binaries.major < 18, "requires PostgreSQL 18");
+    skip(...unlessPostgres(binaries.major, { since: 18 }));
     instance = await Instance.create(binaries);
     const running = await instance.start({ userSettings: { idle_replication_slot_timeout: "1s" } });
     const session = await instance.session(running);

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { adoptShape } from "../../../../src/features/adoption/schema.js";
+import { unlessPostgres } from "../../../support/runner/postgres_versions.js";
 import { clusterBinaries } from "../../harness/binaries.js";
 import { HEAL_MS, TestCluster } from "../../harness/cluster.js";
 import { quorate } from "../../harness/command.js";
@@ -24,7 +25,7 @@ async function adopt(cluster: TestCluster, ...extraArgs: string[]) {
 
 // Since PostgreSQL 17, event triggers do not fire in the sidecar's sessions.
 test("refuses adoption while an event trigger rejects the first record, and leaves the primary running", async (context) => {
-  context.skip(major >= 17, "applies only before PostgreSQL 17");
+  context.skip(...unlessPostgres(major, { before: 17 }));
   const cluster = await dedicatedCluster(context, await TestCluster.create(2));
   await startUnmanagedWithStandbys(cluster, []);
   for (const statement of FORBID_DDL) await cluster.queryValue("n1", statement);

@@ -2,6 +2,7 @@ import { describe, expect, onTestFinished, test } from "vitest";
 import { connect, disconnect } from "../../../../src/local_cluster/client.js";
 import { HOST, LOW_MEMORY_SETTINGS } from "../../../../src/local_cluster/plan.js";
 import { sendSignal } from "../../../../src/local_cluster/proc_files.js";
+import { unlessPostgres } from "../../../support/runner/postgres_versions.js";
 import { clusterBinaries } from "../../harness/binaries.js";
 import { HEAL_MS, type TestCluster } from "../../harness/cluster.js";
 import { quorate } from "../../harness/command.js";
@@ -169,7 +170,7 @@ describe("quorate/feed", () => {
   test("resumes without missing a change after a kill, a freeze and a switchover of the leader", {
     tags: ["gate-newest"],
   }, async ({ skip }) => {
-    skip(!SYNCS_SLOTS, "requires PostgreSQL 17");
+    skip(...unlessPostgres(major, { since: 17 }));
     const cluster = shared();
     const load = await loadOn(cluster);
     await cluster.queryValue(await cluster.leader(), "create publication followed for table demo_ledger");

@@ -7,6 +7,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import type { Insert } from "../../../../src/features/feed/api.js";
 import { replicaIdentityWarning } from "../../../../src/features/feed/service/slot.js";
 import { readSnapshot } from "../../../../src/features/feed/service/snapshot.js";
+import { unlessPostgres } from "../../../support/runner/postgres_versions.js";
 import { binaries, Instance, SUPERUSER } from "../../server_harness/instance.js";
 
 /** The initial snapshot of a feed, taken by a superuser. Table owners are untrusted. */
@@ -130,7 +131,7 @@ describe("the initial snapshot of a feed", () => {
   });
 
   it("includes published generated columns", async ({ skip }) => {
-    skip(binaries.major < 18, "requires PostgreSQL 18");
+    skip(...unlessPostgres(binaries.major, { since: 18 }));
     await owner.query(`create table made (id int primary key, twice int generated always as (id * 2) stored);
       insert into made values (1), (2);
       create publication made for table made where (id > 1) with (publish_generated_columns = stored)`);

@@ -7,6 +7,7 @@ import { LOW_MEMORY_SETTINGS } from "../../../../src/local_cluster/plan.js";
 import { sendSignal } from "../../../../src/local_cluster/proc_files.js";
 import { readAllNodes } from "../../../../src/local_cluster/verify.js";
 import { Rng } from "../../../simulation/world/prng.js";
+import { unlessPostgres } from "../../../support/runner/postgres_versions.js";
 import { clusterBinaries } from "../../harness/binaries.js";
 import { HEAL_MS, TestCluster } from "../../harness/cluster.js";
 import { TestNetwork } from "../../harness/network.js";
@@ -47,7 +48,7 @@ const FAULTS: Readonly<Record<string, Fault>> = {
 };
 
 test(`${FAILOVERS} random failovers with seed ${SEED}`, { timeout: (FAILOVERS + 10) * 60_000 }, async (context) => {
-  context.skip((await clusterBinaries()).major < 17, "slot synchronization requires PostgreSQL 17");
+  context.skip(...unlessPostgres((await clusterBinaries()).major, { since: 17 }));
   const cluster = await dedicatedCluster(
     context,
     await TestCluster.create(3, { ...DEFAULT_TIMINGS, settings: { ...LOW_MEMORY_SETTINGS, wal_level: "logical" } }),

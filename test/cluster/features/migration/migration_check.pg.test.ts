@@ -1,4 +1,5 @@
 import { describe, expect, onTestFinished, test } from "vitest";
+import { unlessPostgres } from "../../../support/runner/postgres_versions.js";
 import { tempDir } from "../../../support/temp_dir.js";
 import { HEAL_MS } from "../../harness/cluster.js";
 import { canMountDisks, SmallDisk } from "../../harness/small_disk.js";
@@ -440,7 +441,9 @@ describe("quorate migrate check", NEEDS_DUMP, () => {
 
   test.for(CASES)("correctly predicts $code", async ({ kind, code, role, from = 0, cause, consequence }, { skip }) => {
     const pair = await createShop(role);
-    skip(Number(await pair.target.query("show server_version_num")) < from * 10_000, `requires PostgreSQL ${from}`);
+    skip(
+      ...unlessPostgres(Number.parseInt((await pair.target.query("show server_version")) ?? "", 10), { since: from }),
+    );
     await cause(pair, code);
     const reported = { kind, code, next: expect.stringMatching(/\w/) };
     expect((await pair.check()).findings).toContainEqual(expect.objectContaining(reported));

@@ -1,4 +1,5 @@
 import { readFile } from "node:fs/promises";
+import { unlessPostgres } from "../../../support/runner/postgres_versions.js";
 import type { ConfigFile } from "../config_file.js";
 import type { Scenario, ScenarioContext } from "../scenario.js";
 
@@ -81,7 +82,11 @@ export const MISTAKES: readonly Scenario[] = [
     name: "alter-system-library",
     kind: 1,
     description: "uses ALTER SYSTEM to preload a library that is not installed",
-    skipReason: ({ major }) => (major >= 17 ? "ALTER SYSTEM is disabled since PostgreSQL 17" : null),
+    skipReason({ major }) {
+      // ALTER SYSTEM is disabled in later versions.
+      const [isSkipped, reason] = unlessPostgres(major, { before: 17 });
+      return isSkipped ? reason : null;
+    },
     async run({ cluster, defer }) {
       defer(async () => {
         for (const id of cluster.tested.ids)
