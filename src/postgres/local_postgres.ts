@@ -79,6 +79,7 @@ export class LocalPostgres implements PostgresPort {
   private readonly leaderships: LeadershipRecorder;
   readonly reconfiguration: Reconfiguration;
   readonly diskSpace: DiskSpaceMonitor;
+  readonly walBudget: WalBudgetMonitor;
   readonly damage: DamageMonitor;
   readonly limits: LimitsMonitor;
   readonly reachability: ReachabilityMonitor;
@@ -112,7 +113,7 @@ export class LocalPostgres implements PostgresPort {
     const { credentials, evidence, report, warn } = options;
     const lifecycle = new ServerLifecycle(options, this.serialized);
     this.lifecycle = lifecycle;
-    this.diskSpace = this.monitorDisks();
+    [this.diskSpace, this.walBudget] = this.monitorDisks();
     lifecycle.on("gone", (reason) => {
       this.observer.pause();
       // Use the last disk check instead of waiting for a new one: the other nodes start an election as soon as they are
@@ -196,13 +197,14 @@ export class LocalPostgres implements PostgresPort {
     });
   }
 
-  private monitorDisks(): DiskSpaceMonitor {
+  private monitorDisks(): [DiskSpaceMonitor, WalBudgetMonitor] {
     const { options, lifecycle, serialized } = this;
     const shutdownSignal = lifecycle.closing.signal;
     const diskSpace = new DiskSpaceMonitor(options, shutdownSignal);
     const server = { instance: () => lifecycle.instance, disk: () => diskSpace.walDisk };
-    new WalBudgetMonitor({ ...options, ...server, serialized, shutdownSignal }).start();
-    return diskSpace;
+    const walBudget = new WalBudgetMonitor({ ...options, ...server, serialized, shutdownSignal });
+    walBudget.start();
+    return [diskSpace, walBudget];
   }
 
   /**

@@ -7,15 +7,20 @@ import { parseLsn } from "../../src/core/wal/lsn.js";
 import { HOST } from "../../src/local_cluster/plan.js";
 import { MB } from "../../src/platform/format.js";
 import { HEAL_MS, TestCluster } from "./harness/cluster.js";
+import { untilHint } from "./harness/hints.js";
 import { dedicatedCluster } from "./harness/scenarios.js";
 import { canMountDisks, SmallDisk } from "./harness/small_disk.js";
 import { waitFor } from "./harness/waiting.js";
 
 const WAL_BYTES = BigInt(5 * 1024 * MB);
 
-async function start(context: TestContext) {
+async function start(context: TestContext, settings = {}) {
   context.skip(!canMountDisks(), "cannot mount file systems");
-  const created = await TestCluster.create(3, { walSegment: "16MB", detect: "5s", settings: { max_connections: 20 } });
+  const created = await TestCluster.create(3, {
+    walSegment: "16MB",
+    detect: "5s",
+    settings: { max_connections: 20, ...settings },
+  });
   // Users have the default.
   const { config } = created.home;
   await writeFile(config, (await readFile(config, "utf8")).replace(/^ *max_wal_size: .*\n/m, ""));
@@ -107,4 +112,48 @@ test("releases retained WAL when other files fill every disk, and retains it aga
     HEAL_MS,
     async () => (await query(overrides)) === "0" && (await limitMb()) > 200,
   );
+});
+
+test("releases an absent member's WAL first, and a consumer's only when the disk is about to be full", async (context) => {
+  const { cluster, disks, leader, term, query, write } = await start(context, { wal_level: "logical" });
+  const writeSegments = async (count: number) => {
+    for (let i = 0; i < count; i++) {
+      await write("insert into t values (1)");
+      await query("select pg_switch_wal()");
+    }
+  };
+  const slots = (condition: string) => query(`select count(*) from pg_replication_slots where ${condition}`);
+  const intact = () => slots("slot_type = 'logical' and wal_status in ('reserved', 'extended')");
+  const older = () => slots("restart_lsn < (select restart_lsn from pg_replication_slots where slot_name = 'cdc')");
+  await cluster.killNode(cluster.others(leader)[0] ?? "");
+  await writeSegments(2);
+  // A migration's slot has the same prefix as a member's.
+  for (const name of ["cdc", "quorate_move_1"])
+    await query(`select pg_create_logical_replication_slot('${name}', 'pgoutput')`);
+  for (let i = 0; i < 10; i++) await writeSegments(3).then(() => delay(700));
+  await untilHint(cluster, "slot_disk_space_low", leader);
+  // The write rate of the last seconds must be zero.
+  await delay(6_000);
+  expect(await older()).toBe("1");
+
+  disks.get(leader)?.shrink(160);
+  await expect.poll(older, { timeout: HEAL_MS }).toBe("0");
+  await query("checkpoint");
+  expect(await intact()).toBe("2");
+
+  disks.get(leader)?.shrink(50);
+  await expect.poll(() => slots("slot_type = 'logical' and wal_status = 'lost'"), { timeout: HEAL_MS }).toBe("2");
+  await expect.poll(() => disks.get(leader)?.freeMb, { timeout: HEAL_MS }).toBeGreaterThan(100);
+  await writeSegments(5);
+  expect(await cluster.status()).toMatchObject({ leader, term });
+});
+
+test("an abandoned slot makes no write fail on 1 GiB volumes", { timeout: 600_000 }, async (context) => {
+  const { cluster, leader, term, query, write } = await start(context);
+  await query("select pg_create_physical_replication_slot('abandoned', true)");
+  await cluster.killNode(cluster.others(leader)[0] ?? "");
+  for (let i = 0; i < 100; i++)
+    await write("select count(pg_logical_emit_message(true, '', repeat('x', 8000))) from generate_series(1, 2000)");
+  expect(await query("select wal_status from pg_replication_slots where slot_name = 'abandoned'")).toBe("lost");
+  expect(await cluster.status()).toMatchObject({ leader, term });
 });

@@ -63,6 +63,7 @@ export async function createDataNode(
     instance: () => postgres.instance,
     times: postgres.times,
     readings: () => ({ ...postgres.limits.readings(), freeBytes: postgres.diskSpace.last?.fullest.freeBytes }),
+    slotReserveBytes: () => postgres.walBudget.slotReserveBytes(),
     leadershipLog: () => postgres.leadershipLog(),
     onPeerAddressChanged: (peer) => postgres.onAddressChanged(peer),
     inspectForAdoption: () => adopted.inspectForRequest(),

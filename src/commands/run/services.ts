@@ -41,7 +41,12 @@ export async function createServices(context: NodeContext, options: Options) {
   const { kubernetes, privileged } = options;
   const warn = (text: string, err?: unknown) => log.logger.warn({ err }, text);
   const settings = await ReplicatedSettings.open(context, () => local);
-  const backups = await BackupService.open(context, () => local.instance(), settings);
+  const backups = await BackupService.open(
+    context,
+    () => local.instance(),
+    settings,
+    () => local.slotReserveBytes?.() ?? 0,
+  );
   const tls = certificates && (await ReplicationTls.open({ ...context, certificates, report: core.report, warn }));
   const adapterContext = { ...context, tls: tls ?? undefined, clients: new ClientRouting() };
   const { programs } = environment;

@@ -18,7 +18,7 @@ export const WARNING_CODES: readonly unknown[] = [
   ...["database_unreadable_shared", "database_not_checked"],
   // Only the slot's consumer can end these.
   ...["logical_slot_unconsumed", "physical_slot_unconsumed"],
-  "wal_budget_exceeded",
+  ...["wal_budget_exceeded", "slot_disk_space_low"],
   "package_upgraded",
   "minor_check_overdue",
   ...["logical_slot_kept_by_leader_alone", "subscription_may_lose_rows", "move_under_way", "moved_away"],

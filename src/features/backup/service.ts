@@ -78,8 +78,9 @@ export class BackupService implements Service {
     context: NodeContext,
     instance: () => Instance | null,
     settings: Pick<ReplicatedSettings, "decided">,
+    slotReserveBytes: () => number,
   ): Promise<BackupService> {
-    const service = new BackupService(context, instance, settings);
+    const service = new BackupService(context, instance, settings, slotReserveBytes);
     const { programs, user } = context.environment;
     if (programs !== null) {
       for (const repository of ownRepositories(repositoriesOf(context.node, user)))
@@ -95,6 +96,7 @@ export class BackupService implements Service {
     private readonly context: NodeContext,
     private readonly instance: () => Instance | null,
     private readonly settings: Pick<ReplicatedSettings, "decided">,
+    private readonly slotReserveBytes: () => number,
   ) {}
 
   private manage(repository: Repository, programs: Programs, failureFile: FailureFile): void {
@@ -138,6 +140,7 @@ export class BackupService implements Service {
         repository,
         superuser: node.postgres.superuser.user,
         binaries: () => programs.binaries,
+        slotReserveBytes: this.slotReserveBytes,
       }),
       testNodes: () => core.read((state) => testNodesOf(state, node.id)) ?? [],
       send: (id, request) =>

@@ -89,7 +89,7 @@ function diskFullProblem(
 /** Out-of-space errors from the kernel, from quotas, and from PostgreSQL (`disk_full`). */
 const NO_SPACE = ["ENOSPC", "EDQUOT", "53100"];
 
-function isNoSpaceError(error: unknown): boolean {
+export function isNoSpaceError(error: unknown): boolean {
   if (!(error instanceof Error)) return false;
   return hasCode(error, ...NO_SPACE) || /no space left on device/i.test(error.message) || isNoSpaceError(error.cause);
 }

@@ -9,7 +9,7 @@ import { Periodic } from "../../platform/periodic.js";
 import { signal } from "../../platform/proc_table.js";
 import { writeAutoConf } from "../data_directory/auto_conf.js";
 import type { LocalPostgresOptions } from "../local_options.js";
-import { ARCHIVE_SLOT } from "../replication/slots.js";
+import { ARCHIVE_SLOT, tryDropSlot } from "../replication/slots.js";
 import type { Instance } from "../server/instance.js";
 import { fileSettings } from "../server/settings.js";
 import { walBudgetPath } from "../server/settings_file.js";
@@ -23,8 +23,18 @@ import {
   walBudgetText,
   walLimits,
 } from "../server/wal_budget.js";
+import {
+  largestLag,
+  neededBytes,
+  needsCheckpoint,
+  planRelease,
+  type ReleasePlan,
+  type RetainingSlot,
+  spaceForSlots,
+  type WalUsage,
+} from "../server/wal_release.js";
 import { oneRow } from "../session/runner.js";
-import { quantizeBytes } from "./disk_space.js";
+import { isNoSpaceError, megabytes, quantizeBytes } from "./disk_space.js";
 import type { WalDisk } from "./disk_space_monitor.js";
 import type { Serializer } from "./settings_monitor.js";
 
@@ -34,13 +44,27 @@ const LIMITED_INTERVAL_MS = 500;
 const GROWTH_MIN = 1.2;
 /** A consumer's lag comes in bursts, so its peak counts for this long, unless the space drops sharply. */
 const PEAK_MS = 15_000;
+/** The period over which the write rate is measured. It exceeds the interval at which a standby's slots advance. */
+const SAMPLES_MS = 5_000;
 
+/** The logical slots of a migration have the prefix of the members' slots. */
 const USAGE = `
-  select pg_conf_load_time()::text as loaded_at,
-         coalesce(case when pg_is_in_recovery() then pg_last_wal_replay_lsn() else pg_current_wal_lsn() end
-                  - min(restart_lsn), 0)::float8 as needed
-    from pg_replication_slots
-   where wal_status <> 'lost' and (active or slot_name = '${ARCHIVE_SLOT}' or not starts_with(slot_name, 'quorate_'))`;
+  select pg_conf_load_time()::text as loaded_at, (written - '0/0')::float8 as written,
+         exists (select from pg_stat_wal_receiver) as is_streaming,
+         array(select json_build_object(
+                 'name', slot_name,
+                 'isProtected', slot_name = '${ARCHIVE_SLOT}' or slot_type = 'logical'
+                                or not (temporary or starts_with(slot_name, 'quorate_')),
+                 'isActive', active,
+                 'lagBytes', greatest(written, pg_last_wal_replay_lsn(), restart_lsn) - restart_lsn,
+                 'isBehindCheckpoint', restart_lsn < redo_lsn)
+                 from pg_replication_slots, pg_control_checkpoint()
+                where wal_status <> 'lost' and restart_lsn is not null order by slot_name) as slots
+    from (select case when pg_is_in_recovery() then pg_last_wal_receive_lsn() else pg_current_wal_lsn() end)
+           as wal(written)`;
+
+/** `written` is null until a standby has received WAL. */
+type UsageRow = { loaded_at: string; written: number | null; is_streaming: boolean; slots: RetainingSlot[] };
 
 /** `max_wal` is the value that would apply without the budget. */
 const SETTINGS = `
@@ -63,7 +87,7 @@ type SettingsRow = {
 };
 
 interface Options
-  extends Pick<LocalPostgresOptions, "self" | "start" | "reportProblems" | "duties" | "warn" | "logEvent"> {
+  extends Pick<LocalPostgresOptions, "self" | "start" | "reportProblems" | "duties" | "warn" | "logEvent" | "reserve"> {
   readonly instance: () => Instance | null;
   /** Null if the file system reports no size, and undefined while it has not been measured. */
   readonly disk: () => WalDisk | null | undefined;
@@ -75,11 +99,18 @@ export class WalBudgetMonitor {
   private settings: { readonly loadedAt: string; readonly row: SettingsRow } | null = null;
   private measured: { readonly disk: WalDisk | null; readonly bytes: number } | null = null;
   private spaceBytes = 0;
+  private exactSpaceBytes = 0;
+  private samples: { readonly atMs: number; readonly written: number | null; readonly slotSpaceBytes: number }[] = [];
+  private warned = { atRisk: "", released: "" };
   private peak = { bytes: 0, atMs: 0 };
   /** What the server has loaded. */
   private applied: string | null = null;
+  private appliedLimits: WalLimits | null = null;
+  /** WAL has been released since the last forced checkpoint. */
   private isReleaseDue = false;
+  private wasUrgent = false;
   private isReleasing = false;
+  private hasUsedReserve = false;
 
   constructor(private readonly options: Options) {}
 
@@ -91,18 +122,27 @@ export class WalBudgetMonitor {
     }).start();
   }
 
+  /** The free space that optional work must leave on the disk of the WAL, so that it costs no slot its WAL. */
+  slotReserveBytes(): number {
+    const disk = this.options.disk();
+    if (disk == null || this.settings === null || this.samples.length === 0) return 0;
+    // A standby's slots are briefly behind each new checkpoint.
+    const spaceBytes = Math.min(...this.samples.map(({ slotSpaceBytes }) => slotSpaceBytes));
+    return Math.max(0, spaceBytes - disk.segments * this.settings.row.segment);
+  }
+
   private async check(): Promise<unknown> {
     const { start, self, reportProblems } = this.options;
     const [instance, disk] = [this.options.instance(), this.options.disk()];
     if (instance === null || disk === undefined) return SKIPPED;
-    const usage = await oneRow<{ loaded_at: string; needed: number }>(instance.background, USAGE);
+    const usage = await oneRow<UsageRow>(instance.background, USAGE);
     if (this.settings?.loadedAt !== usage.loaded_at)
       this.settings = { loadedAt: usage.loaded_at, row: await oneRow<SettingsRow>(instance.background, SETTINGS) };
     const { row } = this.settings;
     this.updateSpace(disk, row.segment);
     const nowMs = performance.now();
-    if (usage.needed >= this.peak.bytes || nowMs - this.peak.atMs > PEAK_MS)
-      this.peak = { bytes: usage.needed, atMs: nowMs };
+    const needed = neededBytes(usage.slots);
+    if (needed >= this.peak.bytes || nowMs - this.peak.atMs > PEAK_MS) this.peak = { bytes: needed, atMs: nowMs };
     const facts: WalFacts = {
       spaceBytes: this.spaceBytes,
       segmentBytes: row.segment,
@@ -110,32 +150,80 @@ export class WalBudgetMonitor {
       maxWalBytes: chosenMaxWalBytes(row.max_wal, Object.hasOwn(fileSettings(start.userSettings), "max_wal_size")),
       neededBytes: this.peak.bytes,
     };
-    const limits = walLimits(facts);
-    reportProblems("wal_budget", walBudgetProblems(self, facts, row.is_fixed ? row.slot_limit : null));
+    const current = this.sample(facts, usage, nowMs);
+    const plan = planRelease(facts, current);
+    reportProblems("wal_budget", [
+      ...walBudgetProblems(self, facts, row.is_fixed ? row.slot_limit : null),
+      ...slotRiskProblems(facts, plan.atRisk),
+    ]);
+    if (!row.is_fixed) this.warnAboutSlots(facts, plan);
     if (row.is_altered) await this.revertAlterSystem(instance);
-    if (walBudgetText(facts) !== this.applied) await this.apply(instance, walBudgetText(facts), limits);
+    for (const slot of plan.drop) await this.dropMemberSlot(instance, slot);
+    const content = walBudgetText(facts, plan.limits);
+    if (content !== this.applied) await this.apply(instance, content, plan.limits);
+    const isUrgent = this.isReleaseDue && needsCheckpoint(facts, current, (disk?.segments ?? 0) * row.segment);
     // One check later, when the checkpointer has the new limits.
-    else if (this.isReleaseDue && !this.isReleasing) void this.release(instance, disk, facts);
+    if (isUrgent && this.wasUrgent && !this.isReleasing) void this.forceCheckpoint(instance);
+    this.wasUrgent = isUrgent && this.isReleaseDue;
     return undefined;
+  }
+
+  private sample(facts: WalFacts, { slots, written, is_streaming }: UsageRow, nowMs: number): WalUsage {
+    const recent = this.samples.filter(({ atMs }) => nowMs - atMs <= SAMPLES_MS);
+    const first = recent[0] ?? this.samples.at(-1);
+    this.samples = [...recent, { atMs: nowMs, written, slotSpaceBytes: spaceForSlots(facts, slots) }];
+    // `archive_timeout` skips up to one segment on a server that is almost idle.
+    const bytesPerS =
+      written === null || first?.written == null
+        ? 0
+        : (Math.max(0, written - first.written - facts.segmentBytes) * 1000) / (nowMs - first.atMs);
+    return { slots, exactSpaceBytes: this.exactSpaceBytes, bytesPerS, isStreaming: is_streaming };
+  }
+
+  private warnAboutSlots(facts: WalFacts, plan: ReleasePlan): void {
+    const { warn } = this.options;
+    const [atRisk, released] = [slotNames(plan.atRisk), slotNames(plan.released)];
+    if (atRisk !== this.warned.atRisk)
+      for (const { text, next } of slotRiskProblems(facts, plan.atRisk)) warn(`${text}. Hint: ${next}.`, null);
+    if (released !== this.warned.released && released !== "")
+      warn(`a full disk is imminent: the next checkpoint invalidates replication slot ${released} on this node`, null);
+    this.warned = { atRisk, released };
+  }
+
+  /** The slot maintenance creates it again at the last checkpoint, as it does a lost slot. */
+  private async dropMemberSlot(instance: Instance, { name, lagBytes }: RetainingSlot): Promise<void> {
+    if (!(await tryDropSlot(instance.background, name))) return;
+    this.options.warn(`low disk space: released ${megabytes(lagBytes)} of WAL of the inactive slot ${name}`, null);
+    this.isReleaseDue = true;
   }
 
   /** A file system may free the space of removed WAL late, so a shortage counts only if two measurements show it. */
   private updateSpace(disk: WalDisk | null, segmentBytes: number): void {
     if (disk === this.measured?.disk) return;
-    const bytes =
-      disk === null ? Number.POSITIVE_INFINITY : quantizeBytes(disk.freeBytes + disk.segments * segmentBytes);
-    const confirmed = Math.max(bytes, this.measured?.bytes ?? 0);
+    const bytes = disk === null ? Number.POSITIVE_INFINITY : disk.freeBytes + disk.segments * segmentBytes;
+    const exact = Math.max(bytes, this.measured?.bytes ?? 0);
+    const confirmed = Number.isFinite(exact) ? quantizeBytes(exact) : exact;
+    this.exactSpaceBytes = exact;
     this.measured = { disk, bytes };
     if (confirmed < this.spaceBytes / GROWTH_MIN) this.peak.bytes = 0;
     if (confirmed < this.spaceBytes || confirmed >= this.spaceBytes * GROWTH_MIN) this.spaceBytes = confirmed;
   }
 
   private async apply(instance: Instance, content: string, limits: WalLimits): Promise<void> {
-    const { start, logEvent } = this.options;
+    const { start, logEvent, reserve } = this.options;
     const path = walBudgetPath(start.stateDir);
     const before = await readIfExists(path);
+    const write = () => writeFileDurably({ path, content, user: start.user, sync: "file" });
     // Also written when empty, because PostgreSQL logs a missing file at each reload.
-    if (content !== before) await writeFileDurably({ path, content, user: start.user, sync: "file" });
+    if (content !== before)
+      await write().catch(async (error: unknown) => {
+        // Without the lower limits, a full disk would stay full. Only one attempt may use the reserve.
+        if (!isNoSpaceError(error) || this.hasUsedReserve) throw error;
+        this.hasUsedReserve = true;
+        await reserve?.free(false);
+        await write();
+      });
+    this.hasUsedReserve = false;
     if (content !== "" || (before ?? "") !== "") {
       await this.reload(instance);
       const text = Object.entries(limits).map(([name, bytes]) => `${name} = ${formatMegabytes(bytes)}`);
@@ -146,8 +234,11 @@ export class WalBudgetMonitor {
         data: limits,
       });
     }
-    this.applied = content;
-    this.isReleaseDue = content !== "";
+    const isLowered = (name: keyof WalLimits) =>
+      limits[name] < (this.appliedLimits?.[name] ?? Number.POSITIVE_INFINITY);
+    this.isReleaseDue =
+      content !== "" && (this.isReleaseDue || isLowered("max_slot_wal_keep_size") || isLowered("wal_keep_size"));
+    [this.applied, this.appliedLimits] = [content, limits];
   }
 
   private async revertAlterSystem(instance: Instance): Promise<void> {
@@ -165,17 +256,29 @@ export class WalBudgetMonitor {
     });
   }
 
-  /** Only a checkpoint removes WAL. The next regular one may be too late if less than half of the space is free. */
-  private async release(instance: Instance, disk: WalDisk | null, facts: WalFacts): Promise<void> {
+  /** Only a checkpoint removes WAL. */
+  private async forceCheckpoint(instance: Instance): Promise<void> {
+    this.options.warn("a full disk is imminent: running a checkpoint to remove released WAL", null);
     this.isReleaseDue = false;
-    const allowedBytes = Math.max(walLimits(facts).max_slot_wal_keep_size, facts.spaceBytes / 2);
-    if (disk === null || disk.segments * facts.segmentBytes <= allowedBytes) return;
     this.isReleasing = true;
     await instance
       .withSession((session) => session.query("checkpoint"))
       .catch((error: unknown) => this.options.warn("could not run a checkpoint to release retained WAL", error));
     this.isReleasing = false;
   }
+}
+
+function slotNames(slots: readonly RetainingSlot[]): string {
+  return slots.map(({ name }) => name).join(", ");
+}
+
+function slotRiskProblems({ spaceBytes }: WalFacts, slots: readonly RetainingSlot[]): Problem[] {
+  if (slots.length === 0) return [];
+  const text = `low disk space: replication slot ${slotNames(slots)} retains ${megabytes(largestLag(slots))} of the ${megabytes(spaceBytes)} available for WAL, and will be invalidated before the disk is full`;
+  const consumer = slots.every(({ name }) => name === ARCHIVE_SLOT) ? "archiving" : "the slot's consumer";
+  return [
+    { code: "slot_disk_space_low", text, next: `free disk space, enlarge the disk, or let ${consumer} catch up` },
+  ];
 }
 
 /** initdb writes the default into postgresql.conf, so that value is a choice only in `postgres.settings`. */

@@ -6,7 +6,7 @@ const GB = 1024 * MB;
 export const DEFAULT_KEEP_BYTES = 4 * GB;
 export const DEFAULT_MAX_WAL_BYTES = GB;
 /** With less, an ordinary checkpoint could invalidate the slot of a streaming standby. */
-const SLOT_SEGMENTS_MIN = 4;
+export const SLOT_SEGMENTS_MIN = 4;
 /** PostgreSQL does not start with a lower `max_wal_size`. */
 const SEGMENTS_MIN = 2;
 
@@ -37,6 +37,7 @@ export interface WalFacts {
   readonly neededBytes: number;
 }
 
+/** The slot limit is that for members. `wal_release.ts` raises it for other slots. */
 export function walLimits({ spaceBytes, segmentBytes, keepBytes, maxWalBytes, neededBytes }: WalFacts): WalLimits {
   const segments = (bytes: number, min: number) => Math.max(Math.floor(bytes / segmentBytes), min) * segmentBytes;
   const quarter = segments(spaceBytes / 4, SEGMENTS_MIN);
@@ -55,8 +56,8 @@ export function walLimits({ spaceBytes, segmentBytes, keepBytes, maxWalBytes, ne
 }
 
 /** The content of `WAL_BUDGET_FILE`. */
-export function walBudgetText(facts: WalFacts): string {
-  const [limits, ample] = [walLimits(facts), walLimits({ ...facts, spaceBytes: Number.POSITIVE_INFINITY })];
+export function walBudgetText(facts: WalFacts, limits: WalLimits): string {
+  const ample = walLimits({ ...facts, spaceBytes: Number.POSITIVE_INFINITY });
   const lowered = (Object.keys(limits) as (keyof WalLimits)[]).filter((name) => limits[name] < ample[name]);
   return lowered.map((name) => `${name} = ${limits[name] / MB}MB\n`).join("");
 }

@@ -27,10 +27,13 @@ async function listDisks(nodeDataDir: string): Promise<string[]> {
   return [...paths.values()];
 }
 
-async function measure(path: string): Promise<Disk> {
+/** Returns what must remain free on the disk of a path, if that is more than the usual reserve. */
+type ExtraReserve = (path: string) => Promise<number>;
+
+async function measure(path: string, extra?: ExtraReserve): Promise<Disk> {
   const { bavail, blocks, bsize } = await statfs(path);
   const reserveBytes = Math.min(Math.max(blocks * bsize * RESERVE.ratio, RESERVE.min), RESERVE.max);
-  return { path, freeBytes: bavail * bsize, reserveBytes };
+  return { path, freeBytes: bavail * bsize, reserveBytes: Math.max(reserveBytes, (await extra?.(path)) ?? 0) };
 }
 
 function shortage(detail: string): CodedError {
@@ -41,8 +44,8 @@ function shortage(detail: string): CodedError {
  * A repository does not list the size of each tablespace, so the disks are added up.
  * @throws with the code `disk_full`.
  */
-export async function checkFreeSpace(nodeDataDir: string, bytes: number): Promise<void> {
-  const disks = await Promise.all((await listDisks(nodeDataDir)).map(measure));
+export async function checkFreeSpace(nodeDataDir: string, bytes: number, extra?: ExtraReserve): Promise<void> {
+  const disks = await Promise.all((await listDisks(nodeDataDir)).map((path) => measure(path, extra)));
   const sum = (of: (disk: Disk) => number) => disks.reduce((total, disk) => total + of(disk), 0);
   const [free, reserve] = [sum((disk) => disk.freeBytes), sum((disk) => disk.reserveBytes)];
   if (free >= bytes + reserve) return;
@@ -57,12 +60,13 @@ export async function whileSpaceRemains<T>(
   nodeDataDir: string,
   signal: AbortSignal,
   work: (signal: AbortSignal) => Promise<T>,
+  extra?: ExtraReserve,
 ): Promise<T> {
   const paths = await listDisks(nodeDataDir);
   const full = new AbortController();
   const forward = () => full.abort(signal.reason);
   const check = async () => {
-    for (const { path, freeBytes, reserveBytes } of await Promise.all(paths.map(measure)))
+    for (const { path, freeBytes, reserveBytes } of await Promise.all(paths.map((each) => measure(each, extra))))
       if (freeBytes < reserveBytes)
         throw shortage(`it was stopped because only ${formatMegabytes(freeBytes, Math.floor)} were left in ${path}`);
   };

@@ -54,6 +54,8 @@ export interface LocalNode {
   leadershipLog(): Promise<LocalHistory>;
   readonly times: { fetch(): Promise<PostgresTimes>; startedUnixSeconds(): number | null };
   readings(): Readings;
+  /** The free space that the replication slots need on the disk of the WAL. Absent on a witness. */
+  slotReserveBytes?(): number;
   /** Called when the address of a peer becomes known or changes. */
   onPeerAddressChanged(peer: string): void;
   /** Inspects the unmanaged server before an adopt request is handled. Never rejects. */

@@ -3,11 +3,13 @@
  * docs/development/postgres.md#scheduled-backups
  */
 
+import { stat } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { formatLsn } from "../../../core/wal/lsn.js";
 import type { CheckJson } from "../../../json_output/backup.js";
 import { errorMessage, hasCode } from "../../../platform/errors.js";
+import { ifExists } from "../../../platform/exists.js";
 import { formatBytes } from "../../../platform/format.js";
 import type { OsUser } from "../../../platform/os_user.js";
 import type { BaseBackup, ReadOnlyRepository } from "../../../postgres/backup_repository/repository.js";
@@ -37,6 +39,8 @@ export interface TestRestoreOptions {
   readonly stateDir: string;
   readonly dataDir: string;
   readonly superuser: string;
+  /** The free space that the replication slots need on the disk of the WAL. */
+  readonly slotReserveBytes: () => number;
 }
 
 export class ScratchRestore implements TestRestore {
@@ -48,8 +52,14 @@ export class ScratchRestore implements TestRestore {
 
   /** The scratch directory has no links, so only its own disk counts. */
   checkSpace(backup: BaseBackup): Promise<void> {
-    return checkFreeSpace(this.scratch.root, backup.databaseBytes);
+    return checkFreeSpace(this.scratch.root, backup.databaseBytes, this.slotReserve);
   }
+
+  /** A test can be repeated, so it ends before a slot loses WAL. */
+  private readonly slotReserve = async (path: string): Promise<number> => {
+    const wal = await ifExists(stat(join(this.options.dataDir, "pg_wal")));
+    return wal?.dev === (await stat(path)).dev ? this.options.slotReserveBytes() : 0;
+  };
 
   remove(): Promise<void> {
     return this.scratch.remove();
@@ -57,10 +67,14 @@ export class ScratchRestore implements TestRestore {
 
   /** Replay can grow the copy without limit, so the run is aborted before it fills the disk. */
   run(verification: Verification): Promise<void> {
-    return whileSpaceRemains(this.scratch.root, verification.signal, (signal) =>
-      this.runChecks({ ...verification, signal }).catch((error: unknown) => {
-        throw signal.aborted ? signal.reason : error;
-      }),
+    return whileSpaceRemains(
+      this.scratch.root,
+      verification.signal,
+      (signal) =>
+        this.runChecks({ ...verification, signal }).catch((error: unknown) => {
+          throw signal.aborted ? signal.reason : error;
+        }),
+      this.slotReserve,
     );
   }
 

@@ -23,7 +23,8 @@ test.each<[string, Partial<WalFacts>, number[]]>([
 });
 
 test("a large disk, or one of unknown size, keeps the configured limits", () => {
-  for (const spaceBytes of [7 * GB, Number.POSITIVE_INFINITY]) expect(walBudgetText({ ...SMALL, spaceBytes })).toBe("");
+  for (const spaceBytes of [7 * GB, Number.POSITIVE_INFINITY])
+    expect(walBudgetText(SMALL, walLimits({ ...SMALL, spaceBytes }))).toBe("");
   expect(retentionSettings()).toEqual({ max_slot_wal_keep_size: "4194304kB", wal_keep_size: "1GB" });
   expect(retentionSettings(262_144)).toEqual({ max_slot_wal_keep_size: "262144kB", wal_keep_size: "262144kB" });
 });

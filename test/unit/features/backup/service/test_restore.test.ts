@@ -49,6 +49,18 @@ describe("the scratch directory", () => {
     expect(await readFile(join(scratch.root, "dump.sql"), "utf8")).toBe("rows");
   });
 
+  test("leaves the space that the replication slots need on the disk of the WAL", async () => {
+    const dataDir = join(await tempDir(), "pgdata");
+    const restore = new ScratchRestore({ dataDir, slotReserveBytes: () => 2 ** 60 } as TestRestoreOptions);
+    const backup = backupAt(0, "full", [2n, 2n]);
+    await restore.checkSpace(backup);
+    await mkdir(join(dataDir, "pg_wal"), { recursive: true });
+    await expect(restore.checkSpace(backup)).rejects.toMatchObject({ code: "disk_full" });
+    await expect(restore.run({ signal: new AbortController().signal } as never)).rejects.toMatchObject({
+      code: "disk_full",
+    });
+  });
+
   test("is refused for a backup that does not fit", async () => {
     const restore = new ScratchRestore({ dataDir: join(await tempDir(), "pgdata") } as TestRestoreOptions);
     const backup = backupAt(0, "full", [2n, 2n]);
