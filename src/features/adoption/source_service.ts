@@ -20,7 +20,7 @@ import { type CopyJson, SOURCE_RPC, type Source, type SourceRequest } from "./sc
 import type { CopyRole } from "./service/session.js";
 import { findPrimary } from "./service/source/connection.js";
 import { type CopyProgress, type CopyRecord, hasOwnData, inPhase, SourceCopy } from "./service/source/copy.js";
-import { findWalBlockers, findWriterBlockers } from "./service/source/cutover_checks.js";
+import { checkSourceServers, findWalBlockers } from "./service/source/cutover_checks.js";
 import { findClonedBlockers, findSourceBlockers } from "./service/source/preflight.js";
 import { releaseWal } from "./service/source/wal_slot.js";
 import { adoptionOptions } from "./service.js";
@@ -288,9 +288,10 @@ export class SourceService implements Service {
         "the node has no copy of the source",
         "run quorate adopt --from while the source is running",
       );
+    const servers = await checkSourceServers(record.source, assumeStopped);
     const blockers = [
-      ...(await findWriterBlockers(record.source, assumeStopped)),
-      ...(await findWalBlockers(dataDir, checkpoint, this.copy.sourceLsn)),
+      ...servers.blockers,
+      ...(await findWalBlockers(dataDir, checkpoint, this.copy.sourceLsn, servers.standbys)),
       ...(await this.clusterBlockers()),
       ...(await findClonedBlockers(adoptionOptions(this.context).start)),
     ];

@@ -36,12 +36,12 @@ const PASSWORD = "n0t:in-any-l0g";
 const SLOTS = "select count(*) from pg_replication_slots";
 
 /** `old` provides only directories and ports. */
-async function createClusters(context: TestContext, customize?: CustomizeNodes) {
+async function createClusters(context: TestContext, customize?: CustomizeNodes, nodes = 3) {
   const old = await TestCluster.create();
   onTestFinished(() => old.destroy());
   const cluster = await dedicatedCluster(
     context,
-    await TestCluster.create(3, { sections: { adopt: true } }, customize),
+    await TestCluster.create(nodes, { sections: { adopt: true } }, customize),
   );
   const args = (...more: string[]) => ["adopt", "-c", cluster.home.config, "-o", "json", "--yes", ...more];
   const adopt = async (...more: string[]) => {
@@ -321,4 +321,38 @@ test("reports all blockers, survives interruptions, and leaves no slot when canc
   const { leader } = await cluster.untilHealthy();
   expect(await cluster.queryValue(leader, "select count(*) from kept")).toBe("1001");
   expect((await adopt("--cutover", file)).code).toBe(1);
+});
+
+test("the cutover is refused while a standby of the source is ahead, and then loses no row", {
+  tags: ["gate"],
+}, async (context) => {
+  const { old, cluster, adopt, succeed } = await createClusters(context, undefined, 2);
+  await Promise.all([startWaiting(cluster), startUnmanagedWithStandbys(old, ["n2"])]);
+  const from = ["--from", `postgres://postgres@${["n1", "n2"].map((id) => `${HOST}:${old.node(id).pgPort}`)}`];
+  await untilTrue(old, "n1", "select count(replay_lsn) = 1 from pg_stat_replication");
+  await succeed(...from);
+  await stopUnmanaged(old, "n1");
+  const outdated = await saveControlData(old, "n1");
+
+  // The primary runs once more, on a port that only its standby uses.
+  const port = `port=${old.node("n3").pgPort}`;
+  await startUnmanaged(old, "n1", [port]);
+  await old.queryValue("n2", `alter system set primary_conninfo = 'host=${HOST} ${port} user=postgres'`);
+  await old.queryValue("n2", "select pg_reload_conf()");
+  await old.queryValue("n3", "insert into kept values (0)");
+  await untilTrue(old, "n2", "select count(*) = 1001 from kept");
+  expect(await adopt("--cutover", outdated, "--assume-stopped")).toMatchObject({ code: 4, refused: "source_ahead" });
+
+  await stopUnmanaged(old, "n1");
+  await startUnmanaged(old, "n1");
+  await old.queryValue(
+    "n2",
+    `alter system set primary_conninfo = 'host=${HOST} port=${old.node("n1").pgPort} user=postgres'`,
+  );
+  await old.queryValue("n2", "select pg_reload_conf()");
+  await succeed(...from);
+  await stopUnmanaged(old, "n1");
+  await succeed("--cutover", await saveControlData(old, "n1"));
+  await cluster.untilHealthy();
+  for (const id of cluster.ids) expect(await cluster.queryValue(id, "select count(*) from kept")).toBe("1001");
 });

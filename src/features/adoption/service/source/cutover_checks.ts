@@ -1,7 +1,7 @@
 /** The two conditions of a cutover: docs/development/bootstrap.md#adoption-from-other-hosts */
 
 import type { AdoptionBlocker } from "../../../../core/messages/unmanaged.js";
-import { formatLsn, parseLsn } from "../../../../core/wal/lsn.js";
+import { formatLsn, type Lsn, parseLsn } from "../../../../core/wal/lsn.js";
 import { connectionErrorMessage, hasCode } from "../../../../platform/errors.js";
 import { readControlData } from "../../../../postgres/data_directory/control_data.js";
 import { findRecoveryEnd, WalFiles } from "../../../../postgres/data_directory/wal_end.js";
@@ -13,11 +13,18 @@ import { pauseStepFor } from "../server_blockers.js";
 import { ADOPTION_FACTS, type AdoptionFactsRow } from "../sql.js";
 import { connectTo, nameOf } from "./connection.js";
 
-/** Empty only if the last record in the copy's WAL is that shutdown checkpoint, and the source reported no later one. */
+interface SourceStandby {
+  readonly name: string;
+  /** The end of the WAL that the server has received or replayed. */
+  readonly lsn: Lsn;
+}
+
+/** Empty only if the last record in the copy's WAL is that shutdown checkpoint, and no server of the source has more. */
 export async function findWalBlockers(
   dataDir: string,
   final: FinalCheckpoint,
   sourceLsn = 0n,
+  standbys: readonly SourceStandby[] = [],
 ): Promise<AdoptionBlocker[]> {
   const lsn = parseLsn(final.lsn);
   const nextStep = "run pg_controldata again, on the server that was the primary last";
@@ -39,7 +46,15 @@ export async function findWalBlockers(
     isLast ||= record.start === lsn && record.end === end.lsn && isShutdownCheckpoint(record.rmgr, record.info);
   };
   await files.walk(lsn, end.lsn / files.segmentBytes, { chained: false, onRecord }, lsn + BigInt(PAGE_BYTES));
-  if (isLast && sourceLsn <= end.lsn && end.timeline === BigInt(final.timeline)) return [];
+  if (isLast && sourceLsn <= end.lsn && end.timeline === BigInt(final.timeline))
+    return standbys
+      .filter((standby) => standby.lsn > end.lsn)
+      .map((standby) => ({
+        code: "source_ahead",
+        reason: `the source's standby ${standby.name} has WAL up to ${formatLsn(standby.lsn)}, but the copy ends at ${formatLsn(end.lsn)}`,
+        nextStep:
+          "make the source's primary reachable again, or promote that standby if the primary is lost. Then repeat quorate adopt --from, and stop the primary again",
+      }));
   return [
     {
       code: "checkpoint_outdated",
@@ -50,18 +65,21 @@ export async function findWalBlockers(
 }
 
 /**
- * Empty only if no server of the source accepts writes, or has done so since the final checkpoint. That checkpoint
+ * No blocker means that no server of the source accepts writes, or has done so since the final checkpoint. That checkpoint
  * accounts for one stopped server. A second one could have been promoted before it stopped.
  */
-export async function findWriterBlockers(source: Source, assumeStopped: boolean): Promise<AdoptionBlocker[]> {
+export async function checkSourceServers(source: Source, assumeStopped: boolean) {
+  const standbys: SourceStandby[] = [];
   const blockers: AdoptionBlocker[] = [];
   const add = (code: string, reason: string, nextStep: string) => blockers.push({ code, reason, nextStep });
   const failures: { readonly name: string; readonly error: unknown }[] = [];
   const check = async (server: Source["servers"][number]) => {
     const session = await connectTo(source, server);
-    const { in_recovery, manager } = await oneRow<AdoptionFactsRow>(session, ADOPTION_FACTS, [""]).finally(
+    const { in_recovery, manager, lsn } = await oneRow<AdoptionFactsRow>(session, ADOPTION_FACTS, [""]).finally(
       session.close,
     );
+    if (lsn === null) throw new Error("the server reported no WAL position");
+    if (in_recovery) standbys.push({ name: nameOf(server), lsn: parseLsn(lsn) });
     if (!in_recovery)
       add("source_running", `${nameOf(server)} accepts writes`, "stop that server, and run pg_controldata on it");
     else if (manager !== null)
@@ -84,5 +102,5 @@ export async function findWriterBlockers(source: Source, assumeStopped: boolean)
         .join(", ")}`,
       "keep the standbys running; or verify that these servers are stopped and none was promoted, and add --assume-stopped",
     );
-  return blockers;
+  return { blockers, standbys };
 }
