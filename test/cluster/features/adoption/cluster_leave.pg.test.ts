@@ -18,11 +18,12 @@ import { StateFile } from "../../../../src/sidecar/state_files/state_file.js";
 import { errorCode } from "../../../unit/cli/cli_run.js";
 import { HEAL_MS, TestCluster } from "../../harness/cluster.js";
 import { quorate } from "../../harness/command.js";
+import { untilHint, untilRepaired } from "../../harness/hints.js";
 import { Load } from "../../harness/load.js";
 import { dedicatedCluster } from "../../harness/scenarios.js";
 import { waitForValue } from "../../harness/waiting.js";
 import { testUser } from "../../server_harness/instance.js";
-import { createDebianServer } from "./harness/debian.js";
+import { createDebianServer, runSudoHint } from "./harness/debian.js";
 import {
   adoptUnmanaged,
   startAsConfigured,
@@ -301,7 +302,14 @@ async function leaveDebian(context: TestContext, rootOwned: boolean): Promise<vo
   await cluster.configure(settings);
   await debian.start();
   cluster.startAll();
+  await cluster.untilStatus("the nodes to wait for the adoption", ({ blocked }) => blocked?.code === "not_adopted");
+  expect(debian.isRegistered()).toBe(true);
   await adoptUnmanaged(cluster);
+  if (rootOwned) {
+    await runSudoHint(await untilHint(cluster, "debian_cluster_registered", "n1"));
+    await untilRepaired(cluster, "debian_cluster_registered");
+  }
+  await expect.poll(debian.isRegistered, { timeout: HEAL_MS }).toBe(false);
   // The command returns once the leader is established. PostgreSQL accepts clients shortly afterwards.
   await waitForValue("n1 to accept clients", HEAL_MS, () => cluster.queryValue("n1", "select 1").catch(() => null));
   expect(await cluster.queryValue("n1", "create table kept as select 1 as n")).toBeNull();
@@ -310,6 +318,8 @@ async function leaveDebian(context: TestContext, rootOwned: boolean): Promise<vo
   const result = await leave(cluster, "n1");
   expect(result.code, result.stderr).toBe(0);
   expect(result.json?.next_steps.join("\n")).toContain(`pg_ctlcluster ${debian.name} start`);
+  if (rootOwned) await runSudoHint(result.json?.next_steps[0] ?? "");
+  expect(debian.isRegistered()).toBe(true);
   await debian.start();
   expect(await cluster.queryValue("n1", "insert into kept values (2) returning n")).toBe("2");
   expect(await cluster.queryValue("n1", "select current_setting('work_mem') || current_setting('datestyle')")).toBe(

@@ -21,6 +21,8 @@ export interface DebianPostgres {
   readonly name: string;
   /** Uses `pg_ctlcluster` if it is installed for these binaries. */
   start(): Promise<void>;
+  /** The criterion of the purge script and of `pg_lsclusters`. */
+  isRegistered(): boolean;
 }
 
 /** @param ownedByRoot the configuration is owned by root, as configuration management tools leave it. */
@@ -69,5 +71,12 @@ export async function createDebianServer(
       env: { ...process.env, PG_CLUSTER_CONF_ROOT: root },
     });
   };
-  return { root, name, start };
+  return { root, name, start, isRegistered: () => existsSync(join(configDir, "postgresql.conf")) };
+}
+
+/** The tests own the files, so they need no sudo. */
+export async function runSudoHint(hint: string): Promise<void> {
+  const command = /sudo (mv [^`\n]+)/.exec(hint)?.[1];
+  if (command === undefined) throw new Error(`the hint names no mv command: ${hint}`);
+  await run("sh", ["-c", command]);
 }
