@@ -1,6 +1,6 @@
 /** Provokes a fault, runs the command that its hint names, and expects a healthy cluster without the fault. */
 import { existsSync } from "node:fs";
-import { chmod, mkdir, readdir, readFile, rm, writeFile } from "node:fs/promises";
+import { appendFile, chmod, mkdir, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { parseDocument } from "yaml";
@@ -289,6 +289,16 @@ describe("cluster-wide settings", () => {
       followHint(shared(), hint, `quorate config set ${shellQuote("temp_buffers=9MB")}`, "--yes"),
     );
     await expectOnAll("show temp_buffers", "9MB");
+  });
+
+  test("ALTER SYSTEM of a parameter that Quorate does not set", async () => {
+    const { cluster, standby } = await roles();
+    // The statement itself is disabled since PostgreSQL 17.
+    await appendFile(join(cluster.node(standby).dataDir, "pgdata", "postgresql.auto.conf"), "geqo_effort = '6'\n");
+    const hint = await untilHint(cluster, "file_edit_not_replicated", standby);
+    await followHint(cluster, hint, `quorate config set ${shellQuote("geqo_effort=6")}`, "--yes");
+    await untilRepaired(cluster, "file_edit_not_replicated");
+    await expectOnAll("show geqo_effort", "6");
   });
 
   // Follows features/settings/file_edits.ts: reload

@@ -62,9 +62,12 @@ export function fileEditsService({ node, environment, duties, problems }: NodeCo
 
 export async function findFileEdits(files: Files, postgres: PostgresConfig): Promise<Problem[]> {
   const { dataDir, stateDir } = files;
-  const { changed, isHbaChanged } = await compareWithConfigBaseline(files);
+  const { changed, altered, isHbaChanged } = await compareWithConfigBaseline(files);
   const commandLine = await readStartParameters(dataDir);
-  const parameters = changed.flatMap((edit) => parameterProblems(edit, postgres, commandLine.has(edit.name)));
+  const parameters = [
+    ...changed.flatMap((edit) => parameterProblems(edit, postgres, commandLine.has(edit.name))),
+    ...altered.flatMap((edit) => alterSystemProblems(edit, postgres, commandLine.has(edit.name))),
+  ];
   return [
     ...parameters.slice(0, REPORTED_MAX),
     ...(isHbaChanged ? [unusedFileProblem(join(dataDir, "pg_hba.conf"), "undo the edit")] : []),
@@ -89,15 +92,32 @@ function parameterProblems(
   return [{ code: "file_edit_not_replicated", text: `${subject} is not replicated, so a failover can lose it`, next }];
 }
 
+/** The settings monitor reports or reverts the parameters that Quorate sets. */
+function alterSystemProblems(
+  { name, value, at }: ParameterEdit,
+  postgres: PostgresConfig,
+  isOnCommandLine: boolean,
+): Problem[] {
+  if (isOnCommandLine || Object.hasOwn(postgres.settings, name) || checkSetting(name, value ?? "", 0) !== undefined)
+    return [];
+  const text = `ALTER SYSTEM of ${name.slice(0, NAME_LENGTH_MAX)} in ${at} is not replicated, so a failover can lose it`;
+  // Setting a parameter through Quorate removes its line.
+  return [{ code: "file_edit_not_replicated", text, next: setForClusterHint(name, value ?? "", postgres) }];
+}
+
 function parameterHint(name: string, value: string | null, postgres: PostgresConfig): string {
   if (value === null) return `undo the edit, and ${CONFIG_EDIT}`;
   const rejection = checkSetting(name, value, 0);
   if (rejection !== undefined) return `undo the edit: ${rejectionReason(rejection)}`;
-  if (inKubernetes()) return "set the parameter in the chart's values, and undo the edit";
+  return `${setForClusterHint(name, value, postgres)}, and undo the edit`;
+}
+
+function setForClusterHint(name: string, value: string, postgres: PostgresConfig): string {
+  if (inKubernetes()) return "set the parameter in the chart's values";
   if (whyInFile(name, value, postgres) !== null || postgres.node_keys.includes(`settings.${name}`))
-    return "set the parameter in postgres.settings of each node's configuration file, run `quorate reload --all`, and undo the edit";
+    return "set the parameter in postgres.settings of each node's configuration file, then run `quorate reload --all`";
   const isShown = PRINTABLE_VALUE.test(value) && !/\.|_command$/.test(name);
-  return `run \`quorate config set ${shellQuote(`${name}=${isShown ? value : "VALUE"}`)}\`, and undo the edit`;
+  return `run \`quorate config set ${shellQuote(`${name}=${isShown ? value : "VALUE"}`)}\``;
 }
 
 function unusedFileProblem(path: string, toClear: string): Problem {

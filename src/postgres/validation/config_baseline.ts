@@ -8,6 +8,7 @@ import * as z from "zod";
 import { lookUp } from "../../core/lookup.js";
 import { readIfExists } from "../../platform/exists.js";
 import { readJsonFile, writeJsonFile } from "../../platform/json_file.js";
+import { MANAGED_AUTO_CONF_PARAMETERS, readAutoConf } from "../data_directory/auto_conf.js";
 import type { SafeStartOptions } from "../server/start_options.js";
 import { readConfigParts, settingValue } from "./parts.js";
 
@@ -20,7 +21,12 @@ export interface ParameterEdit {
 }
 
 /** It has digests, because an included file outside the data directory may contain secrets. */
-const baselineSchema = z.object({ hba: z.string(), settings: z.record(z.string(), z.string()) });
+const baselineSchema = z.object({
+  hba: z.string(),
+  settings: z.record(z.string(), z.string()),
+  /** postgresql.auto.conf. 0.5.0 did not record it, so all of its lines count as edits. */
+  altered: z.record(z.string(), z.string()).default({}),
+});
 
 const digest = (text: string) => createHash("sha256").update(text).digest("hex").slice(0, 16);
 
@@ -32,6 +38,8 @@ export async function compareWithConfigBaseline({
   user,
 }: Pick<SafeStartOptions, "dataDir" | "user">): Promise<{
   readonly changed: readonly ParameterEdit[];
+  /** By ALTER SYSTEM. Omits removals, because the sidecar removes lines too. */
+  readonly altered: readonly ParameterEdit[];
   readonly isHbaChanged: boolean;
 }> {
   const lines = (await readConfigParts(dataDir))
@@ -40,15 +48,20 @@ export async function compareWithConfigBaseline({
   const rules = (await readIfExists(join(dataDir, "pg_hba.conf"))) ?? "";
   const hba = digest(rules.replaceAll(/#.*/g, "").replaceAll(/\s+/g, " ").trim());
   const settings = Object.fromEntries(lines.map(({ name, value }) => [name, digest(value)]));
+  const auto = Object.entries(await readAutoConf(dataDir)).filter(([name]) => !MANAGED_AUTO_CONF_PARAMETERS.has(name));
   const path = configBaselinePath(dataDir);
   const { value: baseline } = await readJsonFile(path, baselineSchema);
   if (baseline === null) {
-    await writeJsonFile(path, { hba, settings }, { user, sync: "none" });
-    return { changed: [], isHbaChanged: false };
+    const altered = Object.fromEntries(auto.map(([name, value]) => [name, digest(value)]));
+    await writeJsonFile(path, { hba, settings, altered }, { user, sync: "none" });
+    return { changed: [], altered: [], isHbaChanged: false };
   }
   const edited = lines.filter(({ name, value }) => lookUp(baseline.settings, name) !== digest(value));
   const removed = Object.keys(baseline.settings)
     .filter((name) => !Object.hasOwn(settings, name))
     .map((name) => ({ name, value: null, at: join(dataDir, "postgresql.conf") }));
-  return { changed: [...edited, ...removed], isHbaChanged: baseline.hba !== hba };
+  const altered = auto
+    .filter(([name, value]) => lookUp(baseline.altered, name) !== digest(value))
+    .map(([name, value]) => ({ name, value, at: join(dataDir, "postgresql.auto.conf") }));
+  return { changed: [...edited, ...removed], altered, isHbaChanged: baseline.hba !== hba };
 }

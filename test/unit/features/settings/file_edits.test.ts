@@ -42,6 +42,22 @@ test("an edited parameter is reported until the cluster has its value", async ()
   expect(await codes()).toEqual(["file_edit_not_replicated"]);
 });
 
+test("ALTER SYSTEM is reported, unless Quorate sets the parameter or the server was adopted with it", async () => {
+  const { dataDir, find, codes } = await unedited();
+  const [auto, baseline] = [join(dataDir, "postgresql.auto.conf"), join(dataDir, "quorate_baseline.json")];
+  await writeFile(auto, "wal_receiver_timeout = '5s'\nrecovery_target_name = 'x'\nmax_connections = '9'\n");
+  expect(await codes()).toEqual([]);
+  await appendFile(auto, "app.key = 'hunter2'\n");
+  expect(await codes()).toEqual(["file_edit_not_replicated"]);
+  expect(JSON.stringify(await find())).not.toContain("hunter2");
+  expect(await codes({ "app.key": "other" })).toEqual([]);
+  await rm(baseline);
+  expect([await codes(), await codes()]).toEqual([[], []]);
+  // The baseline of 0.5.0.
+  await writeFile(baseline, JSON.stringify({ ...JSON.parse(await readFile(baseline, "utf8")), altered: undefined }));
+  expect(await codes()).toEqual(["file_edit_not_replicated"]);
+});
+
 test("no report has a value that may be secret", async () => {
   const { conf, find } = await unedited();
   for (const name of ["primary_conninfo", "archive_command", "app.key"]) await appendFile(conf, `${name} = hunter2\n`);
