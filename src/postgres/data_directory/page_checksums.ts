@@ -68,6 +68,9 @@ async function verifyPages(files: DataFiles, { file, block }: PageAddress, count
   try {
     const buffer = Buffer.allocUnsafeSlow(count * blockBytes);
     const { bytesRead } = await handle.read(buffer, 0, buffer.length, block * blockBytes);
+    // If only the end of the first page is unreadable, it takes another read to get the error.
+    if (bytesRead > 0 && bytesRead < blockBytes)
+      await handle.read(buffer, bytesRead, 1, block * blockBytes + bytesRead);
     return Array.from({ length: Math.floor(bytesRead / blockBytes) }, (_, index) =>
       isValid(files, { file, block: block + index }, buffer.subarray(index * blockBytes, (index + 1) * blockBytes)),
     );
@@ -88,6 +91,20 @@ export async function isCorrupt(files: DataFiles, page: PageAddress): Promise<bo
   return false;
 }
 
+/** Checks the pages of one of PostgreSQL's reads. @param block the number within the relation. */
+export async function findCorruptPage(
+  files: DataFiles,
+  { file, block }: PageAddress,
+  count: number,
+): Promise<PageAddress | null> {
+  const [first, limited] = [block % files.blocksPerFile, Math.max(1, Math.min(count, BLOCKS_PER_READ))];
+  for (let index = 0; index < limited; index++) {
+    const page = { file, block: first + index };
+    if (await isCorrupt(files, page)) return page;
+  }
+  return null;
+}
+
 /** @throws if the disk of a tablespace is missing, whose files would otherwise appear to be dropped. */
 async function relationDirs({ dataDir, catalogVersion }: DataFiles): Promise<string[]> {
   const below = async (dir: string) => (await readdir(join(dataDir, dir))).map((name) => join(dir, name));
@@ -103,14 +120,19 @@ async function relationDirs({ dataDir, catalogVersion }: DataFiles): Promise<str
 
 export interface ScanStep {
   readonly bytes: number;
+  readonly file: string;
   readonly corrupt?: PageAddress;
 }
 
-/** Yields after each read, with no file open, so that the caller sets the pace. */
-export async function* scanPages(files: DataFiles): AsyncGenerator<ScanStep, void> {
-  for (const dir of await relationDirs(files)) {
+/**
+ * Yields after each read, with no file open, so that the caller sets the pace.
+ * @param from the file at which an interrupted scan continues. Files are read in the order of their paths.
+ */
+export async function* scanPages(files: DataFiles, from = ""): AsyncGenerator<ScanStep, void> {
+  for (const dir of (await relationDirs(files)).sort()) {
     const names = (await ifExists(readdir(join(files.dataDir, dir)))) ?? [];
-    for (const name of names) if (RELATION_FILE.test(name)) yield* scanFile(files, join(dir, name));
+    for (const name of names.sort())
+      if (RELATION_FILE.test(name) && join(dir, name) >= from) yield* scanFile(files, join(dir, name));
   }
   // A disk may have been unmounted meanwhile.
   await relationDirs(files);
@@ -123,10 +145,10 @@ async function* scanFile(files: DataFiles, file: string): AsyncGenerator<ScanSte
     const bytes = valid.length * files.blockBytes;
     for (const isValidPage of valid) {
       const page = { file, block: block++ };
-      if (!isValidPage && (await isCorrupt(files, page))) return yield { bytes, corrupt: page };
+      if (!isValidPage && (await isCorrupt(files, page))) return yield { bytes, file, corrupt: page };
     }
-    yield { bytes };
-    // An I/O error also shortens the result.
-    if (valid.length < BLOCKS_PER_READ && !valid.includes(false)) return;
+    yield { bytes, file };
+    // A read also ends early, and without an error, in front of an unreadable block.
+    if (valid.length === 0) return;
   }
 }

@@ -11,10 +11,11 @@ import { SKIPPED } from "../../platform/duties.js";
 import { Periodic } from "../../platform/periodic.js";
 import { deadlineAfter } from "../../platform/polling.js";
 import { readControlData } from "../data_directory/control_data.js";
-import { isCorrupt, type ScanStep, scanPages } from "../data_directory/page_checksums.js";
+import { findCorruptPage, isCorrupt, type ScanStep, scanPages } from "../data_directory/page_checksums.js";
 import type { LocalPostgresOptions } from "../local_options.js";
 import type { SqlRunner } from "../session/runner.js";
 import { damageFindings, EVIDENCE, EVIDENCE_FILE, type Evidence, NO_EVIDENCE } from "./damage_evidence.js";
+import { ReadErrors } from "./read_errors.js";
 
 /** Short, because the crash recovery that follows a leader change resets PostgreSQL's statistics. */
 const PASS_INTERVAL_MS = 2_000;
@@ -46,6 +47,8 @@ interface Scan {
   readonly directory: string;
   /** False after any new evidence, which may concern a page that the scan has passed. */
   isClean: boolean;
+  /** The file of the last read. */
+  file?: string;
 }
 
 export class DamageMonitor {
@@ -54,11 +57,13 @@ export class DamageMonitor {
   private file: BackgroundFile<Evidence> | null = null;
   private scan: Scan | null = null;
   private hasPolled = false;
+  private readonly readErrors: ReadErrors;
 
   constructor(
     private readonly options: DamageOptions,
     private readonly setFindings: (findings: readonly TakeoverFinding[]) => void,
   ) {
+    this.readErrors = new ReadErrors(options.start);
     this.passes = new Periodic(() => this.pass(), {
       intervalMs: PASS_INTERVAL_MS,
       duty: options.duties.add("page_checksums"),
@@ -95,7 +100,7 @@ export class DamageMonitor {
   suspect(cause: string): void {
     if (this.evidence.cause === null) this.options.warn(`${cause}; verifying all pages`, undefined);
     if (this.scan !== null) this.scan.isClean = false;
-    this.update({ cause });
+    this.update({ cause, scanned: undefined });
   }
 
   /** PostgreSQL does not count every failure of a base backup, so the source learns of it from this node's status. */
@@ -120,7 +125,20 @@ export class DamageMonitor {
     this.hasPolled = true;
     this.update({ failedAt: failure?.failed_at ?? failedAt });
     // The accusing node must see the finding before it can end.
-    return this.evidence.cause === null || isAccused ? undefined : this.verify();
+    if (this.evidence.cause !== null && !isAccused) await this.verify();
+    return this.confirmReadErrors();
+  }
+
+  private async confirmReadErrors(): Promise<void> {
+    const { dataDir } = this.options.start;
+    for (const error of await this.readErrors.poll()) {
+      const { pages } = this.evidence;
+      if (pages.length >= SUBJECTS_MAX || pages.some(({ file }) => file === error.file)) continue;
+      const page = await findCorruptPage({ ...(await readControlData(dataDir)), dataDir }, error, error.count);
+      if (page === null) continue;
+      this.suspect("PostgreSQL could not read pages because of an I/O error");
+      this.update({ pages: [...pages, page] });
+    }
   }
 
   /** Returns whether a peer reports that its clone has found corrupt pages on this node. */
@@ -145,14 +163,21 @@ export class DamageMonitor {
     const pages = [];
     for (const page of this.evidence.pages) if (await isCorrupt(files, page)) pages.push(page);
     this.update({ pages, directory: pages.length > 0 ? directory : (this.evidence.directory ?? directory) });
+    if (this.evidence.scanned?.directory !== directory) this.update({ scanned: undefined });
     if (this.scan?.directory !== directory)
-      this.scan = pages.length > 0 ? null : { steps: scanPages(files), directory, isClean: true };
+      this.scan =
+        pages.length > 0 ? null : { steps: scanPages(files, this.evidence.scanned?.file), directory, isClean: true };
     const { scan } = this;
     if (scan === null) return;
     const isDone = await this.advance(scan).catch((error: unknown) => {
       // A generator that has thrown reports that it is done.
       this.scan = null;
+      // The files of a disk that was unmounted meanwhile may have been skipped.
+      this.update({ scanned: undefined });
       throw error;
+    });
+    this.update({
+      scanned: scan.isClean && !isDone && scan.file !== undefined ? { directory, file: scan.file } : undefined,
     });
     if (!isDone) return;
     const isVerified = directory === (await this.currentDirectory()) && scan.isClean;
@@ -169,9 +194,10 @@ export class DamageMonitor {
       const { done, value } = await scan.steps.next();
       if (done) return true;
       bytes += value.bytes;
+      scan.file = value.file;
       if (value.corrupt === undefined) continue;
       scan.isClean = false;
-      this.update({ pages: [...this.evidence.pages, value.corrupt] });
+      this.update({ pages: [...this.evidence.pages, value.corrupt], scanned: undefined });
       if (this.evidence.pages.length >= SUBJECTS_MAX) return true;
     }
     return false;

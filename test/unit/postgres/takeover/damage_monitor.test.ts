@@ -1,4 +1,4 @@
-import { mkdir, rename, rm, symlink, writeFile } from "node:fs/promises";
+import { appendFile, mkdir, rename, rm, symlink, truncate, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import type { PeerDamage } from "../../../../src/core/view/takeover.js";
@@ -142,4 +142,36 @@ test("only the source takes over the finding of a clone", async () => {
   await node.codes();
   node.world.peers = [N2];
   expect(await node.codes()).toEqual(CORRUPT);
+});
+
+test.each([
+  'block 5 in file "base/5/20.1": Input/output error',
+  'blocks 4..7 in file ""base/5/20.1"": Input/output error',
+  'blocks 5..5 in file \\"base/5/20.1\\": I/O error',
+])("a logged failure to read %s counts only if the sidecar confirms it", async (text) => {
+  const { dataDir, monitor, world, codes } = await createNode();
+  await writeFile(join(dataDir, "current_logfiles"), "stderr server.log\n");
+  const log = () => appendFile(join(dataDir, "server.log"), `ERROR:  could not read ${text}\n`);
+  await writeFile(join(dataDir, "base/5/20.1"), [validPage(4), validPage(5)]);
+  await log();
+  await monitor.passes.run();
+  expect(world.codes).toEqual([]);
+  await writeFile(join(dataDir, "base/5/20.1"), [validPage(4), GARBAGE]);
+  expect(await codes()).toEqual([]);
+  await log();
+  expect(await codes()).toEqual(CORRUPT);
+});
+
+test.each([false, true])("a scan continues after a restart, unless there is new evidence (%s)", async (isNew) => {
+  const node = await createNode();
+  const large = join(node.dataDir, "base/5/30");
+  await writeFile(large, "");
+  await truncate(large, 2 ** 30);
+  node.monitor.suspect("a backup failed");
+  expect(await node.codes()).toEqual(CORRUPT);
+  if (isNew) node.monitor.suspect("another backup failed");
+  await node.restart(() => rm(large));
+  // Only a scan that starts again reads this file.
+  await node.write(GARBAGE);
+  expect(await node.codes()).toEqual(isNew ? CORRUPT : []);
 });
