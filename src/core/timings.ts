@@ -66,6 +66,10 @@ export interface Timings extends LeaseTimings {
    * is tolerated with any `detect`.
    */
   readonly stallMs: number;
+  /** A primary that commits, but completes no login for this long, is hung rather than busy. */
+  readonly slowLoginMs: number;
+  /** Replaces `stallMs` while the primary is known to be busy. */
+  readonly busyStallMs: number;
   /** A server that has rejected clients for this long stops listening. 0 without progress monitoring. */
   readonly rejectMs: number;
   /** The first backoff after a disruptive action (`automation/faults.ts`). */
@@ -134,6 +138,8 @@ export function timingsFrom(
     // A record is about 100 bytes, so at this rate a 16 MB archive segment lasts for days.
     walHeartbeatIntervalMs: progress ? Math.max(60_000, detectMs * 20) : 0,
     stallMs: Math.max(1000, detectMs) + 2000,
+    slowLoginMs: Math.max(1500, detectMs) * 8,
+    busyStallMs: Math.max(60_000, detectMs * 20),
     rejectMs: progress ? Math.max(1000, detectMs) * 2 : 0,
     actionBackoffMs: Math.max(60_000, detectMs * 20),
     retryMs: 200,

@@ -1,11 +1,13 @@
 import type { PostgresReport } from "../../src/core/messages/postgres.js";
 import { PROBE_PENDING_MS, type ProbeReport } from "../../src/core/messages/probes.js";
 
-/** Parses `connect|flush ok|hangs|fails ERROR`. */
+/** Parses `connect|flush ok|hangs|late|fails ERROR`. */
 export function parseProbe([probe, outcome, ...error]: readonly string[]): ProbeReport {
   if (probe !== "connect" && probe !== "flush") throw new Error(`unknown probe ${probe}`);
   if (outcome === "ok") return { kind: "probed", probe, result: { kind: "ok" } };
   if (outcome === "hangs") return { kind: "probed", probe, result: { kind: "pending", ms: PROBE_PENDING_MS } };
+  if (outcome === "late")
+    return { kind: "probed", probe, result: { kind: "pending", ms: PROBE_PENDING_MS, answeredLate: true } };
   if (outcome === "fails") return { kind: "probed", probe, result: { kind: "failed", error: error.join(" ") } };
   if (outcome === "needs-restart")
     return { kind: "probed", probe, result: { kind: "failed", error: "", needsRestart: true } };

@@ -39,18 +39,27 @@ export function stepDownIfUnhealthy(ctx: StepContext): void {
     const { leading, progress } = ctx.volatile;
     const failure = progress.probes[probe];
     if (failure?.confirmed !== true || leading === null) continue;
-    // A login is slow because of the load, which would follow the clients to the successor.
-    if (probe === "connect" && failure.error === null && isCommitting(ctx.state(), failure.sinceMs)) continue;
+    if (probe === "connect" && isBusyWithClients(ctx, failure)) continue;
     const fault = probe === "connect" && failure.error !== null ? "primary_unusable" : "primary_stalled";
     const options = { fault, isUnhealthy: true, needsRestart: failure.needsRestart } as const;
     stepDownIfReplaceable(ctx, leading, "probe_failed", probeProblem(probe, failure).text, options);
   }
 }
 
+/**
+ * Whether logins are slow because of the load, which would follow the clients to the successor. Commits alone do not
+ * prove that: existing sessions also work under a hung postmaster, which completes no login at all.
+ */
+function isBusyWithClients(ctx: StepContext, { error, sinceMs, answeredMs = sinceMs }: ProbeFailure): boolean {
+  return (
+    error === null && !hasPassed(ctx, answeredMs, ctx.config.timings.slowLoginMs) && isCommitting(ctx.state(), sinceMs)
+  );
+}
+
 /** @param isObserved this step handles an observation. An older one is no evidence that the quorum is stalled now. */
 export function watchProgress(ctx: StepContext, isObserved: boolean): void {
   const { leading, progress } = ctx.volatile;
-  const { walHeartbeatIntervalMs, detectMs, stallMs } = ctx.config.timings;
+  const { walHeartbeatIntervalMs, detectMs, stallMs, busyStallMs } = ctx.config.timings;
   if (walHeartbeatIntervalMs === 0 || leading === null || leading.stage !== "established") return;
   // Both have their own time limit.
   if (isRestartingPrimary(ctx) || isSuspended(ctx))
@@ -58,7 +67,8 @@ export function watchProgress(ctx: StepContext, isObserved: boolean): void {
   const { unresponsiveSinceMs } = progress;
   if (unresponsiveSinceMs !== null) {
     // The quorum LSN is unknown while PostgreSQL does not respond.
-    if (!hasPassed(ctx, unresponsiveSinceMs, stallMs) || isCommitting(ctx.state(), unresponsiveSinceMs)) return;
+    const isBusy = isCommitting(ctx.state(), unresponsiveSinceMs);
+    if (!hasPassed(ctx, unresponsiveSinceMs, isBusy ? busyStallMs : stallMs)) return;
     const unresponsiveMs = Math.round(ctx.nowMs - unresponsiveSinceMs);
     return stepDownIfReplaceable(
       ctx,
@@ -270,6 +280,8 @@ export function onProbed(ctx: StepContext, { probe, result }: ProbeReport): void
     const sinceMs = ctx.nowMs - (result.kind === "pending" ? result.ms : 0);
     setFailure(ctx, probe, { sinceMs, error, needsRestart, flushLsn: ctx.postgres.flushLsn, confirmed: false });
   } else if (error !== null && error !== before.error) setFailure(ctx, probe, { ...before, error, needsRestart });
+  else if (result.kind === "pending" && result.answeredLate)
+    setFailure(ctx, probe, { ...before, answeredMs: ctx.nowMs });
 }
 
 /**

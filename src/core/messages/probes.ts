@@ -8,8 +8,8 @@ export type ProbeKind = "connect" | "flush";
 export type ProbeResult =
   /** Also for a rejection that is a matter of configuration, such as `max_connections` or an hba line. */
   | { readonly kind: "ok" }
-  /** The probe started `ms` ago and has not finished. */
-  | { readonly kind: "pending"; readonly ms: number }
+  /** The probe started `ms` ago and has not finished. `answeredLate`: an earlier one has, after its timeout. */
+  | { readonly kind: "pending"; readonly ms: number; readonly answeredLate?: true }
   /** `needsRestart`: a restart of PostgreSQL is known to repair this error. */
   | { readonly kind: "failed"; readonly error: string; readonly needsRestart?: true };
 

@@ -94,6 +94,8 @@ export interface SenderState {
 /** A health probe that fails, or has not finished. */
 export interface ProbeFailure {
   readonly sinceMs: number;
+  /** When the server last answered a probe, after its timeout. */
+  readonly answeredMs?: number;
   /** The last error; null if the probe only hangs. */
   readonly error: string | null;
   readonly needsRestart: boolean;

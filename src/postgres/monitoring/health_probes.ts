@@ -64,6 +64,7 @@ export class HealthProbes {
   private failures = 0;
   /** The last connection attempt has not completed. */
   private isUnanswered = false;
+  private lateAnswers = 0;
   private logsConnections = false;
   private warned = "";
 
@@ -199,6 +200,14 @@ export class HealthProbes {
   }
 
   private report(probe: ProbeKind, result: ProbeResult): void {
-    if (this.isCurrent()) this.options.report({ kind: "probed", probe, result });
+    if (!this.isCurrent()) return;
+    const isLate = probe === "connect" && result.kind === "pending" && this.takeLateAnswer();
+    this.options.report({ kind: "probed", probe, result: isLate ? { ...result, answeredLate: true } : result });
+  }
+
+  private takeLateAnswer(): boolean {
+    const before = this.lateAnswers;
+    this.lateAnswers = this.instance.connector.budget.lateAnswers;
+    return this.lateAnswers > before;
   }
 }

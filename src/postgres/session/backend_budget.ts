@@ -32,6 +32,8 @@ export interface Login<T> {
 }
 
 export class BackendBudget {
+  /** The number of logins that the server answered after their timeout. */
+  lateAnswers = 0;
   private readonly sessions: Record<Priority, number> = { optional: 0, normal: 0, essential: 0 };
   private readonly abandoned = new Set<{ readonly target: string }>();
 
@@ -68,7 +70,10 @@ export class BackendBudget {
       this.abandoned.add(entry);
       abandon.abort();
       // The caller has its error already.
-      void Promise.allSettled([opening.then(close)]).then(() => this.abandoned.delete(entry));
+      void Promise.allSettled([opening.then(close)]).then(() => {
+        this.abandoned.delete(entry);
+        this.lateAnswers++;
+      });
       throw timeoutError();
     });
   }
