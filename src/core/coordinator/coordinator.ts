@@ -10,7 +10,7 @@
 import { lookUp } from "../lookup.js";
 import type { Blocked } from "../messages/nodes.js";
 import { findAdoptionBlocker } from "../operations/adopt.js";
-import { candidateRule, requestedElection } from "../operations/failover.js";
+import { candidateRule, isOverriddenByFailover, requestedElection } from "../operations/failover.js";
 import { electionAfterRestore } from "../operations/restore.js";
 import { decideCached } from "../proposal/decision_cache.js";
 import { MISSING_MEMBER_CODES } from "../proposal/force_remove.js";
@@ -54,6 +54,7 @@ const SAME_LEADER_PAUSE_MS = 600_000;
 /** Starts, advances or ends an election. Called after every event. */
 export function coordinate(ctx: StepContext): void {
   restartForRemoval(ctx);
+  restartForFailover(ctx);
   const { election } = ctx.volatile;
   switch (election.stage) {
     case "idle":
@@ -78,6 +79,16 @@ function restartForRemoval(ctx: StepContext): void {
   const { startedMs, removes = [] } = election.stage === "recruiting" ? election : election.recruiting;
   if (startedMs < leaderTransfer.sinceMs || requestedRemoval(ctx.state())?.some((id) => !removes.includes(id)))
     abandonElection(ctx, election, "force_removal", "an operator requested a forced removal", false);
+}
+
+/** A recruitment has no candidate yet, so it continues under the request. */
+function restartForFailover(ctx: StepContext): void {
+  const { election } = ctx.volatile;
+  if (election.stage !== "promoting" && election.stage !== "catching_up") return;
+  // A candidate that was chosen after the request already conforms to it.
+  const chosenMs = election.stage === "promoting" ? election.decidedMs : election.sinceMs;
+  if (isOverriddenByFailover(ctx, election.term, chosenMs))
+    abandonElection(ctx, election, "failover", "an operator requested a failover", false);
 }
 
 function considerElection(ctx: StepContext, idle: Idle): void {
@@ -236,6 +247,7 @@ function isOtherCoordinatorActive(ctx: StepContext): boolean {
       peer.status.electing > TERM_NONE &&
       peer.status.electing >= highest &&
       !isExcessiveTerm(ctx, peer.status.electing) &&
+      !isOverriddenByFailover(ctx, peer.status.electing, peer.electingSinceMs) &&
       !hasPassed(
         ctx,
         Math.max(peer.electingSinceMs, lastAdvanceMs(state, nodesInTerm(state, peer.status.electing))),

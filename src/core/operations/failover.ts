@@ -160,6 +160,16 @@ export function requestedElection(ctx: StepContext): Suspicion | null {
   return suspicionFor(leaderTransfer);
 }
 
+/**
+ * Whether an operator's failover replaces this election, however well it advances. It does if the request is directed
+ * against that election's candidate, or if the election had already taken long.
+ */
+export function isOverriddenByFailover(ctx: StepContext, term: Term, startedMs: number): boolean {
+  const { leaderTransfer } = ctx.volatile;
+  if (leaderTransfer?.kind !== "failover" || startedMs >= leaderTransfer.sinceMs) return false;
+  return term <= leaderTransfer.term || startedMs + ctx.config.timings.establishMs <= leaderTransfer.sinceMs;
+}
+
 /** Which nodes this coordinator may promote, how it breaks ties, and which members it force-removes. */
 export function candidateRule(ctx: StepContext): CandidateRule {
   const { leaderTransfer } = ctx.volatile;

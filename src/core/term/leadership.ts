@@ -7,6 +7,7 @@ import { enforcementFor } from "../quorum/enforcement.js";
 import { formatSyncStandbyNames } from "../quorum/sync_standby_names.js";
 import { followerIdentities } from "../ruleset/members.js";
 import type { Ruleset } from "../ruleset/ruleset.js";
+import { hasPassed } from "../state/clock.js";
 import type { Leading } from "../state/leading.js";
 import { NOT_STREAMING } from "../state/postgres.js";
 import type { StepContext } from "../state/step_context.js";
@@ -115,6 +116,7 @@ export function stepDown(ctx: StepContext, code: string, reason: string): void {
   const hasRequestedFence = leading.stage === "established" && ctx.config.timings.leaseMs > 0;
   ctx.set({ hasRequestedFence });
   if (hasRequestedFence) ctx.background({ kind: "emergency_fence" });
+  else if (isInLongPromotion(ctx, leading)) ctx.background({ kind: "emergency_fence" });
   // Skip the backoff from earlier failures, so that PostgreSQL is fenced immediately.
   ctx.setPostgres({ finalPosition: null, retryAtMs: ctx.nowMs });
   ctx.logEvent("warn", "stepped_down", `stepped down as leader of term ${leading.term}: ${reason}`, {
@@ -122,6 +124,12 @@ export function stepDown(ctx: StepContext, code: string, reason: string): void {
     code,
     reason,
   });
+}
+
+/** The next election may need this node's vote, which would wait for a promotion that is no longer of any use. */
+function isInLongPromotion(ctx: StepContext, { request, startedMs }: Leading): boolean {
+  const isPromoting = ctx.postgres.op?.what === "promote" && !request.bootstrapping;
+  return isPromoting && hasPassed(ctx, startedMs, ctx.config.timings.establishMs);
 }
 
 export function logEndOfSuspension(
