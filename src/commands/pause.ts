@@ -14,9 +14,9 @@ Examples:
   quorate failover -c quorate.yaml           run one election while paused
   quorate resume -c quorate.yaml
 
-While paused, a failed leader is not replaced: writes are down until you run failover or resume. Manual switchover and
-failover still work. The pause survives restarts, and an unreachable node receives it when it reconnects. While paused,
-quorate status exits with 1.
+While paused, a failed leader is not replaced: writes are down until it returns, or you run failover or resume. A leader
+that you stop does not return by itself. Manual switchover and failover still work. The pause survives restarts, and an
+unreachable node receives it when it reconnects. While paused, quorate status exits with 1.
 
 Exit codes: 0 success, 1 a reachable node did not apply the request, 3 no sidecar responded.`;
 

@@ -72,7 +72,7 @@ import type { PostgresReport } from "./messages/postgres.js";
 import type { ProbeReport } from "./messages/probes.js";
 import { onAdopt } from "./operations/adopt.js";
 import { concludeLeaderTransfer, onFailover } from "./operations/failover.js";
-import { onSetPause, receivePause } from "./operations/pause.js";
+import { onSetPause, onStopRequested, receivePause } from "./operations/pause.js";
 import { onPrimaryRestarted } from "./operations/primary_restart.js";
 import { advanceRestart, onRestart, onRestartCheckpointed } from "./operations/restart.js";
 import { concludeRestore, onCommitRestore, onPromoteCopyReport } from "./operations/restore.js";
@@ -248,6 +248,8 @@ function dispatch(ctx: StepContext, event: Event): void {
       return onCancelRequest(ctx, event.call, event.request);
     case "poolers":
       return ctx.set({ poolers: event.poolers });
+    case "stop_requested":
+      return onStopRequested(ctx);
     case "shutdown":
       ctx.set({ stopping: true, following: null, pending: null });
       if (event.isUpgrade === true) return stepDown(ctx, "stopping", "all nodes stop for a major upgrade");

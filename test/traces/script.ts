@@ -35,6 +35,7 @@ import { retentionText } from "./witness.js";
  *   replay-lags N on|after K|off               pause replay now or after K records; replay to the end
  *   keeps-partial-record N                     N cannot discard a partial record
  *   sidecar-dies N [with-watchdog]             crash the sidecar; the fencing watchdog leaves a restart record
+ *   stop-requested N                           an operator begins to stop N
  *   kill-postgres N                            crash PostgreSQL
  *   watchdog N                                 print the deadline that the sidecar sends to its fencing watchdog
  *   watchdog-stale N                           stop updating the fencing watchdog's restart record
@@ -221,6 +222,9 @@ export class Script {
       case "kill-postgres":
         first().postgres.stop();
         first().loop?.deliver({ kind: "postgres", report: { kind: "exited", reason: "killed by the script" } });
+        return this.world.settle();
+      case "stop-requested":
+        first().loop?.deliver({ kind: "stop_requested" });
         return this.world.settle();
       case "rulesets-gone":
         first().loop?.deliver({ kind: "postgres", report: { kind: "records_observed", records: [] } });

@@ -261,6 +261,7 @@ async function stopAll(running: Running, mode: ShutdownMode): Promise<void> {
   const { certificates, endpoints, clock, environment, log, record, kubernetes } = running;
   const { loop, transport } = running.core;
   const { local, all } = running.services;
+  if (!keepsPostgresRunning(mode)) loop.deliver({ kind: "stop_requested" });
   if (mode === "hand_over") endpoints.prepareShutdown();
   await stopServices(all, "first", mode);
   await stopServices(all, "before_switchover", mode);

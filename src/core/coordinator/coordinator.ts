@@ -27,6 +27,7 @@ import { blockedByFollowers, blockedByFullDisk, hasFullDisk, refineBlocked } fro
 import { highestTerm, isExcessiveTerm } from "../view/leaders.js";
 import { waitsForQuorum, yieldsToElection } from "../view/leadership.js";
 import { membersWithStatus } from "../view/membership.js";
+import { mayReturnAsLeader } from "../view/paused_leader.js";
 import { requestedRemoval } from "../view/region_evidence.js";
 import { blockedByRestore, restoringPeer } from "../view/restore.js";
 import { hasVote } from "../view/self.js";
@@ -39,7 +40,7 @@ import {
 } from "../view/timeout_scaling.js";
 import { TERM_NONE } from "../wal/position.js";
 import { advanceCatchingUp, futileCatchUps } from "./catching_up.js";
-import { abandonElection } from "./election.js";
+import { abandonElection, allowsOnlyReturn, decideOnReturn } from "./election.js";
 import { reasonToEndOwnTerm } from "./own_term.js";
 import { advancePromoting } from "./promoting.js";
 import { advanceRecruiting, startElection } from "./recruiting.js";
@@ -97,7 +98,7 @@ function considerElection(ctx: StepContext, idle: Idle): void {
   if (restoring !== null) return reportRestore(ctx, restoring);
   const requested = requestedElection(ctx) ?? electionAfterRestore(ctx);
   const detected = reasonToElect(ctx);
-  if (ctx.durable.pause.paused && requested === null && detected !== null) return reportPausedElection(ctx, detected);
+  if (detected !== null && isPreventedByPause(ctx, idle, detected)) return reportPausedElection(ctx, detected);
   const reason = requested ?? detected;
   if (reason === null) {
     reportMissingQuorum(ctx);
@@ -177,6 +178,12 @@ function reasonToElect(ctx: StepContext): Suspicion | null {
 
 function reportRestore(ctx: StepContext, node: NodeId): void {
   ctx.set({ blocked: refineBlocked(ctx.state(), blockedByRestore(node), ctx.volatile.blocked), possibleSinceMs: null });
+}
+
+function isPreventedByPause(ctx: StepContext, idle: Idle, reason: Suspicion): boolean {
+  if (!allowsOnlyReturn(ctx)) return false;
+  if (!mayReturnAsLeader(ctx.state()) || !hasVote(ctx)) return true;
+  return !decideOnReturn(ctx, predictReplies(ctx.state(), reason), futileCatchUps(ctx, idle)).ok;
 }
 
 /** Reports the election that this node would start if elections were not paused. */

@@ -4,14 +4,16 @@
 
 import { FAILED_ELECTIONS_PER_HOUR_MAX } from "../limits.js";
 import type { RecruitReply } from "../messages/nodes.js";
-import { candidateRule } from "../operations/failover.js";
+import { candidateRule, requestedElection } from "../operations/failover.js";
+import { electionAfterRestore } from "../operations/restore.js";
 import { anyNode, decideCached } from "../proposal/decision_cache.js";
 import { isAwayFromHome } from "../ruleset/home.js";
 import type { NodeId } from "../ruleset/ruleset.js";
-import type { CatchingUp, Decision, NodeReply, Promoting, Recruiting } from "../state/election.js";
+import type { CatchingUp, Decision, FailedCatchUp, NodeReply, Promoting, Recruiting } from "../state/election.js";
 import type { StepContext } from "../state/step_context.js";
 import { knownLeader } from "../view/leaders.js";
 import { isMember, membersWithStatus } from "../view/membership.js";
+import { mayReturnAsLeader } from "../view/paused_leader.js";
 import { isFresh, replyShowsLostPromise } from "../view/peers.js";
 import { hasHomeReplayedTooLong, unfitnessThatCounts } from "./preferences.js";
 
@@ -33,10 +35,30 @@ export function repliesOf(ctx: StepContext, election: Recruiting): NodeReply[] {
   }));
 }
 
+/** Whether elections are paused, and no request of an operator needs one. */
+export function allowsOnlyReturn(ctx: StepContext): boolean {
+  return ctx.durable.pause.paused && requestedElection(ctx) === null && electionAfterRestore(ctx) === null;
+}
+
+/** The decision during a pause, in which only the last leader can be elected, and only by itself. */
+export function decideOnReturn(
+  ctx: StepContext,
+  answers: readonly NodeReply[],
+  failed: readonly FailedCatchUp[],
+): Decision {
+  const mayReturn = mayReturnAsLeader(
+    ctx.state(),
+    answers.filter(({ unknownNode }) => !unknownNode),
+  );
+  const rule = { ...candidateRule(ctx), mayBeCandidate: (id: NodeId) => mayReturn && id === ctx.self };
+  return decideCached(ctx.config, answers, rule, failed);
+}
+
 export function decideOnReplies(ctx: StepContext, election: Recruiting): Decision {
   const answers = repliesOf(ctx, election);
   const rule = candidateRule(ctx);
   const { failedCatchUps } = election;
+  if (election.isReturn && allowsOnlyReturn(ctx)) return decideOnReturn(ctx, answers, failedCatchUps);
   const preferred = decideCached(ctx.config, answers, rule, failedCatchUps);
   if (preferred.ok && hasHomeReplayedTooLong(ctx, election, preferred.proposal)) {
     // With the home region ranked last, the node that has replayed most is chosen.

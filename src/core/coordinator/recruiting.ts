@@ -20,7 +20,7 @@ import { requestedRemoval } from "../view/region_evidence.js";
 import { comparePositions, TERM_NONE, type Term } from "../wal/position.js";
 import { acceptsUnreplayed, anyNodeHasReplayLag, hasReplayed, withRecruitDue } from "./awaiting_replay.js";
 import { executeProposal } from "./catching_up.js";
-import { abandonElection, decideOnReplies, electorate, isElectionSuperseded } from "./election.js";
+import { abandonElection, allowsOnlyReturn, decideOnReplies, electorate, isElectionSuperseded } from "./election.js";
 import { awaitsPreferredReply } from "./preferences.js";
 
 export function startElection(ctx: StepContext, reason: Suspicion, failedAttempts: number, restoreTerm?: Term): void {
@@ -39,6 +39,7 @@ export function startElection(ctx: StepContext, reason: Suspicion, failedAttempt
     attempt,
     cause,
     restores: restoreTerm !== undefined,
+    ...(restoreTerm === undefined && allowsOnlyReturn(ctx) ? { isReturn: true } : {}),
     removes: requestedRemoval(ctx.state()),
     suspectedMs: reason.sinceMs,
     startedMs: ctx.nowMs,

@@ -30,7 +30,9 @@ export function watchLease(ctx: StepContext): void {
   else if (leading.suspension === null) suspend(ctx, leading, untilMs);
 }
 
+/** The report is not authenticated. During a pause, it is most likely wrong, and fencing would end every session. */
 export function onSuccessorReported(ctx: StepContext, by: string): void {
+  if (ctx.durable.pause.paused) return;
   const { leading } = ctx.volatile;
   if (leading?.suspension != null) stepDownWithoutLease(ctx, leading, `${by} routes writes to another node`);
 }

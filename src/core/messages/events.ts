@@ -96,6 +96,8 @@ export type Event =
   | { readonly kind: "cancel_request"; readonly call: string; readonly request: CancelRequest }
   /** The poolers connected to this node. Sent whenever they or their responses change. */
   | { readonly kind: "poolers"; readonly poolers: readonly Pooler[] }
+  /** An operator stops this node. Precedes the switchover and the shutdown of PostgreSQL. */
+  | { readonly kind: "stop_requested" }
   /** The sidecar shuts down, and fences PostgreSQL first. For an upgrade, it restarts once the outcome is known. */
   | { readonly kind: "shutdown"; readonly isUpgrade?: true }
   /** The sidecar exits for a planned restart. PostgreSQL keeps running, and the peers are notified how long to wait. */

@@ -40,6 +40,8 @@ export interface Durable {
   readonly discardedTerm?: Term;
   /** The highest term in which this node started a promotion. It starts at most one per term. */
   readonly promotionStarted: Term;
+  /** `promotionStarted` when an operator last stopped this node during a pause. It then does not return as leader by itself. */
+  readonly stoppedTerm?: Term;
   /** The term in which this node ran initdb, until the data has a ruleset record; otherwise 0. */
   readonly bootstrapping: Term;
   /** The term in which this node's first clone was about to be swapped in; otherwise 0. */

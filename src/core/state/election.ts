@@ -32,6 +32,8 @@ export interface Recruiting {
   readonly cause: string;
   /** The term is reserved for a restore, so this attempt promotes no candidate. */
   readonly restores: boolean;
+  /** The election began during a pause, so this node is its only candidate. */
+  readonly isReturn?: true;
   /** See `RecruitRequest`. */
   readonly removes?: readonly NodeId[] | undefined;
   readonly suspectedMs: number;

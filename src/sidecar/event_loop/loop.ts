@@ -39,6 +39,7 @@ const EVENT_ORIGIN: Readonly<Record<Event["kind"], "outside" | "here">> = {
   running_server: "here",
   postgres: "here",
   peer_lost: "here",
+  stop_requested: "here",
   shutdown: "here",
   detach: "here",
   poolers: "here",

@@ -106,7 +106,9 @@ function isFileState(value: unknown): value is FileState {
     (value.moved === undefined || isRelocation(value.moved)) &&
     (value.moves === undefined || (Array.isArray(value.moves) && value.moves.every(isPeerRelocation))) &&
     (value.givenUp === undefined || typeof value.givenUp === "boolean") &&
-    [value.restoreTerm, value.discardedTerm].every((term) => term === undefined || typeof term === "bigint") &&
+    [value.restoreTerm, value.discardedTerm, value.stoppedTerm].every(
+      (term) => term === undefined || typeof term === "bigint",
+    ) &&
     [value.lostWal, value.discardedCommits, value.truncatedAt].every(
       (position) => position === undefined || isPosition(position),
     ) &&

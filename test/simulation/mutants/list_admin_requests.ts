@@ -15,10 +15,26 @@ export const ADMIN_REQUEST_MUTANTS: readonly Mutant[] = [
   {
     name: "elects-while-paused",
     file: COORDINATOR,
-    find: "  if (ctx.durable.pause.paused && requested === null && detected !== null) return reportPausedElection(ctx, detected);\n",
+    find: "  if (detected !== null && isPreventedByPause(ctx, idle, detected)) return reportPausedElection(ctx, detected);\n",
     replace: "",
-    why: "While elections are paused, no sidecar starts one automatically (docs/development/requests.md#operator-requests)",
+    why: "While elections are paused, no sidecar replaces the leader automatically (docs/development/requests.md#operator-requests)",
     script: "paused.txt",
+  },
+  {
+    name: "stopped-leader-returns",
+    file: "src/core/view/paused_leader.ts",
+    find: "term === stoppedTerm",
+    replace: "(Boolean(0) && term === stoppedTerm)",
+    why: "A leader that an operator stopped during a pause does not return by itself (docs/development/requests.md#operator-requests)",
+    script: "paused_leader_returns.txt",
+  },
+  {
+    name: "former-leader-returns",
+    file: "src/core/view/paused_leader.ts",
+    find: "other <= term",
+    replace: "other >= 0n",
+    why: "During a pause, only the last leader can be elected (docs/development/requests.md#operator-requests)",
+    script: "paused_leader_returns.txt",
   },
   {
     name: "pause-from-another-cluster",

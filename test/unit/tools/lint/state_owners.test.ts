@@ -33,7 +33,8 @@ const OWNERS: Readonly<Record<string, string>> = {
     leading.number leading.promotedMs leading.quorumLsn leading.refusedSinceMs leading.replaceAtMs leading.effectiveRulesets
     leading.ruleset leading.senders leading.served leading.serving leading.stage leading.subterm leading.sweepAtMs
     leading.syncStandbyNames leading.systemIdentifier leading.voidWritten leading.suspension`,
-  operations: "durable.adopting durable.pause volatile.leaderTransfer volatile.restart volatile.restore",
+  operations:
+    "durable.adopting durable.pause durable.stoppedTerm volatile.leaderTransfer volatile.restart volatile.restore",
   retention: "durable.removedNodes durable.settledRestore",
   sidecar_restart: "volatile.backWithinMs volatile.stopping",
   state: "postgres.op volatile.postgres",
