@@ -96,20 +96,25 @@ test("a switchover reports success after a promotion that outlasts its request",
   expect(promotionsOf(cluster)).toBe(2);
 });
 
-test("a hung promotion is replaced, even if the next election needs its node", async (context) => {
-  context.skip(!hasCompiler(), "requires a C compiler");
-  const cluster = await dedicatedCluster(context, await TestCluster.create(3, DEFAULT_TIMINGS));
-  const disk = await slowDisk(cluster, 0);
-  cluster.startAll();
-  const first = await cluster.untilHealthy();
-  await cluster.queryValue(first.leader, "create table kept as select 1 as n");
-  await disk.hangNextPromotion();
-  await cluster.killNode(first.leader);
-  const next = await cluster.untilLeaderAfter(first.term);
-  expect(await cluster.queryValue(next, "update kept set n = n + 1 returning n")).toBe("2");
-  expect(promotionsOf(cluster)).toBe(3);
-  expect(cluster.logs().find(({ mark }) => mark === "work_stalled")).toMatchObject({ data: { step: "promotion" } });
-});
+const HANGS = ["sleeps", "spins"] as const;
+
+test.for(HANGS)(
+  "a promotion that %s forever is replaced, even if the election needs its node",
+  async (how, context) => {
+    context.skip(!hasCompiler(), "requires a C compiler");
+    const cluster = await dedicatedCluster(context, await TestCluster.create(3, DEFAULT_TIMINGS));
+    const disk = await slowDisk(cluster, 0);
+    cluster.startAll();
+    const first = await cluster.untilHealthy();
+    await cluster.queryValue(first.leader, "create table kept as select 1 as n");
+    await disk.hangNextPromotion(how);
+    await cluster.killNode(first.leader);
+    const next = await cluster.untilLeaderAfter(first.term);
+    expect(await cluster.queryValue(next, "update kept set n = n + 1 returning n")).toBe("2");
+    expect(promotionsOf(cluster)).toBe(3);
+    expect(cluster.logs().find(({ mark }) => mark === "work_stalled")).toMatchObject({ data: { step: "promotion" } });
+  },
+);
 
 test("a standby whose replay hangs is restarted for the election", async (context) => {
   const cluster = await dedicatedCluster(context, await TestCluster.create(3, DEFAULT_TIMINGS));

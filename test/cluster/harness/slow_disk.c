@@ -9,6 +9,9 @@
 #include <time.h>
 #include <unistd.h>
 
+/* In place of a delay. */
+enum { HANG = -1, SPIN = -2 };
+
 static int sleep_for(void *duration) { return syscall(SYS_nanosleep, duration, NULL); }
 
 /* With CLONE_VFORK, the caller waits in state D, as it would for a disk. */
@@ -38,7 +41,8 @@ static long promotion_ms(int fd) {
 
 int fsync(int fd) {
   long ms = promotion_ms(fd);
-  while (ms < 0) pause();
+  while (ms == HANG) pause();
+  if (ms == SPIN) for (;;);
   if (ms + DELAY_MS > 0) wait_for_disk(ms + DELAY_MS);
   return syscall(SYS_fsync, fd);
 }

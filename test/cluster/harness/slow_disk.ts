@@ -20,7 +20,7 @@ export async function slowDisk({ home }: TestCluster, delayMs: number) {
   onTestFinished(() => void vi.unstubAllEnvs());
   return {
     delayNextPromotion: (ms: number) => writeFile(file, String(ms)),
-    hangNextPromotion: () => writeFile(file, "-1"),
+    hangNextPromotion: (how: "sleeps" | "spins" = "sleeps") => writeFile(file, how === "sleeps" ? "-1" : "-2"),
     hasAffectedPromotion: async () => (await readFile(file, "utf8")) === "",
   };
 }
