@@ -1,5 +1,7 @@
 /** @module-tag gate */
+
 import { execFile } from "node:child_process";
+import { once } from "node:events";
 import { existsSync } from "node:fs";
 import {
   access,
@@ -16,6 +18,7 @@ import {
   symlink,
   writeFile,
 } from "node:fs/promises";
+import { type AddressInfo, connect, createServer } from "node:net";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -331,6 +334,25 @@ describe("clone", () => {
     });
     await expect(baseBackup(request)).rejects.toThrow(CloneFailed);
     expect(ended).toBe(true);
+    await expectNothingLeft(request.dir);
+  });
+
+  it("names the network if the source sends and nothing arrives", { tags: ["wording"] }, async () => {
+    const proxy = createServer((client) => {
+      const server = connect(leader.port, "127.0.0.1");
+      for (const socket of [client, server]) socket.on("error", () => client.destroy());
+      client
+        .pipe(server)
+        .pipe(client)
+        .once("close", () => server.destroy());
+      client.on("data", (bytes) => bytes.includes("BASE_BACKUP") && server.unpipe(client));
+    }).listen(0, "127.0.0.1");
+    await once(proxy, "listening");
+    const phases: string[] = [];
+    const request = await options({ stallMs: 16_000, onProgress: ({ phase }) => phases.push(phase) });
+    const source = { ...request.source, port: (proxy.address() as AddressInfo).port };
+    await expect(baseBackup({ ...request, source }).finally(() => proxy.close())).rejects.toThrow("MTU");
+    expect(phases).toEqual(["waiting_for_checkpoint", "copying"]);
     await expectNothingLeft(request.dir);
   });
 

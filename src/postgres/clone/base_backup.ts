@@ -30,6 +30,7 @@ import { DNS_HINT } from "../session/server_address.js";
 import { isRequiredPath } from "./backup_notices.js";
 import type { BackupProgress, BackupSource, ChildMessage, StartBackup } from "./base_backup_protocol.js";
 import { copySource, DATA_CORRUPTED, SOURCE_UNREADABLE } from "./copy_source.js";
+import { NETWORK_STALLED, SOURCE_STALLED } from "./sender_watch.js";
 
 export interface BaseBackupOptions {
   readonly source: BackupSource;
@@ -318,6 +319,13 @@ function describeFailure(
       `could not clone from ${host}:${port}: ${last.reason}. Hint: on the source, make that path readable for the ` +
       "operating system user of PostgreSQL. If PostgreSQL did not create it, move it out of the data directory instead."
     );
+  if (last.code === NETWORK_STALLED)
+    return (
+      `could not clone from ${host}:${port}: ${last.reason}. Hint: check the network between the two hosts, and its ` +
+      "MTU: small packets arrive, so large ones are probably dropped."
+    );
+  if (last.code === SOURCE_STALLED)
+    return `could not clone from ${host}:${port}: ${last.reason}. Hint: check the source's disk and server log, and the network.`;
   if (last.code === "ENOSPC")
     return `not enough disk space to clone from ${host}:${port} ${last.reason}. Hint: free disk space, then try again.`;
   if (last.code === "57P01")

@@ -1,10 +1,12 @@
 import type { OpId, PostgresReport } from "../../core/messages/postgres.js";
 import { errorMessage } from "../../platform/errors.js";
 import type { OsUser } from "../../platform/os_user.js";
+import { watchProgress } from "../../platform/progress.js";
 import { readControlData } from "../data_directory/control_data.js";
 import { hasData } from "../data_directory/data_dir.js";
 import type { Source } from "../session/sources.js";
 import { baseBackup, CloneFailed, discardClone } from "./base_backup.js";
+import type { BackupProgress } from "./base_backup_protocol.js";
 import type { BuildContext, BuiltClone } from "./built_clone.js";
 import type { LeaderServer } from "./leader_wal.js";
 import { ProgressTracker } from "./progress_tracker.js";
@@ -38,6 +40,16 @@ export interface ClonePlan {
   /** Tried first. Returns null if a base backup is needed. */
   readonly buildOtherwise: (context: BuildContext) => Promise<BuiltClone | null>;
 }
+
+/** The time without progress after which no election waits for a base backup. This does not end the backup. */
+const STALLED_MS: Readonly<Record<BackupProgress["phase"], number>> = {
+  // The clones that are ahead of this one have these limits themselves.
+  waiting_for_turn: Number.POSITIVE_INFINITY,
+  waiting_for_checkpoint: 600_000,
+  copying: 30_000,
+  syncing: 600_000,
+};
+const CHECK_INTERVAL_MS = 1_000;
 
 export const UNLIMITED: CloneLimits = { maxRateKbPerS: null, atOnce: 2 };
 
@@ -90,21 +102,34 @@ export class CloneJob {
   };
 
   private async takeBaseBackup({ address, credentials, replicationUser, name }: Source): Promise<BuiltClone> {
-    const { dir, user, limits, dataDir } = this.options;
-    const ends = await baseBackup({
-      source: { ...address, user: replicationUser, password: credentials.replicationPassword },
-      dir,
-      user,
-      major: this.options.major(),
-      replaces: dataDir,
-      applicationName: name,
-      atOnce: limits.atOnce,
-      ...(limits.maxRateKbPerS === null ? {} : { maxRateKbPerS: limits.maxRateKbPerS }),
-      signal: this.abort.signal,
-      warn: this.options.warn,
-      onProgress: ({ receivedBytes, totalBytes, phase }) =>
-        this.onProgress({ phase, bytes: receivedBytes, totalBytes }),
-    });
+    const { dir, user, limits, dataDir, op, report } = this.options;
+    let [stalledMs, wasStalled] = [STALLED_MS.waiting_for_checkpoint, false];
+    const check = (idleMs: number) => {
+      const stalled = idleMs >= stalledMs;
+      // Repeated, because the core ignores the report while another operation runs.
+      if (stalled || wasStalled) report({ kind: "work_observed", op, stalled });
+      wasStalled = stalled;
+    };
+    const watch = { limitMs: Number.POSITIVE_INFINITY, check, intervalMs: CHECK_INTERVAL_MS };
+    const ends = await watchProgress(watch, (_, advanced) =>
+      baseBackup({
+        source: { ...address, user: replicationUser, password: credentials.replicationPassword },
+        dir,
+        user,
+        major: this.options.major(),
+        replaces: dataDir,
+        applicationName: name,
+        atOnce: limits.atOnce,
+        ...(limits.maxRateKbPerS === null ? {} : { maxRateKbPerS: limits.maxRateKbPerS }),
+        signal: this.abort.signal,
+        warn: this.options.warn,
+        onProgress: ({ receivedBytes, totalBytes, phase }) => {
+          advanced();
+          stalledMs = STALLED_MS[phase];
+          this.onProgress({ phase, bytes: receivedBytes, totalBytes });
+        },
+      }),
+    );
     // A lower bound: the clone replays at least to the end of the backup.
     return { kind: "clone", dir, position: { timeline: ends.endTimeline, lsn: ends.endLsn } };
   }

@@ -79,13 +79,14 @@ export class CloneWriter implements TarSink {
 }
 
 /** Syncs these files and directories to disk. */
-export async function syncAll(paths: ReadonlySet<string>): Promise<void> {
+export async function syncAll(paths: ReadonlySet<string>, onSynced?: () => void): Promise<void> {
   const queue = [...paths];
   const worker = async () => {
     for (let path = queue.pop(); path !== undefined; path = queue.pop()) {
       const handle = await open(path, "r");
       try {
         await handle.sync();
+        onSynced?.();
       } finally {
         await handle.close();
       }

@@ -3,8 +3,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { Client } from "pg";
 import { checkDiskSpace } from "../../platform/disk_space.js";
 import { errorMessage, hasCode } from "../../platform/errors.js";
-import { Periodic } from "../../platform/periodic.js";
-import { PROBE_INTERVAL_MS, ProgressDeadline } from "../../platform/progress.js";
+import { watchProgress } from "../../platform/progress.js";
 import { WAL_LINK } from "../data_directory/external_dirs.js";
 import { type BackupRange, formatBackupRange } from "../data_replacement/clone_marker.js";
 import { replicationClient } from "../replication/connection.js";
@@ -17,6 +16,8 @@ import type { ChildMessage, CopyResult, StartBackup } from "./base_backup_protoc
 import { type CloneLocation, createCloneLocations } from "./clone_locations.js";
 import { CloneRefused } from "./clone_refused.js";
 import { syncAll } from "./clone_writer.js";
+import { readSenderState } from "./sender_state.js";
+import { SenderWatch } from "./sender_watch.js";
 
 const PROGRESS_INTERVAL_MS = 100;
 /** The SQLSTATE of a base backup in which the server found corrupt pages. It is raised after all data has been sent. */
@@ -71,27 +72,26 @@ async function copy(client: Client, start: StartBackup, send: (message: ChildMes
   await acquireCloneSlot(client, start.turns, () => send({ kind: "waiting_for_turn" }));
   send({ kind: "waiting_for_checkpoint" });
   let lastReportMs = 0;
-  // The source's checkpoint precedes the first byte, and may take any time.
+  const report = (message: ChildMessage) => {
+    if (performance.now() - lastReportMs < PROGRESS_INTERVAL_MS) return;
+    lastReportMs = performance.now();
+    send(message);
+  };
+  const reportBytes = (receivedBytes: number, totalBytes: number | null) =>
+    report({ kind: "progress", progress: { receivedBytes, totalBytes, phase: "copying" } });
   requireLiveServer(client);
-  const deadline = new ProgressDeadline(start.stallMs);
-  const stallCheck = new Periodic(
-    () => {
-      if (deadline.hasPassed())
-        backup.handleError(new Error(`the source has sent no data for ${start.stallMs / 1000} s`));
-    },
-    { intervalMs: PROBE_INTERVAL_MS },
+  const sender = new SenderWatch(
+    start.stallMs,
+    () => readSenderState(client, start),
+    () => reportBytes(0, null),
   );
   const backup = new BackupQuery({
     command: start.command,
     dir: start.places.cloneDir,
     onTablespaces: (sourceTablespaces) => prepareLocations(start, sourceTablespaces),
     onBytes: (receivedBytes, totalBytes) => {
-      deadline.advanced();
-      stallCheck.start();
-      const nowMs = performance.now();
-      if (nowMs - lastReportMs < PROGRESS_INTERVAL_MS) return;
-      lastReportMs = nowMs;
-      send({ kind: "progress", progress: { receivedBytes, totalBytes, phase: "copying" } });
+      sender.hasData = true;
+      reportBytes(receivedBytes, totalBytes);
     },
   });
   const notices = new BackupNotices();
@@ -103,18 +103,20 @@ async function copy(client: Client, start: StartBackup, send: (message: ChildMes
     }
   });
   client.query(backup);
-  const ends = await backup.ends
-    .finally(() => stallCheck.stop())
-    .catch((cause: unknown) => {
-      if (hasCode(cause, INSUFFICIENT_PRIVILEGE))
-        throw Object.assign(new Error(errorMessage(cause), { cause }), { code: SOURCE_UNREADABLE });
-      if (!hasCode(cause, DATA_CORRUPTED)) throw cause;
-      throw Object.assign(new Error(notices.corruptFiles(), { cause }), { code: DATA_CORRUPTED });
-    });
+  const ends = await watchProgress(sender, (stalled, advanced) => {
+    client.connection.on("copyData", advanced);
+    stalled.addEventListener("abort", () => backup.handleError(stalled.reason));
+    return backup.ends;
+  }).catch((cause: unknown) => {
+    if (hasCode(cause, INSUFFICIENT_PRIVILEGE))
+      throw Object.assign(new Error(errorMessage(cause), { cause }), { code: SOURCE_UNREADABLE });
+    if (!hasCode(cause, DATA_CORRUPTED)) throw cause;
+    throw Object.assign(new Error(notices.corruptFiles(), { cause }), { code: DATA_CORRUPTED });
+  });
   // This frees the slot for the next clone. The copy is complete, so it need not wait for the source.
   client.end().catch(() => undefined);
   send({ kind: "syncing" });
-  await syncAll(backup.written);
+  await syncAll(backup.written, () => report({ kind: "syncing" }));
   return ends;
 }
 
