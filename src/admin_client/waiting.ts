@@ -1,6 +1,8 @@
 /** How a command waits: Ctrl-C, progress lines, and the polling of a job that runs in a sidecar. */
 
 import { setTimeout as sleep } from "node:timers/promises";
+import { formatDuration } from "../platform/format.js";
+import { Periodic } from "../platform/periodic.js";
 import { deadlineAfter } from "../platform/polling.js";
 import { type AdminContext, stderrLines } from "./context.js";
 import { CommandFailed } from "./errors.js";
@@ -35,6 +37,17 @@ export function progressPrinter(print: (line: string) => void, repeatMs = Number
     last = { step, quiet: deadlineAfter(repeatMs) };
     if (line !== "") print(line);
   };
+}
+
+const STILL_WAITING_MS = 15_000;
+
+/** Prints a line from time to time during a request that reports no progress. */
+export function announceWait<T>(context: AdminContext, what: string, response: Promise<T>): Promise<T> {
+  const startedMs = performance.now();
+  const print = () =>
+    stderrLines(context)(`still waiting for ${what} (${formatDuration(performance.now() - startedMs)})`);
+  const timer = new Periodic(print, { intervalMs: STILL_WAITING_MS }).start();
+  return response.finally(() => timer.stop());
 }
 
 interface FollowedJob<State> {

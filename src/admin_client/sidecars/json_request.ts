@@ -10,6 +10,9 @@ import { parseResponse } from "./status_query.js";
 /** The sidecar did not respond, so the outcome of the request is unknown. */
 export const NO_RESPONSE = "no_response";
 
+/** For work that the sidecar ends if it stalls, such as reading a repository. A dead sidecar ends the call earlier. */
+export const WATCHED_WORK_MS = 24 * 3_600_000;
+
 interface Refused {
   readonly kind: "refused";
   readonly code: string;
@@ -23,9 +26,10 @@ export async function callJsonRpc<Request, Response>(
   rpc: JsonRpc<Request, Response>,
   request: NoInfer<Request>,
   deadlineMs: number,
+  signal?: AbortSignal,
 ): Promise<AdminRequestReply<Response | undefined>> {
   const target = { ...requestTarget(config, node, tls), deadlineMs };
-  const reply = await sendAdminRequest(target, jsonCall(rpc.method), JSON.stringify(request));
+  const reply = await sendAdminRequest(target, jsonCall(rpc.method), JSON.stringify(request), signal);
   return reply.ok ? { ok: true, result: parseResponse(rpc.response, reply.result).data } : reply;
 }
 
@@ -42,9 +46,17 @@ export async function sendJsonRequest<
   node: NodeConfig,
   rpc: JsonRpc<Request, Response>,
   request: NoInfer<Request>,
-  { expected, deadlineMs }: { readonly expected: Kind | readonly Kind[]; readonly deadlineMs: number },
+  {
+    expected,
+    deadlineMs,
+    signal,
+  }: {
+    readonly expected: Kind | readonly Kind[];
+    readonly deadlineMs: number;
+    readonly signal?: AbortSignal | undefined;
+  },
 ): Promise<Extract<Response, { kind: Kind }>> {
-  const reply = await callJsonRpc(cluster, node, rpc, request, deadlineMs);
+  const reply = await callJsonRpc(cluster, node, rpc, request, deadlineMs, signal);
   if (!reply.ok && reply.unimplemented === true)
     throw new CommandFailed(
       EXIT.refused,

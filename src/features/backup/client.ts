@@ -2,14 +2,13 @@
 
 import type { Cluster } from "../../admin_client/context.js";
 import { CommandFailed, EXIT } from "../../admin_client/errors.js";
-import { sendJsonRequest } from "../../admin_client/sidecars/json_request.js";
+import { sendJsonRequest, WATCHED_WORK_MS } from "../../admin_client/sidecars/json_request.js";
 import { fetchAllStatuses, mostCurrentStatus } from "../../admin_client/sidecars/status_query.js";
 import type { NodeConfig } from "../../config/cluster_config.js";
 import { BACKUP_RPC, type BackupRequest, type BackupResponse } from "../../json_output/backup.js";
 import type { StatusJson } from "../../json_output/schemas.js";
 import type { RepoNumber } from "../../postgres/backup_repository/settings.js";
 
-/** A listing waits for the repository. */
 const DEADLINE_MS = 90_000;
 
 export interface Candidates {
@@ -74,7 +73,8 @@ export function sendBackupRequest<Kind extends "list" | "job" | "configuration" 
   request: BackupRequest,
   expected: Kind,
 ): Promise<Extract<BackupResponse, { kind: Kind }>> {
-  return sendJsonRequest(cluster, node, BACKUP_RPC, request, { expected, deadlineMs: DEADLINE_MS });
+  const deadlineMs = expected === "list" || expected === "configuration" ? WATCHED_WORK_MS : DEADLINE_MS;
+  return sendJsonRequest(cluster, node, BACKUP_RPC, request, { expected, deadlineMs });
 }
 
 /** Sends the request to each node in turn, until one accepts it. @throws CommandFailed with every node's reason. */

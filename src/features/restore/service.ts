@@ -9,11 +9,11 @@ import {
   RESTORED_COPY_RPC,
   type RestorePlan,
 } from "../../json_output/restored_copy.js";
-import { CodedError, errorMessage } from "../../platform/errors.js";
-import { abortAfter } from "../../platform/polling.js";
+import { CodedError, errorMessage, hasCode } from "../../platform/errors.js";
 import { chooseSource } from "../../postgres/backup_repository/source.js";
 import type { LocalPostgresOptions, RestoreHost } from "../../postgres/local_options.js";
 import { readRestores } from "../../postgres/rulesets/restore_table.js";
+import type { Job } from "../../sidecar/node/jobs.js";
 import { ledTermOf, nodeViewOf } from "../../sidecar/node/node_view.js";
 import { repositoriesOf } from "../../sidecar/node/repositories.js";
 import { type DataNodeContext, handleRpc, type Service } from "../../sidecar/node/service.js";
@@ -27,9 +27,6 @@ import { planFromEither } from "./service/copy/choose_repository.js";
 import { currentPoint, flushArchive } from "./service/copy/flush_archive.js";
 import { type PlanOptions, planRestore, type RestoreSource } from "./service/copy/plan.js";
 import { RestoredCopy } from "./service/copy/restored_copy.js";
-
-/** Less than the command waits for a response. */
-const PLAN_DEADLINE_MS = 150_000;
 
 /** @param kind the section that a plan names. */
 function sourceOf({ node, environment }: DataNodeContext, kind: RestorePlan["source"]): RestoreSource {
@@ -67,6 +64,7 @@ export class RestoreService implements Service {
   readonly committer: RestoreCommitter;
   readonly commits: CommitRequests;
   private readonly copy: RestoredCopy;
+  private readonly closing = new AbortController();
 
   constructor(
     private readonly context: DataNodeContext,
@@ -96,7 +94,7 @@ export class RestoreService implements Service {
       isRestoreSettled: () => core.read(isRestoreSettled) === true,
     };
     this.committer = new RestoreCommitter(options, host);
-    this.commits = new CommitRequests(core, this.committer, instance, recovery);
+    this.commits = new CommitRequests(core, this.committer, instance, recovery, context.jobs, this.closing.signal);
   }
 
   start(): void {
@@ -108,6 +106,7 @@ export class RestoreService implements Service {
   }
 
   stop(): Promise<void> {
+    this.closing.abort(new CodedError("stopping", "the sidecar is shutting down"));
     const { logger } = this.context.log;
     return this.copy.close().catch((err: unknown) => logger.warn({ err }, "could not stop the restored copy"));
   }
@@ -118,9 +117,10 @@ export class RestoreService implements Service {
     return jobs.run(`removal of previous data ${id}`, (job) => this.committer.previous.remove(id, facts, job));
   }
 
-  private async plan({ request, dry_run }: Extract<CopyRequest, { kind: "plan" }>): Promise<RestorePlan> {
+  private async plan({ request, dry_run }: Extract<CopyRequest, { kind: "plan" }>, job: Job): Promise<RestorePlan> {
     const { context } = this;
-    const signal = abortAfter(PLAN_DEADLINE_MS);
+    job.progress("reading the repository");
+    const signal = AbortSignal.any([job.signal, this.closing.signal]);
     const options = { request, leader: leaderOf(context, this.dependencies, dry_run, signal), signal };
     const from = (kind: RestorePlan["source"]) => planRestore({ ...options, source: sourceOf(context, kind) });
     if (request.repo !== undefined) return from(request.repo === 2 ? "backup.second" : "backup");
@@ -131,7 +131,11 @@ export class RestoreService implements Service {
   private async execute(request: CopyRequest): Promise<CopyResponse> {
     const { copy } = this;
     if (request.kind === "open") return { kind: "socket", socket: await copy.open() };
-    if (request.kind === "plan") return { kind: "plan", plan: await this.plan(request) };
+    if (request.kind === "plan")
+      return {
+        kind: "plan",
+        plan: await this.context.jobs.run("planning of a restore", (job) => this.plan(request, job), { isCheck: true }),
+      };
     if (request.kind === "prepare") await copy.prepare(request.plan, { dryRun: request.dry_run, cause: request.cause });
     else if (request.kind === "discard") await copy.discard(request.cause);
     else await copy.load();
@@ -140,10 +144,12 @@ export class RestoreService implements Service {
 }
 
 function refusal(error: unknown): CopyResponse {
-  if (error instanceof Error && error.name === "TimeoutError") {
-    const message = "the repository did not respond in time. Hint: run quorate backup list.";
-    return { kind: "refused", code: "backup_tool_failed", message };
-  }
+  if (hasCode(error, "backup_repository_timeout"))
+    return {
+      kind: "refused",
+      code: "backup_tool_failed",
+      message: `${errorMessage(error)}. Hint: run quorate backup list.`,
+    };
   const code = error instanceof CodedError ? error.code : "restore_failed";
   return { kind: "refused", code, message: errorMessage(error) };
 }

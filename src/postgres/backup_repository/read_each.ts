@@ -34,11 +34,15 @@ export function ownRepositories<R>(node: {
   return [node.repository, node.second].filter((each) => each !== undefined);
 }
 
-/** @throws the error of the first repository, if all have failed. */
+/**
+ * @param options.needsAll the caller cannot continue with one repository, so the slower one is awaited too.
+ * @throws the error of the first repository, if all have failed.
+ */
 export async function readEach<R, T>(
   repositories: readonly R[],
   signal: AbortSignal,
   call: (repository: R, signal: AbortSignal) => Promise<T>,
+  { needsAll = false } = {},
 ): Promise<Readings<R, T>> {
   const late = new AbortController();
   const abort = () => late.abort(new CodedError("backup_repository_timeout", "the repository did not respond in time"));
@@ -48,7 +52,7 @@ export async function readEach<R, T>(
     repositories.map(async (repository): Promise<Read<R, T> | Failed<R>> => {
       try {
         const value = await call(repository, AbortSignal.any([signal, late.signal]));
-        timer ??= setTimeout(abort, GRACE_MS + performance.now() - startedMs);
+        if (!needsAll) timer ??= setTimeout(abort, GRACE_MS + performance.now() - startedMs);
         return { repository, value };
       } catch (error) {
         return { repository, error };

@@ -21,10 +21,10 @@ export async function chooseSource(node: Repositories, signal: AbortSignal): Pro
   const own = ownRepositories(node);
   if (node.restoreFrom !== undefined) {
     const { read, failed } = await readEach(own, signal, (repository, limit) => repository.list(limit));
-    if (read.every(({ value }) => backupsOfAllVersions(value).length === 0)) {
-      if (failed[0] !== undefined) throw failed[0].error;
-      return { repositories: [node.restoreFrom], isCopy: true };
-    }
+    let hasBackups = read.some(({ value }) => backupsOfAllVersions(value).length > 0);
+    // The other repository may only have been slower.
+    for (const { repository } of failed) hasBackups ||= backupsOfAllVersions(await repository.list(signal)).length > 0;
+    if (!hasBackups) return { repositories: [node.restoreFrom], isCopy: true };
   }
   if (own.length > 0) return { repositories: own, isCopy: false };
   throw new CodedError(
@@ -34,8 +34,12 @@ export async function chooseSource(node: Repositories, signal: AbortSignal): Pro
 }
 
 /** The backups of all readable repositories, ending with the one whose annotations are the most current. */
-export async function listAllBackups(repositories: readonly ReadOnlyRepository[], signal: AbortSignal) {
-  const { read, failed } = await readEach(repositories, signal, (repository, limit) => repository.list(limit));
+export async function listAllBackups(
+  repositories: readonly ReadOnlyRepository[],
+  signal: AbortSignal,
+  { needsAll = false } = {},
+) {
+  const { read, failed } = await readEach(repositories, signal, (each, limit) => each.list(limit), { needsAll });
   // The leader updates the annotations in a repository for as long as it archives there, so the longer archive is last.
   const lastOf = ({ value }: (typeof read)[number]) => value?.archive?.last ?? "";
   const ordered = read.toReversed().sort((a, b) => lastOf(a).localeCompare(lastOf(b), "en"));

@@ -1,7 +1,9 @@
 /** Runs a backup tool as the PostgreSQL user. */
+
 import { postgresEnvironment } from "../../platform/child_environment.js";
 import { hasCode } from "../../platform/errors.js";
 import type { OsUser } from "../../platform/os_user.js";
+import { type ProgressWatch, watchProgress } from "../../platform/progress.js";
 import { runProgram } from "../../platform/run_program.js";
 import { RepositoryError } from "./repository.js";
 
@@ -12,6 +14,8 @@ export interface ToolCall {
   readonly signal: AbortSignal;
   readonly cwd?: string | undefined;
   readonly lowPriority?: boolean | undefined;
+  /** Only standard output is progress: a tool that retries prints errors, and uses CPU time. */
+  readonly watch?: ProgressWatch | undefined;
   /** Added to the environment. */
   readonly env?: Readonly<Record<string, string>> | undefined;
   /** Receives the lines of standard output, which is then not collected. */
@@ -28,7 +32,14 @@ export interface ToolResult {
 
 const STDERR_BYTES_MAX = 8192;
 
-export async function runTool(call: ToolCall): Promise<ToolResult> {
+export function runTool(call: ToolCall): Promise<ToolResult> {
+  if (call.watch === undefined) return run(call);
+  return watchProgress({ ...call.watch, signal: call.signal }, (signal, advanced) =>
+    run({ ...call, signal }, advanced),
+  );
+}
+
+async function run(call: ToolCall, onOutput?: () => void): Promise<ToolResult> {
   const { program, args, user, signal, cwd = "/", env, onLine, lowPriority } = call;
   const result = await runProgram(program, args, {
     user,
@@ -40,6 +51,7 @@ export async function runTool(call: ToolCall): Promise<ToolResult> {
     processGroup: true,
     lowPriority,
     onLine: { stdout: onLine },
+    onSpawn: ({ stdout }) => onOutput && stdout?.on("data", onOutput),
     tailBytes: { stderr: STDERR_BYTES_MAX },
   }).catch((cause: unknown) => {
     if (!hasCode(cause, "ENOENT", "EACCES")) throw cause;

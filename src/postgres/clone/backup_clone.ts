@@ -5,7 +5,6 @@ import { mkdir, readdir, rm, symlink } from "node:fs/promises";
 import { join } from "node:path";
 import { syncDirectory } from "../../platform/durable_files.js";
 import { chownToUser } from "../../platform/os_user.js";
-import { abortAfter } from "../../platform/polling.js";
 import { watchProgress } from "../../platform/progress.js";
 import { ownRepositories, readEach } from "../backup_repository/read_each.js";
 import type { BaseBackup, ReadOnlyRepository } from "../backup_repository/repository.js";
@@ -29,6 +28,8 @@ export interface BackupSource {
   readonly repository: ReadOnlyRepository;
   readonly backup: BaseBackup;
   readonly origin: string;
+  /** How long the listing took. The restore begins with another one, which may be silent. */
+  readonly listMs: number;
 }
 
 export async function cloneFromBackup(
@@ -74,7 +75,7 @@ async function restore(source: BackupSource, layout: CloneLayout, context: Repos
   const guard = {
     stalled: cloneStalled("the restore"),
     signal: leader.signal,
-    limitMs: () => limitMs(RESTORE_STALL_MS),
+    limitMs: () => limitMs(RESTORE_STALL_MS + 2 * source.listMs),
     // The tool reports only complete files.
     measure: async () => {
       const sizes = await Promise.all(roots().map((root) => directorySize(root, Number.POSITIVE_INFINITY)));
@@ -126,6 +127,6 @@ async function longestArchive({ start, leader }: RepositoryContext): Promise<Rea
   if (start.second === undefined) return start.repository;
   const lastSegment = async (each: ReadOnlyRepository, signal: AbortSignal) =>
     (await each.list(signal))?.archive?.last ?? "";
-  const { read } = await readEach(ownRepositories(start), abortAfter(RESTORE_STALL_MS, leader.signal), lastSegment);
+  const { read } = await readEach(ownRepositories(start), leader.signal, lastSegment);
   return read.reduce((a, b) => (b.value > a.value ? b : a)).repository;
 }

@@ -24,10 +24,11 @@ import type { SqlRunner } from "../session/runner.js";
 
 /** Archiving waits this long for the first inspection. An unreadable repository proves nothing. */
 const FIRST_DEADLINE_MS = 10_000;
-const DEADLINE_MS = 60_000;
 const INTERVAL_MS = 60_000;
 /** The pause after an inspection is at least this many times its duration, since listing an archive can be slow. */
 const PAUSE_FACTOR = 20;
+/** Less than the time after which the check is reported as overdue. */
+const PAUSE_MAX_MS = 20 * 60_000;
 
 export interface ForkCheckOptions extends LocalPostgresOptions {
   /** The history of this node's timeline, or null if it is not the leader. */
@@ -40,6 +41,8 @@ interface Findings {
   readonly timeline: Term;
   /** An unreadable repository keeps its last entry. */
   readonly byRepository: Map<Repository, { readonly wasTaken: boolean; readonly problems: readonly Problem[] }>;
+  /** An inspection may outlast the interval. */
+  readonly running: Map<Repository, Promise<void>>;
   dueMs: number;
 }
 
@@ -66,6 +69,7 @@ export class ArchiveForkCheck {
     const findings: Findings = (isNewTerm ? null : this.findings) ?? {
       timeline: history.timeline,
       byRepository: new Map(),
+      running: new Map(),
       dueMs: 0,
     };
     this.findings = findings;
@@ -104,15 +108,23 @@ export class ArchiveForkCheck {
   }
 
   private async inspectAll(findings: Findings, own: Own): Promise<void> {
-    const inspections = ownRepositories(this.options.start).map((each) => this.inspect(each, findings, own));
+    const inspections = ownRepositories(this.options.start).map((each) => {
+      const { running } = findings;
+      if (!running.has(each))
+        running.set(
+          each,
+          this.inspect(each, findings, own).finally(() => running.delete(each)),
+        );
+      return running.get(each);
+    });
     for (const result of await Promise.allSettled(inspections)) if (result.status === "rejected") throw result.reason;
   }
 
   private async inspect(repository: Repository, findings: Findings, own: Own): Promise<void> {
-    const { shutdownSignal, logEvent } = this.options;
+    const { shutdownSignal, logEvent, leaderHistory } = this.options;
     const { timeline } = findings;
     const startedMs = performance.now();
-    const signal = abortAfter(own.isFirst ? FIRST_DEADLINE_MS : DEADLINE_MS, shutdownSignal);
+    const signal = own.isFirst ? abortAfter(FIRST_DEADLINE_MS, shutdownSignal) : shutdownSignal;
     const backups = backupsOfAllVersions(await repository.list(signal));
     this.isReplaced ||= isRemovedInRepository(backups, own.members);
     const archived = await repository.timelines(signal);
@@ -125,10 +137,14 @@ export class ArchiveForkCheck {
     const problems = this.isReplaced
       ? [REPLACED_LEADER]
       : archiveForkProblems(evidence).map((each) => ({ ...each, text: aboutRepository(repository, each.text) }));
-    for (const { code, text, next } of problems)
+    // A long listing may include the timeline of this node's successor.
+    for (const { code, text, next } of leaderHistory()?.timeline === timeline ? problems : [])
       if (!before?.problems.some((known) => known.text === text))
         logEvent?.({ level: "error", mark: "archive_forked", text: `${text}. Hint: ${next}.`, data: { code } });
     findings.byRepository.set(repository, { wasTaken, problems });
-    findings.dueMs = Math.max(findings.dueMs, startedMs + (performance.now() - startedMs) * PAUSE_FACTOR);
+    findings.dueMs = Math.max(
+      findings.dueMs,
+      startedMs + Math.min((performance.now() - startedMs) * PAUSE_FACTOR, PAUSE_MAX_MS),
+    );
   }
 }

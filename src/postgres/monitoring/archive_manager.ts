@@ -11,7 +11,7 @@ import { type History, switchPoint } from "../../core/wal/history.js";
 import { parseLsn } from "../../core/wal/lsn.js";
 import { errorMessage } from "../../platform/errors.js";
 import { chownToUser } from "../../platform/os_user.js";
-import { abortAfter } from "../../platform/polling.js";
+import { withTimeout } from "../../platform/polling.js";
 import { describeFailed, ownRepositories, readEach } from "../backup_repository/read_each.js";
 import { readControlData } from "../data_directory/control_data.js";
 import {
@@ -58,7 +58,8 @@ const SLOT_LIMIT = "select pg_size_bytes(current_setting('max_slot_wal_keep_size
 /** A backlog is reported once it exceeds that limit divided by this. */
 const BACKLOG_DIVISOR = 4;
 const UPGRADE_POLL_MS = 10_000;
-const LIST_DEADLINE_MS = 60_000;
+/** A longer listing continues in the background, because the maintenance of the slots waits for each pass. */
+const LISTING_WAIT_MS = 2_000;
 const STAGING_DIR = "quorate_timelines";
 
 /**
@@ -77,6 +78,7 @@ export class ArchiveManager {
   private failure: string | null = null;
   private failingSinceMs: number | null = null;
   private behindSinceMs: number | null = null;
+  private listing: { readonly history: History; readonly archives: Promise<Archives> } | null = null;
   private notBeforeMs = 0;
   /** Until then, a problem of the previous sidecar stays in effect. */
   private hasResult = false;
@@ -181,8 +183,10 @@ export class ArchiveManager {
     const files = timelineFiles(history, this.options.start.binaries.major, (name) => present.has(name)).filter(
       ({ name }) => name >= first,
     );
-    const { archives, failures, awaitsUpgrade }: Archives =
-      files.length === 0 ? { archives: [], failures: [] } : await this.readArchives(session, history);
+    const listed: Archives | null =
+      files.length === 0 ? { archives: [], failures: [] } : await this.pollArchives(session, history);
+    if (listed === null) return this.failure;
+    const { archives, failures, awaitsUpgrade } = listed;
     for (const { command, taken } of archives)
       for (const file of files.filter(({ name }) => !taken.has(name))) {
         const failure = await this.archiveGeneratedFile(join(wal, STAGING_DIR), file, command);
@@ -200,21 +204,31 @@ export class ArchiveManager {
     return null;
   }
 
+  /** Returns null while the listing runs. */
+  private async pollArchives(session: SqlRunner, history: History): Promise<Archives | null> {
+    if (this.listing?.history !== history) {
+      const replaced = (await readRestores(session)).flatMap((restore) => restore.abandoned);
+      this.listing = { history, archives: this.readArchives(replaced, history) };
+    }
+    const archives = await withTimeout(this.listing.archives, LISTING_WAIT_MS, () => null);
+    if (archives !== null) this.listing = null;
+    return archives;
+  }
+
   /**
    * After a restore, a number that this history skips may belong to a real, abandoned timeline. A generated file would
    * make its WAL unreachable. Returns each readable archive with the names that must not be stored in it.
    */
-  private async readArchives(session: SqlRunner, history: History): Promise<Archives> {
+  private async readArchives(replaced: readonly bigint[], history: History): Promise<Archives> {
     const { start, shutdownSignal } = this.options;
-    const abandoned = (await readRestores(session))
-      .flatMap((restore) => restore.abandoned)
-      .filter((timeline) => !history.ancestors.some((ancestor) => ancestor.timeline === timeline));
+    const abandoned = replaced.filter(
+      (timeline) => !history.ancestors.some((ancestor) => ancestor.timeline === timeline),
+    );
     const takenWith = (archived: readonly bigint[]) => new Set([...abandoned, ...archived].map(historyFileName));
     if (start.repository === undefined)
       return { archives: [{ command: this.command, taken: takenWith([]) }], failures: [] };
     try {
-      const signal = abortAfter(LIST_DEADLINE_MS, shutdownSignal);
-      const { read, failed } = await readEach(ownRepositories(start), signal, async (each, limit) =>
+      const { read, failed } = await readEach(ownRepositories(start), shutdownSignal, async (each, limit) =>
         (await each.list(limit))?.needsUpgrade ? null : each.timelines(limit),
       );
       const archives = read.flatMap(({ repository, value }) =>

@@ -21,6 +21,7 @@ type SourceKind = "local" | "in_place" | "backup";
 
 /** After a clone from the archive, base backups come first for this long, in case the archive causes the fault. */
 const RETRY_AFTER_MS = 3_600_000;
+/** After this much silence, a base backup is preferred, unless it has failed or the repository was requested. */
 const LIST_MS = 20_000;
 /** The longest wait for the repository once commits wait for this node. */
 const AWAITED_STALL_MS = 30_000;
@@ -82,7 +83,9 @@ export class CloneSources {
     await pollUntil(deadlineAfter(STATUSES_MS), 100, () => leader.signal.aborted || isAwaited?.() !== "perhaps");
     if (!isLastResort && isAwaited?.() !== "no")
       return this.skip("node_needed", "commits may be waiting for this node, and must not depend on the repository");
-    const guard = { stalled: cloneStalled("listing the backups"), signal: leader.signal, limitMs: () => LIST_MS };
+    const limitMs = () => context.limitMs(requested === null && !isLastResort ? LIST_MS : Number.POSITIVE_INFINITY);
+    const startedMs = performance.now();
+    const guard = { stalled: cloneStalled("listing the backups"), signal: leader.signal, limitMs };
     const contents = await watchProgress(guard, (signal) => repository.list(signal));
     const isOwn =
       contents?.systemIdentifier === String(state.systemIdentifier) && contents.major === start.binaries.major;
@@ -94,7 +97,11 @@ export class CloneSources {
       return this.skip("small_data", `the data is smaller than the WAL written since backup ${backup.label}`);
     const origin = `backup ${backup.label}`;
     this.announce("backup", origin, context);
-    return cloneFromBackup({ repository, backup, origin }, this.cloneDir, context);
+    return cloneFromBackup(
+      { repository, backup, origin, listMs: performance.now() - startedMs },
+      this.cloneDir,
+      context,
+    );
   }
 
   private isDue(source: SourceKind): boolean {

@@ -18,6 +18,10 @@ export interface JobOptions {
   readonly id?: string;
   /** What the job does, and who requested it. */
   readonly description: string;
+  /** Of the request that waits for this job before it reaches the core. Ctrl-C then cancels the job. */
+  readonly cause?: string;
+  /** Needs no disk space, so a scheduled test restore does not yield to it. */
+  readonly isCheck?: boolean;
   /** For work that tracks its own progress, instead of calling `progress`. */
   readonly measure?: () => Pick<Job, "phase" | "percent">;
 }
@@ -137,8 +141,8 @@ export class JobRegistry extends EventEmitter<{ ended: [Job] }> {
   }
 
   /** For work whose request waits for the result. */
-  run<T>(description: string, work: (job: Job) => Promise<T>): Promise<T> {
-    return this.add(new Job({ description })).run(work);
+  run<T>(description: string, work: (job: Job) => Promise<T>, options?: Pick<JobOptions, "isCheck">): Promise<T> {
+    return this.add(new Job({ description, ...options })).run(work);
   }
 
   /** The entries for `orders` in the status. */
@@ -157,13 +161,13 @@ export class JobRegistry extends EventEmitter<{ ended: [Job] }> {
   }
 
   /**
-   * Returns null unless the cause of the CancelOrder request is the id of a job. The request is then for the core.
+   * Returns null unless the cause of the CancelOrder request identifies a job. The request is then for the core.
    *
    * Example: the nightly backup has run for three hours, and a switchover waits for a long transaction. Ctrl-C sends the
    * switchover's cause, and `quorate cancel` sends null. Both end the switchover, and neither names the backup.
    */
   cancel(cause: string | null): Promise<CancelOutcome> | null {
-    const job = [...this.jobs].find(({ id }) => id === cause);
+    const job = [...this.jobs].find(({ id, options }) => id === cause || options.cause === cause);
     return job === undefined ? null : this.cancelJob(job);
   }
 

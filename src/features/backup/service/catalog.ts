@@ -1,13 +1,8 @@
 /** The last known contents of the repository. Status and metrics read only this, and never wait for the repository. */
 
-import { CodedError, errorMessage } from "../../../platform/errors.js";
+import { errorMessage } from "../../../platform/errors.js";
 import type { ReadOnlyRepository, RepositoryContents } from "../../../postgres/backup_repository/repository.js";
-import { describeRepository } from "../../../postgres/backup_repository/settings.js";
 import { codeOf } from "../../../sidecar/node/jobs.js";
-
-const LIST_DEADLINE_MS = 60_000;
-/** `commands.list` prints every archived file. If it never completed, no backup would be taken, and none would expire. */
-const COMMAND_LIST_DEADLINE_MS = 30 * 60_000;
 
 export class Catalog {
   /** Null until the repository has been read. `contents` is null if it has no stanza. */
@@ -19,18 +14,14 @@ export class Catalog {
   private started = 0;
   private applied = 0;
 
-  constructor(private readonly repository: Pick<ReadOnlyRepository, "list" | "config">) {}
+  constructor(private readonly repository: Pick<ReadOnlyRepository, "list">) {}
 
   /** Calls may overlap. The result of the one that started last is kept. */
   async refresh(signal: AbortSignal): Promise<RepositoryContents | null> {
     signal.throwIfAborted();
     const number = ++this.started;
-    const call = new AbortController();
-    const abort = () => call.abort(signal.reason);
-    signal.addEventListener("abort", abort, { once: true });
-    const timer = setTimeout(() => call.abort(this.timeoutError()), this.deadlineMs);
     try {
-      const contents = await this.repository.list(call.signal);
+      const contents = await this.repository.list(signal);
       if (number > this.applied) {
         this.applied = number;
         const [before, now] = [this.known?.contents?.archive?.last, contents?.archive?.last];
@@ -47,18 +38,6 @@ export class Catalog {
           message: errorMessage(error),
         };
       throw error;
-    } finally {
-      clearTimeout(timer);
-      signal.removeEventListener("abort", abort);
     }
-  }
-
-  private get deadlineMs(): number {
-    return this.repository.config.tool === "command" ? COMMAND_LIST_DEADLINE_MS : LIST_DEADLINE_MS;
-  }
-
-  private timeoutError(): Error {
-    const message = `could not list ${describeRepository(this.repository.config)} within ${this.deadlineMs / 1000} s`;
-    return new CodedError("backup_repository_timeout", message);
   }
 }

@@ -30,7 +30,6 @@ import type { Catalog } from "./catalog.js";
 const TICK_MS = 2_000;
 const RETRY_MS = 10_000;
 const INTERVAL_MS = 60_000;
-const LIST_DEADLINE_MS = 30 * 60_000;
 /** A new repository is suspended until its stanza exists. */
 const REPORTED_AFTER_MS = 10_000;
 
@@ -163,7 +162,7 @@ export class ArchiveCatchUp {
     // The archiver may be writing these, and two pushes of one file would share a temporary name.
     const queued = new Set(await filesWithStatus(dataDir, "ready"));
     let segments = 0;
-    for (const gap of await this.continuity.findGaps(span, abortAfter(LIST_DEADLINE_MS, signal)))
+    for (const gap of await this.continuity.findGaps(span, signal))
       for (const number of await this.availableIn(gap, pass))
         if (!queued.has(nameOf(number, pass)) && (await this.copy(pass, number))) {
           segments++;
@@ -187,7 +186,7 @@ export class ArchiveCatchUp {
     const { source, signal } = this.options;
     const { view, segmentBytes } = pass;
     const span = { history: view.history, segmentBytes, from, to };
-    const lost = await new ArchiveContinuity(source.repository).findGaps(span, abortAfter(LIST_DEADLINE_MS, signal));
+    const lost = await new ArchiveContinuity(source.repository).findGaps(span, signal);
     const numbers: bigint[] = [];
     for (let lsn = from; lsn < to; lsn += segmentBytes)
       if (!lost.some((gap) => gap.from <= lsn && lsn < gap.to)) numbers.push(lsn / segmentBytes);

@@ -7,7 +7,6 @@ import type { History } from "../../../core/wal/history.js";
 import { type Lsn, maxLsn, minLsn } from "../../../core/wal/lsn.js";
 import type { BackupListJson, BackupStatusJson } from "../../../json_output/backup.js";
 import { errorMessage, hasCode } from "../../../platform/errors.js";
-import { abortAfter } from "../../../platform/polling.js";
 import { ArchiveContinuity, type Gap } from "../../../postgres/backup_repository/continuity.js";
 import type { Repository, RepositoryContents } from "../../../postgres/backup_repository/repository.js";
 import { repositoryId } from "../../../postgres/backup_repository/settings.js";
@@ -23,8 +22,6 @@ import { Catalog } from "./catalog.js";
 const FAILURES_REPORTED = 2;
 /** A listing is not atomic, and parallel archiving completes segments out of order. */
 const GAP_CONFIRMED_MS = 5_000;
-/** The first check lists the whole archive. */
-const CHECK_DEADLINE_MS = 30 * 60_000;
 
 interface Check {
   readonly history: History;
@@ -148,10 +145,7 @@ export class RepositoryMonitor {
     if (newest === undefined || oldest === undefined) return;
     const end = maxLsn(newest.stop.lsn, archiveEndLsn(contents, history, segmentBytes) ?? 0n);
     const nowMs = performance.now();
-    const found = await this.continuity.findGaps(
-      { history, segmentBytes, from: oldest.start.lsn, to: end },
-      abortAfter(CHECK_DEADLINE_MS, signal),
-    );
+    const found = await this.continuity.findGaps({ history, segmentBytes, from: oldest.start.lsn, to: end }, signal);
     const gaps = found.map((gap) => {
       const sinceMs = this.check?.gaps.find(({ firstSegment }) => firstSegment === gap.firstSegment)?.sinceMs ?? nowMs;
       return { ...gap, sinceMs, isConfirmed: nowMs - sinceMs >= GAP_CONFIRMED_MS };

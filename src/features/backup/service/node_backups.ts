@@ -173,7 +173,7 @@ export class NodeBackups {
   }
 
   private hasOtherJob(): boolean {
-    return this.options.jobs.some((job) => !(job instanceof BackupJob));
+    return this.options.jobs.some((job) => !(job instanceof BackupJob || job.options.isCheck));
   }
 
   private abortUnwantedTest(): void {

@@ -1,4 +1,5 @@
 /** `quorate restore --commit` and `--undo`: confirms, sends the request, and verifies its effect on the new leader. */
+
 import { setTimeout as delay } from "node:timers/promises";
 import type { Confirmation } from "../../../admin_client/confirmation.js";
 import type { Cluster } from "../../../admin_client/context.js";
@@ -6,8 +7,10 @@ import { CommandFailed, EXIT } from "../../../admin_client/errors.js";
 import { refuseIfUninstalled } from "../../../admin_client/leadership/uninstalled.js";
 import { refusalJson } from "../../../admin_client/refusal.js";
 import { sendInterruptibly } from "../../../admin_client/sidecars/cancellation.js";
+import { WATCHED_WORK_MS } from "../../../admin_client/sidecars/json_request.js";
 import { requestCause, requestTarget } from "../../../admin_client/sidecars/requests.js";
 import { fetchAllStatuses } from "../../../admin_client/sidecars/status_query.js";
+import { announceWait } from "../../../admin_client/waiting.js";
 import type { CliContext } from "../../../cli/context.js";
 import { type ApprovalOptions, approvePlan } from "../../../cli/operation.js";
 import type { CommitRestoreRequest, CommitRestoreResult } from "../../../core/messages/restore.js";
@@ -27,11 +30,9 @@ import {
 import type { RestoreCommitJson, RestoreStateJson } from "../schema.js";
 import { formatCommitPlan } from "../text/commit.js";
 import { fetchRestoreStates, requireAnyResponse } from "./restore_states.js";
+import { retryWhileTransient } from "./transient_refusals.js";
 
-/** The sidecar limits each stage, and replay takes as long as it advances. A dead sidecar ends the call earlier. */
-const CALL_DEADLINE_MS = 24 * 3_600_000;
-/** Includes listing the archive. */
-const DRY_RUN_DEADLINE_MS = 90_000;
+const CHECKS = "the checks of the nodes and the repository";
 const POLL_MS = 500;
 
 export interface CommitOptions extends ApprovalOptions {
@@ -54,7 +55,9 @@ export async function commitRestore(
 ): Promise<RestoreCommitJson | null> {
   const { action, dryRun, deadlineMs, assumeNoMigration } = options;
   const { config, tls } = cluster;
-  const [responses, statuses] = await Promise.all([fetchRestoreStates(cluster), fetchAllStatuses(config, tls)]);
+  const statuses = await fetchAllStatuses(config, tls);
+  const isEmpty = statuses.some(({ status }) => status?.system_identifier === null);
+  const responses = await announceWait(context, CHECKS, fetchRestoreStates(cluster, isEmpty));
   requireAnyResponse(responses);
   refuseIfUninstalled(statuses);
   const head = { schema: "quorate.restore_commit/1" as const, action, dry_run: dryRun, ...UNCHANGED, took_ms: 0 };
@@ -75,7 +78,7 @@ export async function commitRestore(
       cause,
     };
   };
-  const { asked, refusal } = await chooseNode(cluster, plan, requestFor);
+  const { asked, refusal } = await chooseNode(context, cluster, plan, requestFor);
   const described = { ...head, asked: asked.node, target: plan.target, discarded: plan.discarded, notes: plan.notes };
   if (refusal !== null) return { ...described, refusal };
   const name = config.cluster;
@@ -83,13 +86,16 @@ export async function commitRestore(
   const isApproved = await approvePlan(context, options, formatCommitPlan(plan, name, asked.node), confirmation);
   if (!isApproved) return { ...described, ok: true };
   const startedMs = performance.now();
-  const to = { ...targetOf(cluster, asked), deadlineMs: CALL_DEADLINE_MS };
-  const reply = await sendInterruptibly({
-    context,
-    to,
-    cause,
-    send: (signal) => sendAdminRequest(to, ADMIN_CALLS.commitRestore, requestFor(asked), signal),
-  });
+  const to = { ...targetOf(cluster, asked), deadlineMs: WATCHED_WORK_MS };
+  const send = (signal: AbortSignal) =>
+    announceWait(
+      context,
+      `the restore on ${asked.node}`,
+      sendAdminRequest(to, ADMIN_CALLS.commitRestore, requestFor(asked), signal),
+    );
+  const reply = await retryWhileTransient(context, cluster, deadlineMs, () =>
+    sendInterruptibly({ context, to, cause, send }),
+  );
   if (reply === null) return null;
   const before = Math.max(...statesOf(responses).map(({ restore_term }) => restore_term));
   const outcome = await verify(cluster, reply, { asked: asked.node, action, before, deadlineMs });
@@ -104,14 +110,18 @@ function targetOf({ config, tls }: Cluster, { node }: RestoreStateJson) {
 
 /** Sends a dry run to each candidate until one may lead, so that nobody confirms a request that is then refused. */
 async function chooseNode(
+  context: CliContext,
   cluster: Cluster,
   { candidates }: CommitPlan,
   requestFor: (state: RestoreStateJson) => CommitRestoreRequest,
 ): Promise<{ readonly asked: RestoreStateJson; readonly refusal: Refusal | null }> {
   let first: { readonly asked: RestoreStateJson; readonly refusal: Refusal } | undefined;
   for (const asked of candidates) {
-    const to = { ...targetOf(cluster, asked), deadlineMs: DRY_RUN_DEADLINE_MS };
-    const reply = await sendAdminRequest(to, ADMIN_CALLS.commitRestore, { ...requestFor(asked), dryRun: true });
+    const to = { ...targetOf(cluster, asked), deadlineMs: WATCHED_WORK_MS };
+    const request = { ...requestFor(asked), dryRun: true };
+    const reply = await retryWhileTransient(context, cluster, request.deadlineMs, () =>
+      announceWait(context, CHECKS, sendAdminRequest(to, ADMIN_CALLS.commitRestore, request)),
+    );
     if (!reply.ok)
       throw new CommandFailed(
         EXIT.unreachable,

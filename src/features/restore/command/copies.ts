@@ -2,7 +2,7 @@
 
 import { type AdminContext, type Cluster, writeLines } from "../../../admin_client/context.js";
 import { CommandFailed } from "../../../admin_client/errors.js";
-import { NO_RESPONSE, sendJsonRequest } from "../../../admin_client/sidecars/json_request.js";
+import { NO_RESPONSE, sendJsonRequest, WATCHED_WORK_MS } from "../../../admin_client/sidecars/json_request.js";
 import { requestOrigin } from "../../../admin_client/sidecars/requests.js";
 import { abortableSleep } from "../../../admin_client/waiting.js";
 import type { NodeConfig } from "../../../config/cluster_config.js";
@@ -16,7 +16,7 @@ import {
 } from "../../../json_output/restored_copy.js";
 
 /** A plan waits for the repository and the archiver, and a removal for the disk. */
-const DEADLINE_MS = { status: 10_000, open: 60_000, plan: 180_000, prepare: 180_000, discard: 3_600_000 };
+const DEADLINE_MS = { status: 10_000, open: 60_000, plan: WATCHED_WORK_MS, prepare: 180_000, discard: 3_600_000 };
 const OPEN_POLL_MS = 200;
 /** A start that takes longer is announced. */
 const OPEN_QUIET_POLLS = 10;
@@ -27,9 +27,11 @@ export function sendCopyRequest<Kind extends CopyResponse["kind"]>(
   node: NodeConfig,
   request: CopyRequest,
   expected: Kind,
+  signal?: AbortSignal,
 ): Promise<Extract<CopyResponse, { kind: Kind }>> {
   return sendJsonRequest(cluster, node, RESTORED_COPY_RPC, request, {
     expected,
+    signal,
     deadlineMs: DEADLINE_MS[request.kind],
   });
 }

@@ -5,7 +5,7 @@ import { type AdminContext, type Cluster, writeLines } from "../../../admin_clie
 import { CommandFailed, EXIT } from "../../../admin_client/errors.js";
 import { NO_RESPONSE } from "../../../admin_client/sidecars/json_request.js";
 import { requestOrigin } from "../../../admin_client/sidecars/requests.js";
-import { followJob } from "../../../admin_client/waiting.js";
+import { announceWait, followJob } from "../../../admin_client/waiting.js";
 import type { NodeConfig } from "../../../config/cluster_config.js";
 import type { RestoreJson } from "../../../json_output/restore.js";
 import { describeTarget, type RestorePlan, type RestoreRequest } from "../../../json_output/restored_copy.js";
@@ -52,9 +52,11 @@ export async function prepareCopies(
   const nodes = options.nodes ?? dataNodes(cluster);
   await requireSecondRepository(cluster, request.repo, nodes);
   const running = (await fetchCopies(cluster)).find((copy) => isDeepStrictEqual(copy.running?.request, request));
-  const plan = running?.running ?? (await makePlan(cluster, options));
+  const plan =
+    running?.running ??
+    (await announceWait(context, "the listing of the repository", makePlan(cluster, options, signal)));
   if (plan.source === "backup.second") await requireSecondRepository(cluster, 2, nodes);
-  if (signal.aborted) throw new CommandFailed(EXIT.interrupted, "interrupted", "interrupted: nothing was started");
+  requireUninterrupted(signal);
   const cause = requestOrigin(context);
   const ask = (node: NodeConfig) => askNode(cluster, node, { kind: "prepare", plan, dry_run: dryRun, cause });
   const started = await Promise.all(nodes.map(async (node) => ({ node, first: await ask(node) })));
@@ -83,12 +85,21 @@ export async function prepareCopies(
 }
 
 /** Only the leader can archive the newest WAL, and only its history is certainly the current one. */
-async function makePlan(cluster: Cluster, { request, dryRun }: PrepareOptions): Promise<RestorePlan> {
+async function makePlan(
+  cluster: Cluster,
+  { request, dryRun }: PrepareOptions,
+  signal: AbortSignal,
+): Promise<RestorePlan> {
   const { leader, others } = await findCandidates(cluster);
   return firstAccepting(leader === null ? others : [leader], async (node) => {
     await requireSecondRepository(cluster, request.repo, [node]);
-    return (await sendCopyRequest(cluster, node, { kind: "plan", request, dry_run: dryRun }, "plan")).plan;
-  });
+    requireUninterrupted(signal);
+    return (await sendCopyRequest(cluster, node, { kind: "plan", request, dry_run: dryRun }, "plan", signal)).plan;
+  }).finally(() => requireUninterrupted(signal));
+}
+
+function requireUninterrupted(signal: AbortSignal): void {
+  if (signal.aborted) throw new CommandFailed(EXIT.interrupted, "interrupted", "interrupted: nothing was started");
 }
 
 function describePlan(plan: RestorePlan, isRunning: boolean): string {

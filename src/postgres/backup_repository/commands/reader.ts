@@ -1,4 +1,5 @@
 /** A repository that the user's shell commands read: `list`, `fetch` and `restore`. */
+
 import { randomBytes } from "node:crypto";
 import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
@@ -16,6 +17,7 @@ import {
 } from "../repository.js";
 import { shellFetchCommand } from "../restore_command.js";
 import type { CommandName, Commands, RepositoryConfig } from "../settings.js";
+import { silenceLimit } from "../silence.js";
 import { makeEmptyDirectory, makePrivateDirectory } from "../tool_files.js";
 import { runTool, type ToolCall, type ToolResult } from "../tool_process.js";
 import { withVerdicts } from "../verdicts.js";
@@ -181,7 +183,8 @@ export class CommandReader implements ReadOnlyRepository {
     const { file } = call;
     const text = this.commands[name] ?? "";
     const line = file === undefined ? text : text.replace(/%([pf%])/g, (_, letter) => (letter === "%" ? "%" : file));
-    const result = await runTool({ ...call, program: "/bin/sh", args: ["-c", line], user: this.host.user });
+    const watch = name === "list" || name === "fetch" ? silenceLimit(this.config, "files") : undefined;
+    const result = await runTool({ ...call, watch, program: "/bin/sh", args: ["-c", line], user: this.host.user });
     if (accepted.includes(result.status)) return result;
     throw failure(name, `exit status ${result.status}: ${result.stderr.slice(-DETAIL_CHARS_MAX)}`);
   }

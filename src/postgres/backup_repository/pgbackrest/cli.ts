@@ -6,6 +6,7 @@ import type { OsUser } from "../../../platform/os_user.js";
 import { traitsOf } from "../../versions.js";
 import { RepositoryError, type RepositoryErrorCode, type ToolHost, type Transfer } from "../repository.js";
 import { describeRepository, type RepositoryConfig } from "../settings.js";
+import { silenceLimit } from "../silence.js";
 import { makePrivateDirectory, writeIfChanged } from "../tool_files.js";
 import { runTool, type ToolCall } from "../tool_process.js";
 import { configFileText } from "./config_file.js";
@@ -28,6 +29,11 @@ const NOT_ON_REPOSITORY_HOST = 72;
 const NO_SPACE = /: \[(28|122)\] |unable to write '/;
 const FULL_HINT =
   "if the repository is full, enlarge it, or lower backup.retention.full, reload, and run quorate backup expire";
+const READS: ReadonlyMap<string, "summary" | "files"> = new Map([
+  ["info", "summary"],
+  ["repo-ls", "files"],
+  ["repo-get", "files"],
+]);
 const PAGE_ERROR_RELEASE = 60;
 const DETAIL_CHARS_MAX = 600;
 
@@ -115,11 +121,13 @@ export class BackrestCli {
   ) {
     await this.configure();
     const args = [...this.commonArgs, "--log-level-stderr=warn", command, ...more];
+    const reads = READS.get(command);
     const { status, stdout, stderr } = await runTool({
       program: PROGRAM,
       args,
       env: this.environment,
       user: this.host.user,
+      watch: reads && silenceLimit(this.config, reads),
       ...call,
     });
     if (status === 0) return { stdout, stderr };

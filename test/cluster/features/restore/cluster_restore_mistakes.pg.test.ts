@@ -5,13 +5,7 @@ import { sendSignal } from "../../../../src/local_cluster/proc_files.js";
 import { HEAL_MS } from "../../harness/cluster.js";
 import { waitFor, waitForValue } from "../../harness/waiting.js";
 import { needsRepository } from "../backup/harness/backup_repository.js";
-import {
-  expectEverywhere,
-  expectReplaced,
-  replaceData,
-  runJson,
-  sharedBackedUpCluster,
-} from "./harness/restore_commit.js";
+import { expectEverywhere, expectReplaced, runJson, sharedBackedUpCluster } from "./harness/restore_commit.js";
 import { queryCopy, restore, restoreTo } from "./harness/restored_copy.js";
 
 /** The arguments that a message recommends. */
@@ -97,12 +91,7 @@ describe("a restore to before", await needsRepository("commands"), () => {
     expect(await runJson(cluster, "pause")).toMatchObject({ code: 0 });
     await cluster.killPostmaster(leader);
     await cluster.untilStatus("no leader", (status) => !status.established);
-    // The request is refused while the former leader is reading its WAL, with the hint to retry.
-    const result = await waitForValue("the position of every member", HEAL_MS, async () => {
-      const attempt = await replaceData(cluster, "--commit", "--yes");
-      return attempt.refusal?.code === "others_away" && !attempt.changed ? null : attempt;
-    });
-    expect(result, result.stderr).toMatchObject({ code: 0, ok: true, changed: true });
+    await expectReplaced(cluster, "--commit");
     expect(await runJson(cluster, "resume")).toMatchObject({ code: 0 });
     await expectEverywhere(cluster, "table kept", "1");
   });

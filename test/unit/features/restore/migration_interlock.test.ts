@@ -43,7 +43,14 @@ function followerState(isMigrating: boolean | undefined, connected: boolean): St
 /** Runs a dry run against a sidecar that has no other objection. Returns the exit code and the refusal. */
 async function commit(state: State, ...flags: string[]) {
   const committer = { check: async () => null, sources: { copies: { ready: () => null } }, options: { start: {} } };
-  const requests = new CommitRequests({ state } as never, committer as never, () => null, {} as never);
+  const requests = new CommitRequests(
+    { state } as never,
+    committer as never,
+    () => null,
+    {} as never,
+    { add: (job) => job },
+    new AbortController().signal,
+  );
   const { file, portOf } = await servedCluster();
   const { transport } = createPeer({
     id: "n1",

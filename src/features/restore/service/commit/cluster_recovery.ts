@@ -9,7 +9,7 @@ import { type StoredVersion, storedVersionOf } from "../../../../config/stored_c
 import type { Term } from "../../../../core/wal/position.js";
 import { CodedError, errorMessage } from "../../../../platform/errors.js";
 import { formatDuration } from "../../../../platform/format.js";
-import { abortAfter } from "../../../../platform/polling.js";
+import { Periodic } from "../../../../platform/periodic.js";
 import { readCopyId } from "../../../../postgres/backup_repository/ownership.js";
 import { ownRepositories, unknownHistoryError } from "../../../../postgres/backup_repository/read_each.js";
 import type { ReadOnlyRepository } from "../../../../postgres/backup_repository/repository.js";
@@ -28,7 +28,7 @@ import type { ReplicatedSettings } from "../../../settings/service.js";
 import { checkOriginalHasStopped, type RecoveryRefusal } from "../../decide/interlocks.js";
 import type { ReadyCopy } from "../copy/restored_copy.js";
 
-const LIST_DEADLINE_MS = 60_000;
+const PROGRESS_INTERVAL_MS = 500;
 /** Also allows for a longer archive_timeout, and for the difference between clocks. */
 const RECENT_WAL_MS = 15 * 60_000;
 /** The timelines that a copy leaves to its original, so that a refresh never meets one number with two meanings. */
@@ -47,6 +47,8 @@ interface PromotedRestore {
   readonly bootstrap: boolean;
   /** The data is from `restore_from`. */
   readonly isForeign: boolean;
+  readonly signal: AbortSignal;
+  readonly onProgress: () => void;
 }
 
 /** Without a slot name, DROP SUBSCRIPTION leaves the publisher's slot alone, and ENABLE fails. */
@@ -66,9 +68,9 @@ export class ClusterRecovery {
   }
 
   /** What the operator must know before the copy is committed, or why it must not be. Never rejects. */
-  async review(copy: Copy, isEmpty: boolean): Promise<RecoveryReview> {
+  async review(copy: Copy, isEmpty: boolean, signal: AbortSignal): Promise<RecoveryReview> {
     try {
-      if (isEmpty) return await this.reviewBootstrap(copy, abortAfter(LIST_DEADLINE_MS));
+      if (isEmpty) return await this.reviewBootstrap(copy, signal);
       return copy.isForeign
         ? { notes: this.copyNotes(), refusal: await this.checkRefresh(copy) }
         : { notes: [], refusal: null };
@@ -84,9 +86,9 @@ export class ClusterRecovery {
   }
 
   /** The lowest term that is above every timeline of the copy's source. */
-  async minTerm({ isForeign, position }: Copy, isEmpty: boolean): Promise<Term> {
+  async minTerm({ isForeign, position }: Copy, isEmpty: boolean, signal: AbortSignal): Promise<Term> {
     if (!isForeign || !isEmpty) return position.timeline + 1n;
-    const { withHistory, withWal } = await this.sourceOf(true).timelines(abortAfter(LIST_DEADLINE_MS));
+    const { withHistory, withWal } = await this.sourceOf(true).timelines(signal);
     const highest = [...withHistory, ...withWal].reduce((a, b) => (a > b ? a : b), position.timeline);
     // A copy with its own archive is never refreshed, and would archive a history file for each skipped number.
     return highest + 1n + (this.repositories.repository === undefined ? RESERVED_TIMELINES : 0n);
@@ -100,8 +102,12 @@ export class ClusterRecovery {
     if (!restore.bootstrap) return;
     const term = Number(restore.term);
     const { newest } = await readNewestSettings(session, term);
-    const signal = abortAfter(LIST_DEADLINE_MS);
-    const { recovered, version } = await this.recover(restore.isForeign, newest && storedVersionOf(newest), signal);
+    const inTable = newest && storedVersionOf(newest);
+    // The repository has its own limit, which the deadline of the request must not shorten.
+    const reports = new Periodic(restore.onProgress, { intervalMs: PROGRESS_INTERVAL_MS }).start();
+    const { recovered, version } = await this.recover(restore.isForeign, inTable, restore.signal).finally(() =>
+      reports.stop(),
+    );
     if (recovered.kind === "refused") throw new Error(`${recovered.reason}. Hint: ${recovered.nextStep}`);
     for (const { code, text } of recovered.notes) log.logger.info({ mark: "restore_note", code }, text);
     // The settings of an earlier, abandoned attempt must be superseded.
@@ -142,7 +148,7 @@ export class ClusterRecovery {
     inTable: StoredVersion | null,
     signal: AbortSignal,
   ): Promise<{ readonly recovered: RecoveredSettings; readonly version: number }> {
-    const { backups, failed } = await listAllBackups(this.sourcesOf(isForeign), signal);
+    const { backups, failed } = await listAllBackups(this.sourcesOf(isForeign), signal, { needsAll: true });
     if (failed[0] !== undefined) throw unknownHistoryError(failed[0]);
     const stored = storedConfigurationIn(backups)?.configuration ?? null;
     return {

@@ -151,7 +151,13 @@ export class RestoreCommitter implements Restores {
         abandoned: timelines.filter((timeline) => !contains(history, { timeline, lsn: 0n })),
       };
       await rewriteState(session, { records, rows, restore, roles: start.hba, credentials: passwords });
-      await this.options.afterPrivatePromotion(session, { term, bootstrap, isForeign: source.isForeign === true });
+      await this.options.afterPrivatePromotion(session, {
+        term,
+        bootstrap,
+        isForeign: source.isForeign === true,
+        signal,
+        onProgress,
+      });
     };
     const beforePromotion = () => source.markPromoting(term);
     return promoteDirectory({ ...source, start, term, signal, onProgress, beforePromotion, write });

@@ -17,6 +17,7 @@ import { checkpoint } from "../../../../postgres/replication/promote.js";
 import type { Instance } from "../../../../postgres/server/instance.js";
 import { positionJson, restoreJson } from "../../../../sidecar/event_loop/history_json.js";
 import type { CoreAccess } from "../../../../sidecar/node/core_access.js";
+import { Job, type JobRegistry } from "../../../../sidecar/node/jobs.js";
 import { type RecoveryRefusal, reportsMigration } from "../../decide/interlocks.js";
 import type { RestoreStateJson } from "../../schema.js";
 import type { ClusterRecovery } from "./cluster_recovery.js";
@@ -24,12 +25,23 @@ import type { RestoreCommitter } from "./committer.js";
 import { inspectDatabase, sharedEnd } from "./inspection.js";
 import { undoes } from "./sources.js";
 
-const LIST_DEADLINE_MS = 60_000;
+/** An undo continues without the repository. */
+const UNDO_WAIT_MS = 60_000;
 /** A new leader checks for a migration within a few seconds. */
 const MIGRATION_CHECK_MS = 15_000;
 const POLL_INTERVAL_MS = 100;
 
 export type CheckedRestore = { readonly request: CommitRestoreRequest } | { readonly refusal: AdminRefusal };
+
+function refuse(code: AdminRefusal["code"], reason: string, nextStep: string): CheckedRestore {
+  return { refusal: { code, reason, missing: [], nextStep } };
+}
+
+const MIGRATING = refuse(
+  "migration_under_way",
+  "an online migration is in progress",
+  "end it with quorate migrate end",
+);
 
 export class CommitRequests {
   constructor(
@@ -37,13 +49,38 @@ export class CommitRequests {
     private readonly committer: RestoreCommitter,
     private readonly instance: () => Instance | null,
     private readonly recovery: Pick<ClusterRecovery, "review" | "minTerm">,
+    private readonly jobs: Pick<JobRegistry, "add">,
+    private readonly closing: AbortSignal,
   ) {}
 
   /** Runs before the core receives the request. Never rejects. */
-  async check(request: CommitRestoreRequest): Promise<CheckedRestore> {
-    const refuse = (code: AdminRefusal["code"], reason: string, nextStep: string) => ({
-      refusal: { code, reason, missing: [], nextStep },
+  check(request: CommitRestoreRequest): Promise<CheckedRestore> {
+    const job = new Job({
+      description: "checks before a restore",
+      isCheck: true,
+      ...(!request.dryRun && { cause: request.cause }),
     });
+    const signal = AbortSignal.any([job.signal, this.closing]);
+    const work = async () => {
+      job.progress("reading the repository");
+      const checked = await this.checkSource(request, signal);
+      if ("request" in checked && !request.dryRun && !signal.aborted) {
+        job.progress("writing a checkpoint");
+        await this.checkpointLeader();
+      }
+      signal.throwIfAborted();
+      // A migration may have begun during a long listing.
+      return reportsMigration(this.core.state) === true ? MIGRATING : checked;
+    };
+    return this.jobs
+      .add(job)
+      .run(work)
+      .catch((error: unknown) =>
+        refuse("not_possible", errorMessage(error), "repeat the command if it is still needed"),
+      );
+  }
+
+  private async checkSource(request: CommitRestoreRequest, signal: AbortSignal): Promise<CheckedRestore> {
     const isMigrating = await this.isMigrating(request);
     if (isMigrating === null)
       return refuse(
@@ -51,17 +88,16 @@ export class CommitRequests {
         "the leader has not reported whether an online migration is in progress, which a restore would corrupt",
         "retry shortly. If the leader is too damaged to check, add --assume-no-migration",
       );
-    if (isMigrating)
-      return refuse("migration_under_way", "an online migration is in progress", "end it with quorate migrate end");
+    if (isMigrating) return MIGRATING;
     const fault = await this.committer.check(request.source);
     if (fault !== null) return refuse("source_not_ready", fault, "check quorate restore --status");
     const copy = request.source.kind === "restored" ? this.committer.sources.copies.ready() : null;
-    const obstacle = copy && (await this.recovery.review(copy, request.bootstrap)).refusal;
+    const obstacle = copy && (await this.recovery.review(copy, request.bootstrap, signal)).refusal;
     if (obstacle) return refuse("not_possible", obstacle.reason, obstacle.nextStep);
-    if (!request.dryRun) await this.checkpointLeader();
+    const limit = request.source.kind === "previous" ? abortAfter(UNDO_WAIT_MS, signal) : signal;
     try {
-      const forCopy = copy ? await this.recovery.minTerm(copy, request.bootstrap) : 0n;
-      const terms = [request.minTerm, forCopy, (await this.highestArchivedTimeline(request.bootstrap)) + 1n];
+      const forCopy = copy ? await this.recovery.minTerm(copy, request.bootstrap, signal) : 0n;
+      const terms = [request.minTerm, forCopy, (await this.highestArchivedTimeline(request.bootstrap, limit)) + 1n];
       return { request: { ...request, minTerm: terms.reduce((a, b) => (a > b ? a : b)) } };
     } catch (error) {
       // Every timeline of this cluster was promised by a member, so an undo does not depend on the repository.
@@ -91,12 +127,12 @@ export class CommitRequests {
   }
 
   /** Members with data have promised every timeline of this cluster, so they can do with one of two repositories. */
-  private async highestArchivedTimeline(isEmpty: boolean): Promise<Term> {
+  private async highestArchivedTimeline(isEmpty: boolean, signal: AbortSignal): Promise<Term> {
     const { start, warn } = this.committer.options;
     const {
       read,
       failed: [failed],
-    } = await readEach(ownRepositories(start), abortAfter(LIST_DEADLINE_MS), (each, signal) => each.timelines(signal));
+    } = await readEach(ownRepositories(start), signal, (each, limit) => each.timelines(limit), { needsAll: isEmpty });
     if (failed !== undefined && isEmpty) throw unknownHistoryError(failed);
     if (failed !== undefined) warn(`could not list the archived timelines: ${describeFailed(failed)}`, failed.error);
     return highestTimelineOf(read);
@@ -114,7 +150,7 @@ export class CommitRequests {
     const record = database?.lastRestore ?? null;
     const copy = committer.sources.copies.ready();
     const shared = copy === null ? null : await sharedEnd(copy, start.dataDir, timeline);
-    const review = copy === null ? null : await this.recovery.review(copy, postgres.data === "absent");
+    const review = copy === null ? null : await this.recovery.review(copy, postgres.data === "absent", this.closing);
     const previous = [];
     for (const each of await committer.previous.list()) {
       const [bytes, isUndo] = [committer.previous.sizeOf(each), record !== null && (await undoes(each, record))];

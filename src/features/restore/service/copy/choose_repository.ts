@@ -18,7 +18,7 @@ import { NOT_COVERED, type PlanOptions, planRestore } from "./plan.js";
 const COMPLETE = "~";
 /** The repository was read, and cannot serve the request. */
 const UNSUITABLE = [...NOT_COVERED, "target_in_future"];
-/** With a leader, one repository is enough, so one that hangs must leave the other a part of the deadline. */
+/** With a leader, one repository is enough, so the plan does not wait long for the second. */
 const SURVEY_MS = 90_000;
 
 type Options = Omit<PlanOptions, "source">;
@@ -29,7 +29,9 @@ export async function planFromEither(
   options: Options,
 ): Promise<RestorePlan> {
   const { request, signal } = options;
-  const reachable = await readEach(repositories, signal, (each, limit) => each.list(limit));
+  const reachable = await readEach(repositories, signal, (each, limit) => each.list(limit), {
+    needsAll: options.leader === null,
+  });
   let flushed: Promise<LeaderPoint> | undefined;
   const own = options.leader;
   const leader = own && { ...own, flush: () => (flushed ??= own.flush()) };
