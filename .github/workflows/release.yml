@@ -64,9 +64,25 @@ jobs:
       - run: sudo apt-get update -qq && sudo apt-get install -qq -y postgresql ./quorate_*_${{ matrix.arch }}.deb
       - run: quorate demo
 
+  # Each archive that will be pushed must start a cluster and fail over.
+  images:
+    needs: build
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    steps:
+      - uses: actions/download-artifact@v7
+        with:
+          name: release
+      - shell: bash
+        run: |
+          for archive in quorate-image-*.tar.gz; do
+            image=$(docker load --quiet --input "$archive" | sed -n 's/^Loaded image: //p')
+            docker run --rm --pull never "$image" demo
+          done
+
   # Of the dependencies, only tsx and the option parser run with write access to the registry.
   publish:
-    needs: [build, demo]
+    needs: [build, demo, images]
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     environment: release
@@ -88,8 +104,13 @@ jobs:
       - name: Log in to the registry
         env:
           USERNAME: ${{ vars.RELEASE_REGISTRY_USERNAME || github.actor }}
-          PASSWORD: ${{ secrets.RELEASE_REGISTRY_PASSWORD || github.token }}
+          PASSWORD: ${{ secrets.RELEASE_REGISTRY_PASSWORD || (vars.RELEASE_REGISTRY_IS_GITHUB == 'true' && github.token) || '' }}
         run: |
+          if [ -z "$PASSWORD" ]; then
+            echo "::error::could not log in to $RELEASE_REGISTRY: the secret RELEASE_REGISTRY_PASSWORD is not set." \
+              "Hint: for GitHub's own registry, set the variable RELEASE_REGISTRY_IS_GITHUB to true instead."
+            exit 1
+          fi
           docker login "$RELEASE_REGISTRY" --username "$USERNAME" --password-stdin <<<"$PASSWORD"
           helm registry login "$RELEASE_REGISTRY" --username "$USERNAME" --password-stdin <<<"$PASSWORD"
       - run: >-
