@@ -10,7 +10,7 @@ import { BuildError, ROOT, readText, run, runWithStderr, writeFile } from "./too
 export const LOCAL_NAME = "quorate";
 /** Helm's own choice is the name of the npm tarball. */
 const CHART_FILE = `quorate-chart-${VERSION}.tgz`;
-const IMAGE_FILE = /^quorate-image-.+-pg(\d+)-\w+\.tar\.gz$/;
+const IMAGE_FILE = /^quorate-image-.+-pg(\d+)-(\w+)\.tar\.gz$/;
 const PATH_COMPONENT = /^[a-z0-9]+((\.|__?|-+)[a-z0-9]+)*$/;
 
 export const imageOf = (name: string, major: string) => `${name}:${VERSION}-pg${major}`;
@@ -46,7 +46,7 @@ export function buildImage(major: string, out: string, source = ROOT): void {
   run("gzip", ["-1n", archive]);
 }
 
-/** Packages the chart, with `name` as its default image. */
+/** Packages the chart, with `name` as its default image. Its pods select the architecture of the images in `out`. */
 export function buildChart(name: string, out: string): void {
   const work = mkdtempSync(join(tmpdir(), "quorate-chart-"));
   try {
@@ -54,6 +54,12 @@ export function buildChart(name: string, out: string): void {
     cpSync(join(ROOT, "deploy/helm/quorate"), chart, { recursive: true });
     const values = readText(chart, "values.yaml").replace(`  repository: ${LOCAL_NAME}\n`, `  repository: ${name}\n`);
     writeFile(join(chart, "values.yaml"), values);
+    const [arch] = readdirSync(out).flatMap((file) => IMAGE_FILE.exec(file)?.[2] ?? []);
+    // Users build an image of the local name for any architecture.
+    if (arch !== undefined && name !== LOCAL_NAME) {
+      const annotations = JSON.stringify({ "quorate/image": name, "quorate/image-architecture": arch });
+      writeFile(join(chart, "Chart.yaml"), `${readText(chart, "Chart.yaml")}annotations: ${annotations}\n`);
+    }
     run("helm", ["package", chart, "--version", VERSION, "--app-version", VERSION, "--destination", work]);
     cpSync(join(work, `quorate-${VERSION}.tgz`), join(out, CHART_FILE));
   } finally {

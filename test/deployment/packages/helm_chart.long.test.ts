@@ -4,7 +4,8 @@ import { spawnSync } from "node:child_process";
 import { cpSync, readFileSync, writeFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
 import { parse, parseAllDocuments } from "yaml";
-import { imageOf, imagesOfChart, LOCAL_NAME } from "../../../packaging/oci.js";
+import { VERSION } from "../../../packaging/metadata.js";
+import { buildChart, imageOf, imagesOfChart, LOCAL_NAME } from "../../../packaging/oci.js";
 import { initialRuleset } from "../../../src/config/initial_ruleset.js";
 import { loadConfig } from "../../../src/config/load.js";
 import { buildInitialRuleset } from "../../../src/core/proposal/decide.js";
@@ -56,6 +57,22 @@ test("the setup Job recognizes a password that is in effect", () => {
 const S3 = { bucket: "b", region: "r" };
 
 describe("the Helm chart", needsPrograms("helm"), () => {
+  test("once published, selects the architecture of its image for every pod, unless the image is another", async () => {
+    const out = await tempDir();
+    writeFileSync(`${out}/quorate-image-${VERSION}-pg18-amd64.tar.gz`, "");
+    buildChart("registry.example/ha", out);
+    const selectors = (values: object) =>
+      Object.values(render(values, `${out}/quorate-chart-${VERSION}.tgz`))
+        .map(({ spec }) => spec?.jobTemplate?.spec.template.spec ?? spec?.template?.spec ?? spec)
+        .filter((spec) => spec?.containers !== undefined)
+        .map(({ nodeSelector }) => nodeSelector ?? {});
+    const amd64 = { "kubernetes.io/arch": "amd64" };
+    const published = selectors({ nodeSelector: { database: "" } });
+    expect(published).toContainEqual({ database: "", ...amd64 });
+    for (const selector of published) expect(selector).toMatchObject(amd64);
+    expect(selectors({ image: { repository: "own" } })).toEqual(published.map(() => ({})));
+  });
+
   test("runs the image that the Dockerfile builds by default", () => {
     const [, major = ""] = /^ARG POSTGRES=(\d+)$/m.exec(read("deploy/docker/Dockerfile")) ?? [];
     expect(imagesOfChart(CHART)).toEqual([imageOf(LOCAL_NAME, major)]);

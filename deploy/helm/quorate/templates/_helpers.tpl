@@ -51,9 +51,15 @@ priorityClassName: {{ . }}
 {{- end }}
 {{- end }}
 
-{{/* Argument: the values of a component. */}}
+{{/* Arguments: the root, and the values of a component. A published chart names the one architecture of its image. */}}
 {{- define "quorate.scheduling" -}}
-{{- range $key, $value := pick . "nodeSelector" "tolerations" "affinity" }}
+{{- $root := first . }}
+{{- $scheduling := pick (last .) "nodeSelector" "tolerations" "affinity" }}
+{{- if eq $root.Values.image.repository (index $root.Chart.Annotations "quorate/image") }}
+{{- $architecture := dict "kubernetes.io/arch" (index $root.Chart.Annotations "quorate/image-architecture") }}
+{{- $_ := set $scheduling "nodeSelector" (merge (dict) ($scheduling.nodeSelector | default dict) $architecture) }}
+{{- end }}
+{{- range $key, $value := $scheduling }}
 {{- if $value }}
 {{ $key }}: {{ toJson $value }}
 {{- end }}

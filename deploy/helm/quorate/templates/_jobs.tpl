@@ -8,7 +8,7 @@ metadata:
   annotations: {{- merge (last .) ($jobs.podAnnotations | default dict) | toYaml | nindent 4 }}
 spec:
   {{- include "quorate.pod" $ | nindent 2 }}
-  {{- include "quorate.scheduling" $scheduling | indent 2 }}
+  {{- include "quorate.scheduling" (list $ $scheduling) | indent 2 }}
   restartPolicy: Never
   {{- $usesApi := or (eq (index . 1) "secrets") (and (eq (index . 1) "setup") (include "quorate.setupUsesExec" $)) }}
   automountServiceAccountToken: {{ not (empty $usesApi) }}

@@ -35,7 +35,7 @@ spec:
     metadata: {{- include "quorate.podMetadata" (list $ .component (dict "kubectl.kubernetes.io/default-container" "quorate")) | nindent 6 }}
     spec:
       {{- include "quorate.pod" $ | nindent 6 }}
-      {{- include "quorate.scheduling" .values | indent 6 }}
+      {{- include "quorate.scheduling" (list $ .values) | indent 6 }}
       serviceAccountName: {{ .name }}
       # Enough for a switchover, and for leaving the cluster in a scale-down.
       terminationGracePeriodSeconds: 120

@@ -22,7 +22,7 @@ spec:
     metadata: {{- include "quorate.podMetadata" (list . "pooler" (dict "checksum/settings" (sha256sum $config))) | nindent 6 }}
     spec:
       {{- include "quorate.pod" . | nindent 6 }}
-      {{- include "quorate.scheduling" .Values.pooler | indent 6 }}
+      {{- include "quorate.scheduling" (list $ .Values.pooler) | indent 6 }}
       automountServiceAccountToken: false
       # The agent's guard process must see PgBouncer, to resume its clients if the agent dies.
       shareProcessNamespace: true
