@@ -1,6 +1,7 @@
 import { readdir, readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { runProgram } from "../platform/run_program.js";
+import { parseLock } from "../platform/server_memory.js";
 import type { ClusterPaths } from "./cluster_dir.js";
 
 /**
@@ -15,11 +16,14 @@ export interface Segment {
   readonly uid: number;
 }
 
-/** Distinguishes this cluster's segments from those of other PostgreSQL servers on the host. */
+/**
+ * Distinguishes this cluster's segments from those of other PostgreSQL servers on the host. All three must match: PIDs
+ * are reused, and another file system has the same inode numbers.
+ */
 export interface SegmentFilter {
   /** PIDs of all postmasters of the cluster, including dead ones. */
   readonly creators: ReadonlySet<number>;
-  /** PostgreSQL uses the inode of its data directory as the key. */
+  /** PostgreSQL uses the inode of its data directory as the key, or the next free number. */
   readonly keys: ReadonlySet<number>;
   /** Owners of the data directories. A PID may since have been reused by another user. */
   readonly uids: ReadonlySet<number>;
@@ -39,10 +43,10 @@ export async function readSegmentFilter(paths: ClusterPaths): Promise<SegmentFil
       const { ino, uid } = await stat(dir);
       keys.add(Number(BigInt.asIntN(32, BigInt(ino))));
       uids.add(uid);
-      const postmasterPid = Number(
-        (await readFile(join(dir, "postmaster.pid"), "latin1").catch(() => "")).split("\n")[0],
-      );
-      if (postmasterPid > 0) creators.add(postmasterPid);
+      const lock = parseLock(await readFile(join(dir, "postmaster.pid"), "latin1").catch(() => ""));
+      if (lock === null) continue;
+      creators.add(lock.pid);
+      keys.add(Number(BigInt.asIntN(32, lock.key)));
     }
   }
   return { creators, keys, uids };
@@ -51,7 +55,7 @@ export async function readSegmentFilter(paths: ClusterPaths): Promise<SegmentFil
 /** The cluster's remaining segments. Empty on systems without /proc/sysvipc, such as macOS. */
 export async function listSegments(filter: SegmentFilter): Promise<readonly Segment[]> {
   return parseSegments(await readFile("/proc/sysvipc/shm", "latin1").catch(() => "")).filter(
-    ({ key, creator, uid }) => filter.uids.has(uid) && (filter.creators.has(creator) || filter.keys.has(key)),
+    ({ key, creator, uid }) => filter.uids.has(uid) && filter.creators.has(creator) && filter.keys.has(key),
   );
 }
 

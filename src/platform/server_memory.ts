@@ -59,6 +59,11 @@ function distance(from: bigint, { key }: Segment): bigint {
   return BigInt.asUintN(32, BigInt(key) - from);
 }
 
+/** The ID alone proves nothing, because IDs start again from 0 after a reboot. */
+export function isRecordedIn(lock: LockedBy, segment: Segment): boolean {
+  return segment.id === lock.id && distance(lock.key, segment) === 0n;
+}
+
 /**
  * Whether the postmaster runs on the directory, or null if its segments prove neither. The absence of a segment proves
  * nothing: the server may be starting, or have an IPC namespace of its own.
@@ -75,7 +80,7 @@ export function runsOnDirectory(
   if (near.length === 0) return false;
   // Inode numbers can be adjacent, or equal on two file systems. Only one server at a time holds the lock file.
   if (lock === null) return null;
-  const isRecorded = near.some((segment) => segment.id === lock.id && distance(lock.key, segment) === 0n);
+  const isRecorded = near.some((segment) => isRecordedIn(lock, segment));
   // One of the two can match by chance after a reboot, and the PID differs in another PID namespace.
   return isRecorded === (lock.pid === postmaster) ? isRecorded : null;
 }

@@ -2,18 +2,20 @@
 
 import { spawn } from "node:child_process";
 import { existsSync } from "node:fs";
-import { mkdir, readFile } from "node:fs/promises";
-import { join } from "node:path";
+import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
+import { dirname, join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import type { PostgresReport } from "../../src/core/messages/postgres.js";
 import { POSITION_EMPTY } from "../../src/core/wal/position.js";
 import { Duties } from "../../src/platform/duties.js";
 import { chownToUser, spawnIdentity } from "../../src/platform/os_user.js";
-import { readPostmasterPid } from "../../src/postgres/data_directory/postmaster_pid.js";
+import { parseLock } from "../../src/platform/server_memory.js";
+import { swapDirectory } from "../../src/postgres/data_replacement/swap.js";
 import { LocalPostgres } from "../../src/postgres/local_postgres.js";
-import { fence } from "../../src/postgres/server/fence.js";
+import { fence, releaseSharedMemory } from "../../src/postgres/server/fence.js";
 import { initdb } from "../../src/postgres/server/initdb.js";
 import { NO_SYNC_STANDBY } from "../../src/postgres/server/settings.js";
+import { RunSegments } from "../support/runner/shared_memory.js";
 import { binaries, Instance, SUPERUSER, testUser, until } from "./server_harness/instance.js";
 import { NO_RESTORES } from "./server_harness/no_restores.js";
 import { fixedPasswords } from "./server_harness/passwords.js";
@@ -29,7 +31,7 @@ async function segments(): Promise<readonly number[]> {
 }
 
 async function segmentOf(dataDir: string): Promise<number | null> {
-  return (await readPostmasterPid(dataDir).catch(() => null))?.shmId ?? null;
+  return parseLock(await readFile(join(dataDir, "postmaster.pid"), "latin1").catch(() => ""))?.id ?? null;
 }
 
 /**
@@ -114,6 +116,45 @@ describe("reinitializing a data directory releases its shared memory", () => {
     expect(await segments()).toContain(segment);
 
     await initdb({ binaries, user: testUser, dataDir, superuser: SUPERUSER, walSegmentSizeMb: 1 });
+    expect(await segments()).not.toContain(segment);
+  });
+});
+
+describe("the shared memory of a killed server", () => {
+  let instance: Instance;
+  let segment: number | null;
+  const kill = () => fence({ dataDir: instance.dataDir, graceMs: 0 });
+
+  beforeEach(async () => {
+    instance = await Instance.empty(binaries);
+    await initdb({ binaries, user: testUser, dataDir: instance.dataDir, superuser: SUPERUSER, walSegmentSizeMb: 1 });
+    await instance.start();
+    segment = await segmentOf(instance.dataDir);
+  });
+  afterEach(() => instance.destroy());
+
+  it("is released by a swap of its data, but not for another directory that records the same ID", async () => {
+    const { dataDir } = instance;
+    await kill();
+    const cloneDir = `${dataDir}.clone`;
+    await mkdir(cloneDir);
+    await writeFile(join(cloneDir, "PG_VERSION"), String(binaries.major));
+    await writeFile(join(cloneDir, "postmaster.pid"), `${process.pid}${"\n".repeat(6)}0 ${segment}\n`);
+    await releaseSharedMemory(cloneDir);
+    expect(await segments()).toContain(segment);
+    await swapDirectory({ dataDir, cloneDir, oldDir: `${dataDir}.old`, user: testUser });
+    expect(await segments()).not.toContain(segment);
+  });
+
+  it("is released at the end of its own test run only, even if no file records it", async () => {
+    const [own, other] = [new RunSegments(dirname(instance.dataDir)), new RunSegments(`${instance.dataDir}.other`)];
+    own.record();
+    other.record();
+    await kill();
+    await rm(join(instance.dataDir, "postmaster.pid"));
+    other.release();
+    expect(await segments()).toContain(segment);
+    own.release();
     expect(await segments()).not.toContain(segment);
   });
 });

@@ -10,8 +10,6 @@ export interface PostmasterPid {
   readonly socketDir: string | null;
   /** The status line (`starting`, `stopping`, `ready` or `standby`), or null if it has not been written yet. */
   readonly status: string | null;
-  /** The ID of the System V shared memory segment, if any. */
-  readonly shmId: number | null;
 }
 
 export const PID_FILE = "postmaster.pid";
@@ -31,7 +29,6 @@ export function parsePostmasterPid(text: string): PostmasterPid | null {
     pid,
     port: parseInteger(lines[3]),
     socketDir: lines[4] || null,
-    shmId: parseInteger(lines[6]?.split(/\s+/)[1]),
     status: lines[7] || null,
   };
 }

@@ -9,7 +9,7 @@ import { isInside, linkTarget, listExternalDirs, WAL_LINK } from "../data_direct
 import { isTablespacesDir } from "./clone_marker.js";
 import { forceRemovedDirOf } from "./kept_data.js";
 import { moveAside, PREVIOUS_SUBDIR_PREFIX } from "./part_exchange.js";
-import { discardOld, redirectInnerLinks, renameDurably } from "./swap.js";
+import { discardOld, moveDataAside, redirectInnerLinks, renameDurably } from "./swap.js";
 
 /** Makes way for initdb. Returns the new path of data that is kept, and otherwise null. */
 export async function clearForBootstrap(dataDir: string, wasBootstrappedHere: boolean): Promise<string | null> {
@@ -39,7 +39,7 @@ export async function setDataAside(
   if (!(await exists(oldDir))) {
     if (!(await hasData(dataDir))) return;
     await discardOld({ dataDir, oldDir: `${dataDir}.old` });
-    await renameDurably(dataDir, oldDir);
+    await moveDataAside(dataDir, oldDir);
   }
   await mkdir(dataDir, { recursive: true, mode: 0o700 });
   await chownToUser(user, dataDir);

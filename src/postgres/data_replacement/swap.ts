@@ -14,6 +14,7 @@ import type { OsUser } from "../../platform/os_user.js";
 import { shellQuote } from "../../platform/shell_quote.js";
 import { clearRewindMarker } from "../data_directory/data_dir.js";
 import { type ExternalDir, isInside, linkTarget, listExternalDirs } from "../data_directory/external_dirs.js";
+import { releaseSharedMemory } from "../server/fence.js";
 import { isTablespacesDir, readCloneMarker, removeCloneMarker } from "./clone_marker.js";
 import {
   checkNoForeignData,
@@ -138,7 +139,7 @@ export async function finishSwap(dataDir: string, user: OsUser): Promise<"nothin
   if (intent === null) return "nothing_to_do";
   const { cloneDir, oldDir, oldPart, hadData, parts, staged, vacated } = intent;
   if (await exists(cloneDir)) {
-    if (hadData && !(await exists(oldDir))) await renameDurably(data, oldDir);
+    if (hadData && !(await exists(oldDir))) await moveDataAside(data, oldDir);
     await redirectInnerLinks(oldDir, data, oldDir);
     for (const part of vacated) await moveAside({ oldDir, oldPart, part, user });
     for (const part of parts) {
@@ -207,6 +208,13 @@ async function readSwapMarker(dataDir: string): Promise<Intent | null> {
     const hint = "Hint: inspect the directories next to it, then remove it manually.";
     throw new SwapRefused(`could not read swap marker ${path}. ${hint}`, { cause });
   });
+}
+
+/** Also frees the shared memory of a killed server, which only a start in the same directory would reclaim. */
+export async function moveDataAside(dataDir: string, oldDir: string): Promise<void> {
+  // The old data may be unreadable, which must not prevent its replacement. The segment has 56 bytes.
+  await releaseSharedMemory(dataDir).catch(() => false);
+  await renameDurably(dataDir, oldDir);
 }
 
 export async function renameDurably(from: string, to: string): Promise<void> {

@@ -9,12 +9,13 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { promisify } from "node:util";
 import { CodedError } from "../../platform/errors.js";
+import { readIfExists } from "../../platform/exists.js";
 import { pollUntil } from "../../platform/polling.js";
 import type { DataDirProcess, ProcessId } from "../../platform/proc_table.js";
 import { isRunning, listByDataDir, listChildren, signal } from "../../platform/proc_table.js";
 import { noteProgress, ProgressDeadline, processProgress } from "../../platform/progress.js";
-import { listSegments } from "../../platform/server_memory.js";
-import { findPostmaster, PID_FILE, readPostmasterPid } from "../data_directory/postmaster_pid.js";
+import { isRecordedIn, listSegments, parseLock } from "../../platform/server_memory.js";
+import { findPostmaster, PID_FILE } from "../data_directory/postmaster_pid.js";
 import { knownPostmaster } from "./postmaster_record.js";
 import { serverDeadline } from "./server_progress.js";
 
@@ -170,14 +171,16 @@ export async function stopFast(options: { readonly dataDir: string; readonly dea
  * `sweepOrphans`, which removes the file with the segment ID.
  */
 export async function releaseSharedMemory(dataDir: string): Promise<boolean> {
-  const pidFile = await readPostmasterPid(dataDir);
-  if (pidFile === null || pidFile.shmId === null || listByDataDir(dataDir).length > 0) return pidFile === null;
+  const text = await readIfExists(join(dataDir, PID_FILE));
+  if (text === null) return true;
+  const lock = parseLock(text);
+  if (lock === null || listByDataDir(dataDir).length > 0) return false;
   const segments = listSegments();
   if (segments === null) return false;
-  const segment = segments.find(({ id }) => id === pidFile.shmId);
+  const segment = segments.find((each) => isRecordedIn(lock, each));
   if (segment === undefined) return true;
   if (segment.attached > 0) return false;
-  return run("ipcrm", ["-m", String(pidFile.shmId)]).then(
+  return run("ipcrm", ["-m", String(segment.id)]).then(
     () => true,
     () => false,
   );

@@ -9,7 +9,7 @@ import { freePorts } from "../../../src/local_cluster/free_ports.js";
 import { HOST } from "../../../src/local_cluster/plan.js";
 import { chownToUser, spawnIdentity } from "../../../src/platform/os_user.js";
 import { type Binaries, findBinaries } from "../../../src/postgres/binaries/binaries.js";
-import { fence } from "../../../src/postgres/server/fence.js";
+import { fence, releaseSharedMemory } from "../../../src/postgres/server/fence.js";
 import { MAJOR_MIN, traitsOf } from "../../../src/postgres/versions.js";
 import { copyOfInitdb } from "../server_harness/initdb_template.js";
 import { testUser } from "../server_harness/instance.js";
@@ -122,6 +122,7 @@ export class StandaloneServer {
   /** Simulates a crash of the host. */
   async kill(): Promise<void> {
     await fence({ dataDir: this.dataDir });
+    await releaseSharedMemory(this.dataDir);
   }
 
   async query(sql: string, database = "postgres", user = "postgres"): Promise<string | null> {

@@ -67,7 +67,7 @@ async function referenceServer(cluster: TestCluster, leader: string, tablespace:
   await run(next, "pg_upgrade", ["--copy", "--no-sync", "-b", old.binDir, "-d", from, "-D", to], { cwd });
   const [port = 0] = await freePorts(1);
   onTestFinished(async () => void (await fence({ dataDir: to })));
-  const options = `-p ${port} -k ${cwd} -c autovacuum=off`;
+  const options = `-p ${port} -k ${cwd} -c autovacuum=off -c dynamic_shared_memory_type=mmap`;
   await run(next, "pg_ctl", ["-D", to, "-l", join(cwd, "log"), "-o", options, "start"]);
   return port;
 }

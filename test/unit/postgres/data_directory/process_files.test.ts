@@ -133,14 +133,12 @@ describe("postmaster.pid", () => {
       pid: 42,
       port: 5432,
       socketDir: "/run/q",
-      shmId: 7,
       status: "ready",
     });
     expect(parsePostmasterPid("-42\n/data\n")).toEqual({
       pid: 42,
       port: null,
       socketDir: null,
-      shmId: null,
       status: null,
     });
     expect(parsePostmasterPid("")).toBeNull();
