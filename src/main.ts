@@ -23,10 +23,16 @@ import { removeClientSettings } from "./platform/child_environment.js";
 const EXIT_GRACE_MS = 5000;
 const CONNECTION_POLL_MS = 20;
 /**
- * Node.js resource names of a connection attempt: connecting (the second name is that of newer versions), or connected
+ * Node.js resource names of a connection attempt: resolving, connecting (the name depends on the version), or connected
  * but stuck in the TLS handshake with a frozen host.
  */
-const CONNECTION_RESOURCES = ["ConnectWrap", "TCPConnectWrap", "TCPSocketWrap", "TLSWrap"] as const;
+const CONNECTION_RESOURCES = [
+  "GetAddrInfoReqWrap",
+  "ConnectWrap",
+  "TCPConnectWrap",
+  "TCPSocketWrap",
+  "TLSWrap",
+] as const;
 /** The resources that an otherwise idle process may hold during a connection attempt. */
 const IDLE_RESOURCES: ReadonlySet<string> = new Set([...CONNECTION_RESOURCES, "Timeout", "PipeWrap", "TTYWrap"]);
 

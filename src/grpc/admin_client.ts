@@ -1,4 +1,5 @@
 import type { Client } from "@grpc/grpc-js";
+import { hostResolver } from "../platform/host_resolver.js";
 import type { TlsMaterial } from "../platform/tls/material.js";
 import { ADMIN_QUERIES, type Call } from "./calls.js";
 import { callUnary, type Failure, openChannel } from "./channel.js";
@@ -10,6 +11,7 @@ export interface AdminQuery extends SidecarLocation {
   readonly node: string;
   readonly port: number;
   readonly cluster: string;
+  /** Starts after the first DNS lookup of the host. */
   readonly deadlineMs: number;
   /** Null disables TLS. */
   readonly tls: TlsMaterial | null;
@@ -48,10 +50,11 @@ export function fetchReport(query: AdminQuery): Promise<StatusReply> {
   return runQuery(query, ADMIN_QUERIES.report);
 }
 
-function runQuery(
+async function runQuery(
   { node, host, port, dataDir, cluster, deadlineMs, tls, signal, channels }: AdminQuery,
   { method, request, response }: Call<null, string>,
 ): Promise<StatusReply> {
+  await hostResolver.prepare(host, signal);
   const local = { cluster, protocol: PROTOCOL };
   const bytes = request.encode({ ...local, sender: null, to: null }, null);
   const clientTls = tls === null ? null : { cluster, expected: node, material: tls };

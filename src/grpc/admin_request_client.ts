@@ -1,5 +1,6 @@
 import { connectivityState } from "@grpc/grpc-js";
 import type { NodeId } from "../core/ruleset/ruleset.js";
+import { hostResolver } from "../platform/host_resolver.js";
 import type { TlsMaterial } from "../platform/tls/material.js";
 import { ADMIN_CALLS, type Call, type JsonRpc, jsonCall, SIDECAR_CALLS } from "./calls.js";
 import { authority, callUnary, type Failure, openChannel } from "./channel.js";
@@ -22,7 +23,7 @@ export interface AdminRequestTarget extends SidecarLocation {
 
 /** Whatever `detect` is, a sidecar that stalls for a moment must not turn the outcome of a request into "unknown". */
 const SILENCE_MIN_MS = 2_000;
-/** Name resolution and the TLS handshake need time too. */
+/** The TLS handshake needs time too. */
 const CONNECT_MIN_MS = 3_000;
 
 /** If `ok` is false, it is unknown whether the request was executed. */
@@ -34,12 +35,15 @@ export type AdminRequestReply<T> =
  * Sends an administrative request to one sidecar. Never rejects. The signal stops the wait but does not cancel the
  * request.
  */
-export function sendAdminRequest<Q, A>(
+export async function sendAdminRequest<Q, A>(
   { id, host, port, dataDir, cluster, deadlineMs, detectMs = 0, tls }: AdminRequestTarget,
   { method, request, response }: Call<Q, A>,
   body: Q,
   signal?: AbortSignal,
 ): Promise<AdminRequestReply<A>> {
+  const wasAborted = signal?.aborted;
+  await hostResolver.prepare(host, signal);
+  if (signal?.aborted !== wasAborted) return { ok: false, reason: "call was canceled" };
   const local = { cluster, protocol: PROTOCOL };
   const bytes = request.encode({ ...local, sender: null, to: id }, body);
   const clientTls = tls === null ? null : { cluster, expected: id, material: tls };

@@ -12,6 +12,7 @@ import {
 } from "@grpc/grpc-js";
 import type { RawMethod } from "./calls.js";
 import { LocalCredentials } from "./local_credentials.js";
+import { namedTarget } from "./name_resolver.js";
 import { type DialTls, describeUntrustedPeer, dialCredentials, serverName } from "./tls.js";
 import { WIRE_LIMITS } from "./wire/limits.js";
 
@@ -60,11 +61,12 @@ export function openChannel({ host, port, tls, fromOwnUser = false, sidecarUser,
       ? {}
       : { "grpc.keepalive_time_ms": PING_EVERY_MS, "grpc.keepalive_timeout_ms": silenceMs - PING_EVERY_MS }),
   };
+  const target = isIP(host) === 0 ? namedTarget(host, port) : authority(host, port);
   if (tls === null) {
     const credentials = fromOwnUser ? new LocalCredentials(sidecarUser) : ChannelCredentials.createInsecure();
-    return new Client(authority(host, port), credentials, options);
+    return new Client(target, credentials, options);
   }
-  return new Client(authority(host, port), dialCredentials(tls), {
+  return new Client(target, dialCredentials(tls), {
     ...options,
     "grpc.ssl_target_name_override": serverName(tls),
   });

@@ -7,6 +7,7 @@ import { olderSidecarWarnings } from "../../config/version_requirements.js";
 import { UNREPORTED_VERSION } from "../../core/messages/nodes.js";
 import type { StatusJson } from "../../json_output/schemas.js";
 import { inKubernetes } from "../../platform/deployment.js";
+import { describeSlowLookups, hostResolver, SLOW_DNS_HINT } from "../../platform/host_resolver.js";
 import type { TlsMaterial } from "../../platform/tls/material.js";
 import { describeUpcomingExpiry, renewalHint } from "../../platform/tls/material.js";
 import { rulesetDriftWarnings } from "../configuration/checks.js";
@@ -42,6 +43,7 @@ export function statusWithWarnings(
       ...(tls === null ? localAuthWarnings(config, platform) : []),
       ...certificateWarnings(status, responses, tls),
       ...replicationTlsWarnings(status),
+      ...slowDnsWarnings(),
     ],
   };
 }
@@ -134,6 +136,11 @@ function replicationTlsWarnings({ nodes }: StatusJson): string[] {
         "certificate with an RSA or ECDSA signature, or a valid one from the cluster's CA.",
     );
   return warnings;
+}
+
+function slowDnsWarnings(): string[] {
+  const slow = hostResolver.slowLookups();
+  return slow.length === 0 ? [] : [`${describeSlowLookups(slow)} on this host. Hint: ${SLOW_DNS_HINT}.`];
 }
 
 const UNIT_FILES = ["/etc/systemd/system", "/usr/lib/systemd/system", "/lib/systemd/system"].map(

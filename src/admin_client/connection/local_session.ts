@@ -4,6 +4,7 @@ import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
 import { isOnThisHost } from "../../config/hosts.js";
 import type { StatusJson } from "../../json_output/schemas.js";
 import { inKubernetes } from "../../platform/deployment.js";
+import { abortAfter } from "../../platform/polling.js";
 import { requireNode } from "../configuration/lookup.js";
 import { type AdminContext, writeLines } from "../context.js";
 import { CommandFailed, EXIT } from "../errors.js";
@@ -102,7 +103,9 @@ export function localHint(
 async function statusIfAvailable(context: AdminContext, config: ClusterConfig): Promise<StatusJson | null> {
   try {
     const tls = await requireClientTls(context, config, undefined);
-    const fetch = (node: NodeConfig) => fetchNodeStatus(config, node, tls, undefined, STATUS_DEADLINE_MS);
+    // Emergency access must not wait for DNS.
+    const fetch = (node: NodeConfig) =>
+      fetchNodeStatus(config, node, tls, abortAfter(STATUS_DEADLINE_MS), STATUS_DEADLINE_MS);
     return mostCurrentStatus(await Promise.all(config.nodes.map(fetch)));
   } catch (error) {
     if (error instanceof CommandFailed) return null;

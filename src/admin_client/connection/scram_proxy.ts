@@ -5,6 +5,7 @@
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Server, type Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
+import { hostResolver, socketLookup } from "../../platform/host_resolver.js";
 import { abortAfter } from "../../platform/polling.js";
 
 const LOOPBACK = "127.0.0.1";
@@ -120,8 +121,9 @@ async function readStartupPacket(psql: Socket): Promise<Buffer | null> {
  * Connects with TLS if the server supports it, without verifying the certificate, like psql's default sslmode=prefer.
  */
 async function dial(host: string, port: number): Promise<Socket> {
+  await hostResolver.prepare(host);
   const signal = abortAfter(CONNECT_TIMEOUT_MS);
-  const socket = connect({ host, port });
+  const socket = connect({ host, port, lookup: socketLookup() });
   try {
     await once(socket, "connect", { signal });
     const request = Buffer.alloc(8);

@@ -21,6 +21,7 @@ import { runningMembers } from "../../core/view/membership.js";
 import { leaderBehindRelay } from "../../core/view/relays.js";
 import { peerDamage } from "../../core/view/takeover.js";
 import { NodeSettings, type NodeSettingsOptions, withClusterWideHint } from "../../features/settings/local_settings.js";
+import { hostResolver } from "../../platform/host_resolver.js";
 import type { LocalPostgresOptions } from "../../postgres/local_options.js";
 import { DEFAULT_LOCALE, type LocaleRequirements } from "../../postgres/server/locale.js";
 import type { LogForwarder } from "../../postgres/server/log_forwarder.js";
@@ -208,6 +209,7 @@ export function peerAddressResolver({ config, core, tls }: AdapterContext): (id:
       host,
       port,
       known: core.state === null ? null : core.transport.addressOf(id, host),
+      resolved: hostResolver.addressesIfSlow(host),
       tls: tls?.requirementFor(id),
     });
     if (facts !== undefined && (peer === undefined || core.transport.isUsingAlternate(id)))

@@ -1,5 +1,6 @@
 /** Opens a feed's connections to one node. */
 import { Client, type ClientConfig } from "pg";
+import { hostResolver, ResolvingSocket } from "../../platform/host_resolver.js";
 import { setDatabaseFromUri } from "../../postgres/session/database_of_uri.js";
 import { requireLiveServer, requireResponse } from "../../postgres/session/deadline.js";
 import { destroyClient } from "../../postgres/session/destroy_client.js";
@@ -101,6 +102,7 @@ async function connect(uri: string, slot: string, kind: Kind, ClientClass: typeo
     connectionString: uri,
     application_name: slot,
     connectionTimeoutMillis: CONNECT_TIMEOUT_MS,
+    stream: () => new ResolvingSocket(),
     keepAlive: true,
     keepAliveInitialDelayMillis: KEEPALIVE_IDLE_MS,
     types: { getTypeParser: () => asText },
@@ -110,6 +112,7 @@ async function connect(uri: string, slot: string, kind: Kind, ClientClass: typeo
   setDatabaseFromUri(client, uri);
   client.on("error", () => undefined);
   try {
+    await hostResolver.prepare(client.host);
     await client.connect();
     await requireResponse(client, client.query(DISABLE_TRANSACTION_TIMEOUT));
     requireLiveServer(client);

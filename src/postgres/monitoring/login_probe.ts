@@ -1,7 +1,7 @@
 import { DatabaseError } from "pg";
 import { errorMessage, hasCode } from "../../platform/errors.js";
 import { probeTcp } from "../../platform/tcp_probe.js";
-import { connectRemote, lookupWith } from "../session/connect_remote.js";
+import { connectRemote, lookupFor } from "../session/connect_remote.js";
 import { DATABASE_REFUSED, MAIN_DATABASE } from "../session/local_connector.js";
 import { ScramClient } from "../session/scram_client.js";
 import type { ServerAddress } from "../session/server_address.js";
@@ -49,6 +49,7 @@ export function classifyLoginError(error: unknown): PathResult {
   return { kind: "failed", error: `${error.message} (SQLSTATE ${error.code})`, failsLogin: true };
 }
 
-async function acceptsTcp({ host, port, known }: ServerAddress): Promise<boolean> {
-  return (await probeTcp({ host, port, ...(known && { lookup: lookupWith(known) }) }, TCP_TIMEOUT_MS)) === "accepted";
+async function acceptsTcp(address: ServerAddress): Promise<boolean> {
+  const { host, port } = address;
+  return (await probeTcp({ host, port, lookup: lookupFor(address) }, TCP_TIMEOUT_MS)) === "accepted";
 }

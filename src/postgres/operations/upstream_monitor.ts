@@ -1,6 +1,6 @@
-import { lookup } from "node:dns/promises";
 import type { NodeId } from "../../core/ruleset/ruleset.js";
 import { errorMessage } from "../../platform/errors.js";
+import { hostResolver } from "../../platform/host_resolver.js";
 import type { LocalPostgresOptions } from "../local_options.js";
 import { DNS_HINT, isHostName, preferDns, type ServerAddress } from "../session/server_address.js";
 
@@ -53,11 +53,10 @@ export class UpstreamMonitor {
       void this.checkResolution(followed.leader, address.host);
   }
 
-  /** Runs one lookup at a time, because lookups can be slow and share a thread pool with file writes. */
   private async checkResolution(leader: NodeId, host: string): Promise<void> {
     if (this.isResolving) return;
     this.isResolving = true;
-    const { resolve = lookup, reportProblems } = this.options;
+    const { resolve = (name: string) => hostResolver.resolve(name), reportProblems } = this.options;
     const failure = await resolve(host).then(() => null, errorMessage);
     this.isResolving = false;
     if (this.stalled === null) return;

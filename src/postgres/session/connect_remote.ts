@@ -1,11 +1,11 @@
 /** Connects the sidecar's clients to another node's PostgreSQL server. */
-import { lookup } from "node:dns";
-import { isIP, type LookupFunction, Socket } from "node:net";
+import type { LookupFunction } from "node:net";
 import { type Client, type ClientConfig, DatabaseError } from "pg";
+import { hostResolver, ResolvingSocket, socketLookup } from "../../platform/host_resolver.js";
 import { BackendBudget } from "./backend_budget.js";
 import { destroyClient, socketOf } from "./destroy_client.js";
 import { type PgTlsOptions, pgTlsOptions } from "./replication_tls.js";
-import { type KnownAddress, preferDns, type ServerAddress } from "./server_address.js";
+import { preferDns, type ServerAddress } from "./server_address.js";
 
 /** The `pg` options for connecting to an address. */
 export interface Target extends Pick<ClientConfig, "stream">, PgTlsOptions {
@@ -72,38 +72,20 @@ async function connectOnce<C extends Client>(
   }
 }
 
-function targetOf({ host, port, known, tls }: ServerAddress): Target {
-  const target = { host, port, ...pgTlsOptions(tls) };
-  return known == null ? target : { ...target, stream: () => new KnownAddressSocket(known) };
+function targetOf(address: ServerAddress): Target {
+  const { host, port, tls } = address;
+  return { host, port, ...pgTlsOptions(tls), stream: () => new ResolvingSocket(lookupFor(address)) };
 }
 
-/** A socket that resolves the host name with the known IP address. `pg` keeps the name for TLS verification. */
-class KnownAddressSocket extends Socket {
-  constructor(private readonly known: KnownAddress) {
-    super();
-  }
-
-  /** `pg` calls it with a port and a host. */
-  override connect(...[port, host]: unknown[]): this {
-    return super.connect({ port: Number(port), host: String(host), lookup: lookupWith(this.known) });
-  }
-}
-
-export function lookupWith({ ip, current }: KnownAddress): LookupFunction {
-  return (host, options, done) => {
-    const useKnown = () => {
-      const family = isIP(ip);
-      if (options.all === true) done(null, [{ address: ip, family }]);
-      else done(null, ip, family);
-    };
-    // A socket expects the callback to be asynchronous.
-    if (current) {
-      setImmediate(useKnown);
-      return;
+/** Uses the known IP address if it is current, or if the name cannot be resolved. */
+export function lookupFor({ known, resolved }: ServerAddress): LookupFunction {
+  return socketLookup(async (host) => {
+    if (known?.current === true) return [known.ip];
+    try {
+      return resolved ?? (await hostResolver.resolve(host));
+    } catch (error) {
+      if (known == null) throw error;
+      return [known.ip];
     }
-    lookup(host, options, (error, ...resolved) => {
-      if (error === null) done(null, ...resolved);
-      else useKnown();
-    });
-  };
+  });
 }

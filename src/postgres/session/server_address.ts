@@ -8,6 +8,8 @@ export interface ServerAddress {
   readonly port: number;
   /** Absent or null if no IP address is known, or if `host` is one. */
   readonly known?: KnownAddress | null;
+  /** The last IP addresses of `host` while DNS is slow. They spare libpq and child processes a lookup. */
+  readonly resolved?: readonly string[] | undefined;
   /** Undefined if the cluster has no `tls`, or the node has reported that its server offers none. */
   readonly tls?: TlsRequirement | undefined;
 }
@@ -37,11 +39,12 @@ export function sameServerAddress(a: ServerAddress, b: ServerAddress): boolean {
  * entries of a list in turn, and resolves the name where `hostaddr` is empty.
  * https://www.postgresql.org/docs/current/libpq-connect.html#LIBPQ-MULTIPLE-HOSTS
  */
-export function libpqTarget({ host, port, known, tls }: ServerAddress): Readonly<Record<string, string>> {
+export function libpqTarget({ host, port, known, resolved, tls }: ServerAddress): Readonly<Record<string, string>> {
   const base = { host, port: String(port), ...libpqTlsOptions(tls) };
-  if (known == null) return base;
-  if (known.current) return { ...base, hostaddr: known.ip };
-  return { ...base, host: `${host},${host}`, hostaddr: `,${known.ip}` };
+  if (known?.current === true) return { ...base, hostaddr: known.ip };
+  if (known == null && resolved === undefined) return base;
+  const ips = [...new Set([...(resolved ?? [""]), ...(known == null ? [] : [known.ip])])];
+  return { ...base, host: ips.map(() => host).join(","), hostaddr: ips.join(",") };
 }
 
 /** Returns the first name in a libpq `host` list. */

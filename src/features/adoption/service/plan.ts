@@ -3,6 +3,7 @@
 import pg from "pg";
 import { commaSeparated, literal, psqlCommand, sql } from "../../../core/sql_hint.js";
 import { errorMessage, hasCode } from "../../../platform/errors.js";
+import { hostResolver, ResolvingSocket } from "../../../platform/host_resolver.js";
 import { findPostmaster, readPostmasterPid } from "../../../postgres/data_directory/postmaster_pid.js";
 import { checkSetting, isRaised, rejectionReason } from "../../../postgres/managed_settings.js";
 import { passwordFileOf } from "../../../postgres/session/conninfo.js";
@@ -68,6 +69,7 @@ export async function readAdoptionPlan(target: string): Promise<AdoptionPlan> {
   const config = await clientConfigFor(target);
   let client = clientFor(config);
   try {
+    await hostResolver.prepare(client.host);
     await client.connect().catch(async (error: unknown) => {
       if (!hasCode(error, ...DATABASE_REFUSED)) throw error;
       client = clientFor({ ...config, database: FALLBACK_DATABASE });
@@ -90,7 +92,12 @@ export async function readAdoptionPlan(target: string): Promise<AdoptionPlan> {
 }
 
 function clientFor(config: pg.ClientConfig): pg.Client {
-  const client = new pg.Client({ options: foreignOptions(), ...config, connectionTimeoutMillis: CONNECT_MS });
+  const client = new pg.Client({
+    options: foreignOptions(),
+    ...config,
+    connectionTimeoutMillis: CONNECT_MS,
+    stream: () => new ResolvingSocket(),
+  });
   if (config.connectionString !== undefined) setDatabaseFromUri(client, config.connectionString);
   // Connection errors also fail the query, which reports them.
   client.on("error", () => undefined);

@@ -1,5 +1,4 @@
 /** Checks that a node can run on this host. Nothing here changes the host. */
-import { lookup } from "node:dns/promises";
 import { createServer, isIP } from "node:net";
 import { join } from "node:path";
 import { CommandFailed, EXIT, errorCodeOf } from "../../../admin_client/errors.js";
@@ -7,6 +6,7 @@ import { type ClusterConfig, type NodeConfig, postgresDirOf } from "../../../con
 import { isLoopback, isOnThisHost } from "../../../config/hosts.js";
 import { errorMessage, hasCode } from "../../../platform/errors.js";
 import { exists } from "../../../platform/exists.js";
+import { hostResolver } from "../../../platform/host_resolver.js";
 import { type SetupHost, unitProperty } from "./host.js";
 
 const refused = (code: string, message: string) => new CommandFailed(EXIT.refused, code, message);
@@ -36,7 +36,7 @@ export async function checkAddress(
 /** A name that does not resolve has no addresses, which `checkAddress` reports. */
 async function addressesOf(host: string): Promise<readonly string[]> {
   if (isIP(host) !== 0) return [];
-  return (await lookup(host, { all: true }).catch(() => [])).map(({ address }) => address);
+  return hostResolver.resolve(host).catch(() => []);
 }
 
 export async function requirePostgres(host: SetupHost, node: NodeConfig): ReturnType<SetupHost["findPostgres"]> {

@@ -2,11 +2,11 @@
  * Reports to each follower that is about to stop PostgreSQL whether clients of this PgBouncer are still reading from
  * it.
  */
-import { lookup } from "node:dns/promises";
 import { BlockList, isIP } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { PoolerResponse } from "../../../core/messages/poolers.js";
 import { isFollowerLeaving } from "../../../core/view/route.js";
+import { hostResolver } from "../../../platform/host_resolver.js";
 import type { HostPort, NodeView } from "../decide/node_view.js";
 import { type Console, formatClients, type Row } from "./console.js";
 
@@ -77,9 +77,9 @@ export class FollowerDrain {
 
 /** PgBouncer reports IP addresses. If the host name cannot be resolved, every server on that port matches. */
 async function serversAt({ host, port }: HostPort): Promise<(server: Row) => boolean> {
-  const resolved = await lookup(host, { all: true }).catch(() => null);
+  const resolved = await hostResolver.resolve(host).catch(() => null);
   const addresses = new BlockList();
-  for (const { address } of resolved ?? []) addresses.addAddress(address, familyOf(address));
+  for (const address of resolved ?? []) addresses.addAddress(address, familyOf(address));
   return ({ addr, port: at }) =>
     Number(at) === port && (resolved === null || addresses.check(String(addr), familyOf(String(addr))));
 }

@@ -1,7 +1,7 @@
 /** Recognizes the address of a node in a database line, whichever name the line uses for its host. */
-import { lookup } from "node:dns/promises";
 import { networkInterfaces } from "node:os";
 import type { ClusterConfig } from "../../../config/cluster_config.js";
+import { hostResolver } from "../../../platform/host_resolver.js";
 import type { HostPort } from "../decide/node_view.js";
 
 export interface NodeAddress extends HostPort {
@@ -50,7 +50,7 @@ export class NodeAddresses {
 /** A name that does not resolve is compared as text. */
 async function addressesOf(host: string): Promise<readonly string[]> {
   if (/^([/@]|$)/.test(host)) return [THIS_HOST];
-  const resolved = (await lookup(host, { all: true }).catch(() => [])).map(({ address }) => address);
+  const resolved = await hostResolver.resolve(host).catch((): readonly string[] => []);
   const local = Object.values(networkInterfaces()).flatMap((each) => each ?? []);
   return [
     host.toLowerCase(),

@@ -3,6 +3,7 @@ import { once } from "node:events";
 import { createConnection, isIP, type Socket } from "node:net";
 import { type ConnectionOptions, checkServerIdentity, connect, type SecureContext } from "node:tls";
 import { errorMessage } from "../../../platform/errors.js";
+import { hostResolver, socketLookup } from "../../../platform/host_resolver.js";
 import { withTimeout } from "../../../platform/polling.js";
 import type { HostPort } from "../decide/node_view.js";
 
@@ -25,7 +26,8 @@ export async function probeServer(
   tls: ServerTls | null,
   timeoutMs: number,
 ): Promise<string | null> {
-  const socket = createConnection({ host, port });
+  await hostResolver.prepare(host);
+  const socket = createConnection({ host, port, lookup: socketLookup() });
   const result = once(socket, "connect").then(() =>
     tls === null ? closeCleanly(socket) : negotiate(socket, host, tls),
   );
@@ -75,7 +77,7 @@ async function negotiate(socket: Socket, host: string, tls: ServerTls): Promise<
 /** Whether the server responds at all. One that offers TLS logs this probe. */
 export function isPostgresReachable({ host, port }: HostPort, timeoutMs: number): Promise<boolean> {
   return new Promise((resolve) => {
-    const socket = createConnection({ host, port }, () => socket.write(SSL_REQUEST));
+    const socket = createConnection({ host, port, lookup: socketLookup() }, () => socket.write(SSL_REQUEST));
     const end = (reachable: boolean) => {
       clearTimeout(timer);
       socket.destroy();

@@ -1,6 +1,7 @@
 /** Connections to the servers of a cluster on other hosts. */
 
 import { CodedError, connectionErrorMessage, errorMessage } from "../../../../platform/errors.js";
+import { hostResolver } from "../../../../platform/host_resolver.js";
 import type { BackupSource } from "../../../../postgres/clone/base_backup_protocol.js";
 import { connectRemote } from "../../../../postgres/session/connect_remote.js";
 import { requireLiveServer, requireResponse } from "../../../../postgres/session/deadline.js";
@@ -24,6 +25,7 @@ const ANY_VERSION = roleOptions({ role: "none", tcp_keepalives_idle: "60", tcp_k
 
 export async function openSession(login: BackupSource, database = "postgres", options = ANY_VERSION) {
   const config = { user: login.user, password: () => login.password ?? "", application_name: APPLICATION_NAME };
+  await hostResolver.prepare(login.host);
   const { client } = await connectRemote(
     login,
     (target) => new ScramClient({ ...target, ...config, database, options, connectionTimeoutMillis: CONNECT_MS }),
