@@ -18,6 +18,7 @@ import {
 } from "./command_adapters.js";
 import { runCli } from "./commands/program.js";
 import { removeClientSettings } from "./platform/child_environment.js";
+import { stderrWriterIfUsed } from "./platform/telemetry/log_writer.js";
 
 /** How long the process may take to exit on its own after the command has finished. */
 const EXIT_GRACE_MS = 5000;
@@ -78,7 +79,7 @@ process.exitCode = await runCli(
   process.argv.slice(2),
   {
     stdout: streamOutput(process.stdout),
-    stderr: process.stderr,
+    stderr: { write: (text) => (stderrWriterIfUsed() ?? process.stderr).write(text) },
     env: process.env,
     originalEnv,
     interrupts: process,
@@ -132,7 +133,8 @@ process.exitCode = await runCli(
   ],
 );
 
-if (readerAbandoned) process.exit();
+const isLogBlocked = (await stderrWriterIfUsed()?.flush()) === false;
+if (readerAbandoned || isLogBlocked) process.exit();
 
 // A pager reads the rest of the output when its user scrolls.
 if (!stoppedBySignal) await flushed(process.stdout);

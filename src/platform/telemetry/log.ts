@@ -1,4 +1,5 @@
 import { type Logger, pino } from "pino";
+import { LogWriter, stderrWriter } from "./log_writer.js";
 import { HIDDEN, redact, redactText } from "./redact.js";
 
 export type { Logger };
@@ -24,37 +25,21 @@ export interface Log {
   forwardingLogger(): Logger;
   /** Whether lines are accumulating in memory because the reader is slow. */
   isBackedUp(): boolean;
-  /** Writes buffered lines. Call it before the process exits. A closed pipe is ignored. */
-  flush(): void;
 }
-
-const STDERR = 2;
 
 /** Creates a JSON Lines logger that redacts passwords. */
 export function createLog(options: LogOptions): Log {
-  const destination = pino.destination({ dest: options.fd ?? STDERR, sync: false });
-  // A closed pipe must not terminate the sidecar.
-  destination.on("error", () => undefined);
-  let backedUp = false;
-  destination.on("drain", () => {
-    backedUp = false;
-  });
-  const output = {
-    write(line: string) {
-      if (destination.write(line) === false) backedUp = true;
-    },
-  };
+  const output = options.fd === undefined ? stderrWriter() : new LogWriter(options.fd);
+  const logger = createLogger(
+    options,
+    options.onLine === undefined ? output : withLineListener(output, options.onLine),
+  );
+  output.onDropped = (dropped) =>
+    logger.warn({ dropped }, `could not write ${dropped} log lines, because the log was blocked or its disk was full`);
   return {
-    logger: createLogger(options, options.onLine === undefined ? output : withLineListener(output, options.onLine)),
+    logger,
     forwardingLogger: () => createLogger({ ...options, level: "info" }, output),
-    isBackedUp: () => backedUp,
-    flush: () => {
-      try {
-        destination.flushSync();
-      } catch {
-        // The destination is not open yet or its reader has exited, so there is nowhere to report the error.
-      }
-    },
+    isBackedUp: () => output.isBackedUp,
   };
 }
 

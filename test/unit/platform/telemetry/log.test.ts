@@ -13,10 +13,12 @@ async function linesOf(write: (logger: Logger) => void): Promise<readonly Record
 async function textOf(write: (logger: Logger) => void, prefixed = false): Promise<readonly string[]> {
   const path = join(await tempDir(), "log");
   const handle = await open(path, "w");
-  const log = createLog({ level: "info", base: { node: "n1" }, fd: handle.fd, prefixed });
-  await new Promise((resolve) => setImmediate(resolve));
-  write(log.logger);
-  log.flush();
+  let logged = "";
+  const onLine = (line: string) => {
+    logged += line;
+  };
+  write(createLog({ level: "info", base: { node: "n1" }, fd: handle.fd, prefixed, onLine }).logger);
+  await expect.poll(() => readFile(path, "utf8"), { timeout: 10_000 }).toBe(logged);
   const text = await readFile(path, "utf8");
   await handle.close();
   return text.split("\n").filter((line) => line !== "");
@@ -31,9 +33,8 @@ describe("log", () => {
       logger.child({ part: "x" }).warn("d");
       logger.info("e");
     }, true);
-    // A line that is already being written asynchronously may appear after the flushed ones.
     const messages = lines.map((line) => `${JSON.parse(line.slice(3)).msg} ${line.slice(0, 3)}`);
-    expect(messages.sort()).toEqual(["a <6>", "b <4>", "c <3>", "d <4>", "e <6>"]);
+    expect(messages).toEqual(["a <6>", "b <4>", "c <3>", "d <4>", "e <6>"]);
   });
 
   test("writes one JSON line per entry, with the node, the level name and bigints as strings", async () => {
