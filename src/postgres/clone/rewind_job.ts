@@ -23,6 +23,7 @@ import { guardKeptWal } from "../data_replacement/kept_data.js";
 import { slotName } from "../replication/slots.js";
 import { localTransaction } from "../rulesets/ruleset_table.js";
 import { fence } from "../server/fence.js";
+import { ensurePassfile } from "../server/passfile.js";
 import type { SafeStartOptions } from "../server/start_options.js";
 import { walsenderOptions } from "../server/timeouts.js";
 import { connectRemote } from "../session/connect_remote.js";
@@ -224,7 +225,7 @@ async function recoverUntilConsistent({ self, term, source, start, startReceivin
         ...libpqTarget(address),
         user: replicationUser,
         application_name: name,
-        password: credentials.replicationPassword,
+        passfile: await ensurePassfile(start, credentials),
         options: walsenderOptions(start.userSettings),
         connect_timeout: String(CONNECT_TIMEOUT_S),
         ...TCP_KEEPALIVES,

@@ -9,6 +9,7 @@ import type { NodeId } from "../../core/ruleset/ruleset.js";
 import type { Lsn } from "../../core/wal/lsn.js";
 import type { Term } from "../../core/wal/position.js";
 import { RejoinCheck } from "../clone/rejoin_check.js";
+import { readAutoConf } from "../data_directory/auto_conf.js";
 import { precreateFirstSegment } from "../data_directory/first_segment.js";
 import { truncatePartialRecord } from "../data_directory/partial_record.js";
 import type { ActionOf, LocalPostgresOptions, RevokedFacts } from "../local_options.js";
@@ -21,6 +22,7 @@ import { ensureSlots } from "../replication/slots.js";
 import { inspectTrailingWal, type StoppedReplication, stopReplication } from "../replication/stop_replication.js";
 import { listRulesets } from "../rulesets/ruleset_table.js";
 import type { Instance } from "../server/instance.js";
+import { ensurePassfile, passfilePath } from "../server/passfile.js";
 import { hasReplayedLock, mayBeLock } from "../server/replayed_locks.js";
 import { walsenderOptions } from "../server/timeouts.js";
 import { conninfo, TCP_KEEPALIVES } from "../session/conninfo.js";
@@ -112,13 +114,27 @@ export class Following {
     const { lifecycle, sources } = this;
     const credentials = sources.credentials();
     const control = createPostgresControl(lifecycle.requireInstance());
+    const settings = upstreamSettings(this.options, term, address, isRelayed);
+    if (this.followed !== null)
+      settings.primary_conninfo = await this.keepIfEquivalent(settings.primary_conninfo, credentials);
     await Promise.all([
-      control.setAutoConf(upstreamSettings(this.options, term, address, credentials, isRelayed)),
+      ensurePassfile(this.options.start, credentials),
+      control.setAutoConf(settings),
       begins === null ? null : this.makeFirstSegment(term, begins),
     ]);
     await control.reload();
     this.followed = { leader, term, begins: null, isRelayed };
     this.configuredAddress = address;
+  }
+
+  /**
+   * Up to 0.5.0, `primary_conninfo` contained the password. That alone is no reason to change it: the walreceiver would
+   * stop until replay has caught up, and PostgreSQL logs only new values.
+   */
+  private async keepIfEquivalent(wanted: string, { replicationPassword: password }: Credentials): Promise<string> {
+    const { start } = this.options;
+    const withPassword = wanted.replace(conninfo({ passfile: passfilePath(start) }), () => conninfo({ password }));
+    return (await readAutoConf(start.dataDir)).primary_conninfo === withPassword ? withPassword : wanted;
   }
 
   async setRelayed(op: OpId, { term, nodes }: ActionOf<"set_relayed">): Promise<PostgresReport> {
@@ -154,15 +170,15 @@ export class Following {
     if (this.followed === null) return;
     await this.startWalreceiver(this.followed).catch((error: unknown) =>
       this.options.warn(
-        "could not update the replication password in primary_conninfo; this standby may be unable to reconnect",
+        "could not update the replication password file; this standby may be unable to reconnect",
         error,
       ),
     );
   }
 
   /**
-   * Updates `primary_conninfo` if the followed node's address has changed. Never rejects, because `UpstreamMonitor`
-   * retries.
+   * Updates `primary_conninfo` if the followed node's address has changed, and repairs the password file. Never
+   * rejects, because `UpstreamMonitor` retries.
    */
   async redirect(node: NodeId, knownAddress: ServerAddress | null = null): Promise<void> {
     const { followed } = this;
@@ -172,6 +188,7 @@ export class Following {
       // Until the leader reports its status, the settings of the previous sidecar are better than a guess.
       if (address.tls?.isAssumed === true && this.configuredAddress === null) return;
       if (!isDeepStrictEqual(address, this.configuredAddress)) await this.startWalreceiver(followed, address);
+      else await ensurePassfile(this.options.start, this.sources.credentials());
     } catch (error) {
       this.options.warn(`could not update the address of ${node} in primary_conninfo; retrying`, error);
     }
@@ -335,14 +352,13 @@ export function upstreamSettings(
   { self, incarnation, start }: LocalPostgresOptions,
   term: Term,
   address: ServerAddress,
-  { replicationPassword }: Credentials,
   isRelayed = false,
 ): Record<"primary_conninfo" | "primary_slot_name", string> {
   return {
     primary_conninfo: conninfo({
       ...libpqTarget(address),
       user: start.hba.replicationUser,
-      password: replicationPassword,
+      passfile: passfilePath(start),
       application_name: isRelayed ? relayedName(self, term) : followerName(self, term),
       connect_timeout: "3",
       // Not needed for streaming. From version 17 on, PostgreSQL uses it to synchronize the leader's logical slots.

@@ -4,6 +4,7 @@ import type { Position } from "../../core/wal/position.js";
 import { formatPosition } from "../../core/wal/position.js";
 import { noteProgress, type ProgressDeadline } from "../../platform/progress.js";
 import type { Instance } from "../server/instance.js";
+import { ensurePassfile } from "../server/passfile.js";
 import { serverDeadline } from "../server/server_progress.js";
 import { walsenderOptions } from "../server/timeouts.js";
 import { conninfo } from "../session/conninfo.js";
@@ -41,7 +42,7 @@ export async function catchUp(options: CatchUpOptions): Promise<void> {
     primary_conninfo: conninfo({
       ...libpqTarget(address),
       user: options.replicationUser,
-      password: credentials.replicationPassword,
+      passfile: await ensurePassfile(instance.start, credentials),
       application_name: options.name,
       connect_timeout: "3",
       options: walsenderOptions(instance.start.userSettings),

@@ -28,6 +28,11 @@ export function conninfo(settings: Readonly<Record<string, string>>): string {
     .join(" ");
 }
 
+/** The line of a password file that applies to every connection. */
+export function passfileLine(password: string): string {
+  return `*:*:*:*:${password.replace(/[\\:]/g, "\\$&")}\n`;
+}
+
 /** Patterns for the password file in a connection string: https://www.postgresql.org/docs/current/libpq-pgpass.html */
 const PASSFILE_IN_URI = /[?&]passfile=([^&]*)/;
 const PASSFILE_KEYWORD = /(?:^|\s)passfile\s*=\s*(?:'((?:[^'\\]|\\.)*)'|(\S+))/;

@@ -45,6 +45,10 @@ const STATEMENT_PARAMETERS: Readonly<Record<string, string>> = {
   log_statement: "none",
   log_duration: "off",
   log_min_duration_statement: "-1",
+  // A sampled or failed ALTER ROLE would be logged with its SCRAM verifier.
+  log_min_duration_sample: "-1",
+  log_transaction_sample_rate: "0",
+  log_min_error_statement: "panic",
   // Without the extension, PostgreSQL accepts this as a placeholder.
   "pgaudit.log": "none",
 };

@@ -3,10 +3,9 @@ import type { LocalPostgresOptions } from "../../../../src/postgres/local_option
 import { upstreamSettings } from "../../../../src/postgres/operations/following.js";
 
 function conninfoOf(major: number, userSettings = {}): string {
-  const start = { binaries: { major }, hba: { replicationUser: "r" }, userSettings };
+  const start = { stateDir: "/state", binaries: { major }, hba: { replicationUser: "r" }, userSettings };
   const options = { self: "n2", incarnation: "0123456789abcdef", start } as unknown as LocalPostgresOptions;
-  const passwords = { superuserPassword: "", replicationPassword: "sesame" };
-  return upstreamSettings(options, 7n, { host: "h", port: 5432 }, passwords).primary_conninfo;
+  return upstreamSettings(options, 7n, { host: "h", port: 5432 }).primary_conninfo;
 }
 
 test("primary_conninfo sets timeouts unless they are configured, and dbname from PostgreSQL 17 on", () => {

@@ -18,7 +18,7 @@ import { readCloneMarker } from "../../../../postgres/data_replacement/clone_mar
 import { finishSwap, swap } from "../../../../postgres/data_replacement/swap.js";
 import { type PrivateServer, startPrivateServer } from "../../../../postgres/private_server/private_server.js";
 import { readLogPart } from "../../../../postgres/server/collector_log.js";
-import { conninfo, TCP_KEEPALIVES } from "../../../../postgres/session/conninfo.js";
+import { conninfo, passfileLine, TCP_KEEPALIVES } from "../../../../postgres/session/conninfo.js";
 import { traitsOf } from "../../../../postgres/versions.js";
 import type { DataNodeContext } from "../../../../sidecar/node/service.js";
 import { type CopyJson, sourceShape } from "../../schema.js";
@@ -182,7 +182,7 @@ export class SourceCopy {
     const [passfile, sslrootcert] = [join(this.directory, "pgpass"), join(this.directory, "ca.crt")];
     await writeFileDurably({
       path: passfile,
-      content: `*:*:*:*:${(source.password ?? "").replace(/[\\:]/g, "\\$&")}\n`,
+      content: passfileLine(source.password ?? ""),
       user,
     });
     await (source.ca === null
