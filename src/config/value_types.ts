@@ -142,7 +142,7 @@ export const walSegment = size(WAL_SEGMENT).refine((kb) => kb === null || Number
 /** A new cluster uses UTF-8, and initdb rejects a locale with another encoding. */
 export const locale = z
   .string({ error: invalidValue("a locale", LOCALE_HINT) })
-  .regex(/^(C|[A-Za-z][\w@-]*\.(UTF-8|utf-?8)(@\w+)?)$/, {
+  .regex(/^(C|[A-Za-z][\w@-]*\.[Uu][Tt][Ff]-?8(@\w+)?)$/, {
     error: invalidValue("a UTF-8 locale", LOCALE_HINT),
   });
 

@@ -59,7 +59,7 @@ const ACCEPTED: readonly Case[] = [
     (config) => config.nodes[0]?.postgres.wal_segment_kb,
     4096,
   ],
-  ...["C", "C.UTF-8", "de_DE.utf8", "sr_RS.UTF-8@latin"].map(
+  ...["C", "C.UTF-8", "de_DE.utf8", "en_US.UTF8", "en_US.Utf-8", "sr_RS.UTF-8@latin"].map(
     (locale) =>
       [
         `locale: ${locale}`,
