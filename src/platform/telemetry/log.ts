@@ -25,6 +25,8 @@ export interface Log {
   forwardingLogger(): Logger;
   /** Whether lines are accumulating in memory because the reader is slow. */
   isBackedUp(): boolean;
+  /** Keeps the process alive for at most a second, until buffered lines are written. */
+  flush(): void;
 }
 
 /** Creates a JSON Lines logger that redacts passwords. */
@@ -40,6 +42,7 @@ export function createLog(options: LogOptions): Log {
     logger,
     forwardingLogger: () => createLogger({ ...options, level: "info" }, output),
     isBackedUp: () => output.isBackedUp,
+    flush: () => void output.flush(),
   };
 }
 
