@@ -221,6 +221,8 @@ export const statusShape = z.looseObject({
   term: count.nullable(),
   leader: id.nullable(),
   established: z.boolean(),
+  /** Present in the status of an established leader while its client access is closed. */
+  rejects_clients: z.boolean().optional(),
   paused: z.boolean(),
   quorum_lsn: lsn.nullable(),
   ruleset: z

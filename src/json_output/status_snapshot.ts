@@ -82,6 +82,7 @@ export function buildSnapshot(state: State, options: SnapshotOptions, rates: Rep
     term: effective === undefined && leader === null ? null : Number(term),
     leader: leader?.node ?? null,
     established: leader?.established ?? false,
+    ...clientAccessJson(state),
     paused: state.durable.pause.paused,
     pause: { number: state.durable.pause.number, by: state.durable.pause.by === "" ? null : state.durable.pause.by },
     quorum_lsn: lsnText(leader?.quorumLsn ?? null),
@@ -113,6 +114,11 @@ export function buildSnapshot(state: State, options: SnapshotOptions, rates: Rep
             memberAddresses(effective, addresses, observed).filter(({ id }) => !isWitness(effective, id)),
           ),
   };
+}
+
+/** Only the leader reports this, because it does not publish each change of its client access. */
+function clientAccessJson({ volatile: { leading, postgres } }: State): { readonly rejects_clients?: true } {
+  return leading?.stage === "established" && postgres.clientAccess !== "open" ? { rejects_clients: true } : {};
 }
 
 function survivedFailures(

@@ -107,11 +107,12 @@ async function fetchNodeStatus(
   return parsed.success ? { id: node.id, status: parsed.data } : null;
 }
 
-/** Whether a leader is established, and all members vote, stream and listen. `quorate status` checks more. */
+/** Whether a leader accepts clients, and all members vote, stream and listen. `quorate status` checks more. */
 export function isHealthy(status: LocalStatus): boolean {
   return (
     status.leader !== null &&
     status.established &&
+    status.rejects_clients !== true &&
     members(status).every((node) => describeNodeProblem(status, node) === null)
   );
 }
@@ -122,6 +123,7 @@ export function describeProblem(status: LocalStatus | null): string {
   if (status.blocked !== null) return `blocked: ${status.blocked.reason}. Hint: ${status.blocked.next_step}`;
   if (status.leader === null) return "no leader";
   if (!status.established) return `${status.leader} is leader of term ${status.term} but not yet established`;
+  if (status.rejects_clients === true) return `${status.leader} does not accept clients yet`;
   const problems = members(status).flatMap((node) => describeNodeProblem(status, node) ?? []);
   return problems.length === 0 ? "no problems found" : problems.join("; ");
 }

@@ -50,7 +50,7 @@ export function explainCluster({ cluster, answers: responses, startHint }: Expla
     };
   }
   const { blocked, leader, established, term } = status;
-  const writable = leader !== null && established && blocked === null;
+  const writable = leader !== null && established && blocked === null && status.rejects_clients !== true;
   const paused = status.paused ? ["automatic failover is paused: a failed leader will not be replaced"] : [];
   const requests = responses.flatMap((response) => response.status?.orders ?? []);
   const copies = describeDataCopies(status);
@@ -90,6 +90,7 @@ export function explainCluster({ cluster, answers: responses, startHint }: Expla
 function summarize(status: StatusJson, writable: boolean): string {
   const { leader, term, established, blocked, ruleset, system_identifier } = status;
   if (writable) return `${leader} is the leader in term ${term} and accepts writes`;
+  if (status.rejects_clients === true) return `${leader} is the leader in term ${term}, but rejects client connections`;
   if (leader !== null && established) return `${leader} is the leader in term ${term}, but all commits are blocked`;
   if (leader !== null)
     return `${leader} was promoted in term ${term}, but is not established and does not accept writes yet`;

@@ -19,6 +19,8 @@ export const WARNING_CODES: readonly unknown[] = [
   // Only the slot's consumer can end these.
   ...["logical_slot_unconsumed", "physical_slot_unconsumed"],
   ...["wal_budget_exceeded", "slot_disk_space_low"],
+  // Running sidecars use the last addresses.
+  "dns_slow",
   "package_upgraded",
   "minor_check_overdue",
   ...["logical_slot_kept_by_leader_alone", "subscription_may_lose_rows", "move_under_way", "moved_away"],
@@ -73,6 +75,7 @@ export function misroutesClients({ code }: { readonly code?: unknown }): boolean
 export interface HealthInput {
   readonly leader: string | null;
   readonly established: boolean;
+  readonly rejects_clients?: boolean | undefined;
   readonly term: number | null;
   readonly paused: boolean;
   readonly ruleset: RulesetOutput["ruleset"];
@@ -97,12 +100,12 @@ export interface HealthInput {
 }
 
 /**
- * A cluster is healthy if a leader is established, elections are not paused, every other member votes and streams from
+ * A cluster is healthy if a leader accepts clients, elections are not paused, every other member votes and streams from
  * the leader, no member reports a problem, the fault tolerance is as high as the ruleset allows, and all poolers route
  * to the leader. Nodes outside the ruleset are ignored.
  */
 export function clusterState(input: HealthInput): ClusterState {
-  if (input.leader === null || !input.established) return "no_leader";
+  if (input.leader === null || !input.established || input.rejects_clients === true) return "no_leader";
   return degradedReason(input) === null ? "healthy" : "degraded";
 }
 
@@ -187,7 +190,7 @@ export function headline(input: HealthInput & { readonly blocked: { readonly cod
     return "not bootstrapped: an existing PostgreSQL server is waiting to be adopted";
   if (blocked?.code === "restore_required") return "not bootstrapped: waiting for quorate restore";
   if (leader === null) return "no leader: writes are unavailable";
-  if (!established) return "not accepting writes yet";
+  if (!established || input.rejects_clients === true) return "not accepting writes yet";
   if (blocked !== null) return "commits are blocked";
   const reason = degradedReason(input);
   if (reason !== null) return `degraded: ${reason}`;

@@ -322,8 +322,6 @@ export class TestCluster {
    */
   async untilHealthy(): Promise<LocalStatus & { readonly leader: string }> {
     await this.untilStatus("a healthy cluster", isHealthy);
-    // Without standbys to wait for, the status can be healthy just before client access opens.
-    if (this.ids.length === 1) await this.untilLeader();
     let last = "";
     // A former leader retries its unarchived WAL one minute after the archive rejected it.
     const status = await waitForValue(

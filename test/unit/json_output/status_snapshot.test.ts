@@ -2,11 +2,13 @@ import { describe, expect, test } from "vitest";
 import type { NodeStatus } from "../../../src/core/messages/nodes.js";
 import type { RulesetRecord } from "../../../src/core/ruleset/ruleset.js";
 import { initialDurable } from "../../../src/core/state/durable.js";
+import type { Leading } from "../../../src/core/state/leading.js";
 import { initialState } from "../../../src/core/state/state.js";
 import { isOnlyWarning } from "../../../src/core/status/cluster_state.js";
 import { timingsFrom } from "../../../src/core/timings.js";
 import { buildSnapshot } from "../../../src/json_output/status_snapshot.js";
 import { ReplayMeter } from "../../../src/sidecar/event_loop/replay_meter.js";
+import { makeLeader, nodeAt } from "../core/term/lease_nodes.js";
 import { STATUS } from "../sidecar/http/fake_view.js";
 
 const NOW_MS = 60_000;
@@ -237,4 +239,16 @@ test("does not advise starting a running node that an election is waiting for", 
   const n3 = { ...empty, postgres: "failed", whyNot: "FAULT" } as const;
   expect(snapshotWith({ n2: { ...empty, blocked }, n3 }).blocked?.next_step).toContain("FAULT");
   expect(snapshotWith({ n2: { ...empty, blocked }, n3: null }).blocked?.next_step).toBe("START");
+});
+
+test("an established leader reports that it rejects clients until its client access is open", () => {
+  const ctx = nodeAt("n1", NOW_MS);
+  makeLeader(ctx, NOW_MS);
+  const more = { syncStandbyNames: "", senders: {}, request: {}, history: null, relays: [], quorumLsn: null };
+  ctx.set({ leading: { ...ctx.volatile.leading, ...more } as unknown as Leading });
+  const options = { cluster: "shop", addresses: [], superuser: "postgres" };
+  const rejectsClients = () => buildSnapshot(ctx.state(), options, new ReplayMeter()).rejects_clients;
+  expect(rejectsClients()).toBe(true);
+  ctx.setPostgres({ clientAccess: "open" });
+  expect(rejectsClients()).toBeUndefined();
 });

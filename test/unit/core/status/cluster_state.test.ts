@@ -33,6 +33,10 @@ it("is degraded while a member reports a problem, even if all nodes are up", () 
   expect(clusterState(withProblemOn("n2"))).toBe("degraded");
 });
 
+it("is not healthy until the leader accepts clients", () => {
+  expect(clusterState({ ...healthy, rejects_clients: true })).toBe("no_leader");
+});
+
 it("ignores the problems of a non-member", () => {
   expect(clusterState(withProblemOn("n9"))).toBe("healthy");
 });
