@@ -1,4 +1,5 @@
 import { expect, onTestFinished, type TestContext, test } from "vitest";
+import type { LocalStatusNode } from "../../src/local_cluster/cluster_status.js";
 import { sendSignal } from "../../src/local_cluster/proc_files.js";
 import { conninfoValue } from "../../src/postgres/session/conninfo.js";
 import { skipUnless } from "../support/runner/skip.js";
@@ -66,4 +67,35 @@ test("followers stream from the new address of a leader whose DNS record changes
   await waitFor("the new address", HEAL_MS, async () => (await upstreamOf(cluster, follower)) === "127.0.0.2");
   await load.stopAndVerify();
   expect(await cluster.untilHealthy()).toMatchObject({ leader, term });
+});
+
+test("restarts, fails over and runs commands while the first DNS server is down", {
+  ...NEEDS_NAMESPACE,
+  timeout: 360_000,
+}, async (context) => {
+  const { cluster, dns } = await bootstrapWithDns(context);
+  const load = await loadOn(cluster);
+  await dns.loseFirstServer();
+  await cluster.killNodes(cluster.ids);
+  cluster.startAll();
+  const { leader, term } = await cluster.untilHealthy();
+  await load.expectProgress();
+
+  await cluster.killNode(leader);
+  await cluster.untilLeaderAfter(term);
+  await load.expectProgress();
+  cluster.start(leader);
+  await cluster.untilHealthy();
+
+  const { stdout, stderr } = await dns.command(leader, "status", "-o", "json");
+  expect(stderr).toBe("");
+  expect(JSON.parse(stdout).warnings).toContainEqual(expect.stringContaining("n1.db.example"));
+  await dns.command(leader, "switchover", "--to", leader);
+  expect(await cluster.untilHealthy()).toMatchObject({ leader });
+
+  const isSlow = ({ troubles }: LocalStatusNode) => troubles?.some(({ code }) => code === "dns_slow");
+  await cluster.untilStatus("the warning", ({ nodes }) => nodes.every(isSlow));
+  await dns.restoreResolution();
+  await load.stopAndVerify();
+  await cluster.untilStatus("the end of the warning", ({ nodes }) => !nodes.some(isSlow));
 });

@@ -15,6 +15,7 @@ import { BackgroundChecks, dutyRoleOf } from "../../sidecar/node/background_chec
 import { certificateExpiryService } from "../../sidecar/node/certificate_expiry.js";
 import { ClientRouting } from "../../sidecar/node/client_routing.js";
 import { DivergedWalService } from "../../sidecar/node/diverged_wal.js";
+import { startDnsMonitor } from "../../sidecar/node/dns_monitor.js";
 import { startLeaderHostProbe } from "../../sidecar/node/leader_host_probe.js";
 import type { LocalNode } from "../../sidecar/node/local_node.js";
 import { OutageService } from "../../sidecar/node/outages/service.js";
@@ -107,6 +108,7 @@ export async function createServices(context: NodeContext, options: Options) {
       requests: membership.requests,
       restart: () => options.apply(context, null),
     }),
+    backgroundService("first", () => startDnsMonitor(context)),
     // It stores only the duties that have been added.
     checks,
   ]);

@@ -9,6 +9,7 @@ import type { TestCluster } from "./cluster.js";
 
 /** The address of a DNS server that never responds, as if its host were down. */
 const UNRESPONSIVE_DNS = "127.0.0.253";
+const WORKING_DNS = "127.0.0.252";
 /** The default timeout of one DNS query. */
 const QUERY_TIMEOUT_MS = 5_000;
 
@@ -108,6 +109,27 @@ export class PrivateDns {
     };
   }
 
+  /** Makes each lookup succeed only after the query to the first of two DNS servers has timed out. */
+  async loseFirstServer(): Promise<void> {
+    const second = createSocket("udp4").bind(53, WORKING_DNS);
+    await once(second, "listening");
+    this.server.once("close", () => second.close());
+    second.on("message", (query, { port, address }) => second.send(answer(query, HOST), port, address));
+    await writeFile(this.files.resolver, `nameserver ${UNRESPONSIVE_DNS}\nnameserver ${WORKING_DNS}\n`);
+    await this.breakResolution();
+  }
+
+  /** Runs a command with a node's name resolution. Rejects unless it exits with 0. */
+  command(id: string, ...args: readonly string[]): Promise<{ readonly stdout: string; readonly stderr: string }> {
+    const { cluster } = this;
+    return promisify(execFile)(process.execPath, [
+      cluster.wrappers.get(id) ?? "",
+      ...args,
+      "-c",
+      cluster.configs.get(id) ?? "",
+    ]);
+  }
+
   async restoreResolution(): Promise<void> {
     const lines = [...this.#addresses].map(([id, address]) => `${address} ${id}.db.example\n`);
     await writeFile(this.files.hosts, `127.0.0.1 localhost\n${lines.join("")}`);
@@ -118,5 +140,15 @@ export class PrivateDns {
 function nxdomain(query: Buffer): Buffer {
   const response = Buffer.from(query);
   response.writeUInt16BE(0x8183, 2);
+  return response;
+}
+
+/** Responds to a query of type A with the address, and to any other with no record: RFC 1035, section 4.1.3. */
+function answer(query: Buffer, ip: string): Buffer {
+  const isA = query.readUInt16BE(query.length - 4) === 1;
+  const record = isA ? [0xc0, 12, 0, 1, 0, 1, 0, 0, 0, 0, 0, 4, ...ip.split(".").map(Number)] : [];
+  const response = Buffer.from([...query, ...record]);
+  response.writeUInt16BE(0x8180, 2);
+  response.writeUInt16BE(Number(isA), 6);
   return response;
 }

@@ -30,3 +30,10 @@ test("recovers the host name from each connection string", () => {
     expect(firstHost(conninfoValue(text, "host") ?? "")).toBe("db2.example");
   }
 });
+
+test("leaves no lookup to libpq while DNS is slow", () => {
+  const slow = { host: "db2", port: 5432, resolved: ["10.0.0.3"] };
+  expect(libpqTarget(slow)).toMatchObject({ host: "db2", hostaddr: "10.0.0.3" });
+  const known = { ip: "10.0.0.2", current: false };
+  expect(libpqTarget({ ...slow, known })).toMatchObject({ host: "db2,db2", hostaddr: "10.0.0.3,10.0.0.2" });
+});
