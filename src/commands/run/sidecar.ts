@@ -290,7 +290,6 @@ async function stopAll(running: Running, mode: ShutdownMode): Promise<void> {
       .catch((err: unknown) =>
         log.logger.warn({ err }, "could not remove the sidecar's lock file; the next start will ignore it"),
       );
-    log.flush();
   }
 }
 

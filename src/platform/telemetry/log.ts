@@ -25,8 +25,6 @@ export interface Log {
   forwardingLogger(): Logger;
   /** Whether lines are accumulating in memory because the reader is slow. */
   isBackedUp(): boolean;
-  /** Keeps the process alive for at most a second, until buffered lines are written. */
-  flush(): void;
 }
 
 /** Creates a JSON Lines logger that redacts passwords. */
@@ -42,7 +40,6 @@ export function createLog(options: LogOptions): Log {
     logger,
     forwardingLogger: () => createLogger({ ...options, level: "info" }, output),
     isBackedUp: () => output.isBackedUp,
-    flush: () => void output.flush(),
   };
 }
 
