@@ -95,6 +95,23 @@ for (const { step, victim, delayMs } of cases)
     process.stderr.write(`seed ${SEED}, ${victim}, ${step}: PostgreSQL ${major}\n`);
   });
 
+test("all nodes are killed at the decision, and complete the upgrade without data loss", {
+  ...NEEDS_PAIR,
+  tags: ["gate-tools"],
+}, async (context) => {
+  const cluster = await oldCluster(context, { customize: withLastAsWitness });
+  cluster.startAll();
+  const load = await loadOn(cluster);
+  const until = watchSteps(cluster, await cluster.leader());
+  const command = startCommand(cluster);
+  for (const step of ["prepare", "upgrade_decided"]) await until(step);
+  command.kill("SIGKILL");
+  await cluster.killNodes(cluster.ids);
+  cluster.startAll();
+  expect(await expectWhole(cluster)).toBe(PAIR.next.major);
+  await load.stopAndVerify();
+});
+
 test("the command is killed and repeated at every step", NEEDS_PAIR, async (context) => {
   const cluster = await oldCluster(context, { customize: withLastAsWitness });
   cluster.startAll();
