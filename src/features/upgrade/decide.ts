@@ -57,3 +57,10 @@ export function slotsWouldBeLost(slots: readonly string[]): CodedError {
     `the upgrade would lose the position of: ${slots.join(", ")}. Hint: add --drop-slots, and resynchronize them afterwards.`,
   );
 }
+
+export function sidecarsTooOld(nodes: readonly string[]): CodedError {
+  return new CodedError(
+    "old_sidecar",
+    `a major upgrade needs Quorate 0.6.0 or later on every node. Hint: upgrade Quorate on ${nodes.join(", ")}.`,
+  );
+}

@@ -11,6 +11,12 @@ export type UpgradeFailure = z.infer<typeof failure>;
 const extension = z.object({ database: z.string(), name: z.string(), version: z.string(), available: z.string() });
 export type OutdatedExtension = z.infer<typeof extension>;
 
+const index = z.object({ database: z.string(), schema: z.string(), name: z.string(), reason: z.string() });
+export type AffectedIndex = z.infer<typeof index>;
+
+/** Absent in 0.5.0, which compares neither the formats of the nodes nor checks Debian's registration. */
+const comparesNodes = z.boolean().optional();
+
 const report = z.object({
   from: count,
   to: count,
@@ -23,6 +29,10 @@ const report = z.object({
   lost_slots: z.array(z.string()),
   unlogged_tables: count,
   outdated_extensions: z.array(extension),
+  /** Those of pg_upgrade, with their lists, and the faults that all nodes share. */
+  warnings: z.array(z.string()).default([]),
+  /** The reason is `text_search` or `unicode`. */
+  indexes_to_rebuild: z.array(index).default([]),
 });
 export type RehearsalReport = z.infer<typeof report>;
 
@@ -60,6 +70,7 @@ export type UpgradeRecord = z.infer<typeof upgradeRecordShape>;
 
 const state = z.object({
   kind: z.literal("state"),
+  compares_nodes: comparesNodes,
   /** The version of the data. Null on a witness. */
   major: count.nullable(),
   /** The node accepts writes, or streams from the leader. */
@@ -91,7 +102,7 @@ const request = z.discriminatedUnion("kind", [
   z.object({ kind: z.literal("rehearse"), id, to: count, cause: z.string() }),
   z.object({ kind: z.literal("start"), id, rehearsal: id, drop_slots: z.boolean(), cause: z.string() }),
   // From the leader to each node, in this order.
-  z.object({ kind: z.literal("check"), to: count }),
+  z.object({ kind: z.literal("check"), to: count, compares_nodes: comparesNodes }),
   z.object({ kind: z.literal("chunk"), offset: count, bytes: z.string() }),
   z.object({ kind: z.literal("try"), to: count }),
   z.object({ kind: z.literal("join"), plan }),
@@ -115,7 +126,14 @@ const response = z.discriminatedUnion("kind", [
   failure.extend({ kind: z.literal("refused") }),
   z.object({ kind: z.literal("done") }),
   z.object({ kind: z.literal("started"), id }),
-  z.object({ kind: z.literal("checked"), role: z.enum(["data", "witness", "delayed"]), version: z.string() }),
+  z.object({
+    kind: z.literal("checked"),
+    role: z.enum(["data", "witness", "delayed"]),
+    version: z.string(),
+    /** Empty on a witness. Both are absent in 0.5.0. */
+    format: z.record(z.string(), z.number()).optional(),
+    lost_slots: z.array(z.string()).optional(),
+  }),
   z.object({ kind: z.literal("tried"), stage_ms: z.number(), outdated_extensions: z.array(extension) }),
   z.object({ kind: z.literal("voted"), vote }),
 ]);

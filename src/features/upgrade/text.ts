@@ -1,3 +1,4 @@
+import { identifier, psqlCommand, sql } from "../../core/sql_hint.js";
 import { formatDuration } from "../../platform/format.js";
 import type { RehearsalReport, UpgradeJson } from "./schema.js";
 
@@ -15,6 +16,7 @@ export function renderRehearsal(report: RehearsalReport, hasBackup: boolean): st
     lost_slots.length > 0 && `These lose their position: ${lost_slots.join(", ")}.`,
     unlogged_tables > 0 && `Unlogged tables are emptied, as in a failover: ${unlogged_tables}.`,
     delayed_observers.length > 0 && `Delayed observers keep their old data: ${delayed_observers.join(", ")}.`,
+    ...warningLines(report),
   ]
     .filter((line) => line !== false)
     .join("\n");
@@ -34,5 +36,18 @@ export function renderUpgrade({ outcome, to, plan, needs, pending_nodes, backup 
     ...pending_nodes.map((node) => `${node} is not streaming yet. Its sidecar completes the upgrade when it starts.`),
     ...plan.delayed_observers.map((node) => `When the old data of ${node} is no longer needed: quorate reinit ${node}`),
     ...(extensions.length === 0 ? [] : ["These extensions were outdated at the upgrade:", ...extensions]),
+    ...warningLines(plan),
   ].join("\n");
+}
+
+function warningLines({ to, warnings, indexes_to_rebuild: indexes }: RehearsalReport): string[] {
+  const lines = warnings.map((text) => `Warning: ${text.replaceAll("\n", "\n  ")}`);
+  if (indexes.some(({ reason }) => reason === "text_search"))
+    lines.push(
+      "Warning: text search will follow the database's locale provider. Recompute any stored tsvector values.",
+    );
+  if (indexes.length > 0) lines.push(`These indexes can miss rows until you rebuild them on PostgreSQL ${to}:`);
+  for (const { database, schema, name } of indexes)
+    lines.push(`  ${psqlCommand({ database }, sql`REINDEX INDEX ${identifier(schema)}.${identifier(name)}`)}`);
+  return lines;
 }

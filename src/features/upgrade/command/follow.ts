@@ -4,6 +4,7 @@ import { CommandFailed, EXIT } from "../../../admin_client/errors.js";
 import { callJsonRpc } from "../../../admin_client/sidecars/json_request.js";
 import { abortableSleep, progressPrinter } from "../../../admin_client/waiting.js";
 import { deadlineAfter } from "../../../platform/polling.js";
+import { sidecarsTooOld } from "../decide.js";
 import {
   type RehearsalReport,
   UPGRADE_STATE_RPC,
@@ -31,6 +32,11 @@ const INTERRUPTED: UpgradeFailure = {
   message: "a sidecar has restarted or is unreachable",
 };
 
+export function refuseOldSidecars(nodes: readonly string[]): void {
+  const { code, message } = sidecarsTooOld(nodes);
+  if (nodes.length > 0) throw new CommandFailed(EXIT.refused, code, message);
+}
+
 /** Omits the nodes that do not respond. @throws if a sidecar is too old. */
 export async function fetchUpgradeStates(cluster: Cluster): Promise<readonly NodeState[]> {
   const replies = await Promise.all(
@@ -40,12 +46,7 @@ export async function fetchUpgradeStates(cluster: Cluster): Promise<readonly Nod
     })),
   );
   const old = replies.filter(({ reply }) => !reply.ok && reply.unimplemented === true).map(({ node }) => node);
-  if (old.length > 0)
-    throw new CommandFailed(
-      EXIT.refused,
-      "old_sidecar",
-      `quorate upgrade needs version 0.5.0 or later on every node. Hint: upgrade Quorate on ${old.join(", ")}.`,
-    );
+  refuseOldSidecars(old);
   return replies.flatMap(({ node, reply }) => (reply.ok && reply.result ? [{ ...reply.result, node }] : []));
 }
 

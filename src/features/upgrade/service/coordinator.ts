@@ -2,15 +2,24 @@
 import { createReadStream } from "node:fs";
 import { CodedError, errorMessage, hasCode } from "../../../platform/errors.js";
 import { MB } from "../../../platform/format.js";
+import { deadlineAfter, pollUntil } from "../../../platform/polling.js";
 import { noteProgress } from "../../../platform/progress.js";
 import { readControlData } from "../../../postgres/data_directory/control_data.js";
 import { announce, proposeCommit } from "../../../sidecar/event_loop/upgrade_agreement.js";
 import { codeOf, type Job } from "../../../sidecar/node/jobs.js";
 import type { LocalRequests } from "../../../sidecar/node/local_requests.js";
 import type { NodeContext } from "../../../sidecar/node/service.js";
-import { requireTestedPair, slotsWouldBeLost, upgradingNodes } from "../decide.js";
+import {
+  allLostSlots,
+  requireAlike,
+  requireEqualExtensions,
+  requireFit,
+  uncheckedNodes,
+} from "../decide/compare_nodes.js";
+import { requireTestedPair, sidecarsTooOld, slotsWouldBeLost, upgradingNodes } from "../decide.js";
 import type { RehearsalReport, UpgradePlan, UpgradeRequest, UpgradeResponse } from "../schema.js";
 import { type Build, buildBundle, prepareBuild } from "./files/build.js";
+import { printable } from "./files/programs.js";
 import { removeScratch, scratchPaths } from "./files/scratch.js";
 import { readInventory } from "./inventory.js";
 import { type DataNode, runningInstance } from "./local_steps.js";
@@ -18,6 +27,7 @@ import type { UpgradePeers } from "./peers.js";
 import { awaitArchiver, whilePrimaryIsDown } from "./primary_shutdown.js";
 import type { UpgradeRecordFile } from "./record_file.js";
 import { findTargetBinaries } from "./rehearsal/host.js";
+import { findAffectedIndexes } from "./rehearsal/indexes.js";
 import { awaitCheckpointer, runStep } from "./stall.js";
 
 export interface CoordinatorParts {
@@ -42,6 +52,9 @@ export const UPGRADE_STEPS = {
 
 /** A shutdown, a start and an election, apart from the wait for the leases. */
 const RESTART_MS = 1_000;
+/** How long a sidecar that has just started may take for its takeover checks. */
+const UNCHECKED_MS = 30_000;
+const POLL_MS = 100;
 
 export class Coordinator {
   constructor(
@@ -52,11 +65,11 @@ export class Coordinator {
 
   async rehearse(): Promise<RehearsalReport> {
     const { context, local } = this.parts;
-    const { nodes, dataNodes, delayed } = await this.checkNodes();
+    const { nodes, dataNodes, delayed, checks, sharedFaults } = await this.checkNodes();
     this.enter("rehearse");
     await awaitArchiver(local.start, this.job.signal);
     // DDL during the copy can make it inconsistent. A real incompatibility fails both times.
-    const { inventory, startedMs } = await this.rehearseBuild().catch((error: unknown) => {
+    const { build, warnings, startedMs } = await this.rehearseBuild().catch((error: unknown) => {
       if (!hasCode(error, "pg_upgrade_failed")) throw error;
       return this.rehearseBuild();
     });
@@ -64,6 +77,8 @@ export class Coordinator {
     const buildMs = performance.now() - startedMs;
     this.enter("try");
     const trials = await this.onAll(dataNodes, { kind: "try", to: this.to }, "tried");
+    requireEqualExtensions(trials);
+    const { inventory } = build;
     const stageMs = Math.max(...trials.map(({ stage_ms }) => stage_ms));
     return {
       from: local.start.binaries.major,
@@ -71,16 +86,18 @@ export class Coordinator {
       nodes,
       delayed_observers: delayed,
       estimated_downtime_ms: Math.round(buildMs + stageMs + RESTART_MS + context.config.timings.detect_ms),
-      lost_slots: inventory.lostSlots,
+      lost_slots: allLostSlots(inventory.lostSlots, checks),
       unlogged_tables: inventory.databases.reduce((sum, { unlogged_tables }) => sum + unlogged_tables, 0),
       outdated_extensions: trials[0]?.outdated_extensions ?? [],
+      warnings: [...warnings, ...sharedFaults].map(printable),
+      indexes_to_rebuild: await this.locally(() => findAffectedIndexes(runningInstance(local), build, warnings)),
     };
   }
 
   /** Returns once the commit has been proposed. If this rejects before, the old version continues. */
   async upgrade(report: RehearsalReport, { drop_slots, cause }: Extract<UpgradeRequest, { kind: "start" }>) {
     const { context, peers, file } = this.parts;
-    const { term, members, nodes, dataNodes } = await this.checkNodes();
+    const { term, members, nodes, dataNodes, checks } = await this.checkNodes();
     if (nodes.join() !== report.nodes.join())
       throw new CodedError(
         "rehearsal_outdated",
@@ -88,7 +105,7 @@ export class Coordinator {
       );
     this.enter("prepare");
     const build = await this.prepare();
-    const { lostSlots } = build.inventory;
+    const lostSlots = allLostSlots(build.inventory.lostSlots, checks);
     if (lostSlots.length > 0 && !drop_slots) throw slotsWouldBeLost(lostSlots);
     const plan = {
       ...report,
@@ -144,7 +161,7 @@ export class Coordinator {
       },
     );
     this.enter("pg_upgrade");
-    const wal = await this.locally((limited) => buildBundle(build, false, limited));
+    const { wal } = await this.locally((limited) => buildBundle(build, false, limited));
     this.enter("stage");
     await this.sendBundle(dataNodes);
     const votes = await this.onAll(nodes, { kind: "stage", id, checkpoint, wal }, "voted");
@@ -157,15 +174,21 @@ export class Coordinator {
     requireTestedPair(local.start.binaries.major, this.to);
     this.enter("check");
     const { term, members, nodes: all } = upgradingNodes(context.core.loop.state);
-    const checks = await this.onAll(all, { kind: "check", to: this.to }, "checked");
-    const withRole = (...roles: readonly string[]) => all.filter((_, i) => roles.includes(checks[i]?.role ?? ""));
-    if (new Set(checks.flatMap(({ role, version }) => (role === "data" ? [version] : []))).size > 1) {
-      const versions = checks.flatMap(({ role, version }, i) => (role === "data" ? [`${version} on ${all[i]}`] : []));
-      throw new CodedError("versions_differ", `found ${versions.join(", ")}. Hint: install one release everywhere.`);
-    }
+    const responses = await this.onAll(all, { kind: "check", to: this.to, compares_nodes: true }, "checked");
+    const old = responses.filter(({ format }) => format === undefined).map(({ node }) => node);
+    if (old.length > 0) throw sidecarsTooOld(old);
+    const withRole = (...roles: readonly string[]) =>
+      responses.flatMap(({ node, role }) => (roles.includes(role) ? node : []));
+    const checks = responses.filter(({ role }) => role === "data");
+    requireAlike(checks);
+    const dataMembers = withRole("data").filter((id) => members.includes(id));
+    const areChecked = () => uncheckedNodes(context.core.loop.state, dataMembers).length === 0;
+    await pollUntil(deadlineAfter(UNCHECKED_MS), POLL_MS, areChecked, this.job.signal);
     return {
       term,
       members,
+      checks,
+      sharedFaults: requireFit(context.core.loop.state, dataMembers),
       nodes: withRole("data", "witness"),
       dataNodes: withRole("data"),
       delayed: withRole("delayed"),
@@ -193,8 +216,8 @@ export class Coordinator {
   private async rehearseBuild() {
     const build = await this.prepare();
     const startedMs = performance.now();
-    await this.locally((signal) => buildBundle(build, true, signal));
-    return { inventory: build.inventory, startedMs };
+    const { warnings } = await this.locally((signal) => buildBundle(build, true, signal));
+    return { build, warnings, startedMs };
   }
 
   private sendBundle(dataNodes: readonly string[]): Promise<void> {
@@ -214,7 +237,9 @@ export class Coordinator {
   }
 
   private onAll<Kind extends UpgradeResponse["kind"]>(nodes: readonly string[], request: UpgradeRequest, kind: Kind) {
-    return Promise.all(nodes.map((node) => this.parts.peers.send(node, request, kind, this.job.signal)));
+    return Promise.all(
+      nodes.map(async (node) => ({ ...(await this.parts.peers.send(node, request, kind, this.job.signal)), node })),
+    );
   }
 
   private locally<T>(work: (signal: AbortSignal) => Promise<T>): Promise<T> {

@@ -4,6 +4,7 @@ import type { Position } from "../../../core/wal/position.js";
 import { checkDiskSpace } from "../../../platform/disk_space.js";
 import { syncFile } from "../../../platform/durable_files.js";
 import { CodedError } from "../../../platform/errors.js";
+import { readControlData } from "../../../postgres/data_directory/control_data.js";
 import { parseHistoryFile } from "../../../postgres/data_directory/history_file.js";
 import type { LocalPostgres } from "../../../postgres/local_postgres.js";
 import type { Instance } from "../../../postgres/server/instance.js";
@@ -12,10 +13,12 @@ import { oneRow } from "../../../postgres/session/runner.js";
 import type { NodeContext } from "../../../sidecar/node/service.js";
 import { WalStore } from "../../../witness/wal_store.js";
 import type { Witness } from "../../../witness/witness.js";
+import { findRegistrationProblems } from "../../adoption/debian_registration.js";
 import type { FirstWal, UpgradeResponse } from "../schema.js";
-import { describeCheckpoint, requireShutDownAt } from "./files/checkpoint.js";
+import { describeCheckpoint, formatOf, requireShutDownAt } from "./files/checkpoint.js";
 import { scratchPaths } from "./files/scratch.js";
 import { stageDirectory } from "./files/stage.js";
+import { readServerFacts } from "./inventory.js";
 import { checkLayout, checkUpgradeHost, findTargetBinaries } from "./rehearsal/host.js";
 import { tryStaged } from "./rehearsal/trial.js";
 
@@ -44,10 +47,16 @@ export function dataNodeSteps({ node, core }: NodeContext, local: DataNode): Loc
   const { dataDir } = start;
   return {
     async check(to, signal) {
+      // The old package is removed afterwards, also from a delayed observer.
+      const [registered] = await findRegistrationProblems(dataDir);
+      if (registered !== undefined)
+        throw new CodedError(registered.code, `${registered.text}. Hint: ${registered.next}.`);
       const binaries = await findTargetBinaries(node, start, to);
       const role = applyDelayMsOf(core.loop.state) > 0 ? "delayed" : "data";
       if (role === "data") await checkUpgradeHost(node, start, binaries, signal);
-      return { kind: "checked", role, version: binaries.version };
+      const format = formatOf(await readControlData(dataDir));
+      const lost_slots = role === "data" ? (await readServerFacts(runningInstance(local))).lostSlots : [];
+      return { kind: "checked", role, version: binaries.version, format, lost_slots };
     },
     async tryBundle(to, signal) {
       const startedMs = performance.now();
@@ -77,7 +86,7 @@ export function witnessSteps({ environment }: NodeContext, witness: Witness): Lo
     async check() {
       const { dir, segmentBytes } = witness.requireWal();
       checkDiskSpace([{ directory: dir, bytes: 2 * segmentBytes }], 0);
-      return { kind: "checked", role: "witness", version: "" };
+      return { kind: "checked", role: "witness", version: "", format: {} };
     },
     tryBundle: () => Promise.reject(new Error("a witness has no catalogs")),
     replayLsn: async () => witness.requireWal().flushedTo,

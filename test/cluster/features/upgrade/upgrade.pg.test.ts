@@ -15,6 +15,7 @@ import { PooledClients } from "../pooler/harness/pooled_clients.js";
 import {
   CONSENT,
   countEvents,
+  expectRefused,
   expectUpgraded,
   expectWhole,
   majorOf,
@@ -28,12 +29,6 @@ async function command(cluster: TestCluster, ...args: readonly string[]): Promis
   const { code, stdout, stderr } = await quorate([...args, "-c", cluster.home.config]);
   expect(code, stderr).toBe(0);
   return stdout;
-}
-
-async function expectRefused(cluster: TestCluster, error: string, args = CONSENT, to?: number): Promise<string> {
-  const result = await upgrade(cluster, args, to);
-  expect(result, result.stderr).toMatchObject({ code: 4, error });
-  return result.stderr;
 }
 
 test("two data nodes and a witness upgrade under load, and no client of the pooler gets an error", {

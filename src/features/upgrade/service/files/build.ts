@@ -10,7 +10,6 @@ import { segmentName } from "../../../../postgres/data_directory/segment_name.js
 import { initdb } from "../../../../postgres/server/initdb.js";
 import type { SafeStartOptions } from "../../../../postgres/server/start_options.js";
 import { makeSocketDir, socketDirFor } from "../../../../postgres/session/socket_dir.js";
-import type { FirstWal } from "../../schema.js";
 import type { Inventory } from "../inventory.js";
 import { type BundleManifest, writeBundle } from "./bundle.js";
 import { copyCatalogs } from "./catalog_copy.js";
@@ -69,7 +68,7 @@ async function databasesToUnversion({ binDir, version }: Binaries, { databases }
 }
 
 /** @param isLive the primary is running, and this is a rehearsal. */
-export async function buildBundle(build: Build, isLive: boolean, signal: AbortSignal): Promise<FirstWal> {
+export async function buildBundle(build: Build, isLive: boolean, signal: AbortSignal) {
   const { dataDir, old, next, inventory } = build;
   const { work, bundle } = scratchPaths(dataDir);
   const relations = new Set(inventory.databases.flatMap((database) => database.relations));
@@ -85,11 +84,14 @@ export async function buildBundle(build: Build, isLive: boolean, signal: AbortSi
     await resetWal(old, ["-f", "-l", segmentName(segment, size)], signal);
   }
   for (const database of build.toUnversion) await runSingleUser(old, { database, sql: REMOVE_COLUMN_VERSIONS }, signal);
-  await runPgUpgrade({ old, next, installUser: inventory.installUser, socketDir: socketDirFor(work) }, signal);
+  const warnings = await runPgUpgrade(
+    { old, next, installUser: inventory.installUser, socketDir: socketDirFor(work) },
+    signal,
+  );
   const wal = await continueHistory(next, dataDir, control, signal);
   const checkpoint = isLive ? null : describeCheckpoint(control);
   await writeBundle(bundle, next.dir, { checkpoint, ...(await listResult(build, relations, signal)) }, signal);
-  return wal;
+  return { wal, warnings };
 }
 
 /** The relations that pg_upgrade has transferred are those whose file both directories share. */

@@ -3,8 +3,21 @@ import { formatPosition, type Position } from "../../../../core/wal/position.js"
 import { CodedError } from "../../../../platform/errors.js";
 import { type ControlData, readControlData } from "../../../../postgres/data_directory/control_data.js";
 
-export function describeCheckpoint({ systemIdentifier, checkpointTimeline, checkpointLsn }: ControlData): string {
-  return `${systemIdentifier} ${formatPosition({ timeline: checkpointTimeline, lsn: checkpointLsn })}`;
+/** The fields of pg_control that describe the pages and the WAL. */
+export function formatOf(control: ControlData): Record<string, number> {
+  return {
+    data_checksums: control.checksumState,
+    catalog_version: control.catalogVersion,
+    block_size: control.blockBytes,
+    segment_size: control.blocksPerFile,
+    wal_block_size: control.walBlockBytes,
+    wal_segment_size: control.walSegmentBytes,
+  };
+}
+
+export function describeCheckpoint(control: ControlData): string {
+  const position = formatPosition({ timeline: control.checkpointTimeline, lsn: control.checkpointLsn });
+  return `${control.systemIdentifier} ${position} ${JSON.stringify(formatOf(control))}`;
 }
 
 /** @throws unless the server has shut down cleanly at this checkpoint of the primary. */

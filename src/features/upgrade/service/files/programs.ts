@@ -11,6 +11,7 @@ import { applyChanges } from "../../../../postgres/data_directory/auto_conf.js";
 import { PRIVATE_CLUSTER_NAME } from "../../../../postgres/private_server/options.js";
 import { parametersFor } from "../../../../postgres/versions.js";
 import type { Inventory } from "../inventory.js";
+import { MAX_ORIGINS } from "./origins.js";
 
 export interface Installation {
   readonly binaries: Binaries;
@@ -59,6 +60,7 @@ export async function configureTemporary({ binaries, dir }: Installation, settin
     fsync: "off",
     jit: "off",
     event_triggers: "off",
+    ...(settings.max_replication_slots !== undefined && { [MAX_ORIGINS]: settings.max_replication_slots }),
   };
   const text = applyChanges("", { ...settings, ...parametersFor(binaries.major, own) });
   await writeFile(join(dir, "postgresql.conf"), text, { mode: 0o600 });
@@ -72,14 +74,32 @@ interface PgUpgrade {
   readonly socketDir: string;
 }
 
+/** Returns the warnings. */
 export async function runPgUpgrade({ old, next, installUser, socketDir }: PgUpgrade, signal: AbortSignal) {
   const jobs = String(Math.min(JOBS_MAX, availableParallelism()));
   const clusters = ["-b", old.binaries.binDir, "-B", next.binaries.binDir, "-d", old.dir, "-D", next.dir];
-  const args = ["--link", "--no-sync", "-j", jobs, "-U", installUser, "-s", socketDir, ...clusters];
+  const args = ["--link", "--retain", "--no-sync", "-j", jobs, "-U", installUser, "-s", socketDir, ...clusters];
   const { failure, stdout, stderr } = await run(next, "pg_upgrade", args, signal);
-  if (failure === null) return;
+  if (failure === null) return readWarnings(stdout, next.dir);
   const detail = await explainFailure(stdout + stderr, next.dir);
   throw new CodedError("pg_upgrade_failed", `pg_upgrade failed on a copy of the catalogs:\n${detail}`);
+}
+
+/** A check prints its title and status, and then any text. The file that it names is replaced by the contents. */
+function readWarnings(output: string, dir: string): Promise<string[]> {
+  const warnings = output.match(/(?<=\bwarning\n).*?(?=^[^\n]* (ok|warning|notice)$|$(?!\n))|^WARNING:[^\n]*/gms) ?? [];
+  return Promise.all(
+    warnings.map(async (text) => {
+      const [line, name] = /^.*(pg_upgrade_output\.d\/[\w./]+\.txt)$/m.exec(text) ?? [];
+      if (line === undefined || name === undefined) return text.trim();
+      const list = await readFile(join(dir, name), "utf8");
+      return text.replace(line, () => list).replace(/^\n+|\n+$/g, "");
+    }),
+  );
+}
+
+export function printable(text: string): string {
+  return redactText(text).replaceAll(/[^\P{Cc}\n]/gu, " ");
 }
 
 /** The output refers to files that are about to be removed, so this includes their relevant parts. */
@@ -90,5 +110,5 @@ async function explainFailure(output: string, dir: string): Promise<string> {
     const from = name.endsWith(".txt") ? 0 : text.search(/^.*(from TOC entry|ERROR:|FATAL:|error:)/m);
     parts.push(from < 0 ? text.slice(-OUTPUT_CHARS) : text.slice(from, from + OUTPUT_CHARS));
   }
-  return redactText(parts.map((part) => part.trim()).join("\n")).replaceAll(/[^\P{Cc}\n]/gu, " ");
+  return printable(parts.map((part) => part.trim()).join("\n"));
 }

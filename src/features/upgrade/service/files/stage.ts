@@ -8,6 +8,7 @@ import { ifExists } from "../../../../platform/exists.js";
 import { listExternalDirs } from "../../../../postgres/data_directory/external_dirs.js";
 import { UPGRADE_SUBDIR } from "../../../../postgres/data_replacement/part_exchange.js";
 import { type BundleManifest, unpackBundle } from "./bundle.js";
+import { raiseOriginLimit } from "./origins.js";
 import { scratchPaths } from "./scratch.js";
 import { forEachFile, isPostgresEntry, isTablespaceLink, listTree, parseRelationFile } from "./tree.js";
 
@@ -45,6 +46,7 @@ export async function stageDirectory(staging: Staging): Promise<void> {
   for (const name of await readdir(dataDir))
     if (!isPostgresEntry(name) && !OBSOLETE.test(name))
       await ifExists(carryOver(join(dataDir, name), join(staged, name), written));
+  await raiseOriginLimit(staged, fileMode);
   await writeFile(join(staged, "standby.signal"), "", { mode: fileMode });
   const parents = [dirname(staged), ...(await listExternalDirs(dataDir)).map(({ path }) => path)];
   await forEachFile([...written, staged, ...parents], signal, syncDirectory);

@@ -2,7 +2,7 @@
 import { rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { escapeLiteral } from "pg";
-import { CodedError, errorMessage } from "../../../../platform/errors.js";
+import { CodedError, errorMessage, hasCode } from "../../../../platform/errors.js";
 import { deadlineAfter, pollUntil } from "../../../../platform/polling.js";
 import type { Binaries } from "../../../../postgres/binaries/binaries.js";
 import { PID_FILE, readPostmasterPid } from "../../../../postgres/data_directory/postmaster_pid.js";
@@ -33,6 +33,11 @@ const COLLATION_VERSIONS = `
    where collprovider <> 'd' and oid in (select unnest(indcollation::oid[]) from pg_index
                                          union select unnest(partcollation::oid[]) from pg_partitioned_table)`;
 const LIBRARIES = "select distinct probin from pg_proc where oid >= 16384 and probin is not null";
+/** The files of a dictionary belong to one installation of PostgreSQL, and are read at its first use. */
+const DICTIONARIES = "select oid from pg_ts_dict where oid >= 16384";
+const USE_DICTIONARY = "select ts_lexize($1::oid::regdictionary, 'a')";
+/** A thesaurus reads its file, and then rejects a direct call with this error. */
+const INTERNAL_ERROR = "XX000";
 const OUTDATED_EXTENSIONS = `
   select current_database() as database, name, installed_version as version, default_version as available
     from pg_available_extensions where installed_version <> default_version order by name`;
@@ -104,6 +109,15 @@ async function tryDatabase(session: SqlRunner, database: string, before: readonl
     await session.query(`load ${escapeLiteral(probin)}`).catch((cause: unknown) => {
       const hint = "Hint: install the extension for the new version.";
       throw new CodedError("library_missing", `database ${database} needs a library: ${errorMessage(cause)}. ${hint}`);
+    });
+  for (const { oid } of await session.query<{ oid: number }>(DICTIONARIES))
+    await session.query(USE_DICTIONARY, [oid]).catch((cause: unknown) => {
+      if (hasCode(cause, INTERNAL_ERROR)) return;
+      throw new CodedError(
+        "dictionary_missing",
+        `could not use a text search dictionary of database ${database}: ${errorMessage(cause)}. Hint: copy its ` +
+          "files to the directory tsearch_data of the new version.",
+      );
     });
   for (const { name, version } of await session.query<CollationVersion>(COLLATION_VERSIONS)) {
     const old = before.find((each) => each.name === name)?.version ?? null;

@@ -71,6 +71,12 @@ export async function upgrade(cluster: TestCluster, more = CONSENT, to = PAIR.ne
   return { code, stderr, error: /^error code: (\w+)/m.exec(stderr)?.[1], json: JSON.parse(stdout || "null") };
 }
 
+export async function expectRefused(cluster: TestCluster, error: string, args = CONSENT, to?: number): Promise<string> {
+  const result = await upgrade(cluster, args, to);
+  expect(result, result.stderr).toMatchObject({ code: 4, error });
+  return result.stderr;
+}
+
 export async function expectUpgraded(cluster: TestCluster, more = CONSENT, to = PAIR.next.major) {
   const { code, stderr, json } = await upgrade(cluster, more, to);
   expect([code, json], stderr).toMatchObject([0, { outcome: "upgraded", pending_nodes: [] }]);

@@ -1,0 +1,154 @@
+/** What the rehearsal must find although pg_upgrade succeeds on the leader. */
+import { mkdir, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { callJsonRpc } from "../../../../src/admin_client/sidecars/json_request.js";
+import { loadConfig } from "../../../../src/config/load.js";
+import { UPGRADE_RPC, UPGRADE_STATE_RPC } from "../../../../src/features/upgrade/schema.js";
+import { renderUpgrade } from "../../../../src/features/upgrade/text.js";
+import { withLastAsWitness } from "../../../../src/local_cluster/plan.js";
+import { programOutput } from "../../../../src/platform/run_program.js";
+import { firstSkip, skipUnless } from "../../../support/runner/skip.js";
+import { HEAL_MS } from "../../harness/cluster.js";
+import { quorate } from "../../harness/command.js";
+import { paste, untilHint, untilRepaired } from "../../harness/hints.js";
+import { buildReleased, needsReleasedCommits } from "../../harness/released.js";
+import { testUser } from "../../server_harness/instance.js";
+import { runSudoHint } from "../adoption/harness/debian.js";
+import {
+  CONSENT,
+  countEvents,
+  expectRefused,
+  expectUpgraded,
+  expectWhole,
+  findPair,
+  NEEDS_PAIR,
+  oldCluster,
+  PAIR,
+  upgrade,
+} from "./harness/upgrade.js";
+
+const FROM_17 = findPair(17, 18);
+const NEEDS_17 = skipUnless(FROM_17 !== null, "two versions with pg_upgrade are needed (QUORATE_TEST_UPGRADE_PATH)");
+
+test(
+  "a standby that Debian has registered, or that lacks checksums, is refused until repaired",
+  NEEDS_PAIR,
+  async (context) => {
+    const cluster = await oldCluster(context, { customize: withLastAsWitness });
+    const root = join(cluster.home.dir, "etc");
+    vi.stubEnv("PG_CLUSTER_CONF_ROOT", root);
+    onTestFinished(() => void vi.unstubAllEnvs());
+    cluster.startAll();
+    const standby = (await cluster.untilHealthy()).leader === "n1" ? "n2" : "n1";
+    const dataDir = join(cluster.node(standby).dataDir, "pgdata");
+    const setChecksums = async (option: string, meanwhile?: () => Promise<void>) => {
+      await cluster.stopSidecar(standby, "SIGHUP");
+      await programOutput(join(PAIR.old.binDir, "pg_checksums"), [option, "-D", dataDir], { user: testUser, cwd: "/" });
+      await meanwhile?.();
+      cluster.start(standby);
+      await cluster.untilHealthy();
+    };
+    await setChecksums("--disable", async () => {
+      const dir = join(root, String(PAIR.old.major), "main");
+      await mkdir(dir, { recursive: true });
+      await writeFile(join(dir, "postgresql.conf"), `data_directory = '${dataDir}'\n`);
+    });
+
+    const hint = await untilHint(cluster, "debian_cluster_registered", standby);
+    expect(await expectRefused(cluster, "debian_cluster_registered")).toContain(hint);
+    await runSudoHint(hint);
+    await untilRepaired(cluster, "debian_cluster_registered");
+
+    expect(await expectRefused(cluster, "formats_differ")).toContain(standby);
+    await setChecksums("--enable");
+    const { stderr, json } = await upgrade(cluster, ["--dry-run"]);
+    expect(json, stderr).toMatchObject({ outcome: "rehearsed", plan: { warnings: [], indexes_to_rebuild: [] } });
+  },
+);
+
+test("17 to 18 names the indexes to rebuild and a standby's slot, and starts with 12 subscriptions", {
+  ...NEEDS_17,
+  timeout: 4 * HEAL_MS,
+}, async (context) => {
+  const cluster = await oldCluster(context, {
+    nodes: 2,
+    pair: FROM_17 ?? PAIR,
+    plan: { settings: { wal_level: "logical" } },
+  });
+  cluster.startAll();
+  const { leader } = await cluster.untilHealthy();
+  const standby = cluster.others(leader)[0] ?? "";
+  const inShop = async (sql: string) => {
+    const { code, stdout, stderr } = await quorate(["psql", "-c", cluster.home.config, "shop", "--", "-Atqc", sql]);
+    expect(code, stderr).toBe(0);
+    return stdout.trim();
+  };
+  const sql = (text: string) => cluster.queryValue(leader, text);
+  await sql(
+    "create database shop template template0 encoding utf8 locale 'C' locale_provider builtin builtin_locale 'C.UTF-8'",
+  );
+  const table =
+    "create table t (name text primary key); create index words on t using gin (to_tsvector('simple', name))";
+  await sql(table);
+  await inShop(String.raw`${table}; create unique index "lower.$(name)" on t (lower(name));
+    create extension pg_trgm; create index trigrams on t using gin (name gin_trgm_ops);
+    create text search dictionary sample (template = thesaurus, dictfile = thesaurus_sample, dictionary = english_stem);
+    insert into t values (U&'\00D6sterreich'), (U&'\A7CB')`);
+  for (let n = 0; n < 12; n++)
+    await sql(`create subscription s${n} connection 'host=/nonexistent' publication p with (connect = false)`);
+  await sql("select pg_replication_origin_advance(roname, '1/0') from pg_replication_origin");
+  const slot = cluster.queryValue(standby, "select pg_create_logical_replication_slot('own', 'pgoutput')");
+  const isCreated = () => Promise.race([slot.then(() => true), sql("select pg_log_standby_snapshot()")]);
+  await expect.poll(isCreated, { timeout: HEAL_MS }).toBe(true);
+
+  const json = await expectUpgraded(cluster, [...CONSENT, "--drop-slots"], 18);
+  expect(json.plan.lost_slots).toHaveLength(13);
+  expect(json.plan).toMatchObject({
+    lost_slots: expect.arrayContaining([`slot own on ${standby}`]),
+    warnings: [expect.stringMatching(/Unicode.*public\.lower\.\$\(name\)$/s)],
+    indexes_to_rebuild: [
+      { database: "shop", name: "lower.$(name)", reason: "unicode" },
+      { database: "shop", name: "trigrams", reason: "text_search" },
+      { database: "shop", name: "words", reason: "text_search" },
+    ],
+  });
+  expect(await expectWhole(cluster)).toBe(18);
+  expect(await sql("select count(*) from pg_replication_origin_status where remote_lsn = '1/0'")).toBe("12");
+  const found = String.raw`set enable_seqscan = off; set enable_indexonlyscan = off; select
+    (select count(*) from t where to_tsvector('simple', name) @@ to_tsquery('simple', U&'\00D6sterreich')),
+    (select count(*) from t where lower(name) = lower(U&'\A7CB'))`;
+  expect(await inShop(found)).toBe("0|0");
+  for (const command of renderUpgrade(json).match(/quorate psql.*/g) ?? [])
+    expect(await paste(cluster, command)).toMatchObject({ code: 0 });
+  expect(await inShop(found)).toBe("1|1");
+});
+
+test(
+  "a sidecar of 0.5.0 is named, whichever node leads",
+  firstSkip(NEEDS_PAIR, await needsReleasedCommits()),
+  async (context) => {
+    const cluster = await oldCluster(context, { nodes: 2 });
+    cluster.entryPoints.set("n2", await buildReleased("8909ff55"));
+    cluster.startAll();
+    const { leader } = await cluster.untilHealthy();
+    expect(await expectRefused(cluster, "old_sidecar")).toContain("n2");
+    expect(countEvents(cluster, "upgrade_step")).toBe(0);
+
+    // The command of 0.5.0 sends this request without that check.
+    const loaded = await loadConfig({ file: cluster.home.config, env: {}, secrets: "skip" });
+    if (loaded.kind !== "loaded") throw new Error("invalid configuration");
+    const target = { config: loaded.config, tls: null };
+    for (const id of [leader, ...cluster.others(leader)]) {
+      if (id !== leader) expect(await paste(cluster, `quorate switchover --to ${id} --yes`)).toMatchObject({ code: 0 });
+      await cluster.untilHealthy();
+      const node = loaded.config.nodes.find((each) => each.id === id)!;
+      await callJsonRpc(target, node, UPGRADE_RPC, { kind: "rehearse", id, to: PAIR.next.major, cause: "" }, HEAL_MS);
+      await expect
+        .poll(() => callJsonRpc(target, node, UPGRADE_STATE_RPC, {}, HEAL_MS), { timeout: HEAL_MS, interval: 500 })
+        .toMatchObject({
+          result: { ended: { failure: { code: "old_sidecar", message: expect.stringContaining("n2") } } },
+        });
+    }
+  },
+);
