@@ -1,6 +1,7 @@
 /** Creates the services of a node, and lists them in the order of their start and of their `afterStep`. */
 
 import { failoverAgeMs } from "../../core/status/readings.js";
+import { debianClusterService } from "../../features/adoption/debian_service.js";
 import { uninstallNoticeService } from "../../features/adoption/uninstall_notice.js";
 import { BackupService } from "../../features/backup/service.js";
 import type { KubernetesNode } from "../../features/kubernetes/service.js";
@@ -109,6 +110,7 @@ export async function createServices(context: NodeContext, options: Options) {
       restart: () => options.apply(context, null),
     }),
     backgroundService("first", () => startDnsMonitor(context)),
+    node.witness ? null : debianClusterService(context),
     // It stores only the duties that have been added.
     checks,
   ]);

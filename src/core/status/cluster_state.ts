@@ -21,7 +21,7 @@ export const WARNING_CODES: readonly unknown[] = [
   ...["wal_budget_exceeded", "slot_disk_space_low"],
   // Running sidecars use the last addresses.
   "dns_slow",
-  "package_upgraded",
+  ...["package_upgraded", "package_auto_installed", "debian_cluster_registered"],
   "minor_check_overdue",
   ...["logical_slot_kept_by_leader_alone", "subscription_may_lose_rows", "move_under_way", "moved_away"],
   ...["policy_ignored", "members_ignored", "in_maintenance", "slow_for_detect", "few_letters"],
