@@ -16,8 +16,8 @@ import type { ChildMessage, CopyResult, StartBackup } from "./base_backup_protoc
 import { type CloneLocation, createCloneLocations } from "./clone_locations.js";
 import { CloneRefused } from "./clone_refused.js";
 import { syncAll } from "./clone_writer.js";
-import { readSenderState } from "./sender_state.js";
-import { SenderWatch } from "./sender_watch.js";
+import { readSenderState, terminateSender } from "./sender_state.js";
+import { NETWORK_STALLED, SenderWatch } from "./sender_watch.js";
 
 const PROGRESS_INTERVAL_MS = 100;
 /** The SQLSTATE of a base backup in which the server found corrupt pages. It is raised after all data has been sent. */
@@ -107,7 +107,9 @@ async function copy(client: Client, start: StartBackup, send: (message: ChildMes
     client.connection.on("copyData", advanced);
     stalled.addEventListener("abort", () => backup.handleError(stalled.reason));
     return backup.ends;
-  }).catch((cause: unknown) => {
+  }).catch(async (cause: unknown) => {
+    // If this fails, tcp_user_timeout ends the walsender.
+    if (hasCode(cause, NETWORK_STALLED)) await Promise.allSettled([terminateSender(client, start)]);
     if (hasCode(cause, INSUFFICIENT_PRIVILEGE))
       throw Object.assign(new Error(errorMessage(cause), { cause }), { code: SOURCE_UNREADABLE });
     if (!hasCode(cause, DATA_CORRUPTED)) throw cause;

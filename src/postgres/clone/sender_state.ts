@@ -15,7 +15,16 @@ const SENDER = `
     from pg_stat_activity left join pg_stat_progress_basebackup using (pid) where pid = $1`;
 
 /** @throws while the source rejects clients, as a leader does until it is established. */
-export async function readSenderState(backup: Client, { source, connectTimeoutMs }: StartBackup): Promise<SenderState> {
+export async function readSenderState(backup: Client, start: StartBackup): Promise<SenderState> {
+  return (await queryAbout<{ state: SenderState }>(backup, start, SENDER))?.state ?? "gone";
+}
+
+/** A blocked walsender does not notice that its client has left, and would keep other clones waiting for its slot. */
+export async function terminateSender(backup: Client, start: StartBackup): Promise<void> {
+  await queryAbout(backup, start, "select pg_terminate_backend(pid) from pg_stat_progress_basebackup where pid = $1");
+}
+
+async function queryAbout<Row extends object>(backup: Client, { source, connectTimeoutMs }: StartBackup, sql: string) {
   const { client } = await connectRemote(
     source,
     (target) =>
@@ -32,8 +41,8 @@ export async function readSenderState(backup: Client, { source, connectTimeoutMs
   );
   try {
     // `processID` is missing from the type declarations of `pg`.
-    const { rows } = await client.query<{ state: SenderState }>(SENDER, [(backup as { processID?: number }).processID]);
-    return rows[0]?.state ?? "gone";
+    const { rows } = await client.query<Row>(sql, [(backup as { processID?: number }).processID]);
+    return rows[0];
   } finally {
     await client.end();
   }

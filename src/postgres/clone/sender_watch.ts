@@ -7,6 +7,7 @@ export const NETWORK_STALLED = "network_stalled";
 export const SOURCE_STALLED = "source_stalled";
 
 /** As fractions of the limit for silence. */
+const FIRST_QUERY_AFTER = 1 / 120;
 const QUERY_AFTER = 1 / 24;
 const FIRST_DATA_WITHIN = 1 / 4;
 
@@ -32,7 +33,8 @@ export class SenderWatch implements ProgressWatch {
   };
 
   readonly check = async (idleMs: number): Promise<void> => {
-    if (Math.min(idleMs, performance.now() - this.queriedMs) < QUERY_AFTER * this.stallMs) return;
+    const isDue = idleMs >= (this.hasData ? QUERY_AFTER : FIRST_QUERY_AFTER) * this.stallMs;
+    if (!isDue || performance.now() - this.queriedMs < Math.min(idleMs / 2, QUERY_AFTER * this.stallMs)) return;
     const state = await this.read().catch((error: unknown) => {
       this.queryError = errorMessage(error);
       return null;
