@@ -38,12 +38,12 @@ import { onWorkObserved, trackOwnAdvance, trackPeerAdvance, trackWork } from "./
 import { checkInvariants } from "./invariants/invariants.js";
 import { onCancelRequest } from "./leader/change/cancel.js";
 import { onChangeRuleset } from "./leader/change/membership.js";
+import { onCheckpointed } from "./leader/checkpoint.js";
 import { replaceUnusablePrimary } from "./leader/client_path.js";
 import { onFollowResult, repeatFollowCalls, sendFollow } from "./leader/follow_calls.js";
 import {
   advanceLeader,
   establish,
-  onCheckpointed,
   onObserved,
   onPromoted,
   onRecordsObserved,

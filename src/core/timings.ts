@@ -37,7 +37,7 @@ export interface Timings extends LeaseTimings {
   /** A coordinator's initial backoff after a failed attempt. It doubles with each failure. */
   readonly backoffMs: number;
   readonly backoffMaxMs: number;
-  /** Delay of a new leader's checkpoint, so that it does not slow down the first clients. */
+  /** Minimum delay of a new leader's forced checkpoint, so that it does not slow down the first clients. */
   readonly checkpointAfterMs: number;
   /** A follower that its leader has not served for this long is cloned. */
   readonly unservedMs: number;

@@ -330,8 +330,8 @@ export class LocalPostgres implements PostgresPort {
       case "emergency_fence":
         return this.emergencyFence(immediate());
       case "checkpoint":
-        return this.background("checkpoint after promotion", async () => {
-          await lifecycle.checkpoint();
+        return this.background("checkpoint", async () => {
+          await lifecycle.checkpoint(action.unlessInTerm);
           this.options.report({ kind: "checkpointed", op });
         });
       case "observe":

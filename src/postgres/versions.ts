@@ -38,6 +38,8 @@ const V15 = {
   parameters: ["promote_trigger_file"],
   /** The column of pg_stat_subscription_stats that counts failed table copies. */
   copyErrorsColumn: "sync_error_count",
+  /** pg_rewind ignores the timeline of the minimum recovery point. */
+  rewindsFromCheckpointTimeline: true,
   /** libpq has `require_auth`. */
   requireAuth: false,
   /** pg_hba.conf can include files, and match names by regular expression. */
@@ -67,6 +69,7 @@ const V16: VersionTraits = {
   major: 16,
   backrestRelease: 46,
   parameters: ["reserved_connections"],
+  rewindsFromCheckpointTimeline: false,
   requireAuth: true,
   extendedHba: true,
   appliesAsOwner: true,

@@ -6,10 +6,10 @@ import { rewindMarkerPath } from "../../src/postgres/data_directory/data_dir.js"
 import { skipUnless } from "../support/runner/skip.js";
 import { clusterBinaries } from "./harness/binaries.js";
 import { HEAL_MS, type TestCluster } from "./harness/cluster.js";
-import { diverge } from "./harness/diverge.js";
+import { quorate } from "./harness/command.js";
+import { diverge, REMOVES_FILE } from "./harness/diverge.js";
 import { freezeAt } from "./harness/freeze.js";
 import { loadOn, sharedCluster } from "./harness/scenarios.js";
-import { waitFor } from "./harness/waiting.js";
 
 // Rewind even the smallest data directory.
 vi.stubEnv("QUORATE_REWIND_FROM_MB", "0");
@@ -25,14 +25,6 @@ async function historiesOf(cluster: TestCluster, id: string): Promise<string[]> 
 
 const CHECKPOINTED = "select timeline_id from pg_control_checkpoint()";
 
-/** Waits until the leader has completed a checkpoint in its term. Otherwise pg_rewind could not rewind it later. */
-async function untilCheckpointed(cluster: TestCluster): Promise<void> {
-  const { leader, term } = await cluster.untilHealthy();
-  await waitFor(`${leader} to checkpoint`, HEAL_MS, async () => {
-    return (await cluster.queryValue(leader, CHECKPOINTED)) === String(term);
-  });
-}
-
 const NEEDS_REWIND = skipUnless(await canRewind(), "this PostgreSQL has no pg_rewind");
 
 describe("a diverged former leader rejoins with pg_rewind", NEEDS_REWIND, () => {
@@ -42,7 +34,6 @@ describe("a diverged former leader rejoins with pg_rewind", NEEDS_REWIND, () => 
     tags: ["gate"],
   }, async () => {
     const cluster = shared();
-    await untilCheckpointed(cluster);
     const load = await loadOn(cluster);
     const victim = await diverge(cluster, load);
     cluster.start(victim);
@@ -59,9 +50,32 @@ describe("a diverged former leader rejoins with pg_rewind", NEEDS_REWIND, () => 
     await load.stopAndVerify();
   });
 
+  test("is rewound although it has no checkpoint on its own timeline, which no node needed", {
+    tags: ["gate"],
+  }, async () => {
+    const cluster = shared();
+    const before = await cluster.untilHealthy();
+    // PostgreSQL spreads the checkpoint of these 2,000 pages over minutes.
+    await cluster.queryValue(
+      before.leader,
+      "create table dirty with (fillfactor = 10) as select repeat('x', 900) from generate_series(1, 2000); update dirty set repeat = 'y'",
+    );
+    expect((await quorate(["switchover", "-c", cluster.home.config])).code).toBe(0);
+    const { leader, term } = await cluster.untilHealthy();
+    const load = await loadOn(cluster);
+    expect(Number(await cluster.queryValue(leader, CHECKPOINTED))).toBeLessThan(term ?? 0);
+    const count = (mark: string) => cluster.logEvents(leader, mark).length;
+    const [rewinds, clones] = [count("rewound"), count("cloning")];
+    await diverge(cluster, load, `${REMOVES_FILE}; update dirty set repeat = 'lost' where ctid < '(9,0)'`);
+    cluster.start(leader);
+    await cluster.untilHealthy();
+    expect([count("rewound"), count("cloning")]).toEqual([rewinds + 1, clones]);
+    await load.stopAndVerify();
+    expect(await cluster.queryValue(leader, "select count(*) from dirty where repeat = 'y'")).toBe("2000");
+  });
+
   test.for(["survives", "dies"])("is recloned after a kill during the rewind, if the leader %s", async (fate) => {
     const cluster = shared();
-    await untilCheckpointed(cluster);
     const load = await loadOn(cluster);
     const victim = await diverge(cluster, load);
     const marker = rewindMarkerPath(join(cluster.node(victim).dataDir, "pgdata"));

@@ -1,13 +1,15 @@
 /** @module-tag gate */
 /** Tests what the health probes report about a real server. The `health_*` scripts test the resulting decisions. */
+
 import { readdir, rename } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import type { ProbeResult } from "../../src/core/messages/probes.js";
 import { parseLsn } from "../../src/core/wal/lsn.js";
-import { readWalDemand } from "../../src/postgres/monitoring/flush_probe.js";
+import { isCheckpointAwaited, readWalDemand } from "../../src/postgres/monitoring/flush_probe.js";
 import { HealthProbes } from "../../src/postgres/monitoring/health_probes.js";
 import { Instance as Postgres } from "../../src/postgres/server/instance.js";
+import { oneRow } from "../../src/postgres/session/runner.js";
 import { Session } from "../../src/postgres/session/session.js";
 import { socketFile } from "../../src/postgres/session/socket_dir.js";
 import { binaries, Instance, SUPERUSER } from "./server_harness/instance.js";
@@ -56,6 +58,36 @@ describe("health probes on PostgreSQL", () => {
       synchronousCommit: "local",
     });
   const nextXid = () => postgres.session.query("select pg_snapshot_xmax(pg_current_snapshot())::text as xid");
+
+  it("distinguish a requested checkpoint from none", async () => {
+    expect(await isCheckpointAwaited(postgres.session)).toBe(false);
+    const session = await connect();
+    const checkpointer = "select pid from pg_stat_activity where backend_type = 'checkpointer'";
+    const { pid } = await oneRow<{ pid: number }>(session, checkpointer);
+    process.kill(pid, "SIGSTOP");
+    const checkpoint = session.query("checkpoint");
+    try {
+      await expect.poll(() => isCheckpointAwaited(postgres.session), { timeout: 60_000 }).toBe(true);
+    } finally {
+      process.kill(pid, "SIGCONT");
+      await checkpoint.finally(() => session.close());
+    }
+  });
+
+  it("report a login that completes after its timeout, once", async () => {
+    const results: ProbeResult[] = [];
+    const report = ({ probe, result }: { probe: string; result: ProbeResult }) => {
+      if (probe === "connect") results.push(result);
+    };
+    const probes = new HealthProbes({ report, warn, probedAs: () => "standby" }, postgres, "standby", () => true);
+    const { pid } = postgres.running.process;
+    for (const lateAnswers of [0, 1]) {
+      process.kill(pid, "SIGSTOP");
+      await probes.run().finally(() => process.kill(pid, "SIGCONT"));
+      expect(results.filter((result) => "answeredLate" in result)).toHaveLength(lateAnswers);
+      await expect.poll(() => postgres.connector.budget.lateAnswers, { timeout: 60_000 }).toBe(lateAnswers + 1);
+    }
+  });
 
   it("flush the last records of an open transaction, and commit nothing on an idle server", async () => {
     const session = await connect();

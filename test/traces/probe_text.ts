@@ -1,13 +1,15 @@
 import type { PostgresReport } from "../../src/core/messages/postgres.js";
 import { PROBE_PENDING_MS, type ProbeReport } from "../../src/core/messages/probes.js";
 
-/** Parses `connect|flush ok|hangs|late|fails ERROR`. */
+/** Parses `connect|flush ok|hangs|late|behind-checkpoint|fails ERROR`. */
 export function parseProbe([probe, outcome, ...error]: readonly string[]): ProbeReport {
   if (probe !== "connect" && probe !== "flush") throw new Error(`unknown probe ${probe}`);
   if (outcome === "ok") return { kind: "probed", probe, result: { kind: "ok" } };
   if (outcome === "hangs") return { kind: "probed", probe, result: { kind: "pending", ms: PROBE_PENDING_MS } };
   if (outcome === "late")
     return { kind: "probed", probe, result: { kind: "pending", ms: PROBE_PENDING_MS, answeredLate: true } };
+  if (outcome === "behind-checkpoint")
+    return { kind: "probed", probe, result: { kind: "pending", ms: PROBE_PENDING_MS, duringCheckpoint: true } };
   if (outcome === "fails") return { kind: "probed", probe, result: { kind: "failed", error: error.join(" ") } };
   if (outcome === "needs-restart")
     return { kind: "probed", probe, result: { kind: "failed", error: "", needsRestart: true } };

@@ -57,7 +57,7 @@ import { retentionText } from "./witness.js";
  *   unanswered N MS                            PostgreSQL has not responded to a poll for MS
  *   stalled N                                  the current operation has stopped advancing
  *   poll-blocked N                             a poll has failed because a catalog is locked
- *   probe N connect|flush ok|hangs|late|fails ERROR|needs-restart
+ *   probe N connect|flush ok|hangs|late|behind-checkpoint|fails ERROR|needs-restart
  *                                              report the result of a health probe
  *   paths N [-FAILED|!LOGIN_FAILED|~PARTLY_FAILED|+PASSED]...
  *                                              report the probes along a client's path

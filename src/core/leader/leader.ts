@@ -9,7 +9,7 @@
 
 import { assert } from "../assert.js";
 import { lookUp } from "../lookup.js";
-import type { Observation, OpId } from "../messages/postgres.js";
+import type { Observation } from "../messages/postgres.js";
 import { stepDownGracefully } from "../operations/switchover.js";
 import { quorumLsn } from "../quorum/policy.js";
 import { followerName } from "../quorum/sync_standby_names.js";
@@ -27,18 +27,12 @@ import { awaitsProposal } from "../view/ruleset_record.js";
 import { type Lsn, maxLsn } from "../wal/lsn.js";
 import { isEmptyPosition, TERM_NONE } from "../wal/position.js";
 import { advanceChange, onChangeRecord } from "./change/change.js";
+import { checkpointIfNeeded } from "./checkpoint.js";
 import { sendFollow } from "./follow_calls.js";
 import { followersToServe } from "./followers.js";
 import { replaceWiped } from "./replace_wiped.js";
 import { admitNewIncarnations, reconcileSlots } from "./slots.js";
 import { countedFollowers, updateSenderState } from "./sync_standbys.js";
-
-/** The first checkpoint after the promotion is complete, so other nodes may now rewind from this leader. */
-export function onCheckpointed(ctx: StepContext, op: OpId): void {
-  const { leading } = ctx.volatile;
-  // An earlier checkpoint may belong to another term.
-  if (leading?.checkpoint === op) updateLeading(ctx, { checkpoint: "done" });
-}
 
 /** The promotion is complete and verified. Followers may connect, and the first record is written next. */
 export function onPromoted(ctx: StepContext, history: NonNullable<Leading["history"]>, systemIdentifier: string): void {
@@ -256,9 +250,7 @@ export function advanceLeader(ctx: StepContext): void {
       { term: Number(leading.term) },
     );
   }
-  const { checkpoint, establishedMs } = leading;
-  if (checkpoint === "due" && hasPassed(ctx, establishedMs ?? ctx.nowMs, ctx.config.timings.checkpointAfterMs))
-    updateLeading(ctx, { checkpoint: ctx.background({ kind: "checkpoint" }) });
+  checkpointIfNeeded(ctx, leading);
   admitNewIncarnations(ctx);
   replaceWiped(ctx);
   advanceChange(ctx);

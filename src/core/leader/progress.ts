@@ -194,6 +194,7 @@ export function stepDownIfReplaceable(
 ): void {
   const { progress, nowMs, election } = ctx.volatile;
   const { detectMs, actionBackoffMs, observeIdleMs } = ctx.config.timings;
+  if (fault === "primary_stalled" && waitsBehindCheckpoint(ctx)) return;
   if (fault !== null) observeFault(ctx, fault, reason);
   // While elections are paused, there would be no successor.
   if (ctx.durable.pause.paused) return;
@@ -217,6 +218,12 @@ export function stepDownIfReplaceable(
   if (election.stage === "idle") ctx.set({ election: { ...election, notBeforeMs } });
   const remedy = successor === null ? "only a restart repairs that" : `${successor} can take over as leader`;
   stepDown(ctx, code, `${reason}, and ${remedy}`);
+}
+
+/** A clone, a rewind or a backup would request the same checkpoint from the successor. */
+function waitsBehindCheckpoint(ctx: StepContext): boolean {
+  const { flush } = ctx.volatile.progress.probes;
+  return flush?.duringCheckpoint === true && !hasPassed(ctx, flush.sinceMs, ctx.config.timings.busyStallMs);
 }
 
 interface Successor {
@@ -282,6 +289,9 @@ export function onProbed(ctx: StepContext, { probe, result }: ProbeReport): void
   } else if (error !== null && error !== before.error) setFailure(ctx, probe, { ...before, error, needsRestart });
   else if (result.kind === "pending" && result.answeredLate)
     setFailure(ctx, probe, { ...before, answeredMs: ctx.nowMs });
+  const failure = ctx.volatile.progress.probes[probe];
+  if (result.kind === "pending" && result.duringCheckpoint && failure !== null && !failure.duringCheckpoint)
+    setFailure(ctx, probe, { ...failure, duringCheckpoint: true });
 }
 
 /**

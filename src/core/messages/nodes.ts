@@ -277,6 +277,8 @@ export interface NodeStatus extends Findings, RelayStatus, RegionEvidence, WalEv
    * (docs/development/postgres.md#trap-8).
    */
   readonly checkpointed: boolean;
+  /** This node waits for `checkpointed` in order to rewind. Absent before 0.6.0. */
+  readonly awaitsCheckpoint?: boolean;
   /** Follower only: it is receiving WAL from the leader of its term, directly or through `upstream`. */
   readonly streaming: boolean;
   /** The last known position. Only the position in a `Recruit` reply is final. */

@@ -196,7 +196,11 @@ export type PostgresAction =
    */
   | { readonly kind: "write_wal_heartbeat" }
   /** Run a checkpoint, or a restartpoint on a standby. Reports `checkpointed` on success, and nothing on failure. */
-  | { readonly kind: "checkpoint" };
+  | {
+      readonly kind: "checkpoint";
+      /** A completed checkpoint of this term is enough. */
+      readonly unlessInTerm?: Term;
+    };
 
 /**
  * Reports from the local PostgreSQL server. An operation's report carries its number, so that a stale one can be

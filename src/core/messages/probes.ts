@@ -8,8 +8,15 @@ export type ProbeKind = "connect" | "flush";
 export type ProbeResult =
   /** Also for a rejection that is a matter of configuration, such as `max_connections` or an hba line. */
   | { readonly kind: "ok" }
-  /** The probe started `ms` ago and has not finished. `answeredLate`: an earlier one has, after its timeout. */
-  | { readonly kind: "pending"; readonly ms: number; readonly answeredLate?: true }
+  /** The probe started `ms` ago and has not finished. */
+  | {
+      readonly kind: "pending";
+      readonly ms: number;
+      /** An earlier probe has finished, after its timeout. */
+      readonly answeredLate?: true;
+      /** When the probe started, a session was waiting for a checkpoint that it had requested. */
+      readonly duringCheckpoint?: true;
+    }
   /** `needsRestart`: a restart of PostgreSQL is known to repair this error. */
   | { readonly kind: "failed"; readonly error: string; readonly needsRestart?: true };
 

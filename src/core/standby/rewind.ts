@@ -51,6 +51,9 @@ export type RejoinMethod =
   | { readonly method: "rewind" | "wait" }
   | { readonly method: "clone"; readonly code: string; readonly why: string };
 
+/** A clone from the leader would wait for the same checkpoint, so this limit is only for one that fails. */
+const CHECKPOINT_WAIT_MS = 600_000;
+
 const KEEP_DATA: RejoinMethod = {
   method: "clone",
   code: "previous_data",
@@ -109,6 +112,7 @@ function rejoinFacts(ctx: StepContext, following: Following): RejoinChoiceFacts 
   const leader = lookUp(volatile.peers, following.leader);
   const status = isFresh(ctx.state(), leader) ? leader.status : null;
   const leads = status !== null && status.role === "leader" && status.term === following.term;
+  const askedMs = postgres.rewindWait?.term === following.term ? postgres.rewindWait.sinceMs : nowMs;
   return {
     rejoinOptions: postgres.rejoinOptions,
     fromBytes: config.rewindFromBytes ?? REWIND_FROM_BYTES,
@@ -120,7 +124,8 @@ function rejoinFacts(ctx: StepContext, following: Following): RejoinChoiceFacts 
     checkpointed: leads && status.established && status.checkpointed,
     waitedMs: nowMs - following.sinceMs,
     othersWithinMs: config.timings.detectMs,
-    checkpointWithinMs: config.timings.unservedMs,
+    checkpointWithinMs:
+      leads && status.established ? askedMs - following.sinceMs + CHECKPOINT_WAIT_MS : config.timings.unservedMs,
   };
 }
 
@@ -167,6 +172,7 @@ export function describeDivergence(position: Position): string {
 }
 
 function reportRewindWait(ctx: StepContext, { leader, term }: Following): void {
+  if (ctx.postgres.rewindWait?.term !== term) ctx.setPostgres({ rewindWait: { term, sinceMs: ctx.nowMs } });
   if (ctx.volatile.rejoin?.term === term) return;
   const old = ctx.postgres.finalPosition?.position ?? POSITION_EMPTY;
   const work = { source: leader, attempt: 1, reason: describeDivergence(old), ...initialCopyProgress("waiting") };

@@ -80,6 +80,7 @@ export function copyPostgres(p: LocalPostgres, change: Partial<LocalPostgres>): 
     tail: p.tail,
     slotLostInTerm: p.slotLostInTerm,
     rewindTerm: p.rewindTerm,
+    rewindWait: p.rewindWait,
     archiveTerm: p.archiveTerm,
     delay: p.delay,
     rejoinOptions: p.rejoinOptions,

@@ -96,6 +96,8 @@ export interface ProbeFailure {
   readonly sinceMs: number;
   /** When the server last answered a probe, after its timeout. */
   readonly answeredMs?: number;
+  /** The probe waits behind the writes of a requested checkpoint. */
+  readonly duringCheckpoint?: true;
   /** The last error; null if the probe only hangs. */
   readonly error: string | null;
   readonly needsRestart: boolean;

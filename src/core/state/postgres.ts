@@ -78,6 +78,8 @@ export interface LocalPostgres {
   readonly slotLostInTerm: Term;
   /** The last term in which this node attempted a rewind. It makes one attempt per term. */
   readonly rewindTerm: Term;
+  /** When this node began to wait for the preconditions of a rewind. */
+  readonly rewindWait: { readonly term: Term; readonly sinceMs: number } | null;
   /** The term in which the WAL archive is tried before a clone, until this node streams again. */
   readonly archiveTerm: Term;
   /**
@@ -219,6 +221,7 @@ export function initialPostgresState(data: StartupData): LocalPostgres {
     tail: INITIAL_TAIL,
     slotLostInTerm: TERM_NONE,
     rewindTerm: TERM_NONE,
+    rewindWait: null,
     archiveTerm: TERM_NONE,
     delay: "none",
     rejoinOptions: null,

@@ -99,6 +99,7 @@ export function buildStatus(state: State, before?: NodeStatus): NodeStatus {
     leader: leading !== null ? config.self : (following?.leader ?? null),
     established: leading?.stage === "established",
     checkpointed: leading?.checkpoint === "done",
+    awaitsCheckpoint: following !== null && postgres.rewindWait?.term === following.term,
     streaming: postgres.streaming,
     position: currentPosition(state),
     rulesets: postgres.rulesets,

@@ -41,6 +41,7 @@ const FIELDS: { readonly [K in Exclude<keyof NodeStatus, keyof Findings>]-?: Fie
   leader: DELAYED,
   established: IMMEDIATE,
   checkpointed: IMMEDIATE,
+  awaitsCheckpoint: IMMEDIATE,
   streaming: IMMEDIATE,
   upstream: DELAYED,
   relays: { acted: textOf(({ node, relay }) => `${node} ${relay}`) },

@@ -142,6 +142,7 @@ export const status = message<NodeStatus, pb.NodeStatus>({
   change: orNull(change),
   enforced: orNull(enforced),
   checkpointed: flag,
+  awaitsCheckpoint: orAbsent(flag),
   settings,
   problems: named("troubles", problems),
   interlocks: orAbsent(interlocks),

@@ -5,7 +5,6 @@ import type { RejoinOptions } from "../../core/messages/postgres_facts.js";
 import type { Position } from "../../core/wal/position.js";
 import { describeSpaceShortage, KEEP_FREE_BYTES } from "../../platform/disk_space.js";
 import { ifExists } from "../../platform/exists.js";
-import { readControlData } from "../data_directory/control_data.js";
 import { readHistory } from "../data_directory/history_file.js";
 import type { SafeStartOptions } from "../server/start_options.js";
 
@@ -66,7 +65,7 @@ export class RejoinCheck {
   /** Returns the rejoin options of a node that has stopped replication at this position. */
   async optionsAt(position: Position): Promise<RejoinOptions> {
     // An error here must not prevent the node from responding to recruitment.
-    const noRewind = await this.rewindBlocker(position).catch(
+    const noRewind = await this.rewindBlocker().catch(
       (error: unknown) => `could not inspect the data directory: ${error}`,
     );
     const hasArchive = this.start.repository?.config.replicas === true;
@@ -86,7 +85,7 @@ export class RejoinCheck {
     }
   }
 
-  private async rewindBlocker({ timeline }: Position): Promise<string | null> {
+  private async rewindBlocker(): Promise<string | null> {
     const { binaries, dataDir } = this.start;
     const binary = join(binaries.binDir, "pg_rewind");
     const installed = await access(binary, constants.X_OK).then(
@@ -98,9 +97,6 @@ export class RejoinCheck {
     if ((await readdir(join(dataDir, "pg_tblspc"))).length > 0) return "the data directory has tablespaces";
     const blockingEntry = (await readdir(join(dataDir, "pg_wal"))).find((name) => BLOCKS_REWIND.test(name));
     if (blockingEntry !== undefined) return `pg_rewind would have to read and remove pg_wal/${blockingEntry}`;
-    const { checkpointTimeline } = await readControlData(dataDir);
-    if (checkpointTimeline < timeline)
-      return `the last checkpoint is on timeline ${checkpointTimeline}, but the WAL ends on timeline ${timeline}`;
     return null;
   }
 }

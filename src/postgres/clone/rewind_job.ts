@@ -37,6 +37,7 @@ import { grantExecute } from "../sql/roles.js";
 import { inspectLeader } from "./leader_wal.js";
 import { keepingOwnLogs } from "./own_logs.js";
 import { ProgressTracker, type ProgressUpdate } from "./progress_tracker.js";
+import { exposeLastTimeline } from "./rewind_timeline.js";
 
 export interface RewindOptions {
   readonly self: NodeIdentity;
@@ -87,6 +88,7 @@ export async function rewind(options: RewindOptions): Promise<void> {
   await checkRewindable(start.dataDir, (await inspectLeader({ source, term, signal: options.signal })).history);
   await guardKeptWal(start.dataDir, async () => {
     await markRewindBegun(start.dataDir, start.user, `${source.name} of ${source.address.host} under term ${term}`);
+    await exposeLastTimeline(start);
     await keepingOwnLogs(start, () => runPgRewind({ ...options, source }));
   });
   options.onProgress({ percent: 99, progress: initialCopyProgress("replaying") });

@@ -103,10 +103,19 @@ export async function readControlData(dataDir: string): Promise<ControlData> {
 
 /** No program of PostgreSQL sets the identifier. pg_resetwal must follow, because the WAL repeats it. */
 export function withSystemIdentifier(original: Buffer, systemIdentifier: bigint): Buffer {
+  return edited(original, (bytes) => bytes.writeBigUInt64LE(systemIdentifier, OFFSET.systemIdentifier));
+}
+
+/** Only for a directory that pg_rewind is about to overwrite (docs/development/postgres.md#trap-8). */
+export function withCheckpointTimeline(original: Buffer, timeline: Term): Buffer {
+  return edited(original, (bytes) => bytes.writeUInt32LE(Number(timeline), OFFSET.checkpointTimeline));
+}
+
+function edited(original: Buffer, edit: (bytes: Buffer) => void): Buffer {
   const { controlVersion } = parseControlData(original);
   const crc = VERSIONS.find(({ control }) => control.version === controlVersion)?.control.crc;
   const bytes = Buffer.from(original);
-  bytes.writeBigUInt64LE(systemIdentifier, OFFSET.systemIdentifier);
+  edit(bytes);
   bytes.writeUInt32LE(crc32c(bytes.subarray(0, crc)), crc);
   return bytes;
 }

@@ -47,6 +47,15 @@ export async function readWalDemand(session: SqlRunner): Promise<WalDemand> {
   };
 }
 
+const CHECKPOINT_AWAITED = `
+  select exists (select from pg_stat_get_activity(null)
+                  where wait_event in ('CheckpointStart', 'CheckpointDone')) as awaited`;
+
+/** Whether a session waits for a checkpoint, as a clone or a backup does. No session waits for a scheduled one. */
+export async function isCheckpointAwaited(session: SqlRunner): Promise<boolean> {
+  return (await oneRow<{ awaited: boolean }>(session, CHECKPOINT_AWAITED)).awaited;
+}
+
 /** Writes and syncs a temporary file in this directory. Base backups and pg_rewind skip files with this prefix. */
 export async function syncProbeFile(directory: string): Promise<void> {
   const path = join(directory, `pgsql_tmp_quorate_probe_${randomUUID()}`);

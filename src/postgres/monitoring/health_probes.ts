@@ -19,7 +19,7 @@ import type { Instance } from "../server/instance.js";
 import type { Session } from "../session/session.js";
 import { writeWalRecord } from "../session/wal_record.js";
 import { connectProbe, loginWaitsForLock } from "./connect_probe.js";
-import { readWalDemand, syncProbeFile } from "./flush_probe.js";
+import { isCheckpointAwaited, readWalDemand, syncProbeFile } from "./flush_probe.js";
 
 /** Connection interval when each attempt appears in the server log, through `log_connections` or as an error. */
 const LOGGED_INTERVAL_MS = 5_000;
@@ -65,6 +65,7 @@ export class HealthProbes {
   /** The last connection attempt has not completed. */
   private isUnanswered = false;
   private lateAnswers = 0;
+  private isDuringCheckpoint = false;
   private logsConnections = false;
   private warned = "";
 
@@ -154,12 +155,15 @@ export class HealthProbes {
    * which must be flushed.
    */
   private async isFlushStalled(session: Session): Promise<boolean> {
+    this.isDuringCheckpoint = false;
     const before = await readWalDemand(session);
     this.logsConnections = before.logsConnections;
     if (!before.pending) return false;
     await delay(FLUSH_GRACE_MS);
     const after = await readWalDemand(session);
-    return after.pending && after.flushLsn === before.flushLsn && this.isCurrent();
+    if (!after.pending || after.flushLsn !== before.flushLsn) return false;
+    this.isDuringCheckpoint = await isCheckpointAwaited(session);
+    return this.isCurrent();
   }
 
   /** A new primary must write its state file and its WAL, which may be on different disks. */
@@ -201,13 +205,14 @@ export class HealthProbes {
 
   private report(probe: ProbeKind, result: ProbeResult): void {
     if (!this.isCurrent()) return;
-    const isLate = probe === "connect" && result.kind === "pending" && this.takeLateAnswer();
-    this.options.report({ kind: "probed", probe, result: isLate ? { ...result, answeredLate: true } : result });
+    const explained = result.kind === "pending" ? { ...result, ...this.explainDelay(probe) } : result;
+    this.options.report({ kind: "probed", probe, result: explained });
   }
 
-  private takeLateAnswer(): boolean {
+  private explainDelay(probe: ProbeKind): { readonly answeredLate?: true; readonly duringCheckpoint?: true } {
+    if (probe === "flush") return this.isDuringCheckpoint ? { duringCheckpoint: true } : {};
     const before = this.lateAnswers;
     this.lateAnswers = this.instance.connector.budget.lateAnswers;
-    return this.lateAnswers > before;
+    return this.lateAnswers > before ? { answeredLate: true } : {};
   }
 }

@@ -4,6 +4,7 @@ import { syncFile } from "../../platform/durable_files.js";
 import { Periodic } from "../../platform/periodic.js";
 import { readDataMajorVersion } from "../binaries/selection.js";
 import { grantRewindPrivileges } from "../clone/rewind_job.js";
+import { readControlData } from "../data_directory/control_data.js";
 import { checkNotPromoted, PROMOTED_OUTSIDE } from "../data_directory/foreign_promotion.js";
 import { readPostmasterPid } from "../data_directory/postmaster_pid.js";
 import { checkNotRestored } from "../data_directory/wal_damage.js";
@@ -299,11 +300,11 @@ export class ServerLifecycle extends EventEmitter<{ gone: [string]; over: []; re
    * On a standby this creates a restartpoint, so that the next start has little to replay. A failure does not prevent
    * the restart.
    */
-  async checkpoint(): Promise<void> {
+  async checkpoint(unlessInTerm?: bigint): Promise<void> {
     const { start, warn } = this.options;
     if (this.promoted)
       return this.requireInstance().withSession(async (session) => {
-        await checkpoint(session);
+        if ((await readControlData(start.dataDir)).checkpointTimeline !== unlessInTerm) await checkpoint(session);
         await grantRewindPrivileges(session, start.hba.replicationUser);
       });
     // Report anything that would prevent the next start to the core now.

@@ -296,7 +296,7 @@ export async function verifyTimeline(
   return { kind: "promoted", history: file.history, switchLsn: parent.end, flushLsn: parseLsn(end.flush_lsn) };
 }
 
-/** Runs in the background after a promotion: pg_rewind finds the new timeline only after a checkpoint. */
+/** Writes all dirty buffers at full speed. */
 export async function checkpoint(session: SqlRunner): Promise<void> {
   await session.query("checkpoint");
 }

@@ -10,7 +10,7 @@ import { distinctOutages, OUTAGE_REASONS, type OutageRecord } from "../../core/s
 import type { TermEvidence } from "../../core/status/term_evidence.js";
 import { hasCode } from "../../platform/errors.js";
 import { oneRow, type SqlRunner } from "../session/runner.js";
-import { SCHEMA_CREATE } from "../sql/ruleset_schema.js";
+import { LEADERSHIP_CREATE, SCHEMA_CREATE } from "../sql/ruleset_schema.js";
 import { readRestores } from "./restore_table.js";
 import { localTransaction } from "./ruleset_table.js";
 import { mayReadSchema, schemaState } from "./schema_owner.js";
@@ -56,14 +56,6 @@ const DIVERGED_WAL = z.object({
     z.object({ node: z.string(), timeline: z.int(), end_lsn: z.string(), code: z.string(), detail: z.string() }),
   ),
 });
-
-/** `evidence` is JSON, so that new fields need no new column. */
-export const LEADERSHIP_CREATE = `
-  create table if not exists quorate.leadership_history (
-    term bigint primary key,
-    leader text not null,
-    evidence jsonb not null
-  )`;
 
 /** Adds keys to the evidence, and keeps those that it has. */
 const LEADERSHIP_INSERT = `

@@ -12,7 +12,7 @@ import { oneRow, type SqlRunner } from "../session/runner.js";
 import { ITERATIONS, ITERATIONS_RANDOM, scramVerifier } from "../session/scram_verifier.js";
 import { FLUSH_LSN, type FlushLsnRow, TERMINATE_BACKENDS } from "../sql/replication.js";
 import { alterRolePassword, createReplicationRole } from "../sql/roles.js";
-import { RULESET_LOCK } from "../sql/ruleset_schema.js";
+import { LEADERSHIP_CREATE, RULESET_LOCK } from "../sql/ruleset_schema.js";
 import { insertForceRemoved, withForceRemoved } from "./force_removed_table.js";
 import { isConsistentWith, lastForeignRow, removeUpTo } from "./foreign_rows.js";
 import { formatRuleset, parseRuleset } from "./ruleset_json.js";
@@ -74,6 +74,8 @@ export async function writeBootstrap(session: SqlRunner, options: BootstrapOptio
     present ? alterRolePassword(replication.name, verifier) : createReplicationRole(replication.name, verifier),
   );
   await lockTable(session);
+  // Later, this could be in WAL that diverges, which then cannot be truncated.
+  await session.query(LEADERSHIP_CREATE);
   const first: RulesetRow = { number: { term, subterm: 0 }, state: "proposed", ruleset, writtenBy, cause };
   await insertRow(session, first);
   await emitRulesetMessage(session, [first]);

@@ -29,3 +29,11 @@ export const SCHEMA_STATE = `
  * then prepare. Used with a lock timeout, so that a user's lock makes it fail rather than wait.
  */
 export const RULESET_LOCK = "lock table quorate.ruleset_history in row exclusive mode";
+
+/** `evidence` is JSON, so that new fields need no new column. */
+export const LEADERSHIP_CREATE = `
+  create table if not exists quorate.leadership_history (
+    term bigint primary key,
+    leader text not null,
+    evidence jsonb not null
+  )`;

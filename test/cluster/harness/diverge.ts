@@ -1,24 +1,14 @@
-import { readFile } from "node:fs/promises";
 import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../../../src/local_cluster/client.js";
 import { HOST } from "../../../src/local_cluster/plan.js";
-import { HEAL_MS, type TestCluster } from "./cluster.js";
+import type { TestCluster } from "./cluster.js";
 import type { Load } from "./load.js";
-import { waitFor, waitForValue } from "./waiting.js";
 
 /** WAL that removes a file cannot be truncated, so the node is rewound or cloned. */
 export const REMOVES_FILE = "create table diverged (); drop table diverged";
 
-/**
- * Runs `setup` on the first leader of a cluster, and ensures that only the test decides whether later WAL can be
- * truncated. In its first seconds, that leader runs a checkpoint and creates a table, either of which would prevent it.
- */
+/** Runs `setup` on the leader, before any later branch point. */
 export async function prepareTruncation(cluster: TestCluster, setup: string): Promise<void> {
   const leader = await cluster.leader();
-  await waitFor("the checkpoint after the promotion", HEAL_MS, async () =>
-    (await readFile(cluster.recording(leader), "utf8")).includes('"kind":"checkpointed"'),
-  );
-  const table = "select to_regclass('quorate.leadership_history')";
-  await waitForValue("the history table", HEAL_MS, () => cluster.queryValue(leader, table));
   // This commit returns once a quorum has all earlier WAL.
   await cluster.queryValue(leader, `${setup}; select pg_logical_emit_message(true, 'test', '')`);
 }

@@ -106,7 +106,7 @@ const WORLD = [
   ...["deleted node_data", "deleted backups", "reinit_refused force_removed"],
   ...["action names_lost", "request_without_an_address", "led_while_slow"],
   ...["witness_recruited", "witness_grants_a_lease", "caught_up_from_a_witness", "caught_up_from_an_ineligible"],
-  ...["led_after_a_catch_up", "rewound", "rewind_interrupted", "rewind_refused", "note rewound", "note rewinding"],
+  ...["led_after_a_catch_up", "rewound", "rewind_interrupted", "note rewound", "note rewinding"],
   ...["note rewind_awaited", "note clone_instead_of_rewind"],
   ...["taken_over", "adopted", "adopted_leader", "adopted_follower", "leader_adopted_under_a_lease"],
   ...["killed_leader_adopted_under_its_lease", "leader_adopted_after_a_change"],

@@ -16,7 +16,6 @@ const POLL_US = 50_000;
 /**
  * A model of `pg_rewind`, which compares checkpoints (docs/development/postgres.md#trap-8):
  * - If the source has no checkpoint on its own timeline, it reports that no rewind is required and changes nothing.
- * - If the target's checkpoint is on an older timeline than its WAL, it fails.
  * - The data directory is unusable during the rewind, and after a crash until a clone replaces it.
  */
 export class RewindJob {
@@ -79,11 +78,6 @@ export class RewindJob {
     if (source.rewind.checkpointTimeline < sourceTip.branch.timeline && !holds(sourceTip, before)) {
       world.mark("rewind_not_required");
       return step(BASE_US[0], () => end(null));
-    }
-    if (this.checkpointTimeline < positionOf(before).timeline) {
-      world.mark("rewind_refused");
-      this.isIncomplete = true;
-      return step(BASE_US[0], () => end("the checkpoint of the target is of an older timeline than its log"));
     }
     this.isIncomplete = true;
     const fork = commonAncestor(before, sourceTip);

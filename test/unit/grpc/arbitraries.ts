@@ -594,6 +594,7 @@ export const nodeStatus: fc.Arbitrary<NodeStatus> = fc.oneof(
     cannotConnect: true,
     cannotFlush: true,
     rejectsClients: true,
+    awaitsCheckpoint: true,
     suspended: true,
     work: { step: "promotion", ageMs: 1500, stalled: true },
   })),

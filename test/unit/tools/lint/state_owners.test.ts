@@ -24,7 +24,7 @@ const OWNERS: Readonly<Record<string, string>> = {
     postgres.unmanaged postgres.findings postgres.room postgres.unreached postgres.tlsOffer postgres.walDamage
     postgres.sql postgres.listener postgres.diskFullSinceMs postgres.listenerRetries postgres.rejectsSinceMs
     postgres.clientPaths postgres.withoutHotStandby postgres.takeover postgres.tail durable.truncatedAt
-    postgres.repository postgres.cloneWait postgres.known durable.lostWal durable.discardedCommits
+    postgres.repository postgres.cloneWait postgres.rewindWait postgres.known durable.lostWal durable.discardedCommits
     postgres.clusterSettings`,
   leader: `volatile.progress leading.catchUpTargets leading.change leading.checkpoint leading.counted leading.establishedMs
     leading.firstRecord leading.lateProposal leading.recordFailure

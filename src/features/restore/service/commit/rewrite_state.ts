@@ -18,7 +18,6 @@ import {
 } from "../../../../postgres/roles/repairs.js";
 import { FORCE_REMOVED_CREATE } from "../../../../postgres/rulesets/force_removed_table.js";
 import { isConsistentWith, lastForeignRow, removeUpTo } from "../../../../postgres/rulesets/foreign_rows.js";
-import { LEADERSHIP_CREATE } from "../../../../postgres/rulesets/leadership_table.js";
 import { insertRestore, RESTORE_HISTORY_CREATE } from "../../../../postgres/rulesets/restore_table.js";
 import {
   insertRow,
@@ -34,6 +33,7 @@ import { SIDECAR_ROLE } from "../../../../postgres/session/local_connector.js";
 import { oneRow, type SqlRunner } from "../../../../postgres/session/runner.js";
 import { passwordMatches } from "../../../../postgres/session/scram_verifier.js";
 import { createSidecarRole, type FactsRow, ROLE_FACTS } from "../../../../postgres/sql/roles.js";
+import { LEADERSHIP_CREATE } from "../../../../postgres/sql/ruleset_schema.js";
 
 /** These tables describe the cluster rather than its data, so a restore does not turn them back. */
 const CLUSTER_TABLES = new Map([

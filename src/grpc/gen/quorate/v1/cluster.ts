@@ -418,6 +418,7 @@ export interface NodeStatus {
   change: ChangeShown | undefined;
   enforced: Enforced | undefined;
   checkpointed: boolean;
+  awaitsCheckpoint?: boolean | undefined;
   pendingSettings: PendingSetting[];
   heldSettings: HeldSetting[];
   troubles: Trouble[];
@@ -3752,6 +3753,7 @@ function createBaseNodeStatus(): NodeStatus {
     change: undefined,
     enforced: undefined,
     checkpointed: false,
+    awaitsCheckpoint: undefined,
     pendingSettings: [],
     heldSettings: [],
     troubles: [],
@@ -3931,6 +3933,9 @@ export const NodeStatus: MessageFns<NodeStatus> = {
     }
     if (message.checkpointed !== false) {
       writer.uint32(264).bool(message.checkpointed);
+    }
+    if (message.awaitsCheckpoint !== undefined) {
+      writer.uint32(2080).bool(message.awaitsCheckpoint);
     }
     for (const v of message.pendingSettings) {
       PendingSetting.encode(v!, writer.uint32(402).fork()).join();
@@ -4361,6 +4366,14 @@ export const NodeStatus: MessageFns<NodeStatus> = {
             }
 
             message.checkpointed = reader.bool();
+            continue;
+          }
+          case 260: {
+            if (tag !== 2080) {
+              break;
+            }
+
+            message.awaitsCheckpoint = reader.bool();
             continue;
           }
           case 50: {
