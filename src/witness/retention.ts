@@ -4,7 +4,8 @@ import { statfs } from "node:fs/promises";
 import { minLsn } from "../core/wal/lsn.js";
 import type { Duty } from "../platform/duties.js";
 import { formatMegabytes } from "../platform/format.js";
-import { quantizeBytes } from "../postgres/monitoring/disk_space.js";
+import { INODES_NEEDED, InodeCounter } from "../platform/inodes.js";
+import { noInodesProblem, quantizeBytes } from "../postgres/monitoring/disk_space.js";
 import type { WitnessOptions } from "./options.js";
 import type { WalStore } from "./wal_store.js";
 
@@ -36,6 +37,7 @@ export interface RetentionOptions extends Pick<WitnessOptions, SharedOption> {
 
 export class Retention {
   private lastCheckMs = Number.NEGATIVE_INFINITY;
+  private readonly inodes = new InodeCounter();
   private reportedBytes = -1;
   /** The last measurement, not rounded. */
   freeBytes: number | undefined;
@@ -70,12 +72,13 @@ export class Retention {
       const missingSegments = FREE_SEGMENTS_MIN - BigInt(await free()) / segment;
       if (isReceiving && missingSegments > 0n)
         await wal.removeBefore(minLsn(wal.from + missingSegments * segment, removalLimit));
-      this.reportFreeSpace(await free());
-      if (missingSegments <= 0n) await this.options.reserveDiskSpace();
+      const freeInodes = (await this.inodes.free(this.options.dir)) ?? Number.POSITIVE_INFINITY;
+      this.reportFreeSpace(await free(), freeInodes);
+      if (missingSegments <= 0n && freeInodes >= 2 * INODES_NEEDED) await this.options.reserveDiskSpace();
     });
   }
 
-  private reportFreeSpace(free: number): void {
+  private reportFreeSpace(free: number, freeInodes: number): void {
     this.freeBytes = free;
     const freeBytes = quantizeBytes(free);
     // A witness is never a candidate, so elections ignore its disk space.
@@ -87,7 +90,12 @@ export class Retention {
       `only ${formatMegabytes(free)} free on the disk of ${this.options.dir}: the witness is removing its oldest ` +
       "WAL, so a node that is down may be unable to take over";
     const next = "free space on that disk without deleting any of the witness's files";
-    this.options.reportProblems("witness_room", isLow ? [{ code: "witness_room", text, next }] : []);
+    this.options.reportProblems("witness_room", [
+      ...(isLow ? [{ code: "witness_room", text, next }] : []),
+      ...(freeInodes < INODES_NEEDED
+        ? [noInodesProblem({ label: "the WAL", path: this.options.dir, freeInodes })]
+        : []),
+    ]);
   }
 }
 

@@ -3,9 +3,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { withLastAsWitness } from "../../src/local_cluster/plan.js";
+import { InodeCounter } from "../../src/platform/inodes.js";
 import { stateReserve } from "../../src/sidecar/node/reserves.js";
 import { openState } from "../../src/sidecar/node/state.js";
 import { HEAL_MS, TestCluster } from "./harness/cluster.js";
+import { untilHint } from "./harness/hints.js";
 import { dedicatedCluster, loadOn } from "./harness/scenarios.js";
 import { canMountDisks, SmallDisk } from "./harness/small_disk.js";
 import { waitFor } from "./harness/waiting.js";
@@ -14,7 +16,9 @@ const DISK_MB = 400;
 /** Less than two WAL segments, but enough to keep running for a while. */
 const FREE_MB = 24;
 
-test("a leader with a full disk switches over, and rejoins once disk space is available", async (context) => {
+test("a leader with a full disk switches over, and rejoins once disk space is available", {
+  tags: ["gate"],
+}, async (context) => {
   context.skip(!canMountDisks(), "cannot mount file systems");
   const created = await TestCluster.create();
   const [id = ""] = created.ids;
@@ -43,6 +47,37 @@ test("a leader with a full disk switches over, and rejoins once disk space is av
   await load.expectProgress();
 
   disk.grow();
+  await cluster.untilHealthy();
+  await load.stopAndVerify();
+});
+
+test("a leader without inodes stays while all nodes lack them, and switches over once another has some", async (context) => {
+  context.skip(!canMountDisks(), "cannot mount file systems");
+  const created = await TestCluster.create();
+  const disks = new Map(created.ids.map((id) => [id, new SmallDisk(created.node(id).dataDir, DISK_MB)]));
+  const cluster = await dedicatedCluster(context, created);
+  onTestFinished(async () => {
+    await cluster.killNodes(cluster.ids);
+    for (const disk of disks.values()) disk.unmount();
+  });
+  cluster.startAll();
+  const { leader, term } = await cluster.untilHealthy();
+  const load = await loadOn(cluster);
+
+  for (const id of [...cluster.others(leader), leader]) {
+    disks.get(id)?.limitInodes(id === leader ? 0 : 60);
+    expect(await untilHint(cluster, "disk_full", id)).toContain("inodes");
+  }
+  await load.expectProgress();
+  expect(await cluster.status()).toMatchObject({ leader, term });
+
+  const [, successor = ""] = cluster.others(leader);
+  disks.get(successor)?.limitInodes(10_000);
+  expect(await cluster.untilLeaderAfter(term)).toBe(successor);
+  expect(cluster.logEvents(leader, "draining")).toHaveLength(1);
+  await cluster.queryValue(successor, "create table needs_a_file (n int)");
+
+  for (const disk of disks.values()) disk.limitInodes(10_000);
   await cluster.untilHealthy();
   await load.stopAndVerify();
 });
@@ -84,7 +119,7 @@ test("a witness that is killed with a full disk keeps every row that it acknowle
   await load.stopAndVerify();
 });
 
-test("writes the state file on a completely full disk", async ({ skip }) => {
+test("writes the state file on a disk without space or inodes", async ({ skip }) => {
   skip(!canMountDisks(), "cannot mount file systems");
   const path = await realpath(await mkdtemp(join(tmpdir(), "quorate-disk-")));
   onTestFinished(() => rm(path, { recursive: true }));
@@ -99,6 +134,13 @@ test("writes the state file on a completely full disk", async ({ skip }) => {
   for (let i = 0; i < 10; i++) {
     disk.shrink(0);
     expect(disk.freeMb).toBe(0);
+    expect(await written()).toBeNull();
+  }
+  disk.grow();
+  await reserve.hold();
+  for (let i = 0; i < 10; i++) {
+    disk.limitInodes(0);
+    expect(await new InodeCounter().free(path)).toBe(0);
     expect(await written()).toBeNull();
   }
 });

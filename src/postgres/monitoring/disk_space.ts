@@ -3,6 +3,7 @@
 import type { DiskSpace, Problem } from "../../core/messages/postgres_facts.js";
 import { errorMessage, hasCode } from "../../platform/errors.js";
 import { formatMegabytes, MB } from "../../platform/format.js";
+import { INODES_NEEDED } from "../../platform/inodes.js";
 import { CONSUMERS, type DiskConsumer } from "./disk_consumers.js";
 
 /**
@@ -19,18 +20,24 @@ const MIN_FREE_BYTES = 32 * MB;
 const RECOVERY_FACTOR = 2;
 /** With this multiple of the required space, there is enough for a reserve. */
 const RESERVE_FACTOR = 3;
+/** Above this, free inodes are irrelevant to the choice of a successor. */
+const AMPLE_INODES = 8 * INODES_NEEDED;
 
 export interface Disk {
   /** Display name of what the disk holds. */
   readonly label: string;
   readonly path: string;
   readonly freeBytes: number;
+  /** Undefined if the file system has no limit. */
+  readonly freeInodes?: number | undefined;
   readonly isTablespace?: boolean;
 }
 
 export interface DiskSpaceStatus {
   readonly space: DiskSpace;
   readonly fullest: Disk;
+  /** The fullest disk lacks inodes rather than bytes. */
+  readonly lacksInodes: boolean;
   /** Only tablespaces lack space. */
   readonly isOnlyTablespace: boolean;
   /** PostgreSQL may be unable to create its next segment. */
@@ -49,19 +56,37 @@ export function evaluateDiskSpace(
 ): DiskSpaceStatus | null {
   const [first, ...others] = disks;
   if (first === undefined) return null;
-  // Paths on the same disk differ slightly because of concurrent writes. In that case, report the first.
-  const fullest = others.reduce((least, disk) => (disk.freeBytes <= least.freeBytes - MB ? disk : least), first);
   const needed = Math.max(SEGMENTS_NEEDED * segmentBytes, MIN_FREE_BYTES);
+  // Few inodes count as few bytes, so that one set of thresholds applies, also when nodes compare their disks.
+  const usable = ({ freeBytes, freeInodes = AMPLE_INODES }: Disk) =>
+    freeInodes < AMPLE_INODES ? Math.min(freeBytes, (freeInodes / INODES_NEEDED) * needed) : freeBytes;
+  // Paths on the same disk differ slightly because of concurrent writes. In that case, report the first.
+  const fullest = others.reduce((least, disk) => (usable(disk) <= usable(least) - MB ? disk : least), first);
   const recoveryBytes = needed * RECOVERY_FACTOR;
-  const lacks = (disk: Disk) => disk.freeBytes < (wasLow ? recoveryBytes : needed);
+  const threshold = wasLow ? recoveryBytes : needed;
+  const lacks = (disk: Disk) => usable(disk) < threshold;
   const lacking = lacks(fullest);
+  // A file system that allocates inodes on demand has none once it has no bytes.
+  const lacksInodes = lacking && fullest.freeBytes >= threshold;
+  const problem = lacksInodes ? noInodesProblem(fullest) : diskFullProblem(fullest, threshold, recoveryBytes, largest);
   return {
-    space: { freeBytes: quantizeBytes(fullest.freeBytes), lacking },
+    space: { freeBytes: quantizeBytes(usable(fullest)), lacking },
     fullest,
+    lacksInodes,
     isOnlyTablespace: lacking && disks.every((disk) => disk.isTablespace === true || !lacks(disk)),
-    exhausted: fullest.freeBytes < segmentBytes,
-    ample: fullest.freeBytes >= needed * RESERVE_FACTOR,
-    problem: lacking ? diskFullProblem(fullest, wasLow ? recoveryBytes : needed, recoveryBytes, largest) : null,
+    exhausted: fullest.freeBytes < segmentBytes || (fullest.freeInodes ?? AMPLE_INODES) < INODES_NEEDED / 2,
+    ample: usable(fullest) >= needed * RESERVE_FACTOR,
+    problem: lacking ? problem : null,
+  };
+}
+
+export function noInodesProblem({ label, path, freeInodes }: Omit<Disk, "freeBytes">): Problem {
+  return {
+    code: "disk_full",
+    text: `the disk for ${label} is full: ${freeInodes} inodes free in ${path}, and each new file needs one`,
+    next:
+      "enlarge the file system, or remove files that do not belong to PostgreSQL or Quorate (du --inodes counts them); the node " +
+      `recovers automatically once ${INODES_NEEDED * RECOVERY_FACTOR} inodes are free`,
   };
 }
 
@@ -101,13 +126,11 @@ export function isNoSpaceError(error: unknown): boolean {
 export function describeNoSpace(error: unknown, diskSpace: DiskSpaceStatus | null): string | null {
   const isNoSpace = isNoSpaceError(error);
   if (diskSpace !== null && (diskSpace.exhausted || (isNoSpace && diskSpace.space.lacking))) {
-    const { path, freeBytes } = diskSpace.fullest;
+    const { path, freeBytes, freeInodes } = diskSpace.fullest;
+    const free = diskSpace.lacksInodes ? `${freeInodes} inodes` : megabytes(freeBytes);
     // Without an explicit out-of-space error, the original error may be the real cause.
     const detail = isNoSpace ? "" : ` (original error: ${errorMessage(error)})`;
-    return (
-      `no space left on device: ${megabytes(freeBytes)} free in ${path}${detail}. Hint: enlarge the disk, or remove ` +
-      "files from it."
-    );
+    return `no space left on device: ${free} free in ${path}${detail}. Hint: enlarge the disk, or remove files from it.`;
   }
   return isNoSpace
     ? `no space left on device at the time of the operation: ${errorMessage(error)}. Hint: find out what is filling the ` +

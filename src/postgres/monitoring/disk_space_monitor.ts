@@ -5,6 +5,7 @@ import { join } from "node:path";
 import type { PostgresAction } from "../../core/messages/postgres.js";
 import { errorMessage } from "../../platform/errors.js";
 import { ifExists } from "../../platform/exists.js";
+import { InodeCounter } from "../../platform/inodes.js";
 import { Periodic } from "../../platform/periodic.js";
 import { withTimeout } from "../../platform/polling.js";
 import { listExternalDirs, WAL_LINK } from "../data_directory/external_dirs.js";
@@ -39,6 +40,7 @@ export interface WalDisk {
 
 export class DiskSpaceMonitor {
   private readonly checks: Periodic;
+  private readonly inodes = new InodeCounter();
   private currentPath = "";
   private lastReported = "";
   private status: DiskSpaceStatus | null = null;
@@ -77,7 +79,7 @@ export class DiskSpaceMonitor {
   }
 
   private pauseMs(): number {
-    const isNearlyFull = this.status !== null && this.status.fullest.freeBytes < NEARLY_FULL_BYTES;
+    const isNearlyFull = this.status !== null && this.status.space.freeBytes < NEARLY_FULL_BYTES;
     return isNearlyFull ? NEARLY_FULL_INTERVAL_MS : CHECK_INTERVAL_MS;
   }
 
@@ -103,7 +105,7 @@ export class DiskSpaceMonitor {
       this.reportStatus();
     }
     if (this.status?.ample) this.options.reserve?.hold();
-    if (this.status?.space.lacking) void this.findLargestConsumer(this.status.fullest.path);
+    if (this.status?.space.lacking && !this.status.lacksInodes) void this.findLargestConsumer(this.status.fullest.path);
     else if (Number.isFinite(this.consumersDueMs)) [this.largest, this.consumersDueMs] = [undefined, 0];
   }
 
@@ -145,7 +147,8 @@ export class DiskSpaceMonitor {
     for (const location of locations) {
       this.currentPath = location.path;
       const bytes = await this.free(location.path);
-      if (bytes !== null) disks.push({ ...location, freeBytes: bytes });
+      if (bytes !== null)
+        disks.push({ ...location, freeBytes: bytes, freeInodes: await this.inodes.free(location.path) });
     }
     const wal = disks.find(({ path }) => path === walPath);
     const segments = walFiles?.filter((name) => SEGMENT_FILE.test(name)).length;

@@ -4,7 +4,7 @@ import { rm, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { MB } from "../../platform/format.js";
 import type { LocalPostgresOptions } from "../../postgres/local_options.js";
-import { Reserve, SLICE_BYTES } from "../state_files/reserve.js";
+import { inodeReservePath, Reserve, SLICE_BYTES } from "../state_files/reserve.js";
 
 const STATE_RESERVE_FILE = "quorate.reserve";
 const POSTGRES_RESERVE_FILE = "postgres.reserve";
@@ -68,8 +68,10 @@ export async function dropReserves(stateDir: string, dataDir: string): Promise<v
     join(stateDir, STATE_RESERVE_FILE),
     join(stateDir, POSTGRES_RESERVE_FILE),
     dataDiskReservePath(dataDir),
-  ])
+  ]) {
     await rm(path, { force: true });
+    await rm(inodeReservePath(path), { force: true, recursive: true });
+  }
 }
 
 /** The path of the reserve file if the data directory is on a separate disk. */

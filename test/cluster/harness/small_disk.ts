@@ -29,6 +29,20 @@ export class SmallDisk {
     this.#resize((blocks - bfree) * bsize + leftMb * MB);
   }
 
+  /** Leaves only this many free inodes. */
+  limitInodes(left: number): void {
+    for (let attempt = 1; ; attempt++) {
+      const { files, ffree } = statfsSync(this.path);
+      try {
+        execFileSync("mount", ["-o", `remount,nr_inodes=${files - ffree + left}`, this.path]);
+        return;
+      } catch (error) {
+        // The kernel refuses if a file has been created meanwhile.
+        if (attempt === 5) throw error;
+      }
+    }
+  }
+
   /** Restores the original size. */
   grow(): void {
     this.#resize(this.mb * MB);

@@ -56,3 +56,23 @@ test("attributes a failure to the full disk, even if the error is not ENOSPC", (
   expect(describeNoSpace(sessionClosed, null)).toBeNull();
   expect(describeNoSpace(enospc, fine ?? null)).toContain(enospc.message);
 });
+
+test("a disk without inodes is full, and a node with slightly more is no successor", () => {
+  const withInodes = (freeInodes: number, wasLow = false, freeMb = 9000) =>
+    evaluateDiskSpace([disk(500), { ...disk(freeMb), freeInodes }], SEGMENT, wasLow);
+  expect(withInodes(0)).toMatchObject({
+    space: { freeBytes: 0, lacking: true },
+    lacksInodes: true,
+    exhausted: true,
+    ample: false,
+    problem: { code: "disk_full" },
+  });
+  expect(describeNoSpace(new Error("closed"), withInodes(0))).toContain("inodes");
+  expect([withInodes(100), withInodes(199, true), withInodes(200, true)].map((each) => each?.space.lacking)).toEqual([
+    false,
+    true,
+    false,
+  ]);
+  expect(withInodes(150)?.space.freeBytes).toBeLessThan(4 * (withInodes(99)?.space.freeBytes ?? 0));
+  expect(withInodes(0, false, 1)).toMatchObject({ lacksInodes: false, space: { lacking: true } });
+});
