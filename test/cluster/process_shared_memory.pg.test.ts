@@ -30,8 +30,12 @@ async function segments(): Promise<readonly number[]> {
     .map((line) => Number(line.trim().split(/\s+/)[1]));
 }
 
+async function lockOf(dataDir: string) {
+  return parseLock(await readFile(join(dataDir, "postmaster.pid"), "latin1").catch(() => ""));
+}
+
 async function segmentOf(dataDir: string): Promise<number | null> {
-  return parseLock(await readFile(join(dataDir, "postmaster.pid"), "latin1").catch(() => ""))?.id ?? null;
+  return (await lockOf(dataDir))?.id ?? null;
 }
 
 /**
@@ -102,21 +106,32 @@ describe("reinitializing a data directory releases its shared memory", () => {
     });
     const ended = new Promise((done) => child.once("close", done));
     let segment: number | null = null;
+    let files: readonly string[] = [];
     await until("a backend of initdb to create its segment", async () => {
       // The earlier processes of initdb only test settings, and exit immediately.
       if (!existsSync(join(building, "global", "pg_control"))) return false;
-      segment = await segmentOf(building);
-      return segment !== null;
+      const lock = await lockOf(building);
+      if (lock === null) return false;
+      segment = lock.id;
+      const maps = await readFile(`/proc/${lock.pid}/maps`, "latin1").catch(({ code }) =>
+        code === "EACCES" ? null : "",
+      );
+      files = maps?.match(/\/dev\/shm\/PostgreSQL\.\d+/g) ?? [];
+      // Root in a container may not read another user's mappings.
+      return maps === null || files.length > 0;
     });
     // Freeze initdb first, to simulate a power failure. Otherwise it would clean up when its backend dies.
     child.kill("SIGSTOP");
     await fence({ dataDir: building, graceMs: 0 });
     child.kill("SIGKILL");
     await ended;
+    const backend = await lockOf(building);
+    await until("the backend to be reaped", async () => !existsSync(`/proc/${backend?.pid}`));
     expect(await segments()).toContain(segment);
 
     await initdb({ binaries, user: testUser, dataDir, superuser: SUPERUSER, walSegmentSizeMb: 1 });
     expect(await segments()).not.toContain(segment);
+    expect(files.filter(existsSync)).toEqual([]);
   });
 });
 

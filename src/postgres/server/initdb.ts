@@ -51,7 +51,7 @@ export async function initdb(options: InitdbOptions): Promise<void> {
       `could not run initdb: user ${options.user.name} cannot access directory ${inaccessible}. Hint: grant execute ` +
         "permission on it, or choose another data_dir.",
     );
-  await removeLeftovers(parent, basename(dataDir));
+  await removeLeftovers(options, parent, basename(dataDir));
   const tempDir = `${dataDir}.initdb-${randomBytes(6).toString("hex")}`;
   try {
     await mkdir(tempDir, { mode: 0o700 });
@@ -79,16 +79,24 @@ async function refuseUnlessEmpty(dataDir: string): Promise<void> {
 }
 
 /** Removes directories left by an interrupted initdb, which are recognized by their random suffix. */
-async function removeLeftovers(parent: string, name: string): Promise<void> {
+async function removeLeftovers(options: InitdbOptions, parent: string, name: string): Promise<void> {
   for (const entry of await readdir(parent)) {
     if (entry.startsWith(`${name}.initdb-`) && /^[0-9a-f]{12}$/.test(entry.slice(`${name}.initdb-`.length))) {
       const dataDir = join(parent, entry);
       await fence({ dataDir, graceMs: 0 });
-      // Only a file in this directory identifies the killed backend's shared memory.
-      await releaseSharedMemory(dataDir);
+      await reclaimSharedMemory(options, dataDir);
       await rm(dataDir, { recursive: true, force: true });
     }
   }
+}
+
+/** A killed backend of initdb also leaves POSIX segments, which only PostgreSQL finds when it starts in that directory. */
+async function reclaimSharedMemory({ binaries, user }: InitdbOptions, dataDir: string): Promise<void> {
+  const args = ["--check", "-D", dataDir, "-c", "shared_buffers=1MB"];
+  const env = childEnvironment(process.env);
+  await runProgram(join(binaries.binDir, "postgres"), args, { user, cwd: "/", stallMs: STALL_MS, env });
+  // That fails if the directory is too incomplete, or the backend has not been reaped yet.
+  await releaseSharedMemory(dataDir);
 }
 
 function initdbArguments(options: InitdbOptions, directory: string): string[] {

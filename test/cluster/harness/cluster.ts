@@ -237,7 +237,8 @@ export class TestCluster {
     for (const id of ids) {
       const { dataDir } = this.node(id);
       const entries = existsSync(dataDir) ? await readdir(dataDir, { withFileTypes: true }) : [];
-      const clusters = entries.filter((entry) => entry.isDirectory() && entry.name.startsWith("pgdata"));
+      // The next initdb needs the segment of an interrupted one to find its POSIX segments.
+      const clusters = entries.filter((entry) => entry.isDirectory() && /^pgdata(?!\.initdb-)/.test(entry.name));
       for (const { name } of clusters) await releaseSharedMemory(join(dataDir, name));
     }
   }
