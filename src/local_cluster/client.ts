@@ -14,6 +14,8 @@ export interface Login {
 export interface ConnectTarget extends Login {
   readonly host: string;
   readonly port: number;
+  /** Defaults to 10 s. With 0, a query waits indefinitely. */
+  readonly queryTimeoutMs?: number;
 }
 
 /**
@@ -39,7 +41,7 @@ export async function connect(target: ConnectTarget, timeoutMs: number = CONNECT
     ...(password === undefined ? {} : { password }),
     database,
     connectionTimeoutMillis: timeoutMs,
-    query_timeout: QUERY_TIMEOUT_MS,
+    query_timeout: target.queryTimeoutMs ?? QUERY_TIMEOUT_MS,
     application_name: "quorate_demo",
   });
   // The next query reports the lost connection.

@@ -14,6 +14,8 @@ export interface WriterOptions {
   readonly ledger?: Ledger;
   /** The quoted name of a table with a column `n`. Defaults to that of `createTable`. */
   readonly table?: string;
+  /** The first value of `n`. Defaults to 1. */
+  readonly firstRow?: number;
   readonly clients: number;
   /** Delay between two writes of a client. Defaults to none. */
   readonly pauseMs?: number;
@@ -50,7 +52,7 @@ export class Writer {
   readonly #open = new Set<Connection>();
   readonly #watches = new Set<Watch>();
   #loops: readonly Promise<void>[] = [];
-  #next = 1;
+  #next: number;
   #stopping = false;
   #paused: { readonly over: Promise<void>; readonly wake: () => void } | null = null;
   #lastAckMs = 0;
@@ -58,6 +60,7 @@ export class Writer {
 
   constructor(options: WriterOptions) {
     this.#options = options;
+    this.#next = options.firstRow ?? 1;
     this.ledger = options.ledger ?? new Ledger();
     this.#finder = new LeaderFinder({ targets: options.targets, retryMs: options.retryMs ?? RETRY_MS });
   }
@@ -95,7 +98,7 @@ export class Writer {
     this.#paused = null;
   }
 
-  /** Waits for the outcome of all writes in progress. Each has a timeout. */
+  /** Waits for the outcome of all writes in progress. Each has its target's query timeout. */
   async stop(): Promise<void> {
     this.#stopping = true;
     this.resume();

@@ -2,10 +2,11 @@ import { randomUUID } from "node:crypto";
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from "vitest";
 import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../../src/local_cluster/client.js";
 import { HOST } from "../../src/local_cluster/plan.js";
-import { sendSignal } from "../../src/local_cluster/proc_files.js";
+import { isStillRunning, sendSignal } from "../../src/local_cluster/proc_files.js";
 import { identify, isRunning, isStopped } from "../../src/platform/proc_table.js";
 import { HEAL_MS, TestCluster } from "./harness/cluster.js";
 import { TestNetwork } from "./harness/network.js";
+import { OldSession } from "./harness/old_session.js";
 import { expectReplayed } from "./harness/recordings.js";
 import { documentedRecipe, documentedStatement, type PlaceOrder, withoutBarrier } from "./harness/retries.js";
 import { EagerReader, openSession, openSessions } from "./harness/sessions.js";
@@ -26,6 +27,7 @@ describe("an old leader serves no reads once the next leader is established", ()
   let network: TestNetwork;
   const acked: number[] = [];
   let next = 1;
+  let oldSession: OldSession;
 
   beforeAll(async () => {
     cluster = await TestCluster.create(3, { detect: "3s" });
@@ -33,13 +35,17 @@ describe("an old leader serves no reads once the next leader is established", ()
     cluster.startAll();
     const { leader } = await cluster.untilHealthy();
     await cluster.queryValue(leader, "create table public.leased (n bigint primary key)");
+    oldSession = new OldSession(cluster, "public.leased");
+    await oldSession.open();
   });
-  beforeEach(({ onTestFailed }) => {
+  beforeEach(async ({ onTestFailed }) => {
     onTestFailed(() => void process.stderr.write(`sidecar logs:\n${cluster.logTail()}\n`));
+    await oldSession.waitForWrites(HEAL_MS);
   });
   // Not after each test: the replay blocks the proxies in this process, and the leader would lose its lease.
   afterAll(async () => {
     network?.heal();
+    await oldSession?.abort();
     try {
       await expectReplayed(cluster);
     } finally {
@@ -72,9 +78,10 @@ describe("an old leader serves no reads once the next leader is established", ()
 
   async function expectNoAckedRowLost(): Promise<void> {
     await cluster.untilHealthy();
-    const countSql = `select count(*) from public.leased where n in (${acked.join(", ")})`;
+    const rows = [...acked, ...oldSession.ledger.get("acked")];
+    const countSql = `select count(*) from public.leased where n in (${rows.join(", ")})`;
     for (const id of cluster.ids) {
-      const hasAllRows = async () => (await cluster.queryValue(id, countSql)) === String(acked.length);
+      const hasAllRows = async () => (await cluster.queryValue(id, countSql)) === String(rows.length);
       await waitFor(`${id} to have all acknowledged rows`, HEAL_MS, hasAllRows);
     }
   }
@@ -211,6 +218,19 @@ describe("an old leader serves no reads once the next leader is established", ()
     expect(cluster.postgresOf(oldLeader).filter(({ pid }) => killed.has(pid))).toEqual([]);
     await waitFor("the sessions to end", HEAL_MS, () => sessions.every(({ closed }) => closed()));
     expect(cluster.logEvents(oldLeader, "stepped_down").length).toBe(steppedDown + 1);
+    await expectNoAckedRowLost();
+  });
+
+  test("only the postmaster hangs: the leader is replaced although an old session still commits", {
+    tags: ["gate"],
+  }, async () => {
+    const [postmaster] = cluster.postgresOf(await cluster.leader());
+    if (postmaster === undefined) throw new Error("the leader has no postmaster");
+    sendSignal(postmaster, "SIGSTOP");
+    onTestFinished(() => sendSignal(postmaster, "SIGCONT"));
+    await firstAck(cluster.ids);
+    expect(isStillRunning(postmaster)).toBe(false);
+    await oldSession.waitForWrites(HEAL_MS);
     await expectNoAckedRowLost();
   });
 

@@ -6,6 +6,7 @@ import { type NodeRows, readAllNodes } from "../../../src/local_cluster/verify.j
 import { wallMs } from "../../../src/local_cluster/waiting.js";
 import { Writer } from "../../../src/local_cluster/writer.js";
 import { HEAL_MS, type TestCluster } from "./cluster.js";
+import { OldSession } from "./old_session.js";
 import { Readers } from "./readers.js";
 import { waitFor } from "./waiting.js";
 
@@ -25,11 +26,12 @@ const LOAD_RATES = {
 
 /**
  * Clients that insert and read numbers. At the end, the rows on all nodes are checked against what the clients
- * observed. Each load recreates the table.
+ * observed. Each load recreates the table, and includes an `OldSession`, whose writes are not in `ledger`.
  */
 export class Load {
   readonly readers: Readers;
   readonly #writer: Writer;
+  readonly #oldSession: OldSession;
   #stopped = false;
 
   private constructor(
@@ -45,6 +47,7 @@ export class Load {
       retryMs: RETRY_MS,
       ...LOAD_RATES[rate].writer,
     });
+    this.#oldSession = new OldSession(cluster);
     this.readers = new Readers(() => ledger.get("unknown"), LOAD_RATES[rate].readMs);
   }
 
@@ -60,7 +63,7 @@ export class Load {
     const startedMs = wallMs();
     load.readers.start(dataNodes(cluster.plan.nodes));
     load.#writer.start();
-    await load.ackedSince(startedMs);
+    await Promise.all([load.ackedSince(startedMs), load.#oldSession.open()]);
     return load;
   }
 
@@ -83,7 +86,7 @@ export class Load {
   async abandon(): Promise<void> {
     if (this.#stopped) return;
     this.#stopped = true;
-    await this.#writer.abort();
+    await Promise.all([this.#writer.abort(), this.#oldSession.abort()]);
     await this.readers.stop();
   }
 
@@ -100,7 +103,7 @@ export class Load {
     const isRead = () => this.readers.observedOnLeaders.size > 0 && nodes.every(({ id }) => this.readers.reads(id) > 0);
     await waitFor("a read on every node and a row read from a leader", HEAL_MS, isRead);
     this.#stopped = true;
-    await this.#writer.stop();
+    await Promise.all([this.#writer.stop(), this.#oldSession.close()]);
     await this.readers.stop();
     this.check(await readAllNodes(nodes, leader, AbortSignal.timeout(HEAL_MS)));
   }
@@ -109,8 +112,9 @@ export class Load {
    * Checks that every node has each acknowledged row exactly once, no rejected row, and each row read from a leader.
    */
   check(nodes: readonly NodeRows[]): void {
-    const acked = this.ledger.get("acked");
-    const possible = new Set([...acked, ...this.ledger.get("unknown")]);
+    const ledgers = [this.ledger, this.#oldSession.ledger];
+    const acked = ledgers.flatMap((ledger) => ledger.get("acked"));
+    const possible = new Set([...acked, ...ledgers.flatMap((ledger) => ledger.get("unknown"))]);
     expect(acked.length).toBeGreaterThan(0);
     const [first] = nodes;
     const history = new Set(first?.rows);
