@@ -33,6 +33,8 @@ import {
   until,
 } from "./test_peers.js";
 
+/** Only detects a hang: a handshake takes seconds on a busy machine. */
+const DEADLINE_MS = 15_000;
 const PAST_MS = Date.now() - 20 * DAY_MS;
 
 /** The substrings that distinguish the causes. refusal_texts.test.ts tests their wording. */
@@ -99,8 +101,14 @@ async function pair(second: TlsMaterial | null, asId = "n2"): Promise<[LoggingPe
 const eventsOf = ({ warned }: LoggingPeer, mark: string) => warned.filter(({ fields }) => fields.mark === mark);
 const reasons = (lines: readonly Line[]) => lines.map(({ fields }) => fields.reason);
 
+/** Waits for the first one, because the two nodes connect to each other independently. */
+async function refusalsOf(peer: LoggingPeer) {
+  await until(`${peer.id} to refuse a connection`, () => eventsOf(peer, "connection_refused").length > 0);
+  return reasons(eventsOf(peer, "connection_refused"));
+}
+
 async function queryStatus(port: number, tls: TlsMaterial | null, expected = "n1") {
-  return fetchStatus({ node: expected, host: HOST, port, cluster: "shop", deadlineMs: 3_000, tls });
+  return fetchStatus({ node: expected, host: HOST, port, cluster: "shop", deadlineMs: DEADLINE_MS, tls });
 }
 
 describe.each([
@@ -184,7 +192,7 @@ describe("two nodes with certificates from one CA", () => {
       tls: source(await material({ by: ca, identity: node("n1") })),
     });
     await n1.transport.start();
-    const query = { node: "n1", host: "127.0.0.2", port, cluster: "shop", deadlineMs: 3_000 };
+    const query = { node: "n1", host: "127.0.0.2", port, cluster: "shop", deadlineMs: DEADLINE_MS };
     expect(await fetchStatus({ ...query, tls: await material({ by: ca, identity: ADMIN }) })).toMatchObject({
       ok: true,
     });
@@ -267,7 +275,7 @@ describe("an untrusted node is rejected with a reason that is logged once", () =
     const [n1, n2] = await pair(await material({ by: otherCa, identity: node("n2"), trusts: ca.cert }));
     await expectOnce(n2, "untrusted", OTHER_AUTHORITY);
     expect(reasons(eventsOf(n2, "untrusted"))).toEqual([expect.stringContaining("n1")]);
-    expect(reasons(eventsOf(n1, "connection_refused"))).toEqual([expect.stringContaining(OTHER_AUTHORITY)]);
+    expect(await refusalsOf(n1)).toEqual([expect.stringContaining(OTHER_AUTHORITY)]);
     expect(eventsOf(n1, "connection_refused")[0]?.fields).toMatchObject({ from: HOST });
   });
 
@@ -281,7 +289,7 @@ describe("an untrusted node is rejected with a reason that is logged once", () =
     expect(reasons(eventsOf(n1, "untrusted"))).toEqual([peerExpired]);
     expect(reasons(eventsOf(n2, "untrusted"))).toEqual([expect.stringContaining("n1")]);
     expect(reasons(eventsOf(n2, "untrusted"))).not.toContainEqual(expect.stringContaining(`${peerExpired}`));
-    expect(reasons(eventsOf(n1, "connection_refused"))).toEqual([expect.stringContaining(EXPIRED)]);
+    expect(await refusalsOf(n1)).toEqual([expect.stringContaining(EXPIRED)]);
   });
 
   it("a certificate that is not yet valid", async () => {
@@ -298,7 +306,7 @@ describe("an untrusted node is rejected with a reason that is logged once", () =
     const presented = await material({ by: ca, identity: node("n2"), cluster: "bank" });
     const [n1, n2] = await pair(presented);
     await expectOnce(n1, "untrusted", otherCluster(presented));
-    expect(reasons(eventsOf(n1, "connection_refused"))).toEqual([expect.stringContaining(otherCluster(presented))]);
+    expect(await refusalsOf(n1)).toEqual([expect.stringContaining(otherCluster(presented))]);
     expect(n2.of("peer_status")).toEqual([]);
     // It is also rejected if the message names the right cluster.
     for (const identity of [ADMIN, node("n1")]) {
@@ -314,7 +322,7 @@ describe("an untrusted node is rejected with a reason that is logged once", () =
   it("no TLS, in both directions", async () => {
     const [n1, plain] = await pair(null);
     await expectOnce(n1, "untrusted", NO_TLS);
-    expect(reasons(eventsOf(n1, "connection_refused"))).toEqual([NO_TLS]);
+    expect(await refusalsOf(n1)).toEqual([NO_TLS]);
     expect(plain.of("peer_status")).toEqual([]);
     expect(await queryStatus(n1.transport.port(), null)).toMatchObject({
       ok: false,
@@ -348,7 +356,7 @@ describe("an untrusted node is rejected with a reason that is logged once", () =
 
 describe("authorization by certificate", () => {
   /** Sends one call to n1 with the certificate `as`, claiming to be `sender`. */
-  async function call(n1: TestPeer, as: TlsMaterial, sender: string, deadlineMs = 15_000) {
+  async function call(n1: TestPeer, as: TlsMaterial, sender: string) {
     const channel = openChannel({
       host: HOST,
       port: n1.transport.port(),
@@ -360,7 +368,7 @@ describe("authorization by certificate", () => {
       RECRUIT,
     );
     const fault = await new Promise<{ code?: status; details?: string } | null>((resolve) => {
-      const deadline = { deadline: Date.now() + deadlineMs };
+      const deadline = { deadline: Date.now() + DEADLINE_MS };
       channel.makeUnaryRequest(path, requestSerialize, responseDeserialize, bytes, new Metadata(), deadline, resolve);
     });
     channel.close();
@@ -377,11 +385,14 @@ describe("authorization by certificate", () => {
     expect(await call(n1, n2, "n3")).toMatchObject({ code: status.FAILED_PRECONDITION, details: reason });
     expect(n1.of("recruit")).toEqual([]);
     expect(impostor.of("peer_status")).toEqual([]);
-    expect(reasons(eventsOf(n1, "connection_refused"))).toEqual([reason]);
+    expect(await refusalsOf(n1)).toEqual([reason]);
 
-    // The same call under its own name is delivered. It times out because no main loop responds.
-    expect(await call(n1, n2, "n2", 700)).toMatchObject({ code: status.DEADLINE_EXCEEDED });
+    // The same call under its own name is delivered. It stays open because no main loop responds.
+    const unanswered = call(n1, n2, "n2");
+    await until("the call", () => n1.of("recruit").length > 0);
     expect(n1.first("recruit").from).toEqual(senderOf("n2"));
+    await n1.transport.close();
+    await unanswered;
   });
 
   it("administrators and members can send requests, and a removed node can only query", async () => {
@@ -391,7 +402,14 @@ describe("authorization by certificate", () => {
     await n1.transport.start();
     const sendPause = async (identity: Identity) =>
       sendAdminRequest(
-        { id: "n1", host: HOST, port, cluster: "shop", deadlineMs: 500, tls: await material({ by: ca, identity }) },
+        {
+          id: "n1",
+          host: HOST,
+          port,
+          cluster: "shop",
+          deadlineMs: DEADLINE_MS,
+          tls: await material({ by: ca, identity }),
+        },
         ADMIN_CALLS.setPause,
         true,
       );
@@ -400,9 +418,11 @@ describe("authorization by certificate", () => {
       reason: expect.stringContaining(notMemberMessage("n3")),
     });
     expect(n1.of("set_pause")).toEqual([]);
-    await Promise.all([ADMIN, node("n2")].map(sendPause));
-    expect(n1.of("set_pause")).toHaveLength(2);
+    const unanswered = Promise.all([ADMIN, node("n2")].map(sendPause));
+    await until("both requests", () => n1.of("set_pause").length === 2);
     expect(await queryStatus(port, await material({ by: ca, identity: node("n3") }))).toMatchObject({ ok: true });
+    await n1.transport.close();
+    await unanswered;
   });
 
   it("a node's log is available only to callers that can send administrative requests", async () => {
@@ -412,7 +432,7 @@ describe("authorization by certificate", () => {
     await createPeer({ id: "n1", port, peers: [], tls, ...handlers }).transport.start();
     const read = async (identity: Identity) => {
       const clientTls = await material({ by: ca, identity });
-      return fetchReport({ node: "n1", host: HOST, port, cluster: "shop", deadlineMs: 3_000, tls: clientTls });
+      return fetchReport({ node: "n1", host: HOST, port, cluster: "shop", deadlineMs: DEADLINE_MS, tls: clientTls });
     };
     expect(await read(node("n3"))).toMatchObject({
       ok: false,
