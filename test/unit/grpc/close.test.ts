@@ -1,12 +1,13 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { fileURLToPath } from "node:url";
 import { expect, it } from "vitest";
+import { bundledScript } from "../../support/bundled_script.js";
 
-const SCRIPT = fileURLToPath(new URL("./open_and_close.ts", import.meta.url));
+const SCRIPT = await bundledScript('import "./open_and_close.js";', import.meta.url);
 
 it("nothing keeps the process alive after close", async () => {
-  const child = spawn(process.execPath, ["--import", "tsx", SCRIPT], { stdio: ["ignore", "pipe", "inherit"] });
+  const child = spawn(process.execPath, ["--input-type=module"], { stdio: ["pipe", "pipe", "inherit"] });
+  child.stdin.end(SCRIPT);
   let output = "";
   child.stdout.on("data", (bytes: Buffer) => {
     output += bytes.toString();

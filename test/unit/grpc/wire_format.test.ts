@@ -150,7 +150,8 @@ describe("the .proto files describe the wire format", () => {
   function expectSameFields(core: unknown, wire: unknown, at: string): void {
     if (typeof core !== "object" || core === null || typeof wire !== "object" || wire === null) {
       const isEnum = typeof core === "string" && typeof wire === "number";
-      if (!isEnum && typeof core !== "object" && typeof wire !== "object")
+      // `expect` is too slow to call for every field.
+      if (!isEnum && typeof core !== "object" && typeof wire !== "object" && `${core}` !== `${wire}`)
         expect([at, `${core}`]).toEqual([at, `${wire}`]);
       return;
     }

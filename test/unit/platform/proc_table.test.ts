@@ -5,23 +5,24 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterEach, describe, expect, it, onTestFinished } from "vitest";
 import { listByDataDir, title } from "../../../src/platform/proc_table.js";
+import { bundledScript } from "../../support/bundled_script.js";
 import { NEEDS_ROOT } from "../../support/runner/skip.js";
 import { tempDir } from "../../support/temp_dir.js";
 
 const run = promisify(execFile);
 /** The usual uid of `nobody`. Any user other than root works. */
 const UID = 65534;
-const MODULE = new URL("../../../src/platform/proc_table.ts", import.meta.url).href;
-const SCRIPT = `
-  const { listByDataDir } = await import(${JSON.stringify(MODULE)});
+const SOURCE = `
+  import { listByDataDir } from "../../../src/platform/proc_table.js";
   let listed;
   try { listed = listByDataDir(process.argv[1]); } catch (error) { listed = error.message; }
   process.stdout.write(JSON.stringify({ listed }));
 `;
+const SCRIPT = await bundledScript(SOURCE, import.meta.url);
 
 /** Runs the script as root without CAP_SYS_PTRACE, as in most containers. */
 async function listWithoutPtrace(dataDir: string, env: Readonly<Record<string, string>> = {}): Promise<ListResult> {
-  const node = [process.execPath, "--import", "tsx", "--input-type=module", "-e", SCRIPT, dataDir];
+  const node = [process.execPath, "--input-type=module", "-e", SCRIPT, dataDir];
   const assignments = Object.entries(env).map(([name, value]) => `${name}=${value}`);
   const { stdout } = await run("/usr/bin/setpriv", [
     "--bounding-set=-sys_ptrace",
@@ -33,7 +34,7 @@ async function listWithoutPtrace(dataDir: string, env: Readonly<Record<string, s
 }
 
 async function listAsUser(dataDir: string): Promise<ListResult> {
-  const node = [process.execPath, "--import", "tsx", "--input-type=module", "-e", SCRIPT, dataDir];
+  const node = [process.execPath, "--input-type=module", "-e", SCRIPT, dataDir];
   const { stdout } = await run("/usr/bin/setpriv", [`--reuid=${UID}`, `--regid=${UID}`, "--clear-groups", ...node]);
   return JSON.parse(stdout) as ListResult;
 }

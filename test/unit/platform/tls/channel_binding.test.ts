@@ -4,7 +4,8 @@ import * as x509 from "@peculiar/x509";
 import { expect, test } from "vitest";
 import { channelBindingData } from "../../../../src/platform/tls/channel_binding.js";
 
-const RSA = { modulusLength: 2048, publicExponent: Uint8Array.of(1, 0, 1) };
+/** The size does not matter here, and generating a larger key can take seconds. */
+const RSA = { modulusLength: 1024, publicExponent: Uint8Array.of(1, 0, 1) };
 
 test.for([
   [{ name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" }, "sha256"],

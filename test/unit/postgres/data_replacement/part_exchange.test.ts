@@ -1,3 +1,4 @@
+import { mkdirSync, writeFileSync } from "node:fs";
 import * as fs from "node:fs/promises";
 import { join } from "node:path";
 import { beforeEach, describe, expect, it, vi } from "vitest";
@@ -32,7 +33,16 @@ vi.mock("node:fs/promises", async (original) => {
       return change(...args);
     };
   const changes = { rename: real.rename, rm: real.rm, rmdir: real.rmdir, mkdir: real.mkdir, symlink: real.symlink };
-  return { ...real, ...Object.fromEntries(Object.entries(changes).map(([name, f]) => [name, withCrash(f as never)])) };
+  // Only the process crashes here, so thousands of disk flushes would prove nothing.
+  const open: typeof real.open = async (path, flags, mode) => {
+    const handle = await real.open(path, typeof flags === "number" ? flags & ~real.constants.O_SYNC : flags, mode);
+    return Object.assign(handle, { sync: async () => {} });
+  };
+  return {
+    ...real,
+    open,
+    ...Object.fromEntries(Object.entries(changes).map(([name, f]) => [name, withCrash(f as never)])),
+  };
 });
 
 const ENDS = { startLsn: 1n, startTimeline: 2n, endLsn: 3n, endTimeline: 2n };
@@ -46,27 +56,27 @@ const paths = () => ({
   oldDir: join(rootDir, "pgdata.old"),
 });
 
-async function write(path: string, content: string): Promise<void> {
-  await fs.mkdir(join(path, ".."), { recursive: true });
-  await fs.writeFile(path, content);
+function write(path: string, content: string): void {
+  mkdirSync(join(path, ".."), { recursive: true });
+  writeFileSync(path, content);
 }
 
 /** Creates a data directory or clone with its WAL and a tablespace on separate disks. */
 async function createDataDir(dir: string, label: string, subdir: string): Promise<void> {
-  await write(join(dir, "who"), label);
+  write(join(dir, "who"), label);
   await fs.mkdir(join(dir, "pg_tblspc"));
   await fs.symlink(join(rootDir, "wal_disk"), join(dir, "pg_wal"));
   await fs.symlink(join(rootDir, "fast_disk"), join(dir, "pg_tblspc/16384"));
-  await write(join(rootDir, "wal_disk", subdir, `of_${label}`), label);
-  await write(join(rootDir, "wal_disk", subdir, "000000010000000000000001"), label);
-  await write(join(rootDir, "fast_disk", subdir, VERSION, "5/16385"), label);
+  write(join(rootDir, "wal_disk", subdir, `of_${label}`), label);
+  write(join(rootDir, "wal_disk", subdir, "000000010000000000000001"), label);
+  write(join(rootDir, "fast_disk", subdir, VERSION, "5/16385"), label);
 }
 
 async function setUp(): Promise<void> {
   crashBudget.left = Number.POSITIVE_INFINITY;
   rootDir = await tempDir();
   const { dataDir, cloneDir } = paths();
-  for (const disk of ["wal_disk", "fast_disk"]) await write(join(rootDir, disk, "lost+found/orphan"), "the disk's");
+  for (const disk of ["wal_disk", "fast_disk"]) write(join(rootDir, disk, "lost+found/orphan"), "the disk's");
   await createDataDir(dataDir, "old", "");
   const tablespacesDir = newTablespacesDir(cloneDir);
   await createDataDir(cloneDir, "new", stagedName(tablespacesDir));
@@ -169,7 +179,7 @@ describe("swapping a data directory with external WAL and tablespace directories
   });
 
   it("keeps old contents left by an earlier swap", async () => {
-    await write(join(rootDir, "fast_disk/quorate_old", VERSION, "5/16385"), "earlier");
+    write(join(rootDir, "fast_disk/quorate_old", VERSION, "5/16385"), "earlier");
     await expect(swap({ ...paths(), user })).rejects.toMatchObject({ code: "old_data_exists" });
     expect(await readThrough(paths().dataDir)).toEqual(["old", "old", "old"]);
   });
@@ -182,8 +192,8 @@ describe("swapping in a restored copy or previous data", () => {
   /** The copy has a linked pg_wal, but predates the tablespace. */
   async function createCopy(): Promise<string> {
     const [dir, wal] = [join(rootDir, "pgdata.restored.1"), join(rootDir, "wal_disk", "quorate_restored.1")];
-    for (const file of [join(dir, "who"), join(wal, "000000010000000000000001")]) await write(file, "copy");
-    for (const each of [dir, paths().dataDir]) await write(join(each, "PG_VERSION"), "15");
+    for (const file of [join(dir, "who"), join(wal, "000000010000000000000001")]) write(file, "copy");
+    for (const each of [dir, paths().dataDir]) write(join(each, "PG_VERSION"), "15");
     await fs.symlink(wal, join(dir, "pg_wal"));
     return dir;
   }
@@ -237,7 +247,7 @@ describe("swapping in a restored copy or previous data", () => {
       await setUp();
       const [{ dataDir }, copy] = [paths(), await createCopy()];
       for (const link of [`${copy}/pg_wal`, `${dataDir}/pg_wal`, `${dataDir}/pg_tblspc/16384`]) await fs.rm(link);
-      await write(join(dataDir, "inside", VERSION, "5/16391"), "old");
+      write(join(dataDir, "inside", VERSION, "5/16391"), "old");
       await fs.symlink(join(dataDir, "inside"), join(dataDir, "pg_tblspc/16390"));
       crashBudget.left = changes;
       isComplete = await swapIn(copy, 5n).then(
@@ -257,8 +267,7 @@ describe("swapping in a restored copy or previous data", () => {
 
   it("does not take an operator's directory for previous data, but lists one with a damaged marker", async () => {
     const { dataDir } = paths();
-    for (const name of ["20260301/PG_VERSION", "3/PG_VERSION", "3.json"])
-      await write(`${dataDir}.previous.${name}`, "");
+    for (const name of ["20260301/PG_VERSION", "3/PG_VERSION", "3.json"]) write(`${dataDir}.previous.${name}`, "");
     expect(await listPreviousData(dataDir)).toMatchObject([{ id: "3", replacedAt: null }]);
     const { oldDir } = await markPreviousData({ dataDir, user }, { term: 20260301n, position });
     expect(oldDir).toBe(`${dataDir}.previous.20260301-2`);

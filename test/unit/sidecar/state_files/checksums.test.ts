@@ -1,4 +1,5 @@
 /** The small files in which a changed value could block a start or an election. */
+import { writeFileSync } from "node:fs";
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
@@ -56,9 +57,10 @@ test("no changed bit of positions.json changes a position, and damage is logged 
   await writePositions(KnownPositionsFile, stateDir);
   const intact = await readFile(path);
   for (let bit = 0; bit < intact.length * 8; bit++) {
-    await writeFile(
+    writeFileSync(
       path,
       intact.map((byte, at) => (at === bit >> 3 ? byte ^ (1 << (bit & 7)) : byte)),
+      { flag: "r+" },
     );
     const { known, warnings } = await readPositions(KnownPositionsFile, stateDir);
     // A change in the name of the checksum leaves all values intact.

@@ -1,3 +1,4 @@
+import { truncateSync, writeFileSync } from "node:fs";
 import { readdir, readFile, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import fc from "fast-check";
@@ -76,8 +77,9 @@ describe("state file", () => {
 
   test("rejects a file truncated at any length, names it and leaves it unchanged", async () => {
     const { directory, path, bytes } = await written();
+    truncateSync(path);
     for (let length = 0; length < bytes.length; length++) {
-      await writeFile(path, bytes.subarray(0, length));
+      writeFileSync(path, bytes.subarray(0, length), { flag: "r+" });
       expect(await codeOf(directory), `length ${length}`).toBe("torn");
     }
     const read = await open(directory).read();
@@ -91,7 +93,8 @@ describe("state file", () => {
     for (let bit = 0; bit < bytes.length * 8; bit += bit < header ? 1 : 5) {
       const flipped = Buffer.from(bytes);
       flipped[bit >> 3] = (flipped[bit >> 3] ?? 0) ^ (1 << (bit & 7));
-      await writeFile(path, flipped);
+      // In place, because ext4 flushes a file that was truncated and rewritten.
+      writeFileSync(path, flipped, { flag: "r+" });
       // A flip in the format digit may produce a newer format, which is rejected with a different code.
       expect(["torn", "newer_format"], `bit ${bit}`).toContain(await codeOf(directory));
     }
