@@ -1,6 +1,7 @@
 /** Runs around each file in a worker of reused_workers.ts. */
 import { setTimeout as sleep } from "node:timers/promises";
-import { afterAll, vi } from "vitest";
+import { afterAll, vi, type WorkerGlobalState } from "vitest";
+import { setKubernetes } from "../../../src/platform/deployment.js";
 import { processState, UNCHANGED } from "./process_state.js";
 
 /** A large process is slow to start child processes. */
@@ -14,14 +15,31 @@ const NO_TIMEOUT = 0;
 const before = processState();
 const isUnchanged = () => !process.getActiveResourcesInfo().includes("Timeout") && processState() === before;
 
+declare const __vitest_worker__: WorkerGlobalState;
+
+/**
+ * Like `vi.resetModules`, but only for the helpers in test, which have state and register hooks. Evaluating and
+ * optimizing src again would take longer than most files' tests.
+ */
+function resetTestModules(): void {
+  const { evaluatedModules, config } = __vitest_worker__;
+  for (const [id, module] of evaluatedModules.idToModuleMap) {
+    if (!id.startsWith(`${config.root}/test/`)) continue;
+    module.promise = undefined;
+    module.exports = undefined;
+    module.evaluated = false;
+    module.importers.clear();
+  }
+}
+
 // The first hook that is registered runs last.
 afterAll(async () => {
   vi.useRealTimers();
   vi.restoreAllMocks();
   vi.unstubAllEnvs();
   vi.unstubAllGlobals();
-  // The next file evaluates the modules of src and test again. Only packages stay loaded.
-  vi.resetModules();
+  resetTestModules();
+  setKubernetes(false);
   for (let waited = 0; waited < SETTLE_MS && !isUnchanged(); waited += POLL_MS)
     await sleep(POLL_MS, undefined, { ref: false });
   if (isUnchanged() && process.memoryUsage.rss() < RSS_MAX) process.send?.({ type: UNCHANGED });

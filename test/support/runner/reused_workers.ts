@@ -5,8 +5,8 @@ import { UNCHANGED } from "./process_state.js";
 const NAME = "reused-forks";
 
 /** A mock changes what the module loader of a worker has cached, which resetting the modules does not revert. */
-function mocksModules(files: PoolTask["context"]["files"]): boolean {
-  return files.some(({ filepath }) => /\bvi\.(mock|doMock)\(/.test(readFileSync(filepath, "utf8")));
+export function mocksModules({ filepath }: { readonly filepath: string }): boolean {
+  return /\bvi\.(mock|doMock)\(/.test(readFileSync(filepath, "utf8"));
 }
 
 class ReusedWorker extends ForksPoolWorker {
@@ -16,7 +16,7 @@ class ReusedWorker extends ForksPoolWorker {
 
   override send(message: WorkerRequest): void {
     if (message.type === "run") {
-      this.#hasMocks = mocksModules(message.context.files);
+      this.#hasMocks = message.context.files.some(mocksModules);
       this.#isUnchanged = false;
     }
     super.send(message);
@@ -30,7 +30,7 @@ class ReusedWorker extends ForksPoolWorker {
   }
 
   canReuse({ context }: PoolTask): boolean {
-    return this.#isUnchanged && !this.#hasMocks && !mocksModules(context.files);
+    return this.#isUnchanged && !this.#hasMocks && !context.files.some(mocksModules);
   }
 }
 
