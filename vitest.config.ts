@@ -34,7 +34,7 @@ const withoutPostgres: Options = {
 };
 const withPostgres: Options = {
   tags,
-  globalSetup: ["test/support/runner/postgres.ts"],
+  globalSetup: ["test/support/runner/postgres.ts", "test/support/runner/run_directory.ts"],
   testTimeout: PG_TIMEOUT_MS,
   hookTimeout: PG_TIMEOUT_MS,
 };
@@ -46,6 +46,8 @@ const PROJECTS: readonly Options[] = [
     name: "unit",
     include: ["test/**/*.test.ts"],
     exclude: ["test/**/*.{smoke,long,pg,alone,container,kubernetes}.test.ts"],
+    globalSetup: ["test/support/runner/run_directory.ts"],
+    execArgv: V8_FLAGS,
     isolate: false,
     pool: reusedWorkers,
     setupFiles: ["test/support/runner/reset_worker.ts", "test/support/runner/seed.ts"],
