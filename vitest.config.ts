@@ -9,7 +9,8 @@ import { SummaryReporter } from "./test/support/runner/summary.js";
 /** A backstop against a hang. The waits inside the tests have their own deadlines. */
 const PG_TIMEOUT_MS = 600_000;
 const KUBERNETES_TIMEOUT_MS = 1_200_000;
-const UNIT_TIMEOUT_MS = 20_000;
+/** The largest unit tests compute for 3 s, which takes ten times as long on a busy machine. */
+const UNIT_TIMEOUT_MS = 60_000;
 const LONG_TIMEOUT_MS = 600_000;
 const CPUS = availableParallelism();
 /** For tests that wait for timeouts much of the time. */

@@ -1,6 +1,6 @@
 import { afterEach, expect, test } from "vitest";
 import { parsePeerIp } from "../../../src/grpc/channel.js";
-import { closeAll, createPeer, freePort, HOST, sampleStatus, until } from "./test_peers.js";
+import { closeAll, createPeer, freePort, HOST, LONG_TIMEOUTS, sampleStatus, until } from "./test_peers.js";
 
 afterEach(closeAll);
 
@@ -17,28 +17,39 @@ test.each([
 
 test("learns a peer's IP address from its connection and keeps it after a disconnect", async () => {
   const port = await freePort();
-  const n2 = createPeer({ id: "n2", port, peers: [] });
+  const n2 = createPeer({ id: "n2", port, peers: [], timings: LONG_TIMEOUTS });
   await n2.transport.start();
   n2.transport.publish(sampleStatus("n2"));
-  const n1 = createPeer({ id: "n1", port: await freePort(), peers: [{ id: "n2", host: "localhost", port }] });
+  const n1 = createPeer({
+    id: "n1",
+    port: await freePort(),
+    peers: [{ id: "n2", host: "localhost", port }],
+    timings: LONG_TIMEOUTS,
+  });
   expect(n1.transport.addressOf("n2", "localhost")).toBeNull();
   await n1.transport.start();
   await until("a status from n2", () => n1.of("peer_status").length > 0);
   expect(n1.transport.addressOf("n2", "localhost")).toEqual({ ip: HOST, current: true });
   expect(n1.transport.addressOf("n2", "another.example")).toBeNull();
   expect(n1.transport.addressOf("constructor", "localhost")).toBeNull();
+  const lost = n1.of("peer_lost").length;
   await n2.transport.close();
-  await until("n2 to be reported lost", () => n1.of("peer_lost").length > 0);
+  await until("n2 to be reported lost", () => n1.of("peer_lost").length > lost);
   expect(n1.transport.addressOf("n2", "localhost")).toEqual({ ip: HOST, current: false });
 });
 
 test("the address of a peer that is reached by IP also stands for the host name that it advertises", async () => {
   const port = await freePort();
-  const n2 = createPeer({ id: "n2", port, peers: [] });
+  const n2 = createPeer({ id: "n2", port, peers: [], timings: LONG_TIMEOUTS });
   await n2.transport.start();
   const status = sampleStatus("n2");
   n2.transport.publish({ ...status, facts: { ...status.facts, host: "n2.example" } });
-  const n1 = createPeer({ id: "n1", port: await freePort(), peers: [{ id: "n2", host: HOST, port }] });
+  const n1 = createPeer({
+    id: "n1",
+    port: await freePort(),
+    peers: [{ id: "n2", host: HOST, port }],
+    timings: LONG_TIMEOUTS,
+  });
   await n1.transport.start();
   await until("a status from n2", () => n1.of("peer_status").length > 0);
   expect(n1.transport.addressOf("n2", "n2.example")).toEqual({ ip: HOST, current: true });

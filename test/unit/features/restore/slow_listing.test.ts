@@ -1,7 +1,7 @@
 /** A real `commands.list`, with a simulated clock. */
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { setTimeout as delay } from "node:timers/promises";
+import { setTimeout as delay, setImmediate as turn } from "node:timers/promises";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import type { CommitRestoreRequest } from "../../../../src/core/messages/restore.js";
 import { Catalog } from "../../../../src/features/backup/service/catalog.js";
@@ -12,7 +12,14 @@ import { tempDir } from "../../../support/temp_dir.js";
 import { freshState } from "../../sidecar/event_loop/scripted_ports.js";
 
 const { signal } = new AbortController();
-const passMinutes = (minutes: number) => vi.advanceTimersByTimeAsync(minutes * 60_000);
+
+/** `advanceTimersByTimeAsync` would wait for the event loop after each of thousands of timers. */
+async function passMinutes(minutes: number): Promise<void> {
+  for (let seconds = 0; seconds < minutes * 60; seconds += 2) {
+    await turn();
+    vi.advanceTimersByTime(2_000);
+  }
+}
 
 beforeEach(
   () =>
