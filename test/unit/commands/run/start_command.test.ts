@@ -25,7 +25,7 @@ test("a witness is not offered as a standby", () => {
   const steps = nextSteps({
     request: { config, node: nodes[0], as: { kind: "primary", peers: [] }, dryRun: false, warn: () => undefined },
     start: { binaries: { binDir: "/bin" }, dataDir: "/d", user: { name: "postgres" } },
-    files: { config: { dir: "/d", debian: null }, kept: [], revived: [], refused: null },
+    files: { config: { dir: "/d", debian: null }, debianSteps: [], kept: [], revived: [], refused: null },
     ended: { slots: [], roles: ["standby"], refused: [] },
   } as unknown as Parameters<typeof nextSteps>[0]);
   expect(steps.filter((step) => step.includes("--standby"))).toEqual([expect.stringMatching(/^(?!.*\bn3\b).*\bn2\b/)]);
