@@ -12,7 +12,11 @@ export function processState(): string {
     ids: [process.geteuid?.(), process.getegid?.(), process.getgroups?.()],
     umask: process.umask(),
     exitCode: process.exitCode,
-    listeners: process.eventNames().map((name) => `${String(name)} ${process.listenerCount(name)}`),
+    // A log registers an exit listener, which cannot affect a later file.
+    listeners: process
+      .eventNames()
+      .filter((name) => name !== "exit")
+      .map((name) => `${String(name)} ${process.listenerCount(name)}`),
     // Open sockets, child processes and unfinished requests.
     resources: process
       .getActiveResourcesInfo()

@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { tempDir } from "../../support/temp_dir.js";
 import { loadText } from "./config_text.js";
 
 const FULL = `cluster: shop
@@ -34,11 +35,12 @@ function endOf(text: string, start: number): number {
 
 test("one invalid value never causes a second problem", async () => {
   expect(await loadText(FULL)).toMatchObject({ config: { cluster: "shop" } });
+  const directory = await tempDir();
   const several: string[] = [];
   for (const start of KEYS) {
     for (const wrong of ["", "-1", "'? ?'", "[[]]", "{ host: 7 }", "$" + "{MISSING}"]) {
       const text = FULL.slice(0, start) + wrong + FULL.slice(endOf(FULL, start));
-      const { config, lines } = await loadText(text);
+      const { config, lines } = await loadText(text, directory);
       if (config === null && lines.length > 1) several.push([text.slice(start - 15, start + 12), ...lines].join("\n"));
     }
   }
