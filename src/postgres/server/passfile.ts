@@ -24,7 +24,7 @@ export async function ensurePassfile(
   if (/[\n\r\0]/.test(replicationPassword))
     throw new CodedError(
       "multiline_value",
-      "the replication password must be a single line. Hint: remove the line break.",
+      "the replication password contains a line break. Hint: remove it.",
     );
   const [path, content] = [passfilePath(start), passfileLine(replicationPassword)];
   // libpq ignores a file with group or world access. A missing or unreadable one is replaced too.
