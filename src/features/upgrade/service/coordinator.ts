@@ -9,15 +9,9 @@ import { announce, proposeCommit } from "../../../sidecar/event_loop/upgrade_agr
 import { codeOf, type Job } from "../../../sidecar/node/jobs.js";
 import type { LocalRequests } from "../../../sidecar/node/local_requests.js";
 import type { NodeContext } from "../../../sidecar/node/service.js";
-import {
-  allLostSlots,
-  requireAlike,
-  requireEqualExtensions,
-  requireFit,
-  uncheckedNodes,
-} from "../decide/compare_nodes.js";
 import { requireTestedPair, sidecarsTooOld, slotsWouldBeLost, upgradingNodes } from "../decide.js";
 import type { RehearsalReport, UpgradePlan, UpgradeRequest, UpgradeResponse } from "../schema.js";
+import { allLostSlots, requireAlike, requireEqualExtensions, requireFit, uncheckedNodes } from "./compare_nodes.js";
 import { type Build, buildBundle, prepareBuild } from "./files/build.js";
 import { printable } from "./files/programs.js";
 import { removeScratch, scratchPaths } from "./files/scratch.js";

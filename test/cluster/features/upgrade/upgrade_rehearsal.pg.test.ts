@@ -119,6 +119,7 @@ test("17 to 18 names the indexes to rebuild and a standby's slot, and starts wit
     (select count(*) from t where to_tsvector('simple', name) @@ to_tsquery('simple', U&'\00D6sterreich')),
     (select count(*) from t where lower(name) = lower(U&'\A7CB'))`;
   expect(await inShop(found)).toBe("0|0");
+  // Follows features/upgrade/text.ts: psql
   for (const command of renderUpgrade(json).match(/quorate psql.*/g) ?? [])
     expect(await paste(cluster, command)).toMatchObject({ code: 0 });
   expect(await inShop(found)).toBe("1|1");

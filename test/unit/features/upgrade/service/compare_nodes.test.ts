@@ -6,7 +6,7 @@ import {
   requireAlike,
   requireEqualExtensions,
   requireFit,
-} from "../../../../../src/features/upgrade/decide/compare_nodes.js";
+} from "../../../../../src/features/upgrade/service/compare_nodes.js";
 
 const withCode = (code: string) => expect.objectContaining({ code });
 const CHECK = {
