@@ -15,7 +15,7 @@ import type { SafeStartOptions } from "../../../../postgres/server/start_options
 import { OLDER_VERSION_HINT } from "../copy/plan.js";
 import type { RestoredCopy } from "../copy/restored_copy.js";
 import type { PreviousDataManager } from "./previous_data_manager.js";
-import { removeSlots } from "./promote_directory.js";
+import { removeSlots } from "../../promote_directory.js";
 
 interface FoundSource {
   readonly id: string;

@@ -36,7 +36,7 @@ import {
 } from "../../../../postgres/private_server/private_server.js";
 import { markDone } from "../../../../postgres/server/archive_status.js";
 import { checkFreeSpace } from "../../../../sidecar/node/free_space.js";
-import { withArchive } from "./archive_reader.js";
+import { withArchive } from "../../archive_reader.js";
 import { type ChosenStop, chooseStop } from "./choose_stop.js";
 import { type CopyMarker, type CopyStore, copyDirOf, positionOf } from "./copy_marker.js";
 import { exactTargetOf, findArchiveEnd, findRecord } from "./find_target.js";

@@ -3,37 +3,37 @@
  * docs/development/postgres.md#committing-a-restore
  */
 import { escapeIdentifier } from "pg";
-import { PASSWORD_NOT_KNOWN } from "../../../../core/messages/unmanaged.js";
-import type { BootstrapCredentials } from "../../../../core/ports.js";
-import { compact } from "../../../../core/ruleset/effective_rulesets.js";
-import { compareNumbers, type RulesetRecord } from "../../../../core/ruleset/ruleset.js";
-import type { RestoreRecord } from "../../../../core/status/leaderships.js";
-import { FEED_ROLE } from "../../../../postgres/roles/feed_role.js";
+import { PASSWORD_NOT_KNOWN } from "../../core/messages/unmanaged.js";
+import type { BootstrapCredentials } from "../../core/ports.js";
+import { compact } from "../../core/ruleset/effective_rulesets.js";
+import { compareNumbers, type RulesetRecord } from "../../core/ruleset/ruleset.js";
+import type { RestoreRecord } from "../../core/status/leaderships.js";
+import { FEED_ROLE } from "../../postgres/roles/feed_role.js";
 import {
   RENAME_ROLE_HINT,
   repairFeedRole,
   repairReplicationRole,
   repairSidecarRole,
   rotateSuperuser,
-} from "../../../../postgres/roles/repairs.js";
-import { FORCE_REMOVED_CREATE } from "../../../../postgres/rulesets/force_removed_table.js";
-import { isConsistentWith, lastForeignRow, removeUpTo } from "../../../../postgres/rulesets/foreign_rows.js";
-import { insertRestore, RESTORE_HISTORY_CREATE } from "../../../../postgres/rulesets/restore_table.js";
+} from "../../postgres/roles/repairs.js";
+import { FORCE_REMOVED_CREATE } from "../../postgres/rulesets/force_removed_table.js";
+import { isConsistentWith, lastForeignRow, removeUpTo } from "../../postgres/rulesets/foreign_rows.js";
+import { insertRestore, RESTORE_HISTORY_CREATE } from "../../postgres/rulesets/restore_table.js";
 import {
   insertRow,
   listRulesets,
   localTransaction,
   lockTable,
   readRulesets,
-} from "../../../../postgres/rulesets/ruleset_table.js";
-import { mayReadSchema } from "../../../../postgres/rulesets/schema_owner.js";
-import { SETTINGS_CREATE } from "../../../../postgres/rulesets/settings_table.js";
-import { emitRulesetMessage } from "../../../../postgres/rulesets/wal_message.js";
-import { SIDECAR_ROLE } from "../../../../postgres/session/local_connector.js";
-import { oneRow, type SqlRunner } from "../../../../postgres/session/runner.js";
-import { passwordMatches } from "../../../../postgres/session/scram_verifier.js";
-import { createSidecarRole, type FactsRow, ROLE_FACTS } from "../../../../postgres/sql/roles.js";
-import { LEADERSHIP_CREATE } from "../../../../postgres/sql/ruleset_schema.js";
+} from "../../postgres/rulesets/ruleset_table.js";
+import { mayReadSchema } from "../../postgres/rulesets/schema_owner.js";
+import { SETTINGS_CREATE } from "../../postgres/rulesets/settings_table.js";
+import { emitRulesetMessage } from "../../postgres/rulesets/wal_message.js";
+import { SIDECAR_ROLE } from "../../postgres/session/local_connector.js";
+import { oneRow, type SqlRunner } from "../../postgres/session/runner.js";
+import { passwordMatches } from "../../postgres/session/scram_verifier.js";
+import { createSidecarRole, type FactsRow, ROLE_FACTS } from "../../postgres/sql/roles.js";
+import { LEADERSHIP_CREATE } from "../../postgres/sql/ruleset_schema.js";
 
 /** These tables describe the cluster rather than its data, so a restore does not turn them back. */
 const CLUSTER_TABLES = new Map([

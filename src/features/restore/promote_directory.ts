@@ -4,25 +4,25 @@
  */
 import { readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { contains, type History } from "../../../../core/wal/history.js";
-import { comparePositions, formatPosition, type Position, type Term } from "../../../../core/wal/position.js";
-import { syncDirectory } from "../../../../platform/durable_files.js";
-import { readControlData } from "../../../../postgres/data_directory/control_data.js";
-import { readHistory } from "../../../../postgres/data_directory/history_file.js";
-import { normalize } from "../../../../postgres/data_directory/normalize.js";
-import { writePlaceholders } from "../../../../postgres/data_directory/placeholders.js";
-import { segmentName } from "../../../../postgres/data_directory/segment_name.js";
-import { truncateWal } from "../../../../postgres/data_directory/truncate_wal.js";
-import { killPrivateServer } from "../../../../postgres/private_server/launch.js";
-import { type PrivateServer, startPrivateServer } from "../../../../postgres/private_server/private_server.js";
-import { endRecovery, restoreStandbySignal, verifyTimeline } from "../../../../postgres/replication/promote.js";
-import { ARCHIVE_SLOT } from "../../../../postgres/replication/slots.js";
-import { ALLOW_MAIN_DATABASE, CREATE_MAIN_DATABASE } from "../../../../postgres/roles/role_manager.js";
-import { markDone } from "../../../../postgres/server/archive_status.js";
-import type { SafeStartOptions } from "../../../../postgres/server/start_options.js";
-import { MAIN_DATABASE } from "../../../../postgres/session/local_connector.js";
-import { oneRow } from "../../../../postgres/session/runner.js";
-import type { Session } from "../../../../postgres/session/session.js";
+import { contains, type History } from "../../core/wal/history.js";
+import { comparePositions, formatPosition, type Position, type Term } from "../../core/wal/position.js";
+import { syncDirectory } from "../../platform/durable_files.js";
+import { readControlData } from "../../postgres/data_directory/control_data.js";
+import { readHistory } from "../../postgres/data_directory/history_file.js";
+import { normalize } from "../../postgres/data_directory/normalize.js";
+import { writePlaceholders } from "../../postgres/data_directory/placeholders.js";
+import { segmentName } from "../../postgres/data_directory/segment_name.js";
+import { truncateWal } from "../../postgres/data_directory/truncate_wal.js";
+import { killPrivateServer } from "../../postgres/private_server/launch.js";
+import { type PrivateServer, startPrivateServer } from "../../postgres/private_server/private_server.js";
+import { endRecovery, restoreStandbySignal, verifyTimeline } from "../../postgres/replication/promote.js";
+import { ARCHIVE_SLOT } from "../../postgres/replication/slots.js";
+import { ALLOW_MAIN_DATABASE, CREATE_MAIN_DATABASE } from "../../postgres/roles/role_manager.js";
+import { markDone } from "../../postgres/server/archive_status.js";
+import type { SafeStartOptions } from "../../postgres/server/start_options.js";
+import { MAIN_DATABASE } from "../../postgres/session/local_connector.js";
+import { oneRow } from "../../postgres/session/runner.js";
+import type { Session } from "../../postgres/session/session.js";
 
 export interface Promotion {
   readonly start: SafeStartOptions;

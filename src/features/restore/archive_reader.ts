@@ -1,18 +1,18 @@
 /** Reads WAL segments from the archive, through the same guarded command as replay. */
 import { copyFile, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
-import type { History } from "../../../../core/wal/history.js";
-import { CodedError, hasCode } from "../../../../platform/errors.js";
-import { exists } from "../../../../platform/exists.js";
-import { chownToUser } from "../../../../platform/os_user.js";
-import type { ReadOnlyRepository } from "../../../../postgres/backup_repository/repository.js";
-import { guardedRestoreCommand } from "../../../../postgres/backup_repository/restore_command.js";
-import { runTool } from "../../../../postgres/backup_repository/tool_process.js";
-import { readControlData } from "../../../../postgres/data_directory/control_data.js";
-import type { WalSource } from "../../../../postgres/data_directory/wal_scan.js";
-import type { PrivateServerOptions } from "../../../../postgres/private_server/options.js";
-import { makeOwnDirectory } from "../../../../postgres/private_server/tablespaces.js";
-import { makeServerDir } from "../../../../postgres/server/start_options.js";
+import type { History } from "../../core/wal/history.js";
+import { CodedError, hasCode } from "../../platform/errors.js";
+import { exists } from "../../platform/exists.js";
+import { chownToUser } from "../../platform/os_user.js";
+import type { ReadOnlyRepository } from "../../postgres/backup_repository/repository.js";
+import { guardedRestoreCommand } from "../../postgres/backup_repository/restore_command.js";
+import { runTool } from "../../postgres/backup_repository/tool_process.js";
+import { readControlData } from "../../postgres/data_directory/control_data.js";
+import type { WalSource } from "../../postgres/data_directory/wal_scan.js";
+import type { PrivateServerOptions } from "../../postgres/private_server/options.js";
+import { makeOwnDirectory } from "../../postgres/private_server/tablespaces.js";
+import { makeServerDir } from "../../postgres/server/start_options.js";
 
 export interface ArchiveReaderOptions extends Pick<PrivateServerOptions, "binaries" | "user" | "stateDir" | "signal"> {
   readonly repository: ReadOnlyRepository;
