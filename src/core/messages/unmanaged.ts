@@ -57,3 +57,8 @@ export const UNLOGGED = "unlogged_tables";
  * versions reject an empty one, but no sidecar logs in with it.
  */
 export const PASSWORD_NOT_KNOWN = "(set before Quorate adopted this Postgres)";
+
+/** Blockers which show that the data has belonged to a node of a cluster. */
+export const HAS_RULESETS = "has_rules";
+export const STATE_DAMAGED = "state_damaged";
+export const RECOVERY_PENDING = "recovery_pending";

@@ -12,7 +12,7 @@ import {
 } from "../messages/informational.js";
 import type { NodeStatus } from "../messages/nodes.js";
 import type { Problem, WalDamage } from "../messages/postgres_facts.js";
-import type { UnmanagedPostgres } from "../messages/unmanaged.js";
+import { RECOVERY_PENDING, STATE_DAMAGED, type UnmanagedPostgres } from "../messages/unmanaged.js";
 import { enforcementFor } from "../quorum/enforcement.js";
 import type { NodeId } from "../ruleset/ruleset.js";
 import { sameFields } from "../shallow_equal.js";
@@ -21,11 +21,13 @@ import type { Leading } from "../state/leading.js";
 import type { OtherName, State } from "../state/state.js";
 import { grantOf } from "../term/lease_granted.js";
 import { leaseRequestOf, leaseWaitMs } from "../term/lease_held.js";
+import { isFormerMember } from "../view/adoption.js";
 import { applyDelayMsOf, applyDelayProblems } from "../view/apply_delay.js";
 import { listenerProblems } from "../view/client_path.js";
 import { forkProblems, ownRemoval } from "../view/forks.js";
 import { healthProblems } from "../view/health.js";
-import { suspectedTerm } from "../view/leaders.js";
+import { lastCopyProblems } from "../view/last_copy.js";
+import { hasActiveLeader, suspectedTerm } from "../view/leaders.js";
 import { isSuspended, knownQuorumLsn, rejectsClients } from "../view/leadership.js";
 import { lostWalProblem, lostWalProblems } from "../view/lost_wal.js";
 import { FORCE_REMOVED_HINT, mayCoordinate } from "../view/membership.js";
@@ -219,6 +221,7 @@ function configuredFacts(config: State["config"]): Configured {
 
 function collectProblems(state: State): readonly Problem[] {
   const own = [
+    ...lastCopyProblems(state),
     ...forkProblems(state),
     ...suspensionProblems(state),
     ...healthProblems(state),
@@ -244,6 +247,7 @@ function whyNot(state: State): string | null {
   if (problem !== undefined) return `${problem.text}. Hint: ${problem.next}`;
   const { data, unmanaged, walDamage } = state.volatile.postgres;
   if (data === "wal_damaged" && walDamage !== null) return describeWalDamage(state, walDamage);
+  if (unmanaged !== null && isFormerMember(unmanaged)) return describeFormerMember(state, unmanaged);
   if (unmanaged !== null && state.config.initial.awaitsAdoption && !isBootstrapDisabled(state))
     return "the data has not been adopted yet";
   if (unmanaged !== null) return describeUnmanaged(unmanaged, isBootstrapDisabled(state));
@@ -274,6 +278,17 @@ function describeStanding(state: State, standing: Standing): string | null {
     case "voter":
       return state.volatile.postgres.fault ?? describeEmpty(state);
   }
+}
+
+/** Without a leader, `lastCopyProblems` has the hint. */
+function describeFormerMember(state: State, { objections }: UnmanagedPostgres): string {
+  const { self, initial } = state.config;
+  const cause = objections.find(({ code }) => code === STATE_DAMAGED || code === RECOVERY_PENDING)?.reason;
+  const text = `${cause ?? "the data has belonged to a cluster, but is not recorded in the state file"}, so the node neither votes nor starts PostgreSQL`;
+  if (!hasActiveLeader(state)) return text;
+  return initial.kubernetes === true
+    ? `${text}. Hint: if all other members are streaming, delete the volume claim data-${self} and the pod`
+    : `${text}. Hint: run on its host: sudo quorate reinit ${self}`;
 }
 
 function describeUnmanaged({ systemIdentifier, position }: UnmanagedPostgres, exists: boolean): string {

@@ -6,7 +6,7 @@
 import { lookUp } from "../lookup.js";
 import type { Blocked } from "../messages/nodes.js";
 import type { UnmanagedPostgres } from "../messages/unmanaged.js";
-import { UNLOGGED } from "../messages/unmanaged.js";
+import { HAS_RULESETS, RECOVERY_PENDING, STATE_DAMAGED, UNLOGGED } from "../messages/unmanaged.js";
 import type { NodeId } from "../ruleset/ruleset.js";
 import type { State } from "../state/state.js";
 import { isFresh } from "./peers.js";
@@ -23,6 +23,11 @@ export function unmanagedPostgresOf(state: State, id: NodeId): UnmanagedPostgres
   if (id === state.config.self) return state.volatile.postgres.unmanaged;
   const peer = lookUp(state.volatile.peers, id);
   return isFresh(state, peer) ? (peer.status.unmanaged ?? null) : null;
+}
+
+/** Whether the data lacks only a usable state file. `quorate adopt` refuses it. */
+export function isFormerMember({ objections }: UnmanagedPostgres): boolean {
+  return objections.some(({ code }) => code === HAS_RULESETS || code === STATE_DAMAGED || code === RECOVERY_PENDING);
 }
 
 /** The reachable nodes that have an unmanaged server. */

@@ -4,14 +4,14 @@
  * cloning or failing, or it may reach a leader that this node cannot.
  */
 
-import { joinMessages } from "../hints.js";
+import { joinMessages, lastCopyHint } from "../hints.js";
 import { lookUp } from "../lookup.js";
 import type { Blocked } from "../messages/nodes.js";
 import { isLowOnDiskSpace } from "../messages/postgres_facts.js";
 import type { NodeId } from "../ruleset/ruleset.js";
 import type { State } from "../state/state.js";
 import { TERM_NONE } from "../wal/position.js";
-import { AWAITS_ADOPTION, unmanagedNodes } from "./adoption.js";
+import { AWAITS_ADOPTION, isFormerMember, unmanagedNodes, unmanagedPostgresOf } from "./adoption.js";
 import { isFresh } from "./peers.js";
 import { postgresState } from "./postgres.js";
 
@@ -38,7 +38,8 @@ export function refineBlocked(state: State, blocked: Blocked, before: Blocked | 
 function describeBlocked(state: State, blocked: Blocked): Blocked {
   const { adopting } = state.durable;
   const unmanagedIds = adopting == null && WITHOUT_DATA.has(blocked.code) ? unmanagedNodes(state) : [];
-  if (unmanagedIds.length > 0) return state.config.initial.awaitsAdoption ? AWAITS_ADOPTION : notAdopted(unmanagedIds);
+  if (unmanagedIds.length > 0)
+    return state.config.initial.awaitsAdoption ? AWAITS_ADOPTION : notAdopted(state, unmanagedIds);
   const holders = adopting == null && WITHOUT_DATA.has(blocked.code) ? nodesWithData(state) : [];
   if (holders.length > 0) return dataNotReady(state, holders);
   if (!WAITS_FOR_NODES.has(blocked.code)) return blocked;
@@ -57,7 +58,15 @@ function describeBlocked(state: State, blocked: Blocked): Blocked {
   };
 }
 
-function notAdopted(holders: readonly NodeId[]): Blocked {
+function notAdopted(state: State, holders: readonly NodeId[]): Blocked {
+  const formerMember = holders.find((id) => {
+    const unmanaged = unmanagedPostgresOf(state, id);
+    return unmanaged !== null && isFormerMember(unmanaged);
+  });
+  if (formerMember !== undefined) {
+    const reason = `${formerMember} has the data of a cluster, but no usable state file`;
+    return { code: "state_lost", reason, missing: [], nextStep: lastCopyHint(formerMember) };
+  }
   const who = `${holders.join(" and ")} ${holders.length > 1 ? "have" : "has"}`;
   return {
     code: "not_adopted",

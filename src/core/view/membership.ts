@@ -111,29 +111,51 @@ function isRoot(state: State, id: NodeId): boolean {
 
 /** @param isTrusted selects the nodes that are trusted although they are in no ruleset. */
 function trustedRulesets(
-  { volatile: { postgres } }: State,
+  state: State,
   reporting: readonly [NodeId, PeerWithStatus][],
   isTrusted: (id: NodeId) => boolean,
 ): readonly EffectiveRulesets[] {
-  const local = effectiveRulesetsOf(postgres.rulesets);
+  const local = effectiveRulesetsOf(state.volatile.postgres.rulesets);
   const rules = local === undefined ? [] : [local];
   let others = reporting;
   for (let before = -1; before !== others.length; ) {
     before = others.length;
     others = others.filter(([id, { status }]) => {
-      if (!isTrusted(id) && !listsMember(rules, id, status.incarnation)) return true;
+      const isSurvivor = hasReplaced(state, local, status);
+      if (!isSurvivor && !isTrusted(id) && !listsMember(rules, id, status.incarnation)) return true;
       const reported = effectiveRulesetsOf(status.rulesets);
       // The removed side may have continued with higher terms (docs/development/regions.md#forks).
       if (lacksRemoval(reported, local?.forceRemovedBy?.forceRemoved)) return false;
       if (
         reported !== undefined &&
-        (local === undefined || compareNumbers(reported.newestNumber, local.newestNumber) > 0)
+        (local === undefined || isSurvivor || compareNumbers(reported.newestNumber, local.newestNumber) > 0)
       )
         rules.push(reported);
       return false;
     });
   }
   return rules;
+}
+
+/**
+ * Whether this configured data node continues a last copy that has force-removed members. That copy was an observer
+ * or has a new incarnation, so no ruleset of this node lists it (docs/development/membership.md#opening-the-last-copy).
+ */
+function hasReplaced(state: State, local: EffectiveRulesets | undefined, status: NodeStatus): boolean {
+  const { node, incarnation, systemIdentifier } = status;
+  const reported = effectiveRulesetsOf(status.rulesets);
+  if (local === undefined || reported?.forceRemovedBy == null || systemIdentifier !== state.durable.systemIdentifier)
+    return false;
+  const { initial, observers } = state.config;
+  const isDataNode =
+    observers.includes(node) || initial.nodes.some(({ id, witness }) => id === node && witness !== true);
+  const survivors = reported.forceRemovedBy.ruleset.members;
+  return (
+    isDataNode &&
+    listsMember([reported], node, incarnation) &&
+    !survivors.some((member) => listsMember([local], member.id, member.incarnation)) &&
+    local.decided.members.some((member) => isForceRemovedIn(reported, member))
+  );
 }
 
 /**

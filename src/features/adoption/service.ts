@@ -20,6 +20,7 @@ export function adoptionOptions({ config, node, environment, core }: DataNodeCon
   const { superuser, replication } = node.postgres;
   return {
     start: buildStartOptions(node, { ...environment, binaries: () => environment.programs.binaries }),
+    inactive: environment.inactive,
     password: superuser.password,
     replicationPassword: replication.password,
     initialRuleset: () =>

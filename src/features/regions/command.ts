@@ -19,17 +19,25 @@ Examples:
   quorate force-remove n1 n2 --dry-run -c quorate.yaml   show the possible data loss, without making changes
   quorate force-remove n1 n2 -c quorate.yaml             prompt for the node names, then elect n3
   quorate force-remove n1 n2 --yes -c quorate.yaml       skip the prompt, for scripts
+  quorate force-remove --keep n3 -c quorate.yaml         open the last copy, whatever state it is in
 
 Use this only if too many members are destroyed to elect a leader, and their disks cannot be recovered. Commits stored
 only on those nodes are lost. Never start them while they are isolated from the others: they could form a second cluster
 (split brain). Once they can reach the leader, quorate readmit adds them again. The command refuses if one of them is
 reachable, another member does not respond, or a normal election is possible.
 
+--keep needs only the node's data directory and its running sidecar. It first replays any later WAL from the archive
+and the reachable nodes, and then force-removes all other members. It is implied if no remaining data node can vote, or
+if the archive continues the WAL of the only one. If it is interrupted, run it again.
+
 Exit codes: 0 success, 1 no node removed or outcome unknown (see the message), 3 no sidecar responded,
 4 refused with no changes, 130 interrupted (the message states whether the request continues).`;
 
 interface ForceRemoveOptions extends CommonOptions {
   readonly policy?: string;
+  readonly keep?: string;
+  readonly skipArchive?: boolean;
+  readonly allowInconsistent?: boolean;
   readonly deadline: string;
   readonly reason: string;
   readonly dryRun?: boolean;
@@ -40,12 +48,19 @@ export function registerForceRemove(program: Command, context: CliContext): void
   const command = program
     .command("force-remove")
     .alias("give-up")
-    .argument("<id...>", "members that are permanently lost")
+    .argument("[id...]", "members that are permanently lost")
     .description("force-remove lost members after quorum loss (disaster recovery; may lose data)")
     .option(
       "--policy <policy>",
       "policy for the remaining members (default: the current one, or majority if they cannot satisfy it)",
     )
+    .addOption(
+      new Option("--keep <id>", "make this node the leader and only member, even if it cannot vote").conflicts(
+        "policy",
+      ),
+    )
+    .option("--skip-archive", "do not read the WAL archive")
+    .option("--allow-inconsistent", "with --keep, open data whose WAL ends before it is consistent")
     .option("--dry-run", "show the possible data loss without making changes")
     .option("-y, --yes", "skip the confirmation prompt; required without a terminal")
     .option("--deadline <duration>", "time to wait for the remaining members", "10s")
@@ -63,6 +78,15 @@ async function runForceRemove(
 ): Promise<void> {
   const deadlineMs = requireDuration("--deadline", options.deadline, "5s, 1500ms or 1m");
   for (const id of nodes) requireNodeName(id);
+  const { keep } = options;
+  if (keep === undefined && nodes.length === 0)
+    throw new CommandFailed(
+      EXIT.usage,
+      "missing_argument",
+      "name the nodes that are lost, or the node that is left with --keep",
+    );
+  if (keep !== undefined && nodes.includes(keep))
+    throw new CommandFailed(EXIT.usage, "conflicting_options", `${keep} cannot be both kept and removed`);
   const policy = options.policy === undefined ? null : parsePolicyOption(options.policy);
   await runOperation(context, options, {
     execute: (cluster) => forceRemove(context, cluster, { ...options, nodes, policy, deadlineMs }),

@@ -4,6 +4,7 @@ import * as z from "zod";
 import { refusal } from "../../json_output/operation_schemas.js";
 import { parts } from "../../json_output/parts.js";
 import { policy } from "../../json_output/schemas.js";
+import { lastCopyPlanShape } from "./schema/last_copy.js";
 
 const { id, count } = parts;
 
@@ -53,6 +54,8 @@ export const forceRemovalShape = z.looseObject({
     .nullable(),
   /** After a forced removal: like that of the plan, but includes WAL that the leader fetched from an observer. */
   missing_after: missingAfter,
+  /** Replaces `plan` if one node is kept without an election. Since 0.6.0. */
+  last_copy: lastCopyPlanShape.optional(),
   next_step: z.string().nullable().optional(),
 });
 

@@ -1,4 +1,4 @@
-/** The sidecar's side of `quorate lost-commits` and `quorate readmit`, on data nodes and witnesses. */
+/** The sidecar's side of `quorate force-remove --keep`, `quorate lost-commits` and `quorate readmit`, on data nodes and witnesses. */
 
 import { CodedError } from "../../platform/errors.js";
 import { historyAt } from "../../postgres/data_directory/history_file.js";
@@ -6,8 +6,10 @@ import type { DataNodeEnvironment } from "../../sidecar/node/environment.js";
 import type { LocalNode } from "../../sidecar/node/local_node.js";
 import { handleRpc, type NodeContext, type Service } from "../../sidecar/node/service.js";
 import type { Witness } from "../../witness/witness.js";
+import { LAST_COPY_RPC } from "./schema/last_copy.js";
 import { LOST_RPC } from "./schema/lost.js";
 import { REJOIN_RPC } from "./schema/rejoin.js";
+import { LastCopyService } from "./service/last_copy/service.js";
 import { LostService } from "./service/lost/service.js";
 import { dataNodeWal, type LocalWal } from "./service/lost_wal/local_wal.js";
 import { RejoinService } from "./service/rejoin/service.js";
@@ -21,13 +23,16 @@ export function regionsService(
 ): Service {
   const lost = new LostService({ ...context, wal, instance: () => local.instance() });
   const rejoin = new RejoinService(context, local, lost, restart);
+  const lastCopy = new LastCopyService(context, wal, restart);
   return {
+    start: () => lastCopy.start(),
     rpcs: [
+      handleRpc(LAST_COPY_RPC, (request) => lastCopy.handle(request)),
       handleRpc(LOST_RPC, (request) => lost.handle(request)),
       handleRpc(REJOIN_RPC, (request) => rejoin.handle(request)),
     ],
     stopPhase: "with_postgres",
-    stop: () => lost.close(),
+    stop: () => Promise.all([lost.close(), lastCopy.close()]),
   };
 }
 

@@ -13,6 +13,7 @@ import type { RejoinPlan } from "./decide/rejoin.js";
 import type { LostRow, LostTransaction } from "./schema/lost.js";
 import type { RejoinJson } from "./schema/rejoin.js";
 import type { ForceRemovalJson } from "./schema.js";
+import { formatSources } from "./text/last_copy.js";
 
 type Table = LostTransaction["tables"][number];
 
@@ -133,7 +134,8 @@ function formatLastKnownPosition({
 export function formatForceRemoval(json: ForceRemovalJson): string {
   const { ok, leader, term, refusal, reason, took_ms, dry_run, plan, missing_after, next_step } = json;
   const leaderText = leader === null ? "no leader is known" : `${leader} is the leader in term ${term}`;
-  if (!ok) return refusal !== null ? formatRefusal(refusal) : `${leaderText}: ${reason}`;
+  const sources = json.last_copy === undefined ? "" : `${formatSources(json.last_copy)}\n\n`;
+  if (!ok) return refusal !== null ? sources + formatRefusal(refusal) : `${leaderText}: ${reason}`;
   if (dry_run) return "dry run: nothing was changed";
   const loss =
     plan?.lost_with.length === 0

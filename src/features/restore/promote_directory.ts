@@ -31,6 +31,8 @@ export interface Promotion {
   readonly position: Position;
   /** Whether the new timeline forks exactly at `position`. Otherwise no WAL is removed, since it may be the only copy. */
   readonly isExact: boolean;
+  /** The directory continues the current state, so its replication slots remain valid. */
+  readonly keepsSlots?: boolean;
   readonly term: Term;
   readonly signal: AbortSignal;
   readonly onProgress: () => void;
@@ -83,13 +85,13 @@ export async function promoteDirectory(promotion: Promotion): Promise<PromotedDi
 }
 
 /** Returns the history of the directory's last record. */
-async function prepareFiles({ dir, position, isExact, start }: Promotion): Promise<History> {
+async function prepareFiles({ dir, position, isExact, keepsSlots, start }: Promotion): Promise<History> {
   await killPrivateServer(dir);
   if (isExact) await truncateWal(dir, position, start.user);
   const timeline = isExact ? position.timeline : (await normalize(dir)).timeline;
   const file = await readHistory(dir, timeline);
   if (file.kind !== "history") throw new Error(`could not read the history file of timeline ${timeline} in ${dir}`);
-  await removeSlots(dir);
+  if (!keepsSlots) await removeSlots(dir);
   return file.history;
 }
 

@@ -113,7 +113,10 @@ export async function withoutEventTriggers(session: SqlRunner, work: () => Promi
 }
 
 /** The backup has the passwords of its time, and may predate the roles. */
-async function rewriteRoles(session: SqlRunner, { roles, credentials }: Rewrite): Promise<void> {
+export async function rewriteRoles(
+  session: SqlRunner,
+  { roles, credentials }: Pick<Rewrite, "roles" | "credentials">,
+): Promise<void> {
   const { superuserPassword, replicationPassword, replicationGenerated } = credentials;
   const names = [SIDECAR_ROLE, roles.replicationUser, FEED_ROLE, roles.superuser];
   const [sidecar, replication, feed, superuser] = await session.query<FactsRow>(ROLE_FACTS, [names]);

@@ -21,6 +21,7 @@ import { isLocked, lockData, lockDirectory } from "../state_files/lock.js";
 import { STATE_FILE_NAME } from "../state_files/state_file.js";
 import { parseState } from "../state_files/state_format.js";
 import { checkArchiveOfCopy } from "./data_dir_checks.js";
+import { inactiveState, whyInactive } from "./inactive_node.js";
 import { completeRenewal } from "./renewal.js";
 import { stateReserve } from "./reserves.js";
 import { findDataDir, newIdentity, openState, StartRefused } from "./state.js";
@@ -58,7 +59,9 @@ export async function openEnvironment(
         knownBinaries ?? (await selectBinariesFor(options, readDataMajorVersion(dataDir))),
         reportProblems,
       );
-  const { durable: stored, persist, location, close } = await openState(config, node, stateDir, reserve);
+  const inactive = await whyInactive(node, stateDir, dataDir);
+  const opened = inactive === null ? await openState(config, node, stateDir, reserve) : inactiveState(config, node);
+  const { durable: stored, persist, location, close } = opened;
   const durable = await completeRenewal({ node, stateDir, dataDir, user, persist }, stored);
   const lock = {
     release: async () => {
@@ -71,10 +74,12 @@ export async function openEnvironment(
   // An interrupted bootstrap leaves a data directory, and is repeated.
   const mayBootstrap = readDataMajorVersion(dataDir) === null || durable.bootstrapping > 0n || !durable.hadData;
   const locale = programs !== null && mayBootstrap ? await availableLocale(node, user, programs) : {};
-  const credentials = await reserve.retryOnDiskFull(() => CredentialFile.open(stateDir, configuredPasswords(node)));
+  const credentials = await reserve.retryOnDiskFull(() =>
+    CredentialFile.open(stateDir, configuredPasswords(node), inactive !== null),
+  );
   const otherName = await findDataUnderOtherName(config, node, durable);
   const nodeState = { durable, persist, credentials, otherName, location, locale, sidecarStart: newIdentity() };
-  return { reserve, stateDir, dataDir, lock, user, programs, ...nodeState };
+  return { reserve, stateDir, dataDir, lock, user, programs, inactive, ...nodeState };
 }
 
 /** Returns the locale for a new cluster if it is available on this host. */

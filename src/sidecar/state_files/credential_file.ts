@@ -42,7 +42,12 @@ export class CredentialFile {
     this.stored = stored;
   }
 
-  static async open(directory: string, configured: Partial<Credentials>): Promise<CredentialFile> {
+  /** @param toleratesCorrupt reads a corrupt file as empty. */
+  static async open(
+    directory: string,
+    configured: Partial<Credentials>,
+    toleratesCorrupt = false,
+  ): Promise<CredentialFile> {
     const path = join(directory, FILE_NAME);
     const text = await readFile(path, "utf8").catch((error: NodeJS.ErrnoException) => {
       if (error.code === "ENOENT") return "{}";
@@ -50,7 +55,7 @@ export class CredentialFile {
         `could not read file ${path}: ${error.message}. Hint: make it readable by the user that Quorate runs as.`,
       );
     });
-    const file = new CredentialFile(path, configured, parse(path, text));
+    const file = new CredentialFile(path, configured, parse(path, toleratesCorrupt && isCorrupt(text) ? "{}" : text));
     await file.rememberConfigured();
     file.changed = file.pendingChanges();
     return file;
@@ -197,6 +202,19 @@ function matchesFingerprint(storedFingerprint: string | undefined, password: str
   const expected = Buffer.from(storedFingerprint);
   const actual = Buffer.from(fingerprint(password, salt));
   return expected.length === actual.length && timingSafeEqual(expected, actual);
+}
+
+/** A file that cannot be read is not known to be corrupt. */
+export function isCredentialFileCorrupt(directory: string): Promise<boolean> {
+  return readFile(join(directory, FILE_NAME), "utf8").then(isCorrupt, () => false);
+}
+
+function isCorrupt(text: string): boolean {
+  try {
+    return JSON.parse(text) === null;
+  } catch {
+    return true;
+  }
 }
 
 function parse(path: string, text: string): StoredCredentials {

@@ -11,6 +11,7 @@ import { identifier, runOnServer, sql } from "../../../core/sql_hint.js";
 import { type Lsn, parseLsn } from "../../../core/wal/lsn.js";
 import type { Position } from "../../../core/wal/position.js";
 import { errorMessage, hasCode } from "../../../platform/errors.js";
+import { ifExists } from "../../../platform/exists.js";
 import { type ControlData, readControlData } from "../../../postgres/data_directory/control_data.js";
 import { findPostmaster, readPostmasterPid } from "../../../postgres/data_directory/postmaster_pid.js";
 import { segmentName } from "../../../postgres/data_directory/segment_name.js";
@@ -23,6 +24,7 @@ import {
 } from "../../../postgres/session/local_connector.js";
 import { oneRow } from "../../../postgres/session/runner.js";
 import type { Session } from "../../../postgres/session/session.js";
+import { configBaselinePath } from "../../../postgres/validation/config_baseline.js";
 import { findFileBlockers, highestTimeline } from "./file_blockers.js";
 import { validateFirstRecord } from "./first_record_validation.js";
 import { DROP_OLD_SCHEMA, findServerBlockers } from "./server_blockers.js";
@@ -57,6 +59,7 @@ export class UnmanagedInspector {
    */
   async inspect(validate: boolean): Promise<UnmanagedPostgres> {
     const { dataDir } = this.options.start;
+    if (this.options.inactive != null) return inspectInactive(dataDir, this.options.inactive);
     // Take the samples before reading the position, so that no standby's sample can be ahead of it.
     const samples = this.options.samples();
     const running = (await findPostmaster(dataDir)) !== null;
@@ -185,10 +188,14 @@ export class UnmanagedInspector {
       return { primary: !facts.in_recovery, position: { timeline, lsn }, replayed, isExact, objections: all };
     } catch (error) {
       await this.close();
+      const stopped = await inspectStopped(start.dataDir, control);
       return {
-        ...(await inspectStopped(start.dataDir, control)),
+        ...stopped,
         isExact: false,
-        objections: [loginBlocker(error, `allow OS user ${start.user.name} to log in as ${start.hba.superuser}`)],
+        objections: [
+          loginBlocker(error, `allow OS user ${start.user.name} to log in as ${start.hba.superuser}`),
+          ...stopped.objections.filter((each) => each === OLD_SCHEMA),
+        ],
       };
     }
   }
@@ -229,19 +236,42 @@ function controlTimeline({ checkpointTimeline, minRecoveryTimeline }: ControlDat
   return checkpointTimeline > minRecoveryTimeline ? checkpointTimeline : minRecoveryTimeline;
 }
 
+async function inspectInactive(
+  dataDir: string,
+  { code, reason, nextStep }: AdoptionBlocker,
+): Promise<UnmanagedPostgres> {
+  const control = await readControlData(dataDir);
+  return {
+    systemIdentifier: String(control.systemIdentifier),
+    running: (await findPostmaster(dataDir)) !== null,
+    primary: false,
+    position: { timeline: control.checkpointTimeline, lsn: control.checkpointLsn },
+    highestTimeline: controlTimeline(control),
+    sample: null,
+    compared: [],
+    objections: [{ code, reason, nextStep }],
+  };
+}
+
 /** Uses only pg_control, which is exact only after a clean shutdown. */
 async function inspectStopped(dataDir: string, control: ControlData): Promise<ServerState> {
   const standby = existsSync(join(dataDir, "standby.signal")) || control.state === "shut down in recovery";
   const timeline = controlTimeline(control);
-  const objections = uncleanShutdownBlockers(control);
-  const common = { replayed: null, isExact: objections.length === 0, objections };
+  const unclean = uncleanShutdownBlockers(control);
+  // Until crash recovery, the catalog on disk may be outdated.
+  const isFormerNode =
+    (await hasQuorateSchema(dataDir)) || (unclean.length > 0 && existsSync(configBaselinePath(dataDir)));
+  const common = {
+    replayed: null,
+    isExact: unclean.length === 0,
+    objections: isFormerNode ? [...unclean, OLD_SCHEMA] : unclean,
+  };
   if (standby) {
     const lsn = control.minRecoveryLsn > control.checkpointLsn ? control.minRecoveryLsn : control.checkpointLsn;
     return { ...common, primary: false, position: { timeline, lsn } };
   }
   const position = { timeline, lsn: await readWalEnd(dataDir, control) };
-  const isFormerNode = common.isExact && (await hasQuorateSchema(dataDir));
-  return { ...common, primary: true, position, objections: isFormerNode ? [OLD_SCHEMA] : objections };
+  return { ...common, primary: true, position };
 }
 
 async function inspectCopy(dataDir: string, control: ControlData, role: CopyRole): Promise<ServerState> {
@@ -276,7 +306,8 @@ async function readWalEnd(dataDir: string, control: ControlData): Promise<bigint
   const { checkpointLsn, checkpointTimeline: timeline, walSegmentBytes } = control;
   const size = BigInt(walSegmentBytes);
   const number = checkpointLsn / size;
-  const handle = await open(join(dataDir, "pg_wal", segmentName({ timeline, number }, size)), "r");
+  const handle = await ifExists(open(join(dataDir, "pg_wal", segmentName({ timeline, number }, size)), "r"));
+  if (handle === null) return checkpointLsn;
   try {
     const bytes = Buffer.alloc(walSegmentBytes);
     await handle.read(bytes, 0, bytes.length, 0);

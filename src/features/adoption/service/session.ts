@@ -1,4 +1,4 @@
-import type { WalSample } from "../../../core/messages/unmanaged.js";
+import type { AdoptionBlocker, WalSample } from "../../../core/messages/unmanaged.js";
 import type { NodeId, Ruleset } from "../../../core/ruleset/ruleset.js";
 import type { PostmasterPid } from "../../../postgres/data_directory/postmaster_pid.js";
 import type { SafeStartOptions } from "../../../postgres/server/start_options.js";
@@ -12,6 +12,8 @@ export type CopyRole = "following" | "sealed" | "nominated" | null;
 
 export interface AdoptionOptions {
   readonly copyRole?: () => CopyRole;
+  /** Why the node cannot use its state. A private server may then be running on the data. */
+  readonly inactive?: AdoptionBlocker | null;
   readonly start: SafeStartOptions;
   /** The superuser's password, if configured. An unmanaged server may require it. */
   readonly password: string | null;

@@ -5,31 +5,36 @@ import type { AdminContext, Cluster } from "../../../admin_client/context.js";
 import { CommandFailed, EXIT, RejectedWord } from "../../../admin_client/errors.js";
 import { handoverOutcome, outcomeFromStatus, responseMarginMs } from "../../../admin_client/leadership/handover.js";
 import { refuseIfUninstalled } from "../../../admin_client/leadership/uninstalled.js";
+import { newRefusal } from "../../../admin_client/refusal.js";
 import { sendInterruptibly } from "../../../admin_client/sidecars/cancellation.js";
 import { requestCause, requestTarget } from "../../../admin_client/sidecars/requests.js";
 import { fetchAllStatuses, type StatusResponse } from "../../../admin_client/sidecars/status_query.js";
 import type { CliContext } from "../../../cli/context.js";
-import { type ApprovalOptions, approvePlan } from "../../../cli/operation.js";
+import { approvePlan, printText } from "../../../cli/operation.js";
 import { applyDelayOf } from "../../../config/apply_delay.js";
-import { type ClusterConfig, membersOf } from "../../../config/cluster_config.js";
+import { type ClusterConfig, membersOf, postgresDirOf } from "../../../config/cluster_config.js";
 import type { Policy } from "../../../core/ruleset/policy.js";
 import type { Term } from "../../../core/wal/position.js";
 import { ADMIN_CALLS, sendAdminRequest } from "../../../grpc/admin_request_client.js";
 import { inKubernetes } from "../../../platform/deployment.js";
 import { sendBackupRequest } from "../../backup/client.js";
 import { requireKnownNodes } from "../../membership/decide.js";
-import { type ForceRemovalPlan, planForceRemoval } from "../decide/force_removal.js";
+import { checkNamedNodes, type ForceRemovalPlan, planForceRemoval } from "../decide/force_removal.js";
+import { bestCopy } from "../decide/last_copy.js";
+import type { NodeReport } from "../schema/last_copy.js";
 import type { ForceRemovalJson } from "../schema.js";
+import { formatSources, unusedWalWarnings } from "../text/last_copy.js";
 import { formatForceRemovalPlan } from "../text.js";
+import { asFailure, compareSources, inspectNodes, keepLastCopy, type LastCopyOptions } from "./last_copy.js";
 import { findMissingAfter, later } from "./lost/missing_after.js";
 
-interface ForceRemovalOptions extends ApprovalOptions {
+interface ForceRemovalOptions extends LastCopyOptions {
+  readonly keep?: string;
+  readonly allowInconsistent?: boolean;
   readonly nodes: readonly string[];
   readonly policy: Policy | null;
   /** The node that receives the request. */
   readonly node?: string;
-  readonly deadlineMs: number;
-  readonly reason: string;
 }
 
 /** Returns null if interrupted by Ctrl-C. */
@@ -38,7 +43,7 @@ export async function forceRemove(
   { config, tls }: Cluster,
   options: ForceRemovalOptions,
 ): Promise<ForceRemovalJson | null> {
-  const { nodes, policy, deadlineMs } = options;
+  const { nodes, keep } = options;
   const responses = await fetchAllStatuses(config, tls);
   if (responses.every(({ id, status }) => status === null || nodes.includes(id)))
     throw new CommandFailed(
@@ -53,15 +58,132 @@ export async function forceRemove(
     responses.flatMap(({ status }) => status ?? []),
     nodes,
   );
+  const cluster = { config, tls };
+  const inspected = await inspectNodes(
+    cluster,
+    responses.filter(({ id }) => (keep === undefined ? !nodes.includes(id) : id === keep)),
+  );
+  const reports = inspected.flatMap((each) => (each instanceof CommandFailed ? [] : [each]));
+  const removal = { context, cluster, options, responses, reports };
+  if (keep !== undefined && inspected[0] instanceof CommandFailed) throw inspected[0];
+  if (keep !== undefined) return removeAllBut(removal, keep);
+  const survivor = bestCopy(reports);
+  const isComplete = reports.length === inspected.length && dataVoters(reports).length === 0;
+  if (survivor === undefined || !isComplete) return removeByElection(removal);
+  const refusal = checkNamedNodes(
+    responses,
+    nodes,
+    membersOf(config.nodes).map(({ id }) => id),
+  );
+  return refusal === null ? removeAllBut(removal, survivor.node) : { ...emptyResult(options), refusal };
+}
+
+interface Removal {
+  readonly context: CliContext;
+  readonly cluster: Cluster;
+  readonly options: ForceRemovalOptions;
+  readonly responses: readonly StatusResponse[];
+  readonly reports: readonly NodeReport[];
+}
+
+function dataVoters(reports: readonly NodeReport[]): NodeReport[] {
+  return reports.filter(({ is_voter, is_witness }) => is_voter && !is_witness);
+}
+
+function emptyResult({ nodes, dryRun }: ForceRemovalOptions): ForceRemovalJson {
+  const head = { schema: "quorate.give_up/1" as const, nodes: [...nodes], dry_run: dryRun === true };
+  return { ...head, ...EMPTY_OUTCOME, asked: null, took_ms: 0, plan: null };
+}
+
+async function removeAllBut(removal: Removal, id: string): Promise<ForceRemovalJson | null> {
+  const { context, cluster, options, responses, reports } = removal;
+  const node = requireConfiguredNode(cluster.config, id);
+  const report = reports.find((each) => each.node === id);
+  if (report === undefined)
+    throw new CommandFailed(
+      EXIT.unreachable,
+      "no_sidecar_answered",
+      `could not reach the sidecar of ${id}. Hint: start it; it needs no state directory, and changes no unknown data.`,
+    );
+  if (bestCopy([report]) === undefined) {
+    const next = `name a node that has the database, or put a copy of its data directory at ${postgresDirOf(node)} and restart the sidecar`;
+    const refusal = newRefusal(
+      "no_data",
+      `${id} has no data directory`,
+      node.witness ? "name a data node, or restore a backup" : next,
+    );
+    return { ...emptyResult(options), refusal };
+  }
+  const outcome = await keepLastCopy(context, cluster, node, {
+    ...options,
+    acceptsInconsistent: options.allowInconsistent === true,
+  });
+  if (outcome?.leader == null) return outcome && { ...emptyResult(options), ...outcome };
+  const time = outcome.last_copy?.missing_after ?? null;
+  const gone = membersOf(cluster.config.nodes).flatMap((each) => (each.id === id ? [] : [each.id]));
+  const steps = [
+    ...(node.observer ? [`delete \`observer\` from ${id} in the configuration files`] : []),
+    node.backup === undefined ? "take a backup" : "run quorate backup now --type full",
+    ...(gone.length === 0 ? [] : [recoveryHint(gone, [id])]),
+  ];
+  const missing_after = time === null ? null : { time, node: id };
+  return { ...emptyResult(options), ...outcome, missing_after, next_step: pauseHint(responses) + steps.join("; ") };
+}
+
+/**
+ * An election uses only the WAL of nodes. Returns the node whose WAL the archive continues further, and null if
+ * interrupted by Ctrl-C. A comparison that fails must not prevent the recovery.
+ */
+async function showSources(
+  { context, cluster, options, reports }: Removal,
+  plan: ForceRemovalPlan,
+): Promise<string | undefined | null> {
+  const voters = dataVoters(reports);
+  const best = bestCopy(voters);
+  if (best === undefined || reports.some(({ obstacle }) => obstacle?.code === "not_needed")) return undefined;
+  const node = requireConfiguredNode(cluster.config, best.node);
+  const compared = await compareSources(context, cluster, node, options).catch(asFailure);
+  if (compared === null) return null;
+  if (compared instanceof CommandFailed) {
+    context.stderr.write(
+      `warning: could not compare the sources of WAL, continuing without that: ${compared.message}\n`,
+    );
+    return undefined;
+  }
+  const own = best.wal?.last_commit ?? "";
+  const isContinued = compared.sources.some(
+    ({ kind, use, last_commit }) => kind === "archive" && use === "used" && (last_commit ?? "") > own,
+  );
+  const isReached = compared.sources.some(
+    ({ name, use }) => use === "used" && reports.some((each) => each.node === name && each.is_voter),
+  );
+  const isStranded = !isReached || plan.json.stranded !== undefined;
+  if (isContinued && isStranded && voters.length === 1 && compared.obstacle === null) return best.node;
+  const advice = `warning: the archive has later commits, which quorate force-remove --keep ${best.node} recovers`;
+  printText(
+    context,
+    options,
+    [formatSources(compared), ...unusedWalWarnings(compared), ...(isContinued && isStranded ? [advice] : []), ""].join(
+      "\n",
+    ),
+  );
+  return undefined;
+}
+
+async function removeByElection(removal: Removal): Promise<ForceRemovalJson | null> {
+  const { context, options, responses } = removal;
+  const { config, tls } = removal.cluster;
+  const { nodes, policy, deadlineMs } = options;
   const configured = membersOf(config.nodes).map(({ id }) => id);
   const observers = config.nodes.filter((node) => node.observer && applyDelayOf(node) === 0).map(({ id }) => id);
   const planned = planForceRemoval(responses, { nodes, policy, configured, observers });
-  const head = { schema: "quorate.give_up/1" as const, nodes: [...nodes], dry_run: options.dryRun === true };
-  const nothing = { ...EMPTY_OUTCOME, asked: null, took_ms: 0 };
-  if (!planned.ok) return { ...head, ...nothing, refusal: planned.refusal, plan: null };
+  const head = emptyResult(options);
+  if (!planned.ok) return { ...head, refusal: planned.refusal };
+  const continued = planned.plan.json.lost_with.length === 0 ? undefined : await showSources(removal, planned.plan);
+  if (continued !== undefined) return continued === null ? null : removeAllBut(removal, continued);
   const plan = await withMissingAfter({ config, tls }, planned.plan);
   const isApproved = await approvePlan(context, options, formatForceRemovalPlan(plan), typeNodeNames(nodes));
-  if (!isApproved) return { ...head, ...nothing, ok: true, plan: plan.json };
+  if (!isApproved) return { ...head, ok: true, plan: plan.json };
   const asked = requireConfiguredNode(config, options.node ?? plan.asked);
   const { id } = asked;
   const to = { ...requestTarget(config, asked, tls), deadlineMs: deadlineMs + responseMarginMs(config) };
@@ -82,7 +204,7 @@ export async function forceRemove(
       ? { ...EMPTY_OUTCOME, refusal: unsupportedVersionRefusal(id) }
       : await outcomeFromStatus(config, tls, id, reply);
   const took_ms = Math.round(performance.now() - startedMs);
-  const next_step = outcome.ok ? `${pauseHint(responses)}${recoveryHint(plan)}` : null;
+  const next_step = outcome.ok ? `${pauseHint(responses)}${recoveryHint(plan.gone, plan.json.remaining)}` : null;
   const missing_after = outcome.ok ? await finalMissingAfter({ config, tls }, plan, outcome) : null;
   return { ...head, ...outcome, asked: id, took_ms, plan: plan.json, missing_after, next_step };
 }
@@ -134,12 +256,12 @@ function unsupportedVersionRefusal(id: string): NonNullable<ForceRemovalJson["re
 /** A forced removal holds one election, and does not end a pause. */
 function pauseHint(responses: readonly StatusResponse[]): string {
   const isPaused = responses.some(({ status }) => status?.paused === true);
-  return isPaused ? "run quorate resume, or no leader is elected after the next restart; " : "";
+  return isPaused ? "run quorate resume, to enable automatic failover; " : "";
 }
 
-function recoveryHint({ gone, json }: ForceRemovalPlan): string {
+function recoveryHint(gone: readonly string[], remaining: readonly string[]): string {
   const names = gone.join(" and ");
-  const copies = json.remaining.length === 1 ? "only one copy of the data remains, so act now: " : "";
+  const copies = remaining.length === 1 ? "only one copy of the data remains, so act now: " : "";
   if (inKubernetes()) {
     const claims = gone.map((id) => `data-${id}`).join(" ");
     return (

@@ -48,16 +48,8 @@ export function planForceRemoval(
   const statuses = responses
     .filter(({ id }) => !nodes.includes(id))
     .flatMap(({ status }) => (status === null ? [] : [status]));
-  const running = statuses
-    .flatMap((status) => status.nodes)
-    .filter((node) => nodes.includes(node.id) && isRunningMember(node));
-  if (running.length > 0)
-    return refused(
-      "not_gone",
-      `cannot force-remove a running node: ${joinNames(running.map(({ id }) => id))}`,
-      [],
-      ONLY_LOST_HINT,
-    );
+  const running = checkNamedNodes(responses, nodes, []);
+  if (running !== null) return { ok: false, refusal: running };
   const stranded = [...new Set(statuses.flatMap(({ blocked }) => blocked?.stranded ?? []))];
   const left = responses.filter(({ id }) => !nodes.includes(id) && !stranded.includes(id));
   const newest = nodeWithNewestWal(left, (node) => node.member !== false || observers.includes(node.id));
@@ -68,7 +60,7 @@ export function planForceRemoval(
       "no_cluster",
       "no responding node has a ruleset (members and durability policy)",
       [],
-      "start a node that has the cluster's data",
+      "if a node has a data directory, start its sidecar and run quorate force-remove --keep NODE; otherwise restore a backup",
     );
   const strandedRulesets = responses.flatMap(({ id, status }) =>
     status !== null && stranded.includes(id) ? (rulesetsFromStatus(status) ?? []) : [],
@@ -76,16 +68,8 @@ export function planForceRemoval(
   const members = [
     ...new Set([...rulesets, ...strandedRulesets].flatMap(({ members }) => members.map(({ id }) => id))),
   ].sort();
-  const unresponsive = [...new Set([...members, ...configured])].filter(
-    (id) => !nodes.includes(id) && responses.find((response) => response.id === id)?.status == null,
-  );
-  if (unresponsive.length > 0)
-    return refused(
-      "not_possible",
-      `no response from ${joinNames(unresponsive)}, which would remain in the cluster`,
-      unresponsive,
-      `start ${joinNames(unresponsive)}, or add any node that is also permanently lost to the command`,
-    );
+  const unresponsive = checkNamedNodes(responses, nodes, [...members, ...configured]);
+  if (unresponsive !== null) return { ok: false, refusal: unresponsive };
   const gone = members.filter((id) => nodes.includes(id));
   if (gone.length === 0)
     return refused(
@@ -114,6 +98,33 @@ export function planForceRemoval(
     (id) => nodeWithNewestWal(left, (node) => node.id === id)?.node.timeline === newest.node.timeline,
   );
   return { ok: true, plan: { gone, asked, onNewestTimeline, ruleset: reduced.ruleset, json } };
+}
+
+/** Refuses unless the named nodes are down, and all other members respond. */
+export function checkNamedNodes(
+  responses: readonly StatusResponse[],
+  nodes: readonly NodeId[],
+  members: readonly NodeId[],
+): Refusal | null {
+  const running = responses
+    .flatMap(({ id, status }) => (nodes.includes(id) ? [] : (status?.nodes ?? [])))
+    .filter((node) => nodes.includes(node.id) && isRunningMember(node));
+  if (running.length > 0)
+    return newRefusal(
+      "not_gone",
+      `cannot force-remove a running node: ${joinNames(running.map(({ id }) => id))}`,
+      ONLY_LOST_HINT,
+    );
+  const unresponsive = [...new Set(members)].filter(
+    (id) => !nodes.includes(id) && responses.find((response) => response.id === id)?.status == null,
+  );
+  if (unresponsive.length === 0) return null;
+  return newRefusal(
+    "not_possible",
+    `no response from ${joinNames(unresponsive)}, which would remain in the cluster`,
+    `start ${joinNames(unresponsive)}, or add any node that is also permanently lost to the command`,
+    unresponsive,
+  );
 }
 
 /** A member that does not vote, as after damage to its WAL, may lack commits that it has acknowledged. */

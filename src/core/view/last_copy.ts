@@ -1,0 +1,26 @@
+/** What a node reports if its data may be the last copy, and no election can use it. */
+
+import { lastCopyHint } from "../hints.js";
+import type { Problem } from "../messages/postgres_facts.js";
+import type { State } from "../state/state.js";
+import { isFormerMember } from "./adoption.js";
+import { hasActiveLeader } from "./leaders.js";
+import { reachableMembers } from "./membership.js";
+import { hasVote } from "./self.js";
+
+export function lastCopyProblems(state: State): readonly Problem[] {
+  const { config, durable, volatile } = state;
+  const isUpgrading = config.upgrade === "undecided";
+  if ((volatile.suspicion === null && !isUpgrading) || config.witness === true || hasActiveLeader(state)) return [];
+  const { data, unmanaged } = volatile.postgres;
+  const hasOwnData = durable.hadData && data !== "absent" && data !== "wrong_system_id";
+  const canLead = hasVote(state) && !volatile.notMember && !isUpgrading;
+  if (unmanaged === null ? !hasOwnData || canLead : !isFormerMember(unmanaged)) return [];
+  const others = reachableMembers(state);
+  if (
+    others.some(({ voter, witness, systemIdentifier }) => voter && witness === undefined && systemIdentifier !== null)
+  )
+    return [];
+  const text = "no reachable node can be elected, and this node may have the last copy of the data";
+  return [{ code: "last_copy", text, next: lastCopyHint(config.self) }];
+}

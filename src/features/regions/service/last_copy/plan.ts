@@ -1,0 +1,203 @@
+/** Compares all reachable sources of WAL with this node's data directory. Changes nothing. */
+import { readdir } from "node:fs/promises";
+import { join } from "node:path";
+import type { NodeConfig } from "../../../../config/cluster_config.js";
+import { FORCED_PROMOTION_LEAP } from "../../../../core/limits.js";
+import { lookUp } from "../../../../core/lookup.js";
+import { regionOf } from "../../../../core/ruleset/regions.js";
+import type { NodeIdentity } from "../../../../core/ruleset/ruleset.js";
+import { isFormerMember } from "../../../../core/view/adoption.js";
+import { isFresh } from "../../../../core/view/peers.js";
+import { formatLsn, parseLsn } from "../../../../core/wal/lsn.js";
+import { comparePositions, type Position, type Term } from "../../../../core/wal/position.js";
+import { errorMessage } from "../../../../platform/errors.js";
+import { aboutRepository, ownRepositories } from "../../../../postgres/backup_repository/read_each.js";
+import type { ReadOnlyRepository } from "../../../../postgres/backup_repository/repository.js";
+import { readControlData } from "../../../../postgres/data_directory/control_data.js";
+import { isRewindIncomplete } from "../../../../postgres/data_directory/data_dir.js";
+import { timelineOfHistoryFile } from "../../../../postgres/data_directory/history_file.js";
+import type { SafeStartOptions } from "../../../../postgres/server/start_options.js";
+import type { Job } from "../../../../sidecar/node/jobs.js";
+import type { NodeContext } from "../../../../sidecar/node/service.js";
+import { bestCopy, endOf, relationOf, type WalExtent } from "../../decide/last_copy.js";
+import type { LastCopyPlanJson, NodeReport, Obstacle, SourceJson } from "../../schema/last_copy.js";
+import { type ArchivedRange, surveyArchive } from "./archive_sources.js";
+import { compareWithOwn } from "./comparison.js";
+import { askPeer, lastCommitOf, readPeerSegment } from "./node_sources.js";
+import { describeShortWal, type OwnWal, readOwnWal } from "./own_wal.js";
+
+export interface LastCopyPlan {
+  readonly json: LastCopyPlanJson;
+  /** The timeline of the promotion. */
+  readonly term: Term;
+  /** The sources that continue the directory, in the order of their use. */
+  readonly archive: (ArchivedRange & { readonly repository: ReadOnlyRepository }) | null;
+  readonly peer: (WalExtent & { readonly node: NodeConfig }) | null;
+  readonly knownMembers: readonly NodeIdentity[];
+}
+
+interface Planning {
+  readonly context: NodeContext;
+  readonly start: SafeStartOptions;
+  readonly self: NodeReport;
+  readonly job: Job;
+  readonly verifies: boolean;
+  readonly archiveMs: number;
+}
+
+export async function planLastCopy(planning: Planning): Promise<LastCopyPlan> {
+  const { context, start, self, job, verifies } = planning;
+  job.progress(`reading the WAL of ${self.node}`);
+  const own = await readOwnWal(start.dataDir, verifies);
+  job.progress("reading the WAL archive");
+  const archives = await compareArchives(planning, own);
+  job.progress("comparing the WAL of the other nodes");
+  const peers = await comparePeers(planning, own, archives.used);
+  const sources = [await describeOwn(planning, own), ...archives.sources, ...peers.sources];
+  const reports = [self, ...peers.reports];
+  const reached = (peers.used ?? archives.used ?? own).end;
+  const isShort = reached.lsn < own.consistentAt;
+  const isRewinding = await isRewindIncomplete(start.dataDir);
+  const times = sources.flatMap(({ use, last_commit }) =>
+    use === "kept" || use === "used" ? (last_commit ?? []) : [],
+  );
+  const json = {
+    node: self.node,
+    sources,
+    missing_after: times.sort().at(-1) ?? null,
+    inconsistent: isRewinding ? "pg_rewind has not finished" : isShort ? describeShortWal(own) : null,
+    obstacle: findPlanObstacle(planning, reports) ?? (isShort && !own.hasCheckpoint ? cannotOpen(start, own) : null),
+  };
+  const local = (await readdir(join(start.dataDir, "pg_wal"))).flatMap((name) => timelineOfHistoryFile(name) ?? []);
+  const known = [archives.highest, own.end.timeline, ...local, ...reports.map((each) => BigInt(each.highest_term))];
+  // The lost nodes may have archived timelines that no source shows, or may still be running.
+  const leaps = !archives.areAllRead || context.config.nodes.some((node) => regionOf(node) !== null);
+  const term = known.reduce((a, b) => (a > b ? a : b)) + 1n + (leaps ? FORCED_PROMOTION_LEAP : 0n);
+  const knownMembers = reports.flatMap(({ members }) => members);
+  return { json, term, archive: archives.used, peer: peers.used, knownMembers };
+}
+
+const positionJson = ({ timeline, lsn }: Position) => ({ timeline: Number(timeline), lsn: formatLsn(lsn) });
+
+function unavailable(name: string, kind: SourceJson["kind"], detail: string): SourceJson {
+  return { name, kind, use: "unavailable", end: null, last_commit: null, detail };
+}
+
+async function describeOwn({ start, self }: Planning, { files, end }: OwnWal): Promise<SourceJson> {
+  const directories = [join(start.dataDir, "pg_wal")];
+  const wal = files && { directories, history: files.history, segmentBytes: Number(files.segmentBytes), end };
+  const last_commit = wal && (await lastCommitOf({ ...wal, major: start.binaries.major }));
+  const detail =
+    self.wal !== null && endOf(self).lsn > end.lsn ? `unreadable WAL follows, up to ${self.wal.end.lsn}` : null;
+  return { name: self.node, kind: "data", use: "kept", end: positionJson(end), last_commit, detail };
+}
+
+async function compareArchives({ start, job: { signal }, archiveMs }: Planning, own: OwnWal) {
+  const repositories = archiveMs === 0 ? [] : ownRepositories(start);
+  const nameOf = ({ config }: ReadOnlyRepository) =>
+    config.repo === undefined ? "archive" : `archive repo${config.repo}`;
+  const ranges: NonNullable<LastCopyPlan["archive"]>[] = [];
+  const failed: SourceJson[] = [];
+  let highest = 0n;
+  for (const repository of repositories)
+    try {
+      const survey = await surveyArchive({ start, repository, own, signal }, archiveMs);
+      ranges.push(...survey.ranges.map((range) => ({ ...range, repository })));
+      if (survey.highestTimeline > highest) highest = survey.highestTimeline;
+    } catch (error) {
+      signal.throwIfAborted();
+      failed.push(unavailable(nameOf(repository), "archive", aboutRepository(repository, errorMessage(error))));
+    }
+  const used = furthest(ranges.filter(({ relation }) => relation === "ahead"));
+  const sources = ranges.map((range): SourceJson => {
+    const { repository, relation, end, lastCommit } = range;
+    const use = range === used ? "used" : relation === "ahead" ? "covered" : relation;
+    return {
+      name: nameOf(repository),
+      kind: "archive",
+      use,
+      end: positionJson(end),
+      last_commit: lastCommit,
+      detail: null,
+    };
+  });
+  return {
+    used,
+    highest,
+    sources: [...sources, ...failed],
+    areAllRead: repositories.length > 0 && failed.length === 0,
+  };
+}
+
+function furthest<T extends WalExtent>(extents: readonly T[]): T | null {
+  return [...extents].sort((a, b) => comparePositions(b.end, a.end))[0] ?? null;
+}
+
+async function comparePeers({ context, start, self }: Planning, own: OwnWal, archive: WalExtent | null) {
+  const size = BigInt((await readControlData(start.dataDir)).walSegmentBytes);
+  const reports: NodeReport[] = [];
+  const compare = async (node: NodeConfig) => {
+    const kind = node.witness ? "witness" : "data";
+    const failed = (detail: string) => ({ json: unavailable(node.id, kind, detail), ahead: null });
+    const { state } = context.core.loop;
+    if (!isFresh(state, lookUp(state.volatile.peers, node.id))) return failed("unreachable");
+    try {
+      const report = await askPeer(context, node, { kind: "inspect" }, "report");
+      reports.push(report);
+      const { wal, system_identifier } = report;
+      if (wal === null || system_identifier !== self.system_identifier) return failed("no WAL of this database");
+      const ancestors = wal.ancestors.map(({ timeline, end }) => ({ timeline: BigInt(timeline), end: parseLsn(end) }));
+      const extent = { history: { timeline: endOf(report).timeline, ancestors }, end: endOf(report), node };
+      const read = (number: bigint) => readPeerSegment(context, node, number);
+      const toOwn = await compareWithOwn(own, extent, read);
+      const relation = toOwn === "ahead" && archive !== null ? relationOf(archive, extent) : toOwn;
+      const isUsable = relation === "ahead" && (await read((archive ?? own).end.lsn / size)) !== null;
+      const use = relation !== "ahead" ? relation : isUsable ? "covered" : "gap";
+      const json: SourceJson = { name: node.id, kind, use, end: wal.end, last_commit: wal.last_commit, detail: null };
+      return { json, ahead: isUsable ? extent : null };
+    } catch (error) {
+      return failed(errorMessage(error));
+    }
+  };
+  const compared = await Promise.all(context.config.nodes.filter(({ id }) => id !== self.node).map(compare));
+  const used = furthest(compared.flatMap(({ ahead }) => ahead ?? []));
+  const sources = compared.map(
+    ({ json }): SourceJson => (json.name === used?.node.id ? { ...json, use: "used" } : json),
+  );
+  return { used, reports, sources };
+}
+
+function findPlanObstacle({ context, self }: Planning, reports: readonly NodeReport[]): Obstacle | null {
+  const reachable = reports.find(({ obstacle }) => obstacle !== null)?.obstacle;
+  if (reachable != null) return reachable;
+  const { unmanaged } = context.core.loop.state.volatile.postgres;
+  if (unmanaged !== null && !isFormerMember(unmanaged))
+    return {
+      code: "no_cluster",
+      reason: `the data directory of ${self.node} does not belong to a Quorate cluster`,
+      next_step: "run quorate adopt to bootstrap a cluster from it",
+    };
+  const other = reports.find(({ system_identifier: id }) => id !== null && id !== self.system_identifier);
+  if (other !== undefined)
+    return {
+      code: "mixed_clusters",
+      reason: `${self.node} has system identifier ${self.system_identifier}, but ${other.node} has ${other.system_identifier}`,
+      next_step: "stop the sidecar of the node that has the wrong database",
+    };
+  const best = bestCopy(reports) ?? self;
+  if (best === self) return null;
+  return {
+    code: "better_survivor",
+    reason: `${best.node} has ${self.is_intact ? "later commits than" : "intact data, unlike"} ${self.node}`,
+    next_step: `run quorate force-remove --keep ${best.node}. To keep ${self.node} anyway, first stop the sidecar of ${best.node}`,
+  };
+}
+
+function cannotOpen({ repository }: SafeStartOptions, { end }: OwnWal): Obstacle {
+  const restore = repository === undefined ? "restore a backup" : "restore the cluster from its repository";
+  return {
+    code: "cannot_open",
+    reason: `PostgreSQL cannot open the data directory: no source has the WAL at ${formatLsn(end.lsn)}, which recovery needs`,
+    next_step: `put that WAL into pg_wal, or ${restore}. Keep the directory, and see docs/operations/disaster-recovery.md#damaged-wal`,
+  };
+}
