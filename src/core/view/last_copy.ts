@@ -6,6 +6,7 @@ import type { State } from "../state/state.js";
 import { isFormerMember } from "./adoption.js";
 import { hasActiveLeader } from "./leaders.js";
 import { reachableMembers } from "./membership.js";
+import { postgresState } from "./postgres.js";
 import { hasVote } from "./self.js";
 
 export function lastCopyProblems(state: State): readonly Problem[] {
@@ -14,7 +15,7 @@ export function lastCopyProblems(state: State): readonly Problem[] {
   if ((volatile.suspicion === null && !isUpgrading) || config.witness === true || hasActiveLeader(state)) return [];
   const { data, unmanaged } = volatile.postgres;
   const hasOwnData = durable.hadData && data !== "absent" && data !== "wrong_system_id";
-  const canLead = hasVote(state) && !volatile.notMember && !isUpgrading;
+  const canLead = hasVote(state) && !volatile.notMember && !isUpgrading && postgresState(state) !== "failed";
   if (unmanaged === null ? !hasOwnData || canLead : !isFormerMember(unmanaged)) return [];
   const others = reachableMembers(state);
   if (

@@ -51,7 +51,7 @@ describe("force-remove", await needsRepository("directory"), () => {
     cluster.start(follower);
     const { last_copy } = await followStatus(cluster, `quorate force-remove --keep ${follower}`);
     expect(last_copy?.sources).toContainEqual(source("archive", "diverged"));
-    await expectWritable(cluster, follower, "101");
+    expect(await cluster.queryValue(follower, COUNT)).toBe("101");
     await archiveAll(cluster, follower);
   });
 

@@ -13,7 +13,7 @@ import { STATE_FILE_NAME } from "../../../../../src/sidecar/state_files/state_fi
 import { parseState, serializeState } from "../../../../../src/sidecar/state_files/state_format.js";
 import { clusterBinaries } from "../../../harness/binaries.js";
 import { HEAL_MS, TestCluster } from "../../../harness/cluster.js";
-import { followHint, paste, untilAdvised } from "../../../harness/hints.js";
+import { paste, untilAdvised } from "../../../harness/hints.js";
 import { waitFor } from "../../../harness/waiting.js";
 import { addRepository } from "../../backup/harness/backup_repository.js";
 
@@ -132,10 +132,14 @@ export async function followStatus(cluster: TestCluster, command: string) {
   const isDirect = command.includes("--keep");
   const status = await untilAdvised(cluster, isDirect ? command : "quorate force-remove");
   const hint = isDirect ? status : (await paste(cluster, "quorate explain")).stdout;
-  const output = await followHint(cluster, hint, command, "--yes --json");
-  return forceRemovalShape.parse(JSON.parse(output));
+  expect(hint).toContain(command);
+  const result = await forceRemove(cluster, `${command.replace("quorate force-remove", "")} --yes`);
+  expect(result, JSON.stringify(result)).toMatchObject({ ok: true });
+  return result;
 }
 
+/** The archive may have later rows, after a segment switch by a backup or by `archive_timeout`. */
 export async function expectWritable(cluster: TestCluster, id: string, rows: string | undefined): Promise<void> {
-  expect(await cluster.queryValue(id, `create table written (); ${COUNT}`)).toBe(rows);
+  const found = await cluster.queryValue(id, `create table written (); ${COUNT}`);
+  expect(Number(found)).toBeGreaterThanOrEqual(Number(rows));
 }
