@@ -323,6 +323,7 @@ test("reports all blockers, survives interruptions, and leaves no slot when canc
   expect((await adopt("--cutover", file)).code).toBe(1);
 });
 
+// Follows features/adoption/service/source/cutover_checks.ts: adopt
 test("the cutover is refused while a standby of the source is ahead, and then loses no row", {
   tags: ["gate"],
 }, async (context) => {
