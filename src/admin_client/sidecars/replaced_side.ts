@@ -6,7 +6,8 @@ import type { StatusJson } from "../../json_output/schemas.js";
 /** Whether another status shows that members of this status's ruleset were force-removed. Its term then means nothing. */
 export function isReplaced(status: StatusJson, all: readonly StatusJson[]): boolean {
   const known = status.forced_removal?.nodes.length ?? 0;
-  const members = status.ruleset?.cohort ?? [];
+  // A former primary that defers its recovery has not read its ruleset.
+  const members = status.ruleset?.cohort ?? status.nodes.map(({ id }) => id);
   return all.some(({ forced_removal: removal, system_identifier: system }) => {
     // The list only grows.
     const later = removal?.nodes ?? [];

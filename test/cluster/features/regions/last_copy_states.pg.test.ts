@@ -1,4 +1,4 @@
-// Follows src/core/hints.ts: quorate force-remove --keep
+// Follows core/hints.ts: force-remove
 import { open, readFile, rm, truncate, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
@@ -74,7 +74,10 @@ const STATES: Record<Standing | LocalPostgres["data"], Row | typeof WITHOUT_DATA
   damaged: { whileRunning: promote, continues: true },
   wal_damaged: { whileStopped: byHand(ADD_ROWS) },
   rewind_incomplete: {
-    whileStopped: (cluster, id) => writeFile(rewindMarkerPath(pgdataOf(cluster, id)), "n1\n"),
+    whileStopped: async (cluster, id) => {
+      await editState(cluster, id, { nonVoter: true });
+      await writeFile(rewindMarkerPath(pgdataOf(cluster, id)), "n1\n");
+    },
     advice: "allow_inconsistent",
   },
   unmanaged: { whileStopped: (cluster, id) => rm(stateOf(cluster, id), { recursive: true }), continues: true },
@@ -123,6 +126,7 @@ async function rebuild({ cluster, leader: returning, attach }: LostCluster, id: 
   const file = parseDocument(await readFile(cluster.home.config, "utf8"));
   file.deleteIn(["nodes", OBSERVER, "observer"]);
   await writeFile(cluster.home.config, file.toString());
+  expect(await paste(cluster, `quorate reload ${id}`)).toMatchObject({ code: 0 });
   const added = cluster.others(id).filter((each) => each !== returning);
   for (const each of added) cluster.start(each);
   for (const each of added) expect(await changeMembership(cluster, "join", each)).toMatchObject({ ok: true });
@@ -136,10 +140,10 @@ async function rebuild({ cluster, leader: returning, attach }: LostCluster, id: 
   await attach(returning);
   await editState(cluster, returning, { promise: { term: BigInt(term ?? 0) + 5n, attempt: null } });
   cluster.start(returning);
-  const status = await cluster.untilStatus("the removal to reach the returning node", ({ nodes }) =>
+  await cluster.untilStatus("the removal to reach the returning node", ({ nodes }) =>
     nodes.some((node) => node.id === returning && node.why_not?.includes(FORCE_REMOVED_HINT)),
   );
-  expect(status).toMatchObject({ leader, term });
+  expect(JSON.parse((await paste(cluster, "quorate status --json")).stdout)).toMatchObject({ leader, term });
   expect(await cluster.queryValue(leader, COUNT)).toBe(rows);
   await cluster.killNode(returning);
   expect(await rowsInPlainPostgres(cluster, returning)).toBe(ROWS.all);
