@@ -20,7 +20,8 @@ Examples:
 
 Run this on the node's host. It stops the sidecar and PostgreSQL, deletes their data, and restarts the sidecar, which
 clones the data. If a backup cannot be used, the source is the leader. If systemd does not manage the sidecar, stop and
-start it yourself.
+start it yourself. Data without a usable state file is moved to before_reinit_* in data_dir instead of being deleted.
+In Kubernetes, use --dry-run, which prints the kubectl commands if the checks pass.
 
 The command refuses if the node is the leader or its data may be needed: every other member must be streaming, and
 writes must be able to continue without the node. It also refuses data that may have commits which the leader lacks, as
@@ -76,14 +77,16 @@ export function registerReinit(ports: NodeDataPorts) {
 }
 
 function formatResult(json: ReinitJson, node: NodeConfig, { from }: ReinitOptions): string {
-  const { refusal, dry_run, leader, streams, next_step, took_ms } = json;
+  const { refusal, dry_run, leader, streams, next_step, took_ms, keeps_data, kept } = json;
   if (refusal !== null)
     return `refused, the data of ${node.id} is unchanged: ${refusal.reason}. Hint: ${refusal.next_step}`;
   if (dry_run)
     return (
-      `dry run: the data of ${node.id} in ${node.data_dir} would be deleted and cloned from ` +
-      `${describeSource(node, from, leader)}; nothing was changed`
+      `dry run: the data of ${node.id} in ${node.data_dir} would be ${keeps_data ? "set aside" : "deleted"} and cloned from ` +
+      `${describeSource(node, from, leader)}; nothing was changed${next_step === null ? "" : `. Hint: ${next_step}`}`
     );
-  if (streams) return `${node.id} is streaming from ${leader} again (took ${took_ms} ms)`;
-  return `the data of ${node.id} was deleted. Hint: ${next_step}`;
+  const oldData =
+    kept === undefined ? "was deleted" : `is kept in ${kept}, because it may have commits that ${leader} lacks`;
+  if (!streams) return `the data of ${node.id} ${oldData}. Hint: ${next_step}`;
+  return `${node.id} is streaming from ${leader} again (took ${took_ms} ms)${keeps_data ? `; its old data ${oldData}` : ""}`;
 }

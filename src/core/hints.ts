@@ -11,6 +11,19 @@ export function lastCopyHint(node: string): string {
   );
 }
 
+/** For data that a clone must replace. In Kubernetes, the dry run prints the kubectl commands if its checks pass. */
+export function reinitHint(node: string, kubernetes: boolean | undefined, ...options: readonly string[]): string {
+  const command = [`quorate reinit ${node}`, ...options].join(" ");
+  return kubernetes === true
+    ? `run \`kubectl exec ${node} -- ${command} --dry-run\`, and follow its hint`
+    : `run \`sudo ${command}\` on its host`;
+}
+
+/** For unusable data, where the state of the cluster is not available. */
+export const RECLONE_HINT =
+  "if another node is the leader, run quorate reinit for this node; otherwise keep the data, and see " +
+  "docs/operations/disaster-recovery.md";
+
 /** Joins messages into one, with all facts first and their hints last. */
 export function joinMessages(messages: readonly (string | null | undefined)[]): string {
   const parts = messages.flatMap((message) => (message ? [message.replace(/\.$/, "").split(/\.? Hint: /)] : []));

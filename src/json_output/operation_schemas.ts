@@ -108,6 +108,10 @@ export const reinitShape = z.looseObject({
   leader: id.nullable(),
   /** The files and directories that were removed. */
   removed: z.array(z.string()),
+  /** Whether the data is set aside instead of deleted, because the node has no usable state. */
+  keeps_data: z.boolean().optional(),
+  /** The directory to which the data was moved. */
+  kept: z.string().optional(),
   /** Whether the node is streaming again. False if the command did not wait. */
   streams: z.boolean(),
   took_ms: z.number().nonnegative(),

@@ -1,16 +1,20 @@
 /** Provokes a fault, runs the command that its hint names, and expects a healthy cluster without the fault. */
+
 import { existsSync } from "node:fs";
 import { appendFile, chmod, mkdir, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { parseDocument } from "yaml";
 import { PARTITION_HINT } from "../../src/core/hints.js";
+import { writeJsonFile } from "../../src/platform/json_file.js";
 import { shellQuote } from "../../src/platform/shell_quote.js";
 import { configBaselinePath } from "../../src/postgres/validation/config_baseline.js";
+import { RECOVERY_MARKER } from "../../src/sidecar/state_files/stored_state.js";
 import { HEAL_MS } from "./harness/cluster.js";
 import { followHint, followReinit, paste, untilAdvised, untilHint, untilRepaired } from "./harness/hints.js";
 import { sharedCluster } from "./harness/scenarios.js";
 import { waitFor } from "./harness/waiting.js";
+import { testUser } from "./server_harness/instance.js";
 
 const shared = sharedCluster();
 
@@ -143,7 +147,7 @@ describe("leadership", () => {
 });
 
 describe("damage", () => {
-  // Follows core/view/standing.ts: reinit
+  // Follows core/hints.ts: reinit
   test("a missing data directory", async () => {
     const { cluster, standby } = await roles();
     await cluster.stopSidecar(standby, "SIGHUP");
@@ -153,8 +157,36 @@ describe("damage", () => {
     await expectReplication("recloned");
   });
 
+  test.for<[string, (stateDir: string) => Promise<void>]>([
+    ["torn", (dir) => writeFile(join(dir, "quorate.state"), "")],
+    ["missing", (dir) => rm(dir, { recursive: true })],
+    [
+      "unfinished",
+      (dir) =>
+        writeJsonFile(
+          join(dir, RECOVERY_MARKER),
+          { format: 1, incarnation: "0123456789abcdef" },
+          { user: testUser, checksum: true },
+        ),
+    ],
+    ["credentials", (dir) => writeFile(join(dir, "credentials.json"), "")],
+  ])("an unusable state: %s", async ([name, damage]) => {
+    const { cluster, standby } = await roles();
+    const { dataDir } = cluster.node(standby);
+    await cluster.stopSidecar(standby, "SIGHUP");
+    await damage(join(dataDir, "state"));
+    cluster.start(standby);
+    const hint = await untilAdvised(cluster, `quorate reinit ${standby}`);
+    expect(hint).not.toContain("force-remove");
+    await followReinit(cluster, hint, standby);
+    await expectReplication(`state_${name}`);
+    const kept = (await readdir(dataDir)).filter((entry) => entry.startsWith("before_reinit_"));
+    expect(kept.map((entry) => existsSync(join(dataDir, entry, "pgdata/global/pg_control")))).toEqual([true]);
+    for (const entry of kept) await rm(join(dataDir, entry), { recursive: true });
+  });
+
   // Follows core/retention/rule.ts: switchover
-  // Follows postgres/data_directory/control_data.ts: reinit
+  // Follows core/hints.ts: reinit
   test("a refused reinit of the leader, and a missing control file", async () => {
     const { cluster, leader } = await roles();
     await followHint(cluster, await run(`reinit ${leader} --dry-run`, 4), "quorate switchover");

@@ -7,7 +7,7 @@ import type { NodeDataDeletion, StoredFacts } from "../../core/retention/facts.j
 import type { Refusal } from "../../json_output/operation_schemas.js";
 import { deadlineAfter } from "../../platform/polling.js";
 import { type RequestedSource, setRequestedSource } from "../../platform/requested_source.js";
-import { deleteNodeData, hasNodeData } from "../../postgres/data_replacement/deletion.js";
+import { deleteNodeData, hasNodeData, keepNodeData } from "../../postgres/data_replacement/deletion.js";
 import { CommandFailed, EXIT } from "../errors.js";
 import { postgresExitTimeoutMs } from "./postgres_exit.js";
 
@@ -47,6 +47,11 @@ export async function readLocalFacts({ id, data_dir, postgres, witness }: NodeCo
   return { node: id, isWitness: witness, hasData, stored };
 }
 
+/** Nothing shows whether the leader has all commits of such data, so it is kept. */
+export function isUnrecorded({ hasData, stored }: NodeDataDeletion): boolean {
+  return hasData && stored === null;
+}
+
 export type RemovalSafety =
   | { readonly deletion: NodeDataDeletion; readonly refusal: null }
   | { readonly refusal: Refusal };
@@ -66,7 +71,7 @@ export async function dataRemovalBlocker(
 }
 
 export type RemovalResult =
-  | { readonly removed: readonly string[]; readonly refusal: null }
+  | { readonly removed: readonly string[]; readonly kept?: string; readonly refusal: null }
   | { readonly refusal: Refusal };
 
 /**
@@ -96,6 +101,8 @@ export async function removeData(
     const safety = await recheckSafety();
     if (safety.refusal !== null) return safety;
     await setRequestedSource(pathOf("pgdata"), from);
+    if (isUnrecorded(safety.deletion))
+      return { removed: [], kept: await keepNodeData(data_dir, safety.deletion.isWitness), refusal: null };
     return { removed: await deleteNodeData(data_dir, safety.deletion), refusal: null };
   } catch (error) {
     const { message } = error as Error;

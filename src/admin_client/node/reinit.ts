@@ -3,7 +3,8 @@
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
-import { whyKeep } from "../../core/retention/rule.js";
+import type { NodeDataDeletion } from "../../core/retention/facts.js";
+import { UNRECORDED_DATA, whyKeep, whyNotSetAside } from "../../core/retention/rule.js";
 import type { Refusal, ReinitJson } from "../../json_output/operation_schemas.js";
 import { deadlineAfter } from "../../platform/polling.js";
 import type { RequestedSource } from "../../platform/requested_source.js";
@@ -18,6 +19,7 @@ import { progressPrinter } from "../waiting.js";
 import {
   dataRemovalBlocker,
   hasLocalState,
+  isUnrecorded,
   type NodeDataPorts,
   type RemovalSafety,
   readLocalFacts,
@@ -48,7 +50,10 @@ interface ReinitRequest {
   readonly unit: SidecarUnit;
 }
 
-export type Outcome = Pick<ReinitJson, "ok" | "leader" | "removed" | "streams" | "refusal" | "next_step">;
+export type Outcome = Pick<
+  ReinitJson,
+  "ok" | "leader" | "removed" | "keeps_data" | "kept" | "streams" | "refusal" | "next_step"
+>;
 
 const DONE: Outcome = { ok: true, leader: null, removed: [], streams: false, refusal: null, next_step: null };
 
@@ -58,6 +63,7 @@ function refused(refusal: Refusal): Outcome {
 
 export async function reinit(request: ReinitRequest): Promise<Outcome> {
   const { context, options, node, ports } = request;
+  if (request.config.kubernetes !== undefined) return checkVolumeDeletion(request);
   if (!hasLocalState(node))
     throw new CommandFailed(
       EXIT.usage,
@@ -78,18 +84,28 @@ export async function reinit(request: ReinitRequest): Promise<Outcome> {
     return refused({ code: "data_elsewhere", reason: blocker, missing: [], next_step: MANUAL_REINIT_HINT });
   const unit = await unitToStop(request);
   if (unit !== null && "reason" in unit) return refused(unit);
-  if (options.dryRun === true) return { ...DONE, leader };
+  const keepsData = isUnrecorded(safety.deletion);
+  if (options.dryRun === true) return { ...DONE, leader, keeps_data: keepsData };
   const source = describeSource(node, options.from, leader);
-  const question = `delete the data of ${node.id} in ${node.data_dir} and clone it again from ${source}?`;
+  const question = `${keepsData ? "set aside" : "delete"} the data of ${node.id} in ${node.data_dir} and clone it again from ${source}?`;
   await requireConfirmation(context, options, { question });
   // Ignore Ctrl-C, which would leave the node stopped.
   const ignore = () => undefined;
   process.on("SIGINT", ignore);
-  const outcome = await removeAndRestart(request, leader, unit).finally(() => process.off("SIGINT", ignore));
+  const outcome = await removeAndRestart(request, leader, unit, keepsData).finally(() => process.off("SIGINT", ignore));
   if (!outcome.ok || unit === null || !options.wait) return outcome;
   context.stderr.write(`${node.id} is cloning from ${source}; Ctrl-C stops waiting but does not cancel the clone\n`);
   await waitUntilStreaming(request);
   return { ...outcome, streams: true, next_step: null };
+}
+
+/** A pod cannot stop its own sidecar, so the command only checks, and the operator replaces the volume. */
+async function checkVolumeDeletion(request: ReinitRequest): Promise<Outcome> {
+  const { id } = request.node;
+  const safety = await checkSafety(request, request.context.env.QUORATE_NODE !== id);
+  if (safety.refusal !== null) return refused(safety.refusal);
+  const next_step = `run kubectl delete pvc data-${id} --wait=false && kubectl delete pod ${id}`;
+  return { ...DONE, leader: safety.deletion.cluster.leader, next_step };
 }
 
 export function describeSource(
@@ -101,14 +117,24 @@ export function describeSource(
   return usesBackup ? `the newest backup if possible, otherwise from ${leader}` : String(leader);
 }
 
-async function checkSafety(request: ReinitRequest): Promise<RemovalSafety> {
+function whyRefuse({ config }: ReinitRequest, deletion: NodeDataDeletion) {
+  if (config.kubernetes === undefined) return isUnrecorded(deletion) ? whyNotSetAside(deletion) : whyKeep(deletion);
+  const refusal = whyKeep(deletion);
+  return refusal?.code === UNRECORDED_DATA && deletion.acceptsLoss ? null : refusal;
+}
+
+/** @param assumesUnrecorded ignores the local files: they are another pod's, or the operator expects them to be kept. */
+async function checkSafety(request: ReinitRequest, assumesUnrecorded = false): Promise<RemovalSafety> {
+  const { node, ports } = request;
   const acceptsLoss = request.options.discardOldData === true;
   for (const deadline = deadlineAfter(FIRST_CHECK_MS); ; await sleep(POLL_INTERVAL_MS)) {
     const cluster = await fetchClusterFacts(request);
     if ("code" in cluster) return { refusal: refusalJson(cluster) };
-    const local = await readLocalFacts(request.node, request.ports);
+    const local = assumesUnrecorded
+      ? { node: node.id, isWitness: node.witness, hasData: true, stored: null }
+      : await readLocalFacts(node, ports);
     const deletion = { kind: "node_data", ...local, cluster, acceptsLoss } as const;
-    const refusal = whyKeep(deletion);
+    const refusal = whyRefuse(request, deletion);
     if (refusal === null) return { deletion, refusal };
     if (refusal.code !== "not_checked" || deadline.hasPassed()) return { refusal: refusalJson(refusal) };
   }
@@ -123,7 +149,7 @@ async function fetchClusterFacts({ config, node, tls }: ReinitRequest) {
     throw new CommandFailed(
       EXIT.unreachable,
       "no_sidecar_answered",
-      `could not reach the sidecar of any other node: ${reasons.join("; ")}`,
+      `could not reach the sidecar of any other node: ${reasons.join("; ")}. Hint: ${node.id} may have the only copy of the data; run quorate explain.`,
     );
   }
   return clusterFactsOf(responses, node.id);
@@ -150,13 +176,18 @@ async function unitToStop({ node, ports, unit }: ReinitRequest): Promise<Sidecar
   };
 }
 
-async function removeAndRestart(request: ReinitRequest, leader: string, unit: SidecarUnit | null): Promise<Outcome> {
+async function removeAndRestart(
+  request: ReinitRequest,
+  leader: string,
+  unit: SidecarUnit | null,
+  keepsData: boolean,
+): Promise<Outcome> {
   const { context, config, node, ports } = request;
   if (unit !== null) {
     context.stderr.write(`stopping ${unit.name}${node.witness ? "" : ` and PostgreSQL on ${node.id}`}\n`);
     await unit.stop();
   }
-  const result = await removeData(request, ports, () => checkSafety(request), request.options.from);
+  const result = await removeData(request, ports, () => checkSafety(request, keepsData), request.options.from);
   await unit?.start();
   if (result.refusal !== null) return refused(result.refusal);
   const start = `${invocationCommand()} run -c ${config.file} --node ${node.id}`;
@@ -164,7 +195,8 @@ async function removeAndRestart(request: ReinitRequest, leader: string, unit: Si
     unit === null
       ? `start the sidecar the usual way, for example: ${start}`
       : "run quorate status to follow the progress of the clone";
-  return { ...DONE, leader, removed: [...result.removed], next_step };
+  const { removed, kept } = result;
+  return { ...DONE, leader, removed: [...removed], keeps_data: kept !== undefined, kept, next_step };
 }
 
 /** Waits until the node is streaming, and prints the progress of the clone when it changes. */

@@ -1,18 +1,15 @@
 /** Refuses the commands that need a host with systemd, if the configuration is that of a cluster in Kubernetes. */
+
 import type { Command } from "commander";
 import { findConfig } from "../../admin_client/configuration/lookup.js";
 import { CommandFailed, EXIT } from "../../admin_client/errors.js";
 import type { ClusterConfig } from "../../config/cluster_config.js";
+import { reinitHint } from "../../core/hints.js";
 import type { CliContext } from "../context.js";
 
 /** The equivalent of each command, given the pod that it concerns. */
 const PROCEDURES: ReadonlyMap<string, (pod: string) => string> = new Map([
-  [
-    "reinit",
-    (pod: string) =>
-      `check with quorate status that ${pod} is not the leader and that all other members are streaming, then run ` +
-      `kubectl delete pvc data-${pod} --wait=false && kubectl delete pod ${pod}. The new pod clones the leader.`,
-  ],
+  ["reinit", (pod: string) => `${reinitHint(pod, true)}. If ${pod} does not start, run it in another pod.`],
   [
     "uninstall",
     () =>
@@ -41,7 +38,7 @@ export async function optionalConfig({ env }: CliContext, file = findConfig(env)
 /** @param name the command's words after `quorate`. */
 export async function refuseHostCommand(name: string, command: Command, context: CliContext): Promise<void> {
   const procedure = PROCEDURES.get(name);
-  if (procedure === undefined) return;
+  if (procedure === undefined || (name === "reinit" && command.getOptionValue("dryRun") === true)) return;
   const config = await optionalConfig(context, command.getOptionValue("config"));
   if (config?.kubernetes === undefined) return;
   const named = command.args[0] ?? context.env.QUORATE_NODE;

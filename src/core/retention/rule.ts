@@ -22,6 +22,8 @@ import type {
   TailDeletion,
 } from "./facts.js";
 
+export const UNRECORDED_DATA = "data_elsewhere";
+
 const KEEP_TAIL_MS = 7 * 24 * 3_600_000;
 const KEPT_TAILS_MAX = 3;
 const ACCEPT_LOSS = "To delete the data regardless, add --discard-old-data";
@@ -51,12 +53,23 @@ function keep(code: string, reason: string, nextStep: string, missing: readonly 
 }
 
 /**
+ * Returns null if a node's data may be renamed to make way for a clone. That deletes nothing, so the other members
+ * matter only while the node still works.
+ *
+ * Example: two of five members have lost their state files. If each blocked the other, neither could be repaired.
+ */
+export function whyNotSetAside(deletion: NodeDataDeletion): Blocked | null {
+  const isWorking = deletion.cluster.nodes.some(({ id, defect }) => id === deletion.node && defect === false);
+  return whyClusterNeedsNode(deletion, isWorking);
+}
+
+/**
  * If every other member streams from the leader and they are a quorum, they have all commits of its history.
  *
  * Example: n1 leads n2 and n3 under `majority`. The data of n3 may be deleted while n2 streams. While n2 is down, the
  * newest commits are only on n1 and n3, so the deletion would leave a single copy.
  */
-function whyClusterNeedsNode({ node, cluster }: NodeDataDeletion): Blocked | null {
+function whyClusterNeedsNode({ node, cluster }: NodeDataDeletion, checksMembers = true): Blocked | null {
   const { leader, ruleset } = cluster;
   if (leader === node) return keep("leads", `${node} is the leader`, "run quorate switchover first");
   if (ruleset === null)
@@ -66,6 +79,7 @@ function whyClusterNeedsNode({ node, cluster }: NodeDataDeletion): Blocked | nul
       "wait until the change is complete (see quorate status), then try again",
     );
   if (cluster.isPaused) return keep("paused", "automatic failover is paused", "run quorate resume, then try again");
+  if (!checksMembers) return null;
   const others = ruleset.members.filter(({ id }) => id !== node);
   for (const { id, witness } of others) {
     const peer = cluster.nodes.find((each) => each.id === id) ?? { id, defect: "is unreachable", isDataSuspect: null };
@@ -107,9 +121,9 @@ function whyOnlyCopy(deletion: NodeDataDeletion): Blocked | null {
   if (!deletion.hasData) return null;
   if (stored === null)
     return keep(
-      "data_elsewhere",
+      UNRECORDED_DATA,
       `the state file of ${node} is unreadable or has no record of its data, which may be the only copy`,
-      "stop the sidecar, move data_dir aside and keep it, then start the sidecar",
+      "save a copy of the data, such as a volume snapshot, then add --discard-old-data",
     );
   const isListed = cluster.removedNodes?.includes(node) === true && !isMember(deletion);
   if (stored.isForceRemoved || (isListed && differsInRemovals(deletion, stored)))

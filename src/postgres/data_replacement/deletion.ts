@@ -1,8 +1,10 @@
 /** Deletes data at an operator's request. Each function takes the facts, and applies the core's rule itself. */
-import { rm } from "node:fs/promises";
-import { join } from "node:path";
+
+import { mkdir, rm } from "node:fs/promises";
+import { basename, join } from "node:path";
 import type { Deletion, NodeDataDeletion } from "../../core/retention/facts.js";
 import { whyKeep } from "../../core/retention/rule.js";
+import { syncDirectory } from "../../platform/durable_files.js";
 import { CodedError } from "../../platform/errors.js";
 import { exists } from "../../platform/exists.js";
 import { discardOldExternalDirs } from "./part_exchange.js";
@@ -45,14 +47,31 @@ export async function hasNodeData(liveDir: string): Promise<boolean> {
   return (await isNonEmpty(liveDir)) || (await isNonEmpty(`${liveDir}.old`));
 }
 
+async function listNodeData(nodeDir: string, isWitness: boolean): Promise<string[]> {
+  const paths: string[] = [];
+  for (const name of [...DATA_ENTRIES, ...(isWitness ? WITNESS_ENTRIES : []), "state"])
+    if (await exists(join(nodeDir, name))) paths.push(join(nodeDir, name));
+  return paths;
+}
+
+/** Moves what `deleteNodeData` would delete to a new directory, in the same order, and returns that directory. */
+export async function keepNodeData(nodeDir: string, isWitness: boolean): Promise<string> {
+  const keptDir = join(nodeDir, `before_reinit_${Date.now()}`);
+  await mkdir(keptDir, { mode: 0o700 });
+  await syncDirectory(nodeDir);
+  for (const path of await listNodeData(nodeDir, isWitness)) {
+    await renameDurably(path, join(keptDir, basename(path)));
+    await syncDirectory(nodeDir);
+  }
+  return keptDir;
+}
+
 /**
  * Deletes the data and state of a stopped node, and returns their paths. The state is last: a sidecar that finds state
  * without data changes nothing, and the command can be repeated.
  */
 export async function deleteNodeData(nodeDir: string, deletion: NodeDataDeletion): Promise<string[]> {
-  const paths: string[] = [];
-  for (const name of [...DATA_ENTRIES, ...(deletion.isWitness ? WITNESS_ENTRIES : []), "state"])
-    if (await exists(join(nodeDir, name))) paths.push(join(nodeDir, name));
+  const paths = await listNodeData(nodeDir, deletion.isWitness);
   await deleteDirectory(join(nodeDir, deletion.isWitness ? "wal" : "pgdata"), deletion);
   // An interrupted command before 0.3.0 left `pgdata.removed`.
   for (const path of [join(nodeDir, "pgdata.removed"), ...paths]) await rm(path, { recursive: true, force: true });

@@ -2,6 +2,7 @@
  * A node whose data may be the last copy must stay reachable, even if its state cannot be used. Its sidecar then runs as
  * an unknown node with unmanaged data: it promises nothing, starts nothing and writes no state file.
  */
+
 import { readFile, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
@@ -21,10 +22,9 @@ import { durableCodec } from "../state_files/durable_codec.js";
 import type { Reserve } from "../state_files/reserve.js";
 import { STATE_FILE_NAME } from "../state_files/state_file.js";
 import { parseState } from "../state_files/state_format.js";
+import { RECOVERY_MARKER } from "../state_files/stored_state.js";
 import { newIdentity, openState } from "./state.js";
 
-/** Exists from the confirmation of `quorate force-remove --keep` until the new state file is durable. */
-const MARKER = "last_copy.json";
 const markerShape = z.object({ format: z.literal(1), incarnation: z.string() });
 
 export interface Inactive extends AdoptionBlocker {
@@ -40,7 +40,7 @@ interface StateDirectory {
 
 export async function whyInactive(node: NodeConfig, stateDir: string, dataDir: string): Promise<Inactive | null> {
   if (node.witness) return null;
-  const marker = await readJsonFile(join(stateDir, MARKER), markerShape);
+  const marker = await readJsonFile(join(stateDir, RECOVERY_MARKER), markerShape);
   if (!(await hasData(dataDir))) {
     if (marker.kind !== "missing") await removeMarker(stateDir);
     return null;
@@ -80,7 +80,7 @@ export function inactiveState({ cluster }: ClusterConfig, node: NodeConfig): Awa
 
 export function markRecoveryPending({ stateDir, user, reserve }: StateDirectory, incarnation: string): Promise<void> {
   return reserve.retryOnDiskFull(() =>
-    writeJsonFile(join(stateDir, MARKER), { format: 1, incarnation }, { user, checksum: true }),
+    writeJsonFile(join(stateDir, RECOVERY_MARKER), { format: 1, incarnation }, { user, checksum: true }),
   );
 }
 
@@ -119,6 +119,6 @@ export async function replaceState(
 }
 
 async function removeMarker(stateDir: string): Promise<void> {
-  await rm(join(stateDir, MARKER));
+  await rm(join(stateDir, RECOVERY_MARKER));
   await syncDirectory(stateDir);
 }

@@ -38,8 +38,8 @@ const COMMANDS = [
 ];
 
 test.each([
-  [["reinit", "--yes"], "kubectl delete pvc data-pg-1 "],
-  [["reinit", "pg-2", "--yes"], "kubectl delete pod pg-2"],
+  [["reinit", "--yes"], "kubectl exec pg-1 -- quorate reinit pg-1 --dry-run"],
+  [["reinit", "pg-2", "--yes"], "kubectl exec pg-2 -- quorate reinit pg-2 --dry-run"],
   [["uninstall"], "helm upgrade"],
   [["leave"], "helm upgrade"],
   [["setup", "bundle"], "helm install"],

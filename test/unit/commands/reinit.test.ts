@@ -1,5 +1,5 @@
 import { existsSync } from "node:fs";
-import { mkdir, readdir, writeFile } from "node:fs/promises";
+import { appendFile, mkdir, readdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import type { NodeDataPorts } from "../../../src/admin_client/node/data_removal.js";
@@ -108,15 +108,13 @@ async function withStoppedNode(status = statusOf(), witness?: string) {
   );
   await writeFile(cluster.file, text + nodes.join(""));
   const now = { status };
+  const env: Record<string, string> = {};
   for (const id of ["n1", "n3"]) await cluster.serve(id, { snapshot: () => JSON.stringify(now.status) });
   const reinit = (args: readonly string[], ports: Partial<NodeDataPorts> = {}, yes = () => true) =>
-    cli(
-      ["reinit", "-c", cluster.file, ...args],
-      [registerReinit({ ...PORTS, ...ports })],
-      {},
-      { prompter: person(yes) },
-    );
-  return { dataDir, reinit, now };
+    cli(["reinit", "-c", cluster.file, ...args], [registerReinit({ ...PORTS, ...ports })], env, {
+      prompter: person(yes),
+    });
+  return { dataDir, reinit, now, env, file: cluster.file };
 }
 
 test("removes only the data and state of a stopped node", async () => {
@@ -224,7 +222,6 @@ test.each<[string, string | null, "always" | "by default", Partial<Durable>, Par
   ["an observer", null, "always", {}, WITHOUT_N2],
   ["an observer of an older leader", "earlier_version", "by default", {}, { ...WITHOUT_N2, restore_term: undefined }],
   ["a node of another system", "other_system", "by default", { systemIdentifier: "74" }, {}],
-  ["a node with unrecorded data", "data_elsewhere", "always", { systemIdentifier: null }, {}],
   [
     "a node with discarded commits",
     "commits_discarded",
@@ -263,4 +260,45 @@ test("the leader's history must contain the node's last committed position, whic
     codes.push(reinitShape.parse(JSON.parse(stdout)).refusal?.code);
   }
   expect(codes).toEqual([undefined, "commits_unverified", "commits_unverified"]);
+});
+
+const UNRECORDED: Partial<NodeDataPorts> = { storedState: async () => null };
+
+test.each([[[]], [["--discard-old-data"]]])(
+  "unrecorded data is set aside and never deleted, with %j",
+  async (options) => {
+    const { dataDir, reinit, now } = await withStoppedNode(statusOf({ leader: null, established: false }));
+    const run = async () =>
+      reinitShape.parse(JSON.parse((await reinit(["n2", "--json", ...options], UNRECORDED)).stdout));
+    expect((await run()).refusal?.code).toBe("no_leader");
+    now.status = statusOf({}, { n3: { voter: false } });
+    expect((await run()).refusal?.code).toBe("others_amiss");
+    now.status = statusOf({}, { n2: { voter: false }, n3: { voter: false } });
+    const { kept = "", ...result } = await run();
+    expect(result).toMatchObject({ ok: true, keeps_data: true, removed: [] });
+    for (const name of ["pgdata/base", "state"])
+      expect([kept, dataDir].map((dir) => existsSync(join(dir, name)))).toEqual([true, false]);
+  },
+);
+
+test("in Kubernetes, a dry run names the volume claim only if the data is not needed", async () => {
+  const { dataDir, reinit, now, env, file } = await withStoppedNode();
+  await appendFile(file, "kubernetes: { service: pg-rw, config_map: pg, bootstrap_config_map: pg-bootstrap }\n");
+  const check = async (pod: string, ports: Partial<NodeDataPorts>, ...options: string[]) => {
+    env.QUORATE_NODE = pod;
+    const { stdout } = await reinit(["n2", "--dry-run", "--json", ...options], {
+      lock: () => expect.unreachable(),
+      ...ports,
+    });
+    const { refusal } = reinitShape.parse(JSON.parse(stdout));
+    expect(stdout.includes("data-n2")).toBe(refusal === null);
+    return refusal?.code;
+  };
+  expect(await check("n2", {})).toBeUndefined();
+  expect(await check("n2", UNRECORDED)).toBe("data_elsewhere");
+  expect(await check("n1", {})).toBe("data_elsewhere");
+  expect(await check("n1", {}, "--discard-old-data")).toBeUndefined();
+  now.status = statusOf({}, { n2: { voter: false }, n3: { streaming: false } });
+  expect(await check("n2", UNRECORDED, "--discard-old-data")).toBe("others_amiss");
+  expect(existsSync(join(dataDir, "pgdata/base"))).toBe(true);
 });
