@@ -77,7 +77,7 @@ async function expectIntact(...tables: string[]): Promise<void> {
   for (const id of shared().ids) for (const table of tables) expect(await count(id, table)).toBe(ROWS);
 }
 
-// Follows postgres/takeover/damage_evidence.ts: switchover, reinit
+// Follows postgres/takeover/damage_evidence.ts: switchover
 test("a corrupt leader stays reported after the switchover, and is not elected", async () => {
   const cluster = shared();
   const corrupt = await cluster.leader();

@@ -16,6 +16,7 @@ import { describeSuccessors, takeoverWarnings } from "./takeover_summary.js";
 
 type NodeJson = StatusJson["nodes"][number];
 
+const NO_CANDIDATE = "no leader is reachable, and none can be elected";
 const RESUME = "quorate resume";
 
 export interface ExplainOptions {
@@ -56,13 +57,15 @@ export function explainCluster({ cluster, answers: responses, startHint }: Expla
   const copies = describeDataCopies(status);
   const successors = describeSuccessors(status);
   const disagreements = leaderDisagreements(status, responses);
+  const problems = status.nodes.flatMap(({ reachable, troubles }) => (reachable ? (troubles ?? []) : []));
+  const lastCopy = leader === null ? problems.find(({ code }) => code === "last_copy") : undefined;
   return {
     ...common,
     state: clusterState(status),
     leader,
     term,
     writable,
-    summary: summarize(status, writable),
+    summary: lastCopy === undefined ? summarize(status, writable) : NO_CANDIDATE,
     reasons: [
       ...(blocked === null ? paused : [blocked.reason]),
       ...nodeProblemLines(status),
@@ -79,7 +82,7 @@ export function explainCluster({ cluster, answers: responses, startHint }: Expla
     ...(successors === null ? {} : { successors }),
     missing: blocked?.missing ?? [],
     enough: blocked?.enough ?? [],
-    next_step: blocked?.next_step ?? (status.paused ? RESUME : restartHint(status)),
+    next_step: lastCopy?.next ?? blocked?.next_step ?? (status.paused ? RESUME : restartHint(status)),
     may_die: {
       without_pause: writable ? (status.spare ?? []) : [],
       with_failover: writable ? status.survives.filter((set) => set.includes(leader)) : [],
@@ -95,13 +98,12 @@ function summarize(status: StatusJson, writable: boolean): string {
   if (leader !== null)
     return `${leader} was promoted in term ${term}, but is not established and does not accept writes yet`;
   if (blocked?.code === "founded_already") return "the cluster exists, but no reachable node has its data";
+  if (blocked?.code === "state_lost") return NO_CANDIDATE;
   if (blocked?.code === "restore_required") return "no node has data, and a backup is waiting to be restored";
   if (blocked?.code === "data_not_ready" || (ruleset === null && system_identifier !== null))
     return "the cluster exists, but PostgreSQL is not ready yet on any node that has its data";
   if (ruleset === null) return "the cluster has not been bootstrapped yet";
-  return blocked === null
-    ? "no leader is reachable; an election is in progress"
-    : "no leader is reachable, and none can be elected";
+  return blocked === null ? "no leader is reachable; an election is in progress" : NO_CANDIDATE;
 }
 
 /** One line per unhealthy node, worded as in `quorate status`. */

@@ -18,9 +18,10 @@ import type { NodeId } from "../ruleset/ruleset.js";
 import { BOOTSTRAP_DISABLED, initialRulesetText, memberOf, withoutBootstrapHold } from "../ruleset/ruleset.js";
 import type { State } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
-import { AWAITS_ADOPTION, unmanagedNodes, unmanagedPostgresOf } from "../view/adoption.js";
+import { AWAITS_ADOPTION, adoptionObjections, unmanagedNodes, unmanagedPostgresOf } from "../view/adoption.js";
 import { highestTerm, knownLeader } from "../view/leaders.js";
 import { isFresh } from "../view/peers.js";
+import { repairHint } from "../view/repair_hint.js";
 import { bootstrapText } from "../view/self.js";
 import { TERM_NONE } from "../wal/position.js";
 import { refuseLeaderTransfer } from "./replies.js";
@@ -168,7 +169,7 @@ function findBlockers(
           nodesWithData.map(({ id }) => id),
         )),
     ...nodesWithData.flatMap(({ id, unmanaged }) =>
-      unmanaged.objections
+      adoptionObjections(unmanaged)
         .filter(({ code }) => code !== UNLOGGED || !emptyUnlogged)
         .map(({ reason, nextStep }) => ({
           ...blocker("not_adoptable", [id], `${id}: ${reason}`, nextStep),
@@ -198,8 +199,7 @@ function existingCluster(state: State): Blocker | null {
     "cluster_exists",
     holders,
     `cannot adopt data because the cluster already exists${known === null ? "" : ` (leader: ${known.leader})`}`,
-    `if this data belongs to ${config.self}, restore its state directory; otherwise move the data aside so that ` +
-      "the node is cloned",
+    volatile.postgres.unmanaged === null ? "run quorate status" : repairHint(state),
   );
 }
 
@@ -224,7 +224,7 @@ function bootstrapDisabled({ config: { initial } }: State, ids: readonly NodeId[
     `bootstrap is disabled on ${ids.join(" and ")}, by the configuration or by the data of an earlier cluster`,
     initial.kubernetes === true
       ? "adopt the data in a new Helm release"
-      : "only if that cluster is permanently stopped: remove `founded: true` or move its data_dir aside, and " +
+      : "only if that cluster is permanently stopped: remove `founded: true` or move its data_dir aside and keep it, then " +
           "restart the sidecars",
   );
 }
@@ -283,13 +283,14 @@ export const DIVERGED =
 
 export function severalPrimaries(primaries: readonly NodeId[]): Blocker {
   const names = primaries.join(" and ");
-  const next = "choose the node with the correct data, and move the data of the others aside so that they are cloned";
+  const next =
+    "choose the node with the correct data, then move the data of the others aside and keep it; they are cloned";
   return blocker("not_adoptable", primaries, `found more than one primary, on ${names}`, next);
 }
 
 /** Why another node's WAL is not part of the primary's, based on what both have reported. */
 function compareWithPrimary(primary: UnmanagedPostgres, id: NodeId, standby: UnmanagedPostgres): readonly Blocker[] {
-  const aside = `move the data of ${id} aside so that it is cloned`;
+  const aside = `move the data of ${id} aside and keep it; the node is then cloned`;
   const blockedBy = (reason: string, next = aside) => [blocker("not_adoptable", [id], `${id} ${reason}`, next)];
   if (standby.systemIdentifier !== primary.systemIdentifier)
     return blockedBy(

@@ -13,9 +13,10 @@ import type { State, Suspicion } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
 import { stepDown } from "../term/leadership.js";
 import { refineBlocked } from "../view/blocked.js";
+import { lastCopyProblems } from "../view/last_copy.js";
 import { knownLeader } from "../view/leaders.js";
 import { isSwitchingOver } from "../view/leadership.js";
-import { mayLeadTerm } from "../view/membership.js";
+import { mayLeadTerm, reachableMembers } from "../view/membership.js";
 import { isFresh } from "../view/peers.js";
 import { hasVote } from "../view/self.js";
 import type { Term } from "../wal/position.js";
@@ -70,6 +71,12 @@ export function onFailover(ctx: StepContext, call: string, request: HandoverRequ
   );
 }
 
+function otherCoordinatorHint(state: State): string {
+  const voters = reachableMembers(state).flatMap(({ node, voter }) => (voter ? [node] : []));
+  if (voters.length > 0) return `send the request to ${voters.join(" or ")}`;
+  return lastCopyProblems(state)[0]?.next ?? "no voting member is reachable; run quorate explain";
+}
+
 /** Runs a pre-vote for the request, which disturbs no node. Returns the refusal if the election would fail. */
 function checkFailover(ctx: StepContext, requested: LeaderTransfer): AdminRefusal | null {
   const { to, from } = requested;
@@ -80,20 +87,20 @@ function checkFailover(ctx: StepContext, requested: LeaderTransfer): AdminRefusa
     nextStep,
   });
   if (ctx.volatile.stopping)
-    return refusal("stopping", `${ctx.self} is shutting down`, [], "send the request to another node");
+    return refusal("stopping", `${ctx.self} is shutting down`, [], "repeat the command with a sidecar that is running");
   if (ctx.volatile.notMember)
     return refusal(
       "not_member",
       `${ctx.self} is not a member, so it cannot coordinate an election`,
       [],
-      "send the request to a member of the cluster",
+      otherCoordinatorHint(ctx.state()),
     );
   if (!hasVote(ctx))
     return refusal(
       "no_vote",
       `${ctx.self} cannot vote, so it cannot coordinate an election`,
       [ctx.self],
-      "send the request to another node",
+      otherCoordinatorHint(ctx.state()),
     );
   if (to !== null && to === from)
     return refusal("target_leads", `${to} is already the leader`, [to], "specify another node");

@@ -53,7 +53,7 @@ export function decide(
       "the nodes have different system identifiers: " +
         `${withData.map((a) => `${a.id} has ${a.systemIdentifier}`).join(", ")}`,
       [],
-      "move the data directory with the wrong system identifier aside, then restart that node",
+      "move the data directory with the wrong system identifier aside and keep it, then restart that node",
     );
   }
   // Data without a ruleset means bootstrap: it is being adopted, or its node would have reported it as empty.

@@ -15,8 +15,11 @@ export function refusedBootstrap(
 ): Blocked {
   const [evidence, reset] =
     kubernetes === true
-      ? ["the bootstrap ConfigMap records it", "delete all volume claims and pods and clear the bootstrap ConfigMap"]
-      : ["founded: true is set", "remove the state directories and `founded: true` from the configuration files"];
+      ? ["the bootstrap ConfigMap records it", "start all pods and follow the hint that quorate status then shows"]
+      : [
+          "founded: true is set",
+          "rename the state directories and remove `founded: true` from the configuration files",
+        ];
   return {
     code: "founded_already",
     reason:

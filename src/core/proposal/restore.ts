@@ -88,7 +88,7 @@ function decideBootstrap(replies: readonly RestoreReply[], { self, term, initial
       holders,
       holders.every((id) => initial.nodes.some((node) => node.id === id && node.witness === true))
         ? "a witness's WAL is not restored, and may have commits that the archive lacks. To accept their loss, " +
-            `start ${holders.join(" and ")} with an empty data_dir, then repeat the command`
+            `stop ${holders.join(" and ")}, move data_dir aside and keep it, start the sidecar, then repeat the command`
         : "check quorate status, then repeat the command",
     );
   const ruleset = buildInitialRuleset(initial, replies);

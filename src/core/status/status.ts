@@ -21,7 +21,7 @@ import type { Leading } from "../state/leading.js";
 import type { OtherName, State } from "../state/state.js";
 import { grantOf } from "../term/lease_granted.js";
 import { leaseRequestOf, leaseWaitMs } from "../term/lease_held.js";
-import { isFormerMember } from "../view/adoption.js";
+import { hasLostState } from "../view/adoption.js";
 import { applyDelayMsOf, applyDelayProblems } from "../view/apply_delay.js";
 import { listenerProblems } from "../view/client_path.js";
 import { forkProblems, ownRemoval } from "../view/forks.js";
@@ -30,12 +30,13 @@ import { lastCopyProblems } from "../view/last_copy.js";
 import { hasActiveLeader, suspectedTerm } from "../view/leaders.js";
 import { isSuspended, knownQuorumLsn, rejectsClients } from "../view/leadership.js";
 import { lostWalProblem, lostWalProblems } from "../view/lost_wal.js";
-import { FORCE_REMOVED_HINT, mayCoordinate } from "../view/membership.js";
+import { FORCE_REMOVED_HINT, mayCoordinate, reachableMembers } from "../view/membership.js";
 import { allPeerRecords, isFresh } from "../view/peers.js";
 import { currentPosition, pendingSettingsOf, postgresState } from "../view/postgres.js";
 import { regionEvidence } from "../view/region_evidence.js";
 import { relayStatusOf } from "../view/relays.js";
-import { missingConfirmations, ONLY_COPY } from "../view/relocation.js";
+import { missingConfirmations } from "../view/relocation.js";
+import { repairHint } from "../view/repair_hint.js";
 import { restoredInPlaceProblems } from "../view/restored_in_place.js";
 import { recordProblems } from "../view/ruleset_record.js";
 import { bootstrapText, hasVote, isBootstrapDisabled, walEvidence } from "../view/self.js";
@@ -247,17 +248,17 @@ function whyNot(state: State): string | null {
   if (problem !== undefined) return `${problem.text}. Hint: ${problem.next}`;
   const { data, unmanaged, walDamage } = state.volatile.postgres;
   if (data === "wal_damaged" && walDamage !== null) return describeWalDamage(state, walDamage);
-  if (unmanaged !== null && isFormerMember(unmanaged)) return describeFormerMember(state, unmanaged);
+  if (unmanaged !== null && hasLostState(state, state.config.self)) return describeFormerMember(state, unmanaged);
   if (unmanaged !== null && state.config.initial.awaitsAdoption && !isBootstrapDisabled(state))
     return "the data has not been adopted yet";
-  if (unmanaged !== null) return describeUnmanaged(unmanaged, isBootstrapDisabled(state));
+  if (unmanaged !== null) return describeUnmanaged(state, unmanaged);
   return describeStanding(state, standing);
 }
 
 function describeStanding(state: State, standing: Standing): string | null {
   switch (standing) {
     case "removed":
-      return `this node, or the leader that it followed, was force-removed. It no longer participates in the cluster. Hint: ${FORCE_REMOVED_HINT}`;
+      return `this node, or the leader that it followed, was force-removed. It no longer participates in the cluster. Hint: ${hasActiveLeader(state) ? "" : "keep this data. Once a leader is reachable, "}${FORCE_REMOVED_HINT}`;
     case "damaged":
     case "data_lost":
     case "position_without_data":
@@ -282,19 +283,14 @@ function describeStanding(state: State, standing: Standing): string | null {
 
 /** Without a leader, `lastCopyProblems` has the hint. */
 function describeFormerMember(state: State, { objections }: UnmanagedPostgres): string {
-  const { self, initial } = state.config;
   const cause = objections.find(({ code }) => code === STATE_DAMAGED || code === RECOVERY_PENDING)?.reason;
   const text = `${cause ?? "the data has belonged to a cluster, but is not recorded in the state file"}, so the node neither votes nor starts PostgreSQL`;
-  if (!hasActiveLeader(state)) return text;
-  return initial.kubernetes === true
-    ? `${text}. Hint: if all other members are streaming, delete the volume claim data-${self} and the pod`
-    : `${text}. Hint: run on its host: sudo quorate reinit ${self}`;
+  return hasActiveLeader(state) ? `${text}. Hint: ${repairHint(state)}` : text;
 }
 
-function describeUnmanaged({ systemIdentifier, position }: UnmanagedPostgres, exists: boolean): string {
-  const next = exists
-    ? "the cluster already exists, so restore the state directory that belongs to this data, or move the data away " +
-      "so that the node is cloned"
+function describeUnmanaged(state: State, { systemIdentifier, position }: UnmanagedPostgres): string {
+  const next = isBootstrapDisabled(state)
+    ? `the cluster already exists, so check that the correct disk is mounted; if it is, ${repairHint(state)}`
     : "run quorate adopt to bootstrap the cluster from this data";
   return (
     `unmanaged PostgreSQL data (system identifier ${systemIdentifier}, timeline ${position.timeline}) is not ` +
@@ -337,18 +333,16 @@ function describeIncompleteRewind({ durable, volatile: { postgres, rejoin } }: S
 /** Why a node that runs on a copy of its `data_dir` has no vote, with a hint. */
 function describeRelocation(state: State): string {
   const { config, durable, volatile } = state;
-  const overrideHint =
-    `Only if no other copy will ever run: create the file ${config.dataDir}/state/${ONLY_COPY} and restart the ` +
-    "sidecar";
+  const withoutLeader = hasActiveLeader(state) ? "" : `. Hint: ${repairHint(state)}`;
   if (durable.location === LOCATION_SUPERSEDED && durable.moved?.location !== config.location)
     return (
       "stale data_dir: this node has since started from another location, and returns to this one only when a " +
-      `leader can reach no other instance. Hint: stop one of the two instances permanently. ${overrideHint}`
+      `leader can reach no other instance. Hint: stop one of the two instances permanently${withoutLeader}`
     );
   if (!mayCoordinate(state, config.self, durable.incarnation))
     return (
       "data_dir was copied from another location, and the relocation cannot be recorded because this node is not a " +
-      `member. Hint: move data_dir away so that the node joins as a new node. ${overrideHint}`
+      `member. Hint: ${repairHint(state)}`
     );
   const unaware = missingConfirmations(state);
   const isReachable = (id: NodeId) => isFresh(state, lookUp(volatile.peers, id));
@@ -359,29 +353,26 @@ function describeRelocation(state: State): string {
       : `Hint: start ${unreachableNodes}`;
   return (
     `data_dir was copied from another location, and ${unaware.join(" and ")} could still elect or commit with ` +
-    `another copy; this node votes after they have recorded the relocation. ${next}. ${overrideHint}`
+    `another copy; this node votes after they have recorded the relocation. ${next}${unreachableNodes === "" ? "" : withoutLeader}`
   );
 }
 
 /** What `quorate status` reports for a node with damaged WAL: the error, and what happens or has to be done next. */
-function describeWalDamage({ config: { self, initial }, volatile: { postgres } }: State, damage: WalDamage): string {
-  const { clone, clonesFailed, fault } = postgres;
+function describeWalDamage(state: State, damage: WalDamage): string {
+  const { clone, clonesFailed, fault } = state.volatile.postgres;
   const what = `damaged WAL: ${damage.detail}`;
   if (clone !== null) return `${what}; re-cloning from ${clone.source}, the old data directory is kept`;
   const failed = joinMessages([what, fault]);
+  const hasOtherCopy = reachableMembers(state).some(
+    ({ voter, witness, systemIdentifier }) => voter && witness === undefined && systemIdentifier !== null,
+  );
+  if (!hasOtherCopy && !hasActiveLeader(state)) return `${failed}. Hint: ${repairHint(state)}`;
   if (damage.blocker !== null) return joinMessages([failed, damage.blocker]);
-  const reinit =
-    initial.kubernetes === true
-      ? `deleting the volume claim data-${self} and the pod`
-      : `\`sudo quorate reinit ${self}\` on its host`;
-  if (clonesFailed.length > 0)
-    return (
-      `${failed}. Hint: fix the cause of the failed clone. If there is no disk space for a second copy, ${reinit} ` +
-      "removes the damaged data first"
-    );
+  if (clonesFailed.length > 0 && hasActiveLeader(state))
+    return `${failed}. Hint: fix the cause of the failed clone. If there is no disk space for a second copy, ${repairHint(state)}`;
+  const { self } = state.config;
   return (
     `${failed}. Hint: keep the data, and bring the other nodes back online: ${self} re-clones automatically once a ` +
-    `leader has a quorum without it. If the policy has no such quorum, stop its sidecar and run \`quorate force-remove ` +
-    `${self}\``
+    `leader has a quorum without it. If the policy has no such quorum, stop its sidecar and run \`quorate force-remove ${self}\``
   );
 }

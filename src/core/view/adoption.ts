@@ -30,6 +30,27 @@ export function isFormerMember({ objections }: UnmanagedPostgres): boolean {
   return objections.some(({ code }) => code === HAS_RULESETS || code === STATE_DAMAGED || code === RECOVERY_PENDING);
 }
 
+/**
+ * Whether the node is a former member whose data no adoption can use.
+ *
+ * Example: `quorate uninstall` has dropped the schema on n1. Its stopped standby n2 has not replayed that yet, but n2 is
+ * adopted together with n1.
+ */
+export function hasLostState(state: State, id: NodeId): boolean {
+  const own = unmanagedPostgresOf(state, id);
+  if (own === null || !isFormerMember(own)) return false;
+  if (isFormerMember({ ...own, objections: adoptionObjections(own) })) return true;
+  return !unmanagedNodes(state).some((node) => {
+    const other = unmanagedPostgresOf(state, node);
+    return other?.primary === true && other.systemIdentifier === own.systemIdentifier && !isFormerMember(other);
+  });
+}
+
+/** A standby receives its schemas from the primary, so only the primary's can prevent an adoption. */
+export function adoptionObjections({ primary, objections }: UnmanagedPostgres): UnmanagedPostgres["objections"] {
+  return objections.filter(({ code }) => primary || code !== HAS_RULESETS);
+}
+
 /** The reachable nodes that have an unmanaged server. */
 export function unmanagedNodes(state: State): readonly NodeId[] {
   const ids = [state.config.self, ...Object.keys(state.volatile.peers)];
@@ -49,7 +70,7 @@ export function takeoverBlocker(
 ): string | null {
   const { unmanaged } = volatile.postgres;
   if (unmanaged === null) return null;
-  const { systemIdentifier, primary, objections } = unmanaged;
+  const { systemIdentifier, primary } = unmanaged;
   if (adopts !== systemIdentifier)
     return adopts === undefined
       ? `${config.self} has an unmanaged PostgreSQL server that has not been adopted`
@@ -58,6 +79,6 @@ export function takeoverBlocker(
   if (primary && coordinator !== config.self)
     return `${config.self} has an unmanaged primary, which only its own node can take over`;
   // The operator has accepted that unlogged tables are truncated, or the request would have been refused.
-  const blocker = objections.find(({ code }) => code !== UNLOGGED);
+  const blocker = adoptionObjections(unmanaged).find(({ code }) => code !== UNLOGGED);
   return blocker === undefined ? null : `${config.self} cannot be adopted: ${blocker.reason}`;
 }

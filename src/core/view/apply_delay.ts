@@ -5,6 +5,7 @@ import type { Problem } from "../messages/postgres_facts.js";
 import type { NodeId } from "../ruleset/ruleset.js";
 import type { State } from "../state/state.js";
 import { mayCoordinate } from "./membership.js";
+import { repairHint } from "./repair_hint.js";
 
 /** The delay with which PostgreSQL must run, in ms. It is 0 on a member, because a failover may wait for its replay. */
 export function applyDelayMsOf(state: State): number {
@@ -22,7 +23,7 @@ export function describeStoppedDelay(cause: keyof typeof CAUSES): string {
 }
 
 export function applyDelayProblems(state: State): readonly Problem[] {
-  const { self, applyDelayMs = 0, initial } = state.config;
+  const { self, applyDelayMs = 0 } = state.config;
   if (applyDelayMs === 0) return [];
   if (applyDelayMsOf(state) === 0) {
     const text = "recovery_min_apply_delay is not applied, because this node is still a member";
@@ -30,10 +31,7 @@ export function applyDelayProblems(state: State): readonly Problem[] {
   }
   const { delay } = state.volatile.postgres;
   if (delay !== "diverged" && delay !== "unserved") return [];
-  const rebuild =
-    initial.kubernetes === true
-      ? `delete the volume claim data-${self} and the pod`
-      : `run \`sudo quorate reinit ${self} --discard-old-data\` on its host`;
+  const rebuild = repairHint(state, "--discard-old-data");
   return [
     { code: "delayed_data_kept", text: describeStoppedDelay(delay), next: `dump any rows you need, then ${rebuild}` },
   ];

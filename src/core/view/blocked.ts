@@ -11,7 +11,7 @@ import { isLowOnDiskSpace } from "../messages/postgres_facts.js";
 import type { NodeId } from "../ruleset/ruleset.js";
 import type { State } from "../state/state.js";
 import { TERM_NONE } from "../wal/position.js";
-import { AWAITS_ADOPTION, isFormerMember, unmanagedNodes, unmanagedPostgresOf } from "./adoption.js";
+import { AWAITS_ADOPTION, hasLostState, unmanagedNodes } from "./adoption.js";
 import { isFresh } from "./peers.js";
 import { postgresState } from "./postgres.js";
 
@@ -59,10 +59,7 @@ function describeBlocked(state: State, blocked: Blocked): Blocked {
 }
 
 function notAdopted(state: State, holders: readonly NodeId[]): Blocked {
-  const formerMember = holders.find((id) => {
-    const unmanaged = unmanagedPostgresOf(state, id);
-    return unmanaged !== null && isFormerMember(unmanaged);
-  });
+  const formerMember = holders.find((id) => hasLostState(state, id));
   if (formerMember !== undefined) {
     const reason = `${formerMember} has the data of a cluster, but no usable state file`;
     return { code: "state_lost", reason, missing: [], nextStep: lastCopyHint(formerMember) };

@@ -15,7 +15,7 @@ export function lostWalProblem(flushed: Position): Problem {
       "until it has received that WAL again",
     next:
       "check this node's storage. If there is no leader, bring the other nodes back online; if they are lost, see " +
-      "docs/operations/troubleshooting.md#lost-wal",
+      "docs/operations/disaster-recovery.md",
   };
 }
 

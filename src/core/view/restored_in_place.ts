@@ -2,6 +2,8 @@
 
 import type { Problem } from "../messages/postgres_facts.js";
 import type { State } from "../state/state.js";
+import { hasActiveLeader } from "./leaders.js";
+import { repairHint } from "./repair_hint.js";
 import { isBootstrapDisabled } from "./self.js";
 
 export function restoredInPlaceProblems(state: State): readonly Problem[] {
@@ -11,9 +13,7 @@ export function restoredInPlaceProblems(state: State): readonly Problem[] {
       {
         code: "restored_without_state",
         text: "the data directory contains a restored backup, but the state file has no record of this data",
-        next:
-          "stop the sidecar, move the data directory away, and start the sidecar. The node is then built from the " +
-          "newest backup if `backup` is configured, and otherwise from the leader",
+        next: repairHint(state),
       },
     ];
   const isPromoted = walDamage?.promoted !== undefined;
@@ -21,11 +21,12 @@ export function restoredInPlaceProblems(state: State): readonly Problem[] {
   const text = `${walDamage.detail}, so ${isPromoted ? "it was stopped and needs a clone" : "this node may lack WAL that it acknowledged"}`;
   const code = isPromoted ? "promoted_outside" : "restored_in_place";
   if (clone !== null) return [{ code, text, next: "wait: the node votes again after catching up with the leader" }];
+  if (!hasActiveLeader(state)) return [{ code, text, next: repairHint(state) }];
   if (walDamage.blocker !== null) return [{ code, text, next: walDamage.blocker }];
   if (clonesFailed.length > 0) return [{ code, text: `${text}; ${fault}`, next: "fix the cause of the failed clone" }];
   const next = isPromoted
-    ? "bring the other nodes online: this node is then cloned from their leader. To change the leader, use `quorate switchover`"
-    : "bring the other nodes online: this node catches up once a leader has a quorum without it. To return the whole " +
+    ? "wait: this node is cloned from the leader. To change the leader, use `quorate switchover`"
+    : "wait: this node catches up once the leader has a quorum without it. To return the whole " +
       "cluster to a backup, use `quorate restore`";
   return [{ code, text, next }];
 }

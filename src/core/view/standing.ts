@@ -3,6 +3,7 @@
  * combines these into one value. Membership and eligibility are separate: the rulesets determine them.
  */
 
+import { reinitHint } from "../hints.js";
 import type { State } from "../state/state.js";
 import { isRelocating } from "./relocation.js";
 
@@ -84,9 +85,8 @@ export function isRemoved(state: State): boolean {
 }
 
 export function describeLostData({ self, initial }: State["config"]): string {
-  const reclone =
-    initial.kubernetes === true
-      ? `delete the volume claim data-${self} and the pod`
-      : `run on its host: sudo quorate reinit ${self}`;
-  return `the data directory of ${self} is missing. Hint: check that its disk is mounted. If the data is lost, ${reclone}`;
+  return (
+    `the data directory of ${self} is missing. Hint: check that its disk is mounted. If the data is lost and another ` +
+    `node is the leader, ${reinitHint(self, initial.kubernetes)}`
+  );
 }

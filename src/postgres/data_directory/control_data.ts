@@ -1,6 +1,7 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
+import { RECLONE_HINT } from "../../core/hints.js";
 import type { Lsn } from "../../core/wal/lsn.js";
 import type { Term } from "../../core/wal/position.js";
 import { CodedError, errorMessage, hasCode } from "../../platform/errors.js";
@@ -88,8 +89,7 @@ export async function readControlData(dataDir: string): Promise<ControlData> {
   for (let attempt = 1; ; attempt++) {
     const bytes = await readFile(path).catch((cause: unknown) => {
       if (!hasCode(cause, "ENOENT")) throw cause;
-      const hint =
-        "Hint: check that the disk is mounted. If a node has lost this file, clone it again with quorate reinit.";
+      const hint = `Hint: check that the disk is mounted. For a node that has lost this file: ${RECLONE_HINT}.`;
       throw new CodedError("ENOENT", `could not read ${path}: the file does not exist. ${hint}`, { cause });
     });
     try {
@@ -134,7 +134,7 @@ export function parseControlData(bytes: Buffer): ControlData {
   if (crc32c(bytes.subarray(0, layout.crc)) !== bytes.readUInt32LE(layout.crc)) {
     throw new CodedError(
       "control_checksum_mismatch",
-      "incorrect checksum in pg_control: the data directory is damaged. Hint: clone the node again.",
+      `incorrect checksum in pg_control: the data directory is damaged. Hint: ${RECLONE_HINT}.`,
     );
   }
   const state = STATES[bytes.readUInt32LE(OFFSET.state)];

@@ -1,6 +1,8 @@
 /** Reads and writes timeline history files, which record where each timeline forked from its parent. */
+
 import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
+import { RECLONE_HINT } from "../../core/hints.js";
 import { type Ancestor, type History, validateHistory } from "../../core/wal/history.js";
 import { formatLsn, type Lsn, parseLsn } from "../../core/wal/lsn.js";
 import { TERM_MAX, type Term } from "../../core/wal/position.js";
@@ -68,7 +70,7 @@ function parseParentLine(line: string): Ancestor | undefined {
 }
 
 function refused(file: string, detail: string): HistoryFile {
-  return { kind: "refused", reason: `invalid timeline history file ${file}: ${detail}. Hint: clone this node again.` };
+  return { kind: "refused", reason: `invalid timeline history file ${file}: ${detail}. Hint: ${RECLONE_HINT}.` };
 }
 
 function quote(line: string): string {

@@ -1,6 +1,7 @@
 import { link, open, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { assert } from "../../core/assert.js";
+import { RECLONE_HINT } from "../../core/hints.js";
 import type { Term } from "../../core/wal/position.js";
 import { syncDirectory } from "../../platform/durable_files.js";
 import { hasCode } from "../../platform/errors.js";
@@ -34,7 +35,7 @@ export async function writePlaceholders({ dataDir, held, term, user }: Placehold
   if (gap > GAP_MAX)
     throw new Error(
       `could not promote this standby: ${gap} terms (leader elections) have passed since timeline ${held}, but a ` +
-        `node can skip at most ${GAP_MAX}. Hint: clone this node again.`,
+        `node can skip at most ${GAP_MAX}. Hint: ${RECLONE_HINT}.`,
     );
   const wal = join(dataDir, "pg_wal");
   const source = join(wal, SOURCE);

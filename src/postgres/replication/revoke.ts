@@ -3,6 +3,7 @@
  * docs/development/postgres.md#stopping-replication and docs/development/postgres.md#the-final-position
  */
 
+import { RECLONE_HINT } from "../../core/hints.js";
 import type { History } from "../../core/wal/history.js";
 import type { Lsn } from "../../core/wal/lsn.js";
 import { formatLsn, parseLsn } from "../../core/wal/lsn.js";
@@ -293,7 +294,7 @@ export async function timelineOfRecord(dataDir: string, replayed: Term, lsn: Lsn
     case "placeholder":
       throw new RevokeFailed(
         `could not determine this standby's WAL position: the history file of replayed timeline ${replayed} is a ` +
-          "placeholder that lists no parent timeline. Hint: clone this node again.",
+          `placeholder that lists no parent timeline. Hint: ${RECLONE_HINT}.`,
       );
     case "refused":
       throw new RevokeFailed(file.reason);

@@ -3,6 +3,7 @@
 import { open, readFile, rm } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
+import { RECLONE_HINT } from "../../core/hints.js";
 import { syncDirectory } from "../../platform/durable_files.js";
 import { CodedError, errorMessage } from "../../platform/errors.js";
 import { chownToUser, findInaccessibleDirectory, type OsUser } from "../../platform/os_user.js";
@@ -88,8 +89,7 @@ export async function safeStart(options: SafeStartOptions): Promise<Started> {
   if (options.receive === undefined && (await isRewindIncomplete(dataDir)))
     throw new CodedError(
       "rewind_incomplete",
-      `could not start PostgreSQL: a rewind of ${dataDir} was interrupted. Hint: replace the data directory with ` +
-        "a new clone.",
+      `could not start PostgreSQL: a rewind of ${dataDir} was interrupted. Hint: ${RECLONE_HINT}.`,
     );
   const inaccessible = await findInaccessibleDirectory(options.user, dataDir);
   if (inaccessible !== null)

@@ -1,6 +1,7 @@
 /** The stored evidence of corrupt pages, and its findings: docs/development/postgres.md#corrupt-pages */
 
 import * as z from "zod";
+import { reinitHint } from "../../core/hints.js";
 import { CORRUPT_PAGES, CORRUPT_SOURCE, type TakeoverFinding } from "../../core/messages/takeover.js";
 import { inKubernetes } from "../../platform/deployment.js";
 
@@ -46,9 +47,7 @@ export function damageFindings(
     files.length === 0
       ? "The sidecar is verifying all pages"
       : `Corrupt files: ${files.join(", ")}${pages.length > files.length ? " and more" : ""}`;
-  const reclone = inKubernetes()
-    ? `delete the volume claim data-${self} and the pod`
-    : `run on its host: sudo quorate reinit ${self} --from leader`;
+  const reclone = inKubernetes() ? reinitHint(self, true) : reinitHint(self, false, "--from leader");
   const finding = {
     code: CORRUPT_PAGES,
     subject: "",

@@ -139,7 +139,7 @@ export async function containsUnknownData({ durable, dataDir, user }: DataDirCon
     throw new StartRefused(
       `${dataDir} contains a PostgreSQL instance that is unknown to this node (its state file is new) and cannot ` +
         `be adopted: ${problem}. ${NOTHING_CHANGED}. Hint: restore the matching state directory, or move the data ` +
-        "directory aside.",
+        "directory aside and keep it: it may be the only copy.",
       "unknown_data",
     );
   }
@@ -149,7 +149,7 @@ export async function containsUnknownData({ durable, dataDir, user }: DataDirCon
   if (controlData !== null && String(controlData.systemIdentifier) !== systemIdentifier)
     throw new StartRefused(
       `system identifier mismatch: ${dataDir} has ${controlData.systemIdentifier}, but the state file of this node has ` +
-        `${systemIdentifier}. ${NOTHING_CHANGED}. Hint: restore the correct data directory, or move this one aside. ` +
+        `${systemIdentifier}. ${NOTHING_CHANGED}. Hint: restore the correct data directory, or move this one aside and keep it. ` +
         "After pg_upgrade, see docs/operations/upgrade.md#after-a-manual-pg_upgrade.",
     );
   return false;

@@ -223,8 +223,8 @@ function parse(path: string, text: string): StoredCredentials {
     return { known: pickPasswords(value), seen: pickPasswords(value.seen ?? {}) };
   } catch {
     throw new Error(
-      `credentials file ${path} is corrupt. Hint: copy it from the state directory of another node, or set the ` +
-        "passwords in the configuration.",
+      `credentials file ${path} is corrupt. Hint: rename the file, and start the sidecar, which receives ` +
+        "the passwords from the next leader.",
     );
   }
 }

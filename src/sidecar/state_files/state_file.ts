@@ -86,7 +86,7 @@ export class StateFile<T> {
           : "";
       return refuse(
         "foreign",
-        `${message}. Hint: correct data_dir, cluster or --node, or move that directory aside.${renameHint}`,
+        `${message}. Hint: correct data_dir, cluster or --node, or move that directory aside and keep it.${renameHint}`,
       );
     }
     await this.#prepareDirectory();

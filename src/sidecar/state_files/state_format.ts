@@ -7,7 +7,9 @@
  *
  * The header is sufficient to verify the body. The file is text so that it can be read in an emergency.
  */
+
 import { createHash } from "node:crypto";
+import { RECLONE_HINT } from "../../core/hints.js";
 import { lookUp } from "../../core/lookup.js";
 import { errorMessage } from "../../platform/errors.js";
 
@@ -97,12 +99,8 @@ export function parseState<T>(file: string, bytes: Buffer, codec: StateCodec<T>)
   }
 }
 
-/**
- * A promise may be lost with the file, so the operator must choose between restoring it and discarding the node's data.
- */
-const CORRUPTION_HINT =
-  "Hint: the file is corrupt. Restore the state directory exactly as it was. If that is impossible, remove this " +
-  "node's entire data_dir and let the node join again.";
+/** An older copy of the file may lack a promise, so the hint does not offer to restore one. */
+const CORRUPTION_HINT = `The file is corrupt. Hint: ${RECLONE_HINT}.`;
 
 export function refuse(
   code: RefusalCode,

@@ -265,3 +265,11 @@ describe("quorate explain", () => {
     expect(unknown.stderr).toContain("zone=b");
   });
 });
+
+test("without a leader, the next step for a survivor that cannot vote is that of the last copy", () => {
+  const troubles = [{ code: "last_copy", text: "n3 cannot be elected", next: "keep n3" }];
+  const nextStep = (change: Partial<StatusJson>) =>
+    explained(answersOf(statusOf(change, { n3: { voter: false, troubles } }), ["n3"])).next_step;
+  expect(nextStep({ leader: null, established: false })).toBe("keep n3");
+  expect(nextStep({})).toBeNull();
+});

@@ -37,7 +37,7 @@ export async function findFileBlockers(
     addBlocker(
       "rewind",
       "a rewind of the data directory was interrupted",
-      "complete the rewind with pg_rewind, or move the data directory away",
+      "complete the rewind with pg_rewind, or move the data directory aside and keep it",
     );
   if (control.walBlockBytes !== PAGE_BYTES)
     addBlocker(

@@ -27,7 +27,7 @@ import type { Session } from "../../../postgres/session/session.js";
 import { configBaselinePath } from "../../../postgres/validation/config_baseline.js";
 import { findFileBlockers, highestTimeline } from "./file_blockers.js";
 import { validateFirstRecord } from "./first_record_validation.js";
-import { DROP_OLD_SCHEMA, findServerBlockers } from "./server_blockers.js";
+import { findServerBlockers, OLD_SCHEMA_HINT } from "./server_blockers.js";
 import type { AdoptionOptions, CopyRole } from "./session.js";
 import { openUnmanagedSession } from "./session.js";
 import { ADOPTION_FACTS, type AdoptionFactsRow } from "./sql.js";
@@ -286,7 +286,7 @@ async function inspectCopy(dataDir: string, control: ControlData, role: CopyRole
 const OLD_SCHEMA: AdoptionBlocker = {
   code: "has_rules",
   reason: "the data contains schema quorate from an earlier cluster, as after pg_upgrade or a restore",
-  nextStep: `if that cluster no longer exists, start PostgreSQL, and ${DROP_OLD_SCHEMA}`,
+  nextStep: OLD_SCHEMA_HINT,
 };
 
 function uncleanShutdownBlockers({ state }: ControlData): readonly AdoptionBlocker[] {

@@ -23,7 +23,10 @@ import type { AdoptionFactsRow } from "./sql.js";
 import { FILE_SETTINGS_CTE, SESSION_SOURCES } from "./sql.js";
 import { findSupervisor } from "./supervisor.js";
 
-export const DROP_OLD_SCHEMA = runOnServer("the server to adopt", "postgres", sql`DROP SCHEMA quorate CASCADE`);
+const DROP_OLD_SCHEMA = runOnServer("the server to adopt", "postgres", sql`DROP SCHEMA quorate CASCADE`);
+export const OLD_SCHEMA_HINT =
+  "to continue that cluster, see docs/operations/disaster-recovery.md. To create a new one, and only if the old one no " +
+  `longer exists: with PostgreSQL running, ${DROP_OLD_SCHEMA}`;
 
 const DEFAULT_REPLICATION_ROLE = "quorate_replication";
 
@@ -84,11 +87,7 @@ export async function findContentBlockers(
   if (facts.in_recovery) return blockers;
   if (facts.backs_up) addBlocker("backup", "a backup of the server is in progress", "wait for the backup to finish");
   if (facts.has_rules)
-    addBlocker(
-      "has_rules",
-      "the server contains schema quorate from an earlier cluster",
-      `if that cluster no longer exists, then ${DROP_OLD_SCHEMA}`,
-    );
+    addBlocker("has_rules", "the server contains schema quorate from an earlier cluster", OLD_SCHEMA_HINT);
   if (facts.has_role && replicationPassword === null && start.hba.replicationUser !== DEFAULT_REPLICATION_ROLE)
     addBlocker(
       "role_taken",

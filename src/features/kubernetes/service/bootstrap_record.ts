@@ -71,6 +71,7 @@ export function dataLostProblem({ api, objects, config }: AdapterContext): Probl
     code: "all_volumes_lost",
     text: "all volumes are lost: the cluster was bootstrapped before, but none of the configured nodes has its data",
     next:
+      (witnesses.length === 0 ? "" : "snapshot each witness's volume, which may have the only copy of commits. Then ") +
       `restore the volumes${hasRepository ? fromBackup : ""}. To start an empty cluster instead, run ` +
       deletion(config.nodes) +
       `\`${kubectl} patch configmap ${objects.bootstrap_config_map} --type merge -p '{"data":null}'\``,

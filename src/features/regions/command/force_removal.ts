@@ -265,8 +265,9 @@ function recoveryHint(gone: readonly string[], remaining: readonly string[]): st
   if (inKubernetes()) {
     const claims = gone.map((id) => `data-${id}`).join(" ");
     return (
-      `${copies}replace ${names} with empty nodes, and never start them with their old volumes: kubectl delete pvc ` +
-      `${claims} --wait=false && kubectl delete pod ${gone.join(" ")}`
+      `${copies}replace ${names} with empty nodes, and never start them with their old volumes. If those are ` +
+      "readable, take snapshots first: they may have the only copy of lost commits. Then run " +
+      `kubectl delete pvc ${claims} --wait=false && kubectl delete pod ${gone.join(" ")}`
     );
   }
   return (

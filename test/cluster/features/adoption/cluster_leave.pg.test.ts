@@ -103,6 +103,37 @@ test("converts an adopted cluster under load to a standalone primary and standby
   for (const id of ["n2", "n3", "n1"]) await stopUnmanaged(cluster, id);
 });
 
+test("advises adopting uninstalled nodes, although a standby still has the schema", async (context) => {
+  const cluster = await dedicatedCluster(context, await TestCluster.create(2));
+  cluster.startAll();
+  const { leader } = await cluster.untilHealthy();
+  const [follower = ""] = cluster.others(leader);
+  await cluster.queryValue(
+    leader,
+    "create table kept as select 7 as n; create role standby login replication password 'secret'",
+  );
+  await pause(cluster);
+  await cluster.stopSidecar(leader, "SIGINT");
+  expect(await leave(cluster, leader)).toMatchObject({ code: 0 });
+  await cluster.stopSidecar(follower, "SIGINT");
+  const passfile = join(cluster.home.dir, "standby.pgpass");
+  await writeFile(passfile, `${HOST}:*:*:standby:secret\n`, { mode: 0o600 });
+  await chownToUser(testUser, passfile);
+  const conninfo = `host=${HOST} port=${cluster.node(leader).pgPort} user=standby passfile='${passfile}'`;
+  expect(await leave(cluster, follower, "--standby", conninfo)).toMatchObject({ code: 0 });
+
+  cluster.startAll();
+  await cluster.untilStatus(
+    "the advice to adopt",
+    ({ blocked, nodes }) =>
+      blocked?.code === "not_adopted" && nodes.every(({ why_not }) => why_not?.includes("quorate adopt")),
+  );
+  for (const id of [leader, follower]) await startAsConfigured(cluster, id);
+  await adoptUnmanaged(cluster);
+  await cluster.untilHealthy();
+  expect(await cluster.queryValue(leader, "select n from kept")).toBe("7");
+});
+
 test("drops the archive slot on every node, lists other slots, and keeps unarchived WAL", async (context) => {
   const cluster = await dedicatedCluster(context);
   const hold = join(cluster.home.dir, "hold");

@@ -9,6 +9,7 @@ import { chooseOsUser, chownToUser, spawnIdentity } from "../../../../src/platfo
 import { firstSkip, skipUnless } from "../../../support/runner/skip.js";
 import { HEAL_MS, TestCluster } from "../../harness/cluster.js";
 import { quorate } from "../../harness/command.js";
+import { followReinit, untilAdvised } from "../../harness/hints.js";
 import { PrivateDisks } from "../../harness/private_disks.js";
 import { canCreateMountNamespace } from "../../harness/private_dns.js";
 import { expectReplayed } from "../../harness/recordings.js";
@@ -277,9 +278,7 @@ describe("a node restored with pgbackrest --delta", await needsRepository("direc
     const events = fixture.watch(node);
     cluster.start(node);
     await fixture.untilProblem(node, "restored_without_state");
-    await cluster.stopSidecar(node, "SIGHUP");
-    await rename(dataDir, join(cluster.home.dir, "moved"));
-    cluster.start(node);
+    await followReinit(cluster, await untilAdvised(cluster, `quorate reinit ${node}`), node);
     await fixture.expectJoined(node);
     expect(events()).toEqual(["clone_source backup"]);
   });

@@ -1,5 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { onFollow, onPromote, onRecruit, replyToPendingRecruits } from "../../../../src/core/acceptor/acceptor.js";
+import { lastCopyHint } from "../../../../src/core/hints.js";
 import { type Durable, initialDurable } from "../../../../src/core/state/durable.js";
 import type { LocalPostgres } from "../../../../src/core/state/postgres.js";
 import { initialState } from "../../../../src/core/state/state.js";
@@ -109,4 +110,28 @@ describe.each<Row>([
     const code = standing === "relocating" ? "not_ready" : "non_voter";
     expect(ctx.after.at(-1)).toMatchObject({ result: mayFollow ? { ok: true } : { refusal: { code } } });
   });
+});
+
+const DAMAGE = { detail: "invalid record", systemIdentifier: "1", blocker: null };
+const INSPECTED = { systemIdentifier: "1", position, highestTimeline: 2n, sample: null, compared: [] };
+const unmanagedWith = (...codes: string[]): Partial<LocalPostgres> => ({
+  data: "unmanaged",
+  unmanaged: {
+    ...INSPECTED,
+    running: false,
+    primary: false,
+    objections: codes.map((code) => ({ code, reason: "", nextStep: "" })),
+  },
+});
+
+it.each<[string, Partial<Durable>, Partial<LocalPostgres>]>([
+  ["damaged WAL", {}, { data: "wal_damaged", walDamage: DAMAGE }],
+  ["damaged WAL and kept data", {}, { data: "wal_damaged", walDamage: { ...DAMAGE, blocker: "rm -r" } }],
+  ["a restored backup", {}, { data: "wal_damaged", walDamage: { ...DAMAGE, restored: true } }],
+  ["a backup without state", { hadData: false, sawCluster: true }, unmanagedWith("backup")],
+  ["unknown data", { hadData: false, sawCluster: true }, unmanagedWith()],
+])("a lone node with %s is advised to keep its data", (_, durable, postgres) => {
+  const { whyNot } = statusOf(nodeWith(durable, postgres).state());
+  expect(whyNot).toContain(lastCopyHint("n1"));
+  expect(whyNot).not.toMatch(/reinit|rm -r|force-remove n1/);
 });

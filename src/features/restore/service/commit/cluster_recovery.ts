@@ -211,7 +211,9 @@ export class ClusterRecovery {
     const refuse = (why: string) => ({
       code: "refresh_not_possible",
       reason: `cannot replace this cluster's data from restore_from: ${why}`,
-      nextStep: "to make a new copy, start all nodes with empty data directories, and repeat the command",
+      nextStep:
+        "check restore_from. To make a new copy, stop all nodes, move each data_dir aside and keep it, start them, " +
+        "and repeat the command",
     });
     const [own, restored] = await Promise.all([readControlData(dataDir), readControlData(dir)]);
     if ((await readCopyId(dataDir)) === null || own.systemIdentifier !== restored.systemIdentifier)

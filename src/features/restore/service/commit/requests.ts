@@ -86,7 +86,7 @@ export class CommitRequests {
       return refuse(
         "not_possible",
         "the leader has not reported whether an online migration is in progress, which a restore would corrupt",
-        "retry shortly. If the leader is too damaged to check, add --assume-no-migration",
+        "check the leader with quorate status. If it is too damaged to report, add --assume-no-migration",
       );
     if (isMigrating) return MIGRATING;
     const fault = await this.committer.check(request.source);
