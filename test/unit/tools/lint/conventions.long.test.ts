@@ -1,6 +1,7 @@
 import { fileURLToPath } from "node:url";
 import ts from "typescript";
 import { describe, expect, test } from "vitest";
+import { findDestructiveAdvice } from "../../../../tools/lint/destructive_advice.js";
 import { findHostAdvice } from "../../../../tools/lint/host_advice.js";
 import { sourcesBelow } from "../../../../tools/lint/sources.js";
 import { findSqlAdvice } from "../../../../tools/lint/sql_advice.js";
@@ -23,6 +24,11 @@ describe("coding conventions", () => {
   // Write `inKubernetes() ? KUBECTL_OR_HELM : HOST_ADVICE`, or `privileged(COMMAND)`: see src/platform/deployment.ts.
   test("every hint for a host has an equivalent for Kubernetes", () => {
     expect(findHostAdvice(sources)).toEqual([]);
+  }, 60_000);
+
+  // Use `repairHint`, `reinitHint` or `RECLONE_HINT`: see src/core/hints.ts.
+  test("no hint advises deleting data without a check", () => {
+    expect(findDestructiveAdvice(sources)).toEqual([]);
   }, 60_000);
 
   test("every hint with SQL uses src/core/sql_hint.ts", () => {

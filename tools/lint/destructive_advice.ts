@@ -1,0 +1,46 @@
+/**
+ * Finds messages that advise deleting or replacing a node's data, which may be the last copy.
+ * @module-tag wording
+ */
+import ts from "typescript";
+import { isHelp, textOf } from "./host_advice.js";
+import type { Source } from "./sources.js";
+
+const DATA = "(data_dir|pgdata|(data|state) director(y|ies)|volumes?|pvc)";
+const DESTRUCTIVE = new RegExp(
+  [
+    `(?<!not |never )\\b(delete|remove|wipe|erase|replace) ((the|this|that|its|their|all|each|node's|whole|entire) )*${DATA}\\b`,
+    `\\bwith (an )?empty ${DATA}`,
+    "\\bclone (it|X|(this|the) node) again",
+    "\\brm -r",
+    "\\bpvc/",
+  ].join("|"),
+  "i",
+);
+
+/** Files that give such advice only after a check. */
+const CHECKED: ReadonlySet<string> = new Set([
+  // The deletion rule has passed.
+  "src/admin_client/node/reinit.ts",
+  "src/commands/reinit.ts",
+  // A clone has replaced the kept directories.
+  "src/postgres/data_replacement/monitor.ts",
+  // Every data node reports an empty volume.
+  "src/features/kubernetes/service/bootstrap_record.ts",
+  // A new leader is established.
+  "src/features/regions/command/force_removal.ts",
+]);
+
+export function findDestructiveAdvice(sources: readonly Source[]): readonly string[] {
+  return sources.flatMap(({ path, text }) => {
+    if (CHECKED.has(path)) return [];
+    const violations: string[] = [];
+    const visit = (node: ts.Node): void => {
+      const advice = DESTRUCTIVE.exec(textOf(node) ?? "")?.[0];
+      if (advice !== undefined && !isHelp(node)) violations.push(`${path}: ${advice}`);
+      else ts.forEachChild(node, visit);
+    };
+    visit(ts.createSourceFile(path, text, ts.ScriptTarget.Latest, true));
+    return violations;
+  });
+}
