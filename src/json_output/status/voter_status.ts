@@ -72,7 +72,7 @@ function describeAwaitingJoin(
   if (config.observers.includes(status.node) || volatile.leading?.invited.includes(status.node)) return null;
   if (status.postgres === "cloning" || status.postgres === "rewinding") return null;
   // A node that has data may have a different problem, which it reports itself.
-  if (status.whyNot !== null && status.position.lsn > LSN_ZERO) return null;
+  if (status.whyNot !== null && (status.position.lsn > LSN_ZERO || status.unmanaged !== undefined)) return null;
   if (config.automatic?.membership === true)
     return "node is not a member; the leader adds it if the configuration of all members lists it";
   return `node is not a member and is waiting for \`quorate join ${status.node}\``;
