@@ -139,6 +139,7 @@ export const LOG_EVENT_MEANINGS: Meanings = {
     blocked_restore_required: "Bootstrap is refused because there is a backup to restore. Run `quorate restore`.",
     blocked_repository_unchecked: "Bootstrap waits until each data node has read the backup repository.",
     blocked_data_not_ready: "Nodes with the cluster's data are reachable, but cannot take part in an election yet.",
+    blocked_state_lost: "No leader can be elected, and a node has the data of a cluster but no usable state file.",
     blocked_not_adopted:
       "Bootstrap is refused because a node has existing PostgreSQL data. Run `quorate adopt` to use it.",
     blocked_adopting: "The adoption of existing PostgreSQL servers has not completed on all nodes.",
