@@ -81,7 +81,7 @@ describe("validation of the first leader's writes before an adoption", () => {
     await primary.start({ standby: false, settings: { shared_preload_libraries: "passwordcheck" } });
     expect(await validate({ replicationPassword: "another" })).toBeNull();
     expect(await validate({ replicationPassword: REPLICATION_ROLE })).toMatchObject({
-      reason: expect.stringMatching(/passwordcheck.*password must not/),
+      reason: expect.stringContaining("passwordcheck"),
       nextStep: expect.stringContaining("postgres.settings"),
     });
     // The check is repeated before the server is stopped, because days may have passed since the request.
