@@ -43,8 +43,13 @@ const MAY_IMPORT = {
     "platform",
     "postgres/data_directory/(segment_name|wal_scan)",
   ],
-  // It starts no process.
-  "postgres/data_replacement": ["core", "platform", "postgres/data_directory/(data_dir|external_dirs|missing_disks)"],
+  // It starts no server. It frees the shared memory of a killed one, whose directory it moves.
+  "postgres/data_replacement": [
+    "core",
+    "platform",
+    "postgres/data_directory/(data_dir|external_dirs|missing_disks)",
+    "postgres/server/fence",
+  ],
   witness: [
     "core",
     "platform",
@@ -83,7 +88,7 @@ const MAY_IMPORT = {
     "core/status/cluster_state",
     "grpc/admin_client",
     "json_output/schemas",
-    "platform/run_as_user",
+    "platform/(run_as_user|server_memory)",
   ],
   "local_cluster/testing": [
     "config/(units|load)",
