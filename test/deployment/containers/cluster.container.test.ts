@@ -150,6 +150,24 @@ describe("the cluster of docker-compose.yml", () => {
     await Promise.all(ids.map((id) => cluster.stop(id)));
     await Promise.all(ids.map((id) => cluster.start(id)));
   });
+
+  scenario("the last copy opens without its state file, and the other nodes are readmitted", async () => {
+    const { leader } = await cluster.healthy();
+    const lost = cluster.nodes.map(({ id }) => id).filter((id) => id !== leader);
+    const quorate = (...args: string[]) => cluster.command(leader, ["quorate", ...args]);
+    await Promise.all(lost.map((id) => cluster.kill(id)));
+    await cluster.command(leader, ["truncate", "-s0", `/var/lib/quorate/compose/${leader}/state/quorate.state`]);
+    await cluster.kill(leader);
+    await cluster.start(leader);
+    const untilPossible = (...args: string[]) =>
+      expect.poll(() => quorate(...args, "--dry-run"), { timeout: WRITES_MS, interval: 1000 }).toBeTruthy();
+    await untilPossible("force-remove", "--keep", leader);
+    await quorate("force-remove", "--keep", leader, "--yes");
+    await load.waitForWrites(WRITES_MS);
+    await Promise.all(lost.map((id) => cluster.start(id)));
+    await untilPossible("readmit", ...lost);
+    await quorate("readmit", ...lost, "--yes");
+  });
 });
 
 describe("with a UID that has no passwd entry and a read-only root file system", () => {
