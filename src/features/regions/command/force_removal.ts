@@ -122,7 +122,9 @@ async function removeAllBut(removal: Removal, id: string): Promise<ForceRemovalJ
   const time = outcome.last_copy?.missing_after ?? null;
   const gone = membersOf(cluster.config.nodes).flatMap((each) => (each.id === id ? [] : [each.id]));
   const steps = [
-    ...(node.observer ? [`delete \`observer\` from ${id} in the configuration files, and run quorate reload ${id}`] : []),
+    ...(node.observer
+      ? [`delete \`observer\` from ${id} in the configuration files, and run quorate reload ${id}`]
+      : []),
     node.backup === undefined ? "take a backup" : "run quorate backup now --type full",
     ...(gone.length === 0 ? [] : [recoveryHint(gone, [id])]),
   ];
@@ -145,6 +147,8 @@ async function showSources(
   const compared = await compareSources(context, cluster, node, options).catch(asFailure);
   if (compared === null) return null;
   if (compared instanceof CommandFailed) {
+    // Another operator's dry run is no reason to omit the archive's commits.
+    if (compared.code === "plan_outdated") throw compared;
     context.stderr.write(
       `warning: could not compare the sources of WAL, continuing without that: ${compared.message}\n`,
     );

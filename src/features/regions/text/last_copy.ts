@@ -40,8 +40,10 @@ export function formatLastCopyPlan(plan: LastCopyPlanJson): string {
 
 export function unusedWalWarnings({ sources }: LastCopyPlanJson): string[] {
   return sources
-    .filter(({ use }) => use === "diverged" || use === "gap")
-    .map(({ name, kind, last_commit }) => {
+    .filter(({ kind, use }) => use === "diverged" || use === "gap" || (kind === "archive" && use === "unavailable"))
+    .map(({ name, kind, use, last_commit }) => {
+      if (use === "unavailable")
+        return `warning: could not read the ${name}, which may have later commits. If it is only slow, raise --deadline`;
       const commits = `${name} has commits${last_commit === null ? "" : ` up to ${last_commit}`} that cannot be applied to this data`;
       return `warning: ${commits}. ${kind === "archive" ? "A restore from the repository may lose less" : "They stay on that node"}`;
     });

@@ -8,10 +8,10 @@ import { errorCode } from "../../../unit/cli/cli_run.js";
 import { backUp, queryRestored, recommendedCommand } from "../../harness/backup_restore.js";
 import { clusterBinaries } from "../../harness/binaries.js";
 import { HEAL_MS, TestCluster } from "../../harness/cluster.js";
-import { paste, untilHint } from "../../harness/hints.js";
+import { paste, untilAdvised, untilHint } from "../../harness/hints.js";
 import { dedicatedCluster } from "../../harness/scenarios.js";
 import { waitFor } from "../../harness/waiting.js";
-import { archiveAll, needsRepository } from "../backup/harness/backup_repository.js";
+import { archiveAll, needsRepository, setSection } from "../backup/harness/backup_repository.js";
 import { changeMembership } from "../membership/harness/membership_request.js";
 import {
   ADD_ROWS,
@@ -99,6 +99,23 @@ describe("force-remove", await needsRepository("directory"), () => {
     await followStatus(cluster, `quorate force-remove --keep ${id}`);
     await expectWritable(cluster, id, ROWS.archived);
     await archiveAll(cluster, id);
+  });
+
+  test("is not held up by a repository that lists its files and then hangs", async () => {
+    const { cluster, leader, follower, other, attach } = lost();
+    const fetching = join(cluster.home.dir, "repository", "fetching");
+    const segment = "000000010000000000000009";
+    const fetch = `test %f = ${segment} || exit 1; touch %p ${fetching}; sleep 600`;
+    const commands = { archive: "false %p %f", list: `echo ${segment}`, fetch, backup: "false", restore: "false" };
+    await setSection(cluster, "backup", { tool: "command", commands, schedule: "off" });
+    await attach(follower);
+    cluster.start(follower);
+    await untilAdvised(cluster, "quorate force-remove");
+    const hung = paste(cluster, `quorate force-remove --keep ${follower} --dry-run`);
+    await waitFor("a fetch", HEAL_MS, () => existsSync(fetching));
+    expect(await forceRemove(cluster, `${leader} ${other} --yes`)).toMatchObject({ ok: true, leader: follower });
+    expect(errorCode(await hung)).toBe("plan_outdated");
+    await expectWritable(cluster, follower, ROWS.all);
   });
 });
 

@@ -5,6 +5,7 @@ import type { Term } from "../../../../core/wal/position.js";
 import { CodedError } from "../../../../platform/errors.js";
 import { formatMicros } from "../../../../platform/format.js";
 import { abortAfter } from "../../../../platform/polling.js";
+import { noteProgress } from "../../../../platform/progress.js";
 import { highestTimelineOf } from "../../../../postgres/backup_repository/read_each.js";
 import type { ReadOnlyRepository } from "../../../../postgres/backup_repository/repository.js";
 import { readControlData } from "../../../../postgres/data_directory/control_data.js";
@@ -91,7 +92,8 @@ async function archivedHistory({ repository, own, signal }: Survey, timeline: Te
 
 function inspectRange({ start, repository, own, signal }: Survey, full: History, last: bigint): Promise<ArchivedRange> {
   const { binaries, user, stateDir, dataDir: controlDir } = start;
-  return withArchive({ binaries, user, stateDir, signal, repository, history: full, controlDir }, async (wal) => {
+  return withArchive({ binaries, user, stateDir, signal, repository, history: full, controlDir }, async (archive) => {
+    const wal = { ...archive, read: (name: string) => archive.read(name).finally(noteProgress) };
     const size = BigInt(wal.segmentBytes);
     const lsn = (last + 1n) * size;
     const history = historyAt(full, lsn - 1n);

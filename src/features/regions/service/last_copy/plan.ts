@@ -11,6 +11,7 @@ import { isFresh } from "../../../../core/view/peers.js";
 import { formatLsn, parseLsn } from "../../../../core/wal/lsn.js";
 import { comparePositions, type Position, type Term } from "../../../../core/wal/position.js";
 import { errorMessage } from "../../../../platform/errors.js";
+import { watchProgress } from "../../../../platform/progress.js";
 import { aboutRepository, ownRepositories } from "../../../../postgres/backup_repository/read_each.js";
 import type { ReadOnlyRepository } from "../../../../postgres/backup_repository/repository.js";
 import { readControlData } from "../../../../postgres/data_directory/control_data.js";
@@ -25,6 +26,9 @@ import { type ArchivedRange, surveyArchive } from "./archive_sources.js";
 import { compareWithOwn } from "./comparison.js";
 import { askPeer, lastCommitOf, readPeerSegment } from "./node_sources.js";
 import { describeShortWal, type OwnWal, readOwnWal } from "./own_wal.js";
+
+/** Listing or fetching segments takes longer than the first response. */
+const SILENCE_FACTOR = 3;
 
 export interface LastCopyPlan {
   readonly json: LastCopyPlanJson;
@@ -49,7 +53,7 @@ export async function planLastCopy(planning: Planning): Promise<LastCopyPlan> {
   const { context, start, self, job, verifies } = planning;
   job.progress(`reading the WAL of ${self.node}`);
   const own = await readOwnWal(start.dataDir, verifies);
-  job.progress("reading the WAL archive");
+  job.progress("reading the WAL archive (--skip-archive omits it)");
   const archives = await compareArchives(planning, own);
   job.progress("comparing the WAL of the other nodes");
   const peers = await comparePeers(planning, own, archives.used);
@@ -92,16 +96,20 @@ async function describeOwn({ start, self }: Planning, { files, end }: OwnWal): P
   return { name: self.node, kind: "data", use: "kept", end: positionJson(end), last_commit, detail };
 }
 
-async function compareArchives({ start, job: { signal }, archiveMs }: Planning, own: OwnWal) {
+async function compareArchives({ start, job: { signal }, archiveMs, verifies }: Planning, own: OwnWal) {
   const repositories = archiveMs === 0 ? [] : ownRepositories(start);
   const nameOf = ({ config }: ReadOnlyRepository) =>
     config.repo === undefined ? "archive" : `archive repo${config.repo}`;
   const ranges: NonNullable<LastCopyPlan["archive"]>[] = [];
   const failed: SourceJson[] = [];
   let highest = 0n;
+  // An election needs no archive, so a repository that hangs after its first response must not prevent it.
+  const limitMs = verifies ? Number.POSITIVE_INFINITY : SILENCE_FACTOR * archiveMs;
   for (const repository of repositories)
     try {
-      const survey = await surveyArchive({ start, repository, own, signal }, archiveMs);
+      const survey = await watchProgress({ limitMs, signal }, (watched) =>
+        surveyArchive({ start, repository, own, signal: watched }, archiveMs),
+      );
       ranges.push(...survey.ranges.map((range) => ({ ...range, repository })));
       if (survey.highestTimeline > highest) highest = survey.highestTimeline;
     } catch (error) {

@@ -34,6 +34,8 @@ export class LastCopyService {
     readonly job: Job;
     readonly plan: Promise<LastCopyPlan>;
   } | null = null;
+  /** Two concurrent commands must not keep canceling each other's comparison. */
+  private readonly replacedPlans = new Set<string>();
   private opening: Job | null = null;
   private served: LocalWal | null = null;
 
@@ -107,8 +109,14 @@ export class LastCopyService {
   private async plan(request: Request<"plan">): Promise<LastCopyResponse> {
     const { context } = this;
     this.refuseIfOpening();
+    if (this.replacedPlans.has(request.plan)) throw planReplaced();
     if (this.planning?.request.plan !== request.plan) {
-      if (this.planning?.job.hasEnded === false) return working(this.planning.job);
+      if (this.planning?.job.hasEnded === false) {
+        // Its command may have been interrupted because the repository hangs.
+        this.replacedPlans.add(this.planning.request.plan);
+        void this.planning.job.abort(planReplaced());
+        return { kind: "working", progress: "canceling the previous comparison" };
+      }
       const job = context.jobs.add(new Job({ description: "comparison of the sources of WAL", isCheck: true }));
       const options = { context, job, verifies: request.verifies, archiveMs: request.archive_ms };
       const work = async () =>
@@ -162,6 +170,10 @@ export class LastCopyService {
     const isPending = this.context.environment.inactive !== null;
     return isPending ? { kind: "failed", message: "the sidecar was restarted" } : { kind: "idle" };
   }
+}
+
+function planReplaced(): CodedError {
+  return new CodedError("plan_outdated", "the comparison was canceled by another quorate force-remove");
 }
 
 function working({ phase, percent }: Job): LastCopyResponse {
