@@ -41,6 +41,7 @@ import { BackupLock } from "./service/backup_lock.js";
 import { reportRepositoryState } from "./service/bootstrap_hold.js";
 import { ArchiveCatchUp } from "./service/catch_up.js";
 import { type FailureFile, openFailureFile } from "./service/failures.js";
+import { ensureCheckpoint } from "./service/first_checkpoint.js";
 import type { Archiving } from "./service/leadership.js";
 import { NodeBackups, POLL_MS, RETRY_POLL_MS } from "./service/node_backups.js";
 import { readStoredConfiguration } from "./service/print_configuration.js";
@@ -123,6 +124,7 @@ export class BackupService implements Service {
         return readArchiving(instance());
       },
       otherBackups: () => backupsOfAllVersions(this.otherThan(managed)?.backups.catalog.known?.contents),
+      ensureCheckpoint: (term, signal) => ensureCheckpoint(instance(), term, signal),
       wakeArchiver: () => this.wakeArchiver(instance()),
       recordPresence: () => recordPresence(repository.config, environment),
       leaderStatus: async () => {

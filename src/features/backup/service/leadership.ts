@@ -81,6 +81,7 @@ export interface LeadershipOptions {
   readonly archiving: () => Promise<Archiving>;
   /** PostgreSQL pauses for a minute after archiving has failed, as it does without a stanza. */
   readonly wakeArchiver: () => Promise<unknown>;
+  readonly ensureCheckpoint: (term: Term, signal: AbortSignal) => Promise<void>;
   readonly jobs: JobRegistry;
   readonly logger: Pick<Logger, "info" | "warn">;
 }
@@ -337,6 +338,7 @@ export class BackupLeadership {
     logger.info({ mark: "backup_started", type, cause, slot }, `started a backup of type ${type}`);
     const onProgress = (fraction: number | null) => job.progress(`${type} backup in progress`, fraction);
     onProgress(null);
+    await this.options.ensureCheckpoint(this.term, signal);
     // The existing backups may be the only copy of what a restore or an upgrade has just replaced, perhaps by mistake.
     const startsHistory = this.allBackups().length > 0 && whyFullIsRequired(this.situation()) !== null;
     const onWarning = (text: string) => logger.warn({ mark: "backup_warning" }, text);

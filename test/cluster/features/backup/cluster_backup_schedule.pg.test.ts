@@ -69,6 +69,16 @@ describe("backups with pgBackRest", await needsRepository("directory"), () => {
       });
   });
 
+  test("a backup succeeds before the first checkpoint after a promotion has finished", async (context) => {
+    const { cluster, leader, follower, command, job } = await clusterWithBackup(context);
+    await cluster.queryValue(leader, "create table dirty with (fillfactor = 10) as select generate_series(1, 50000)");
+    await command("switchover", "--to", follower);
+    const { term } = await cluster.untilHealthy();
+    const timeline = await cluster.queryValue(follower, "select timeline_id from pg_control_checkpoint()");
+    expect(Number(timeline)).toBeLessThan(Number(term));
+    expect(await job("now")).toMatchObject({ ok: true, node: follower });
+  });
+
   test("a scheduled backup is taken exactly once across two leader changes", async (context) => {
     const setup = await clusterWithBackup(context);
     const { cluster, repository, leader, follower, first, command, job, list } = setup;

@@ -139,6 +139,7 @@ function start(
     ledTerm: () => (world.leads ? 4n : null),
     segmentBytes: async () => 1n << 24n,
     archiving: async () => world.archiving,
+    ensureCheckpoint: async () => undefined,
     wakeArchiver: async () => undefined,
     leaderStatus: async () => null,
     recordPresence: async () => undefined,
