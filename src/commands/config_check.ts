@@ -13,6 +13,7 @@ import { expectedRuleset, faultTolerance } from "../config/policy.js";
 import { formatProblem, type Problem } from "../config/problems.js";
 import { selectNode } from "../config/select_node.js";
 import { formatKilobytes } from "../config/units.js";
+import { witnessBackupWarnings } from "../config/witness_checks.js";
 import { failureScenarios, faultToleranceOf } from "../core/quorum/fault_tolerance.js";
 import { formatPolicyYaml } from "../core/status/config_drift.js";
 import { addConfigImport } from "../features/adoption/config_import.js";
@@ -78,7 +79,7 @@ async function checkConfig(context: CliContext, file: string | undefined, option
     if (problems !== null && problems.length > 0) return reject(problems);
     if (problems !== null) unchecked = unchecked.filter(({ id }) => id !== selection.node.id);
   }
-  const warnings = [...result.warnings, ...(await versionWarnings(config))];
+  const warnings = [...result.warnings, ...witnessBackupWarnings(config), ...(await versionWarnings(config))];
   const skipped = skippedChecks(unchecked);
   if (json) writeJson(context.stdout, { ...describeConfig(config, warnings), not_checked: skipped });
   else writeLines(context.stdout, renderConfig(config, warnings, skipped, options.details === true));

@@ -1,6 +1,6 @@
 import { lookUp } from "../core/lookup.js";
 import type { CheckInput } from "./check_input.js";
-import { membersOf, type NodeConfig } from "./cluster_config.js";
+import { type ClusterConfig, membersOf, type NodeConfig } from "./cluster_config.js";
 import type { Problem } from "./problems.js";
 import type { FileNode } from "./schema.js";
 import type { Path } from "./source.js";
@@ -50,6 +50,15 @@ export function checkWitnesses({ source, file, nodes }: CheckInput): readonly Pr
 export function witnessWarnings({ source, nodes }: Pick<CheckInput, "source" | "nodes">): readonly Problem[] {
   const message = remoteApplyWarning(nodes, ({ postgres }) => postgres.settings);
   return message === null ? [] : [source.problem(["postgres", "settings"], message)];
+}
+
+/** Only `quorate config check` reports this. The warnings of a configuration are printed by every command. */
+export function witnessBackupWarnings({ file, nodes }: Pick<ClusterConfig, "file" | "nodes">): readonly Problem[] {
+  if (!nodes.some(({ witness }) => witness) || nodes.some(({ backup }) => backup !== undefined)) return [];
+  const message =
+    "the cluster has a witness but no backups. If the primary is destroyed while the other data nodes have " +
+    "diverged, the commits on the witness cannot be recovered; configure `backup`";
+  return [{ file, line: 1, column: 1, path: "backup", message }];
 }
 
 /** With remote_apply a commit waits for replay on a standby, so it blocks as long as only witnesses are available. */
