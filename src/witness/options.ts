@@ -16,6 +16,8 @@ export interface WitnessTls {
 export interface WitnessOptions {
   readonly self: NodeId;
   readonly incarnation: Incarnation;
+  /** From the state file. Null if this incarnation has never had WAL. */
+  readonly systemIdentifier: () => string | null;
   /** The directory for the WAL. */
   readonly dir: string;
   readonly user: OsUser;

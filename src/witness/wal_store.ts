@@ -1,12 +1,14 @@
 /** The storage of a witness: recent WAL, its timeline history, and the rulesets found in it. */
+
 import { mkdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import * as z from "zod";
 import type { History } from "../core/wal/history.js";
 import { formatLsn, type Lsn } from "../core/wal/lsn.js";
 import type { Position, Term } from "../core/wal/position.js";
-import { CodedError, errorMessage } from "../platform/errors.js";
-import { readIntactJsonFile, writeJsonFile } from "../platform/json_file.js";
+import { CodedError, errorMessage, hasCode } from "../platform/errors.js";
+import { listDirectory } from "../platform/exists.js";
+import { readJsonFile, writeJsonFile } from "../platform/json_file.js";
 import type { OsUser } from "../platform/os_user.js";
 import { historyAt } from "../postgres/data_directory/history_file.js";
 import type { Segment } from "../postgres/data_directory/segment_name.js";
@@ -52,6 +54,11 @@ export class WalWriteError extends Error {
   constructor(cause: unknown) {
     super(errorMessage(cause), { cause });
   }
+}
+
+/** Whether `WalStore.open` failed because of the stored contents, rather than permissions or a lack of resources. */
+export function isWalDamage(error: unknown): boolean {
+  return hasCode(error, "wal_damaged", "wal_missing", "EIO");
 }
 
 export class WalStore {
@@ -102,9 +109,14 @@ export class WalStore {
 
   /** Returns null if there is no WAL store. @throws if it is unreadable or has lost WAL. */
   static async open(dir: string, user: OsUser): Promise<WalStore | null> {
-    const metadata = await readIntactJsonFile(join(dir, METADATA_FILE), METADATA_SCHEMA);
-    if (metadata === null) return null;
-    const wal = new WalStore(dir, user, metadata);
+    const path = join(dir, METADATA_FILE);
+    const file = await readJsonFile(path, METADATA_SCHEMA);
+    if (file.kind === "damaged") throw new CodedError("wal_damaged", `could not read ${path}: ${file.reason}`);
+    if (file.kind === "missing") {
+      if (!(await listDirectory(dir)).some((name) => /^[0-9A-F]{24}$/.test(name))) return null;
+      throw new CodedError("wal_missing", `${path} is missing`);
+    }
+    const wal = new WalStore(dir, user, file.value);
     await wal.findEnd();
     return wal;
   }
@@ -299,7 +311,7 @@ export class WalStore {
     if (this.end === null || this.end < BigInt(this.metadata.rules.at))
       throw new CodedError(
         "wal_missing",
-        "WAL segment files are missing, so the witness may have lost acknowledged commits",
+        "WAL segment files are missing or corrupt, so the witness may have lost acknowledged commits",
       );
     // The rulesets are persisted with the next append, so that a full disk does not prevent this node from voting.
     this.resetTo(this.end);

@@ -19,7 +19,7 @@ import type { WitnessOptions } from "./options.js";
 import { Receiver } from "./receiver.js";
 import { Retention } from "./retention.js";
 import { cloneWal } from "./wal_clone.js";
-import { WalStore } from "./wal_store.js";
+import { isWalDamage, WalStore } from "./wal_store.js";
 import { Walsender } from "./walsender.js";
 
 const NO_DATABASE = "a witness has no PostgreSQL server";
@@ -33,6 +33,8 @@ type ActionOf<Kind extends PostgresAction["kind"]> = Extract<PostgresAction, { r
 
 export class Witness implements PostgresPort {
   private wal: WalStore | null = null;
+  /** Why the stored WAL could not be opened (docs/development/rejoining.md#damaged-witness). */
+  private damage: string | null = null;
   private receiver: Receiver | null = null;
   /** The WAL clone in progress, next to the current WAL. */
   private pendingClone: PendingClone | null = null;
@@ -60,13 +62,32 @@ export class Witness implements PostgresPort {
 
   /** Runs before the first step. */
   async inspect(): Promise<StartupData> {
-    const { now, old } = this.directories;
+    const { old } = this.directories;
     await this.directories.finishSwap();
-    await this.keptData.check();
-    this.wal = await WalStore.open(now, this.options.user);
     await this.directories.discardClone();
+    await this.openWal();
+    // This incarnation has acknowledged none of that WAL, so it starts like any new node.
+    if (this.damage !== null && this.options.systemIdentifier() === null) {
+      await this.directories.setDamagedAside();
+      this.damage = null;
+    }
+    await this.keptData.check();
     await this.walsender.start();
-    return { present: this.wal !== null, previousDataKept: existsSync(old) };
+    return { present: this.data === "present", previousDataKept: existsSync(old) };
+  }
+
+  private async openWal(): Promise<void> {
+    try {
+      this.wal = await WalStore.open(this.directories.now, this.options.user);
+      this.damage = null;
+    } catch (error) {
+      if (!isWalDamage(error)) throw error;
+      this.damage = errorMessage(error);
+    }
+  }
+
+  private get data(): "absent" | "present" {
+    return this.wal === null && this.damage === null ? "absent" : "present";
   }
 
   perform(op: OpId, action: PostgresAction): void {
@@ -161,14 +182,18 @@ export class Witness implements PostgresPort {
     try {
       this.options.report(await run());
     } catch (error) {
-      const data = this.wal === null ? "absent" : "present";
-      this.options.report({ kind: "failed", op, reason: `${actionKind}: ${errorMessage(error)}`, data });
+      const { data, damage: detail } = this;
+      const systemIdentifier = this.options.systemIdentifier();
+      const damage =
+        detail === null || systemIdentifier === null ? {} : { walDamage: { detail, systemIdentifier, blocker: null } };
+      this.options.report({ kind: "failed", op, reason: `${actionKind}: ${errorMessage(error)}`, data, ...damage });
     } finally {
       this.isBusy = false;
     }
   }
 
   requireWal(): WalStore {
+    if (this.damage !== null) throw new Error("could not open the WAL of this witness, which is damaged");
     if (this.wal === null) throw new Error("this witness has not yet received WAL from a leader");
     return this.wal;
   }
@@ -182,6 +207,8 @@ export class Witness implements PostgresPort {
 
   private async stopReplication() {
     await this.stopReceiving();
+    // An operator may have restored the files.
+    if (this.damage !== null) await this.openWal();
     const wal = this.requireWal();
     const position = await wal.resume();
     return {
@@ -221,7 +248,7 @@ export class Witness implements PostgresPort {
     } catch (error) {
       if (this.pendingClone !== pendingClone) return;
       this.cancelClone();
-      const data = this.wal === null ? "absent" : "present";
+      const { data } = this;
       report({ kind: "failed", op, reason: `could not clone WAL from the leader: ${errorMessage(error)}`, data });
     }
   }
@@ -244,16 +271,17 @@ export class Witness implements PostgresPort {
       );
   }
 
-  private async swap(op: OpId, { keepWal, term }: ActionOf<"swap">): Promise<PostgresReport> {
+  private async swap(op: OpId, { keepWal, keepDamaged, term }: ActionOf<"swap">): Promise<PostgresReport> {
     const { pendingClone } = this;
     if (pendingClone === null) throw new Error("no WAL clone is available to swap in");
     await this.stopReceiving();
     await (await pendingClone.log).close();
     await this.wal?.close();
     this.wal = null;
-    await this.directories.swap(keepWal === true ? term : null).finally(() => this.keptData.check());
+    const keep = keepDamaged === true ? "damaged" : keepWal === true ? term : null;
+    await this.directories.swap(keep).finally(() => this.keptData.check());
     this.pendingClone = null;
-    this.wal = await WalStore.open(this.directories.now, this.options.user);
+    await this.openWal();
     return { kind: "swapped", op };
   }
 

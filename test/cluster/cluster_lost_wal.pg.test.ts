@@ -157,12 +157,11 @@ test("if no survivor can detect a revert, the former leader keeps the commits", 
 });
 
 /**
- * The leader repeats the rulesets after the first checkpoint in a segment. With damage before that message, a witness
- * does not abstain, but refuses to start (`wal_missing` in wal_store.test.ts).
+ * The leader repeats the rulesets after the first checkpoint in a segment. With damage after that message, a witness
+ * has lost WAL. With damage before it, the witness has no position at all.
  */
-async function untilRulesetsRepeated(cluster: TestCluster, witness: string): Promise<void> {
-  const leader = await cluster.leader();
-  await cluster.queryValue(leader, "create table before_switch ()");
+async function untilRulesetsRepeated(cluster: TestCluster, leader: string, witness: string): Promise<void> {
+  await cluster.queryValue(leader, "select pg_logical_emit_message(true, 'test', '')");
   const switched = parseLsn((await cluster.queryValue(leader, "select pg_switch_wal()")) ?? "");
   await cluster.queryValue(leader, "checkpoint");
   await waitFor("the witness to store the rulesets", HEAL_MS, async () => {
@@ -174,7 +173,7 @@ async function untilRulesetsRepeated(cluster: TestCluster, witness: string): Pro
 test("a witness with damaged WAL abstains, and only give-up continues without the commits", async (context) => {
   const cluster = await dedicatedCluster(context, await TestCluster.bootstrap({}, withLastAsWitness));
   cluster.losesCommits = true;
-  await untilRulesetsRepeated(cluster, "n3");
+  await untilRulesetsRepeated(cluster, await cluster.leader(), "n3");
   const { leader, lagging, victim } = await damageOnlyCopy(cluster, true);
   await cluster.stopSidecar(victim);
   await writeFile(pathOf(cluster, victim, "state", ACCEPT_LOST_WAL), "");
@@ -184,4 +183,48 @@ test("a witness with damaged WAL abstains, and only give-up continues without th
   expect(JSON.parse(stdout)).toMatchObject({ ok: true, plan: { commits_missing: true } });
   await cluster.queryValue(lagging, "insert into orders values (1)");
   await expectRows(cluster, [lagging], 2);
+});
+
+describe("a witness starts with damaged files", () => {
+  const WITNESS = "n3";
+  const keptDirs = (cluster: TestCluster) =>
+    readdirSync(pathOf(cluster, WITNESS)).filter((name) => name.startsWith("wal.damaged."));
+
+  test("with damage before the last ruleset message, it abstains until a leader has repaired it", async (context) => {
+    const cluster = await dedicatedCluster(context, await TestCluster.bootstrap({}, withLastAsWitness));
+    const { leader, lagging } = await begin(cluster);
+    await cluster.killNode(lagging);
+    const location = await commitRows(cluster, leader, [WITNESS]);
+    await untilRulesetsRepeated(cluster, leader, WITNESS);
+    await cluster.killNodes([leader, WITNESS]);
+    await damage(cluster, WITNESS, location);
+    const damaged = await readFile(pathOf(cluster, WITNESS, "wal", location.file_name));
+    for (const id of [WITNESS, lagging]) cluster.start(id);
+    await waitFor("the diagnosis", HEAL_MS, async () => cluster.logEvents(WITNESS, "wal_damaged").length > 0);
+    await untilBlocked(cluster, "not_enough");
+    expect(keptDirs(cluster)).toEqual([]);
+
+    cluster.start(leader);
+    await untilReports(cluster, WITNESS, "damaged_data_kept");
+    const { leader: next } = await cluster.untilHealthy();
+    const kept = await readFile(pathOf(cluster, WITNESS, ...keptDirs(cluster), location.file_name));
+    expect(kept.equals(damaged)).toBe(true);
+    await cluster.killNode(next);
+    await expectRows(cluster, [await cluster.untilLeader([next])], 101);
+  });
+
+  test("it repairs each corrupt file, and then counts in a failover", async (context) => {
+    const cluster = await dedicatedCluster(context, await TestCluster.bootstrap({}, withLastAsWitness));
+    await begin(cluster);
+    for (const [index, file] of ["wal/log.json", "state/quorate.state", "state/credentials.json"].entries()) {
+      await cluster.killNode(WITNESS);
+      await writeFile(pathOf(cluster, WITNESS, file), "corrupt");
+      cluster.start(WITNESS);
+      await waitFor(`${file} to be set aside`, HEAL_MS, async () => keptDirs(cluster).length > index);
+      await cluster.untilHealthy();
+    }
+    const leader = await cluster.leader();
+    await cluster.killNode(leader);
+    await expectRows(cluster, [await cluster.untilLeader([leader])], 1);
+  });
 });

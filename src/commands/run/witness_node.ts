@@ -19,6 +19,8 @@ export async function createWitnessNode(context: AdapterContext) {
   const witness = new Witness({
     self: node.id,
     incarnation: environment.durable.incarnation,
+    systemIdentifier: () =>
+      core.read(({ durable }) => durable.systemIdentifier) ?? environment.durable.systemIdentifier,
     dir: join(node.data_dir, "wal"),
     user: environment.user,
     listen: { host: isLoopback(node.host) ? node.host : "::", port: node.postgres.port },
@@ -80,8 +82,8 @@ function openWitness(witness: Witness, node: NodeConfig) {
       );
     const log = join(node.data_dir, "wal");
     throw new StartRefused(
-      `could not open the witness WAL in ${log}: ${errorMessage(error)}. Hint: fix the error. Alternatively, and only ` +
-        `if all other nodes are healthy, remove ${node.data_dir}; the witness then joins as a new node.`,
+      `could not open the witness WAL in ${log}: ${errorMessage(error)}. Hint: fix the error, and keep these ` +
+        "files: they may have the only copy of acknowledged commits.",
     );
   });
 }

@@ -80,6 +80,8 @@ function isReplaceable({ durable, postgres }: StepContext, { systemIdentifier }:
 export function mayReclone(ctx: StepContext, following: Following): boolean {
   const { clone, walDamage } = ctx.postgres;
   if (following.ready === null || walDamage?.blocker !== null) return false;
+  // Commits may be waiting for a witness, whose files are kept and could never be started as a database.
+  if (ctx.config.witness === true) return true;
   // The swap requires a clone that covers this position, so no copy of a commit is given up.
   if (walDamage.promoted !== undefined && ctx.durable.rewindsFrom !== undefined) return true;
   return clone?.term === following.term || hasQuorumWithoutSelf(ctx.state(), following);

@@ -363,6 +363,11 @@ function describeWalDamage(state: State, damage: WalDamage): string {
   const what = `damaged WAL: ${damage.detail}`;
   if (clone !== null) return `${what}; re-cloning from ${clone.source}, the old data directory is kept`;
   const failed = joinMessages([what, fault]);
+  if (state.config.witness === true && !hasActiveLeader(state))
+    return (
+      `${what}. Hint: keep the files of this witness, which repairs itself from the next leader. Bring the data nodes ` +
+      "back online; if one is permanently lost, see docs/operations/disaster-recovery.md"
+    );
   const hasOtherCopy = reachableMembers(state).some(
     ({ voter, witness, systemIdentifier }) => voter && witness === undefined && systemIdentifier !== null,
   );

@@ -13,6 +13,7 @@ import { DISCARDED_SUBDIR_PREFIX } from "./part_exchange.js";
 /** What follows the name of the live directory and a dot. */
 const SUFFIXES = {
   damaged: /^damaged$/,
+  damaged_witness: /^damaged\.witness-\d+$/,
   discarded: /^discarded\.\d+(-\d+)?$/,
   force_removed: /^force_removed\.[0-9a-f]{16}(\.removing)?$/,
 } as const;
@@ -24,6 +25,11 @@ const KEPT_SUBDIR = /^quorate_(damaged$|discarded\.|previous\.)/;
 /** There is at most one, so the node is not recloned for damaged WAL again until an operator removes it. */
 export function damagedDirOf(dataDir: string): string {
   return `${dataDir}.damaged`;
+}
+
+/** The files of a witness are small enough to keep several sets, so an earlier one never blocks a repair. */
+export function newDamagedWitnessDir(walDir: string): string {
+  return `${walDir}.damaged.witness-${Date.now()}`;
 }
 
 export function forceRemovedDirOf(liveDir: string, incarnation: string): string {

@@ -73,6 +73,13 @@ async function listProblems(self: string, liveDir: string): Promise<Problem[]> {
     "this node was recloned because of damaged WAL or a promotion outside Quorate; its old data",
     `the cluster does not need this data. Find the cause in the sidecar log, and save any rows written after such a promotion. Then run \`${removeCommand(damaged)}\``,
   );
+  const ofWitness = await listKept(liveDir, "damaged_witness");
+  add(
+    ofWitness,
+    "damaged_data_kept",
+    "this witness found damaged files at startup; their content",
+    `check this node's storage. Once all data nodes are streaming and no commits are missing, run \`${removeCommand(ofWitness)}\``,
+  );
   add(
     await listKept(liveDir, "force_removed"),
     "old_data_kept",

@@ -4,7 +4,7 @@ import { mkdir, rm } from "node:fs/promises";
 import { dirname } from "node:path";
 import type { Term } from "../../core/wal/position.js";
 import { syncDirectory } from "../../platform/durable_files.js";
-import { newDiscardedPaths } from "./kept_data.js";
+import { newDamagedWitnessDir, newDiscardedPaths } from "./kept_data.js";
 import { renameDurably } from "./swap.js";
 
 export class WitnessDirectories {
@@ -16,19 +16,24 @@ export class WitnessDirectories {
     this.old = `${now}.old`;
   }
 
-  /** @param discardedBy the term of a leader that lacks commits of the old WAL, which is then kept. */
-  async swap(discardedBy: Term | null): Promise<void> {
+  /** @param keep why the old WAL is kept: it is damaged, or the leader of this term lacks some of its commits. */
+  async swap(keep: Term | "damaged" | null): Promise<void> {
     const { now, next, old } = this;
     if (existsSync(now)) {
       await this.discardOld();
-      if (discardedBy !== null) {
+      if (keep !== null) {
         // `old` shows after a crash that the clone is complete.
         await mkdir(old);
         await syncDirectory(dirname(old));
       }
-      await renameDurably(now, discardedBy === null ? old : (await newDiscardedPaths(now, discardedBy)).oldDir);
+      if (keep === "damaged") await this.setDamagedAside();
+      else await renameDurably(now, keep === null ? old : (await newDiscardedPaths(now, keep)).oldDir);
     }
     await renameDurably(next, now);
+  }
+
+  setDamagedAside(): Promise<void> {
+    return renameDurably(this.now, newDamagedWitnessDir(this.now));
   }
 
   /** Completes a swap that was interrupted by a crash. */

@@ -13,6 +13,7 @@ import { directoryIdentity } from "../state_files/directory_identity.js";
 import { durableCodec } from "../state_files/durable_codec.js";
 import type { Reserve } from "../state_files/reserve.js";
 import { RENAMED_MARKER, StateFile } from "../state_files/state_file.js";
+import { setCorruptStateAside } from "./damaged_witness.js";
 
 const IDENTITY_BYTES = 8;
 
@@ -51,6 +52,7 @@ export async function openState(config: ClusterConfig, node: NodeConfig, directo
         durable,
       ),
     );
+  if (node.witness) await reserve.retryOnDiskFull(() => setCorruptStateAside(node, directory));
   const read = await file.read();
   if (read.kind === "refused") throw new StartRefused(read.refusal.message, read.refusal.code);
   const location = await directoryIdentity(directory);

@@ -48,6 +48,7 @@ async function receiverOf(port: number): Promise<Receiver> {
   const options = {
     self: "n3",
     incarnation: "i-n3",
+    systemIdentifier: () => "1",
     dir: log.dir,
     user: CURRENT_USER,
     listen: { host: "127.0.0.1", port: 0 },

@@ -37,6 +37,7 @@ it("keeps running but does not vote if a newer version wrote the stored rulesets
   const witness = new Witness({
     self: "n3",
     incarnation: "i-n3",
+    systemIdentifier: () => "1",
     dir,
     user: CURRENT_USER,
     listen: { host: "127.0.0.1", port },
