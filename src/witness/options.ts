@@ -31,6 +31,8 @@ export interface WitnessOptions {
   readonly addressOf: (node: NodeId) => ServerAddress | null;
   /** The position of the data node that is furthest behind, or null if unknown. */
   readonly lowestCopy: () => Lsn | null;
+  /** The start of the WAL that may be missing from the backup repository, or null without backups. */
+  readonly unarchived: () => Lsn | null;
   /** The positions of the data nodes that are currently streaming. */
   readonly streamingCopies: () => readonly Lsn[];
   /** The most WAL to retain for a node that is down, unless there is plenty of free disk space. */

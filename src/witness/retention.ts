@@ -1,7 +1,7 @@
-/** WAL retention on a witness, which keeps what the data node that is furthest behind still needs. */
+/** WAL retention on a witness, which keeps what a data node or the WAL archive still lacks. */
 
 import { statfs } from "node:fs/promises";
-import { minLsn } from "../core/wal/lsn.js";
+import { type Lsn, maxLsn, minLsn } from "../core/wal/lsn.js";
 import type { Duty } from "../platform/duties.js";
 import { formatMegabytes } from "../platform/format.js";
 import { INODES_NEEDED, InodeCounter } from "../platform/inodes.js";
@@ -12,6 +12,8 @@ import type { WalStore } from "./wal_store.js";
 const CHECK_INTERVAL_MS = 2_000;
 /** With less free space than this, WAL beyond `rejoin.keep_wal` is removed even if a node still needs it. */
 const LOW_SPACE_BYTES = 2 ** 30;
+/** Unarchived WAL leaves this much free, so that a broken archive does not also cause a shortage of space. */
+const ARCHIVE_HEADROOM_BYTES = 1.25 * LOW_SPACE_BYTES;
 /**
  * With free space for fewer segments than this, the oldest WAL is removed regardless of nodes that are down: commits
  * may depend on this witness in the meantime.
@@ -23,6 +25,7 @@ const MARGIN_SEGMENTS = 4;
 type SharedOption =
   | "dir"
   | "lowestCopy"
+  | "unarchived"
   | "streamingCopies"
   | "keepBytes"
   | "reserveDiskSpace"
@@ -61,7 +64,8 @@ export class Retention {
       const margin = BigInt(MARGIN_SEGMENTS * wal.segmentBytes);
       const lowest = this.options.lowestCopy();
       const end = wal.position?.lsn ?? wal.from;
-      if (lowest !== null) await wal.removeBefore(minLsn(lowest, end) - margin);
+      const forArchive = this.retainedForArchive(wal, isReceiving, await free());
+      if (lowest !== null) await wal.removeBefore([lowest, forArchive].reduce(minLsn, end) - margin);
       // Keep the WAL that a streaming node needs even if this witness then has to stop: commits wait for that node
       // instead.
       const servedLsns = this.options.streamingCopies().filter((lsn) => lsn >= wal.from);
@@ -76,6 +80,16 @@ export class Retention {
       this.reportFreeSpace(await free(), freeInodes);
       if (missingSegments <= 0n && freeInodes >= 2 * INODES_NEEDED) await this.options.reserveDiskSpace();
     });
+  }
+
+  /** The start of the unarchived WAL, as far as `rejoin.keep_wal` and the disk allow. */
+  private retainedForArchive(wal: WalStore, isReceiving: boolean, freeBytes: number): Lsn {
+    const unarchived = this.options.unarchived() ?? wal.flushedTo;
+    // The WAL does not grow, and a restore may be about to need it.
+    if (!isReceiving) return unarchived;
+    const storedBytes = Number(wal.flushedTo - wal.from) - MARGIN_SEGMENTS * wal.segmentBytes;
+    const budget = Math.min(this.options.keepBytes, storedBytes + freeBytes - ARCHIVE_HEADROOM_BYTES);
+    return maxLsn(unarchived, wal.flushedTo - BigInt(budget));
   }
 
   private reportFreeSpace(free: number, freeInodes: number): void {

@@ -42,6 +42,7 @@ describe("a WAL archive after unused terms", () => {
     const problems: string[] = [];
     const start = { dataDir: leader.dataDir, user: cluster.user, userSettings: { archive_command: command } };
     const manager = new ArchiveManager({
+      onArchived: () => undefined,
       start: { ...start, binaries: cluster.binaries } as unknown as SafeStartOptions,
       reportProblems: (_, reported) => problems.push(...reported.map(({ text }) => text)),
       shutdownSignal: new AbortController().signal,

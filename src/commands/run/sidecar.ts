@@ -344,7 +344,7 @@ function coreConfig(
     observers: config.nodes.filter(({ observer }) => observer).map(({ id }) => id),
     applyDelayMs: applyDelayOf(node),
     rewindFromBytes: rewindFromBytes(),
-    ...(node.witness ? {} : { truncatesWal: node.rejoin.truncate }),
+    ...(node.witness ? {} : { truncatesWal: node.rejoin.truncate, hasBackups: node.backup !== undefined }),
     tls: node.tls !== null,
     automatic: config.automatic,
   };

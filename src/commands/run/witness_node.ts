@@ -3,7 +3,7 @@
 import { join } from "node:path";
 import type { NodeConfig } from "../../config/cluster_config.js";
 import { isLoopback } from "../../config/hosts.js";
-import { lowestDataNodeLsn, streamingDataNodeLsns } from "../../core/view/witness_retention.js";
+import { lowestDataNodeLsn, streamingDataNodeLsns, unarchivedLsn } from "../../core/view/witness_retention.js";
 import { walOfWitness } from "../../features/regions/service.js";
 import { errorMessage, hasCode } from "../../platform/errors.js";
 import { Periodic } from "../../platform/periodic.js";
@@ -29,6 +29,7 @@ export async function createWitnessNode(context: AdapterContext) {
     tls,
     addressOf: peerAddressResolver(context),
     lowestCopy: () => core.read(lowestDataNodeLsn),
+    unarchived: () => core.read(unarchivedLsn),
     streamingCopies: () => core.read(streamingDataNodeLsns) ?? [],
     keepBytes: node.rejoin.keep_wal_kb * 1024,
     reserveDiskSpace: () => environment.reserve.hold(),

@@ -368,6 +368,8 @@ export interface NodeStatus extends Findings, RelayStatus, RegionEvidence, WalEv
   readonly actions?: readonly ActionRecord[];
   /** Follower only: it is not receiving WAL because it is busy with earlier WAL, usually waiting for its disk. */
   readonly receiverBusy?: boolean;
+  /** Only from a leader with backups, since 0.6.0: earlier WAL is archived. Zero until its first check in the term. */
+  readonly archivedLsn?: Lsn;
   /** Standby only, for health checks and display: no election can lose what it shows to clients. */
   readonly durableReads?: boolean;
   /**

@@ -343,6 +343,8 @@ export type ServerReport =
   | { readonly kind: "tls_observed"; readonly offer: TlsOffer }
   /** Unsolicited, on every change until the node has data: what the backup repository holds. */
   | { readonly kind: "repository_observed"; readonly repository: RepositoryState }
+  /** Unsolicited: the leader of this timeline has archived all WAL before this LSN. */
+  | { readonly kind: "archive_observed"; readonly archived: Position }
   /** Unsolicited: a new inspection of an unmanaged server. */
   | { readonly kind: "unmanaged_observed"; readonly unmanaged: UnmanagedPostgres }
   /** Unsolicited, on every change: the results of the informational checks on the primary. */

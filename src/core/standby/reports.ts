@@ -75,6 +75,8 @@ export function onReport(ctx: StepContext, report: ServerReport): void {
       return ctx.setPostgres({ clusterSettings: report.status });
     case "repository_observed":
       return ctx.setPostgres({ repository: report.repository });
+    case "archive_observed":
+      return ctx.setPostgres({ archived: report.archived });
     case "problems_observed":
       return ctx.setPostgres({ problems: report.problems, interlocks: report.interlocks });
     case "disk_space_observed":

@@ -105,6 +105,7 @@ export function copyPostgres(p: LocalPostgres, change: Partial<LocalPostgres>): 
     rulesets: p.rulesets,
     flushLsn: p.flushLsn,
     replayLsn: p.replayLsn,
+    archived: p.archived,
     walFrom: p.walFrom,
     postmasterPid: p.postmasterPid,
     observing: p.observing,

@@ -120,6 +120,8 @@ export interface LocalPostgres {
   readonly rulesets: readonly RulesetRecord[];
   readonly flushLsn: Lsn | null;
   readonly replayLsn: Lsn | null;
+  /** The end of the archived WAL, in the last term that this node led. */
+  readonly archived: Position | null;
   /** Witness only: the start of its WAL. */
   readonly walFrom: Lsn | null;
   readonly postmasterPid: number | null;
@@ -246,6 +248,7 @@ export function initialPostgresState(data: StartupData): LocalPostgres {
     rulesets: [],
     flushLsn: null,
     replayLsn: null,
+    archived: null,
     walFrom: null,
     postmasterPid: null,
     observing: null,

@@ -60,6 +60,8 @@ export interface NodeConfig {
   readonly rewindFromBytes?: number;
   /** `rejoin.truncate`. Absent on a witness. */
   readonly truncatesWal?: boolean;
+  /** `backup` is configured. Absent on a witness. */
+  readonly hasBackups?: boolean;
   /** Set if this node has data only under another cluster or node name. It then takes part in no bootstrap. */
   readonly dataUnder?: OtherName;
   /** The location that distinguishes this node's state directory from a copy of it; absent if unknown. */

@@ -147,6 +147,8 @@ export function buildStatus(state: State, before?: NodeStatus): NodeStatus {
   if (postgres.unmanaged !== null) status.unmanaged = postgres.unmanaged;
   if (problems.length > 0) status.problems = problems;
   if (config.witness === true) status.witness = { from: postgres.walFrom };
+  if (leading !== null && config.hasBackups === true)
+    status.archivedLsn = postgres.archived?.timeline === leading.term ? postgres.archived.lsn : 0n;
   if (config.tls === true) status.replicationTls = postgres.tlsOffer;
   if (postgres.durableReads) status.durableReads = true;
   if (postgres.takeover !== null) status.takeover = postgres.takeover.published;

@@ -66,6 +66,7 @@ const FIELDS: { readonly [K in Exclude<keyof NodeStatus, keyof Findings>]-?: Fie
   flushLsn: WITH_HEARTBEAT,
   replayLsn: WITH_HEARTBEAT,
   quorumLsn: WITH_HEARTBEAT,
+  archivedLsn: WITH_HEARTBEAT,
   blocked: { shown: (blocked) => blocked && `${blocked.code} ${blocked.missing.join("+")}` },
   leaseAsk: { acted: (ask) => ask?.stampMs },
   leaseGrant: { acted: (grant) => grant && `${grant.term} ${grant.stampMs} ${grant.leaseMs}` },

@@ -1,7 +1,7 @@
 import { lookUp } from "../lookup.js";
 import { effectiveRulesetsOf } from "../ruleset/effective_rulesets.js";
 import type { State } from "../state/state.js";
-import type { Lsn } from "../wal/lsn.js";
+import { LSN_ZERO, type Lsn } from "../wal/lsn.js";
 import { isFresh } from "./peers.js";
 
 /**
@@ -27,6 +27,16 @@ export function lowestDataNodeLsn({ config, volatile }: State): Lsn | null {
       if (lowest === null || lsn < lowest) lowest = lsn;
     }
   return lowest;
+}
+
+/**
+ * The start of the WAL that a restore from the backup repository would need from this witness. Null if its leader has no
+ * backups, or runs a version before 0.6.0.
+ */
+export function unarchivedLsn({ volatile: { following, peers } }: State): Lsn | null {
+  const status = following && lookUp(peers, following.leader)?.status;
+  const isLeading = status?.role === "leader" && status.term === following?.term;
+  return isLeading ? (status.archivedLsn ?? null) : LSN_ZERO;
 }
 
 /** The flush LSNs of the reachable, streaming data nodes. A witness never removes WAL that one of them lacks. */

@@ -127,6 +127,7 @@ export const status = message<NodeStatus, pb.NodeStatus>({
   flushLsn: orNull(lsn),
   replayLsn: orNull(lsn),
   quorumLsn: orNull(lsn),
+  archivedLsn: orAbsent(lsn),
   blocked: orNull(blocked),
   facts,
   ledUntil: term,

@@ -9,6 +9,7 @@ import { join } from "node:path";
 import type { Problem } from "../../core/messages/postgres_facts.js";
 import { type History, switchPoint } from "../../core/wal/history.js";
 import { parseLsn } from "../../core/wal/lsn.js";
+import type { Position } from "../../core/wal/position.js";
 import { errorMessage } from "../../platform/errors.js";
 import { chownToUser } from "../../platform/os_user.js";
 import { withTimeout } from "../../platform/polling.js";
@@ -37,6 +38,7 @@ import { readLastArchiveError, runArchiveCommand } from "./archive_command.js";
 interface ArchiveManagerOptions {
   readonly start: SafeStartOptions;
   readonly reportProblems: (source: string, reportProblems: readonly Problem[]) => void;
+  readonly onArchived: (end: Position) => void;
   readonly shutdownSignal: AbortSignal;
 }
 
@@ -107,6 +109,7 @@ export class ArchiveManager {
     if (end / segmentBytes === (switchPoint(history) ?? 0n) / segmentBytes)
       await session.query("select pg_switch_wal()");
     const from = oldestUnarchivedLsn(ready, segmentBytes) ?? end - (end % segmentBytes);
+    this.options.onArchived({ timeline: history.timeline, lsn: from });
     await maintainArchiveSlot(session, from < end ? from : end);
     const problems = await this.backlog(session, logFile, failing, ready.length, end - from);
     if (problems.length === 0 && this.completed !== history && performance.now() >= this.notBeforeMs)

@@ -63,7 +63,12 @@ export class Consumers {
   constructor(private readonly options: ConsumersOptions) {
     const { start, reportProblems, shutdownSignal, credentials, self } = options;
     this.duty = options.duties.add("slots_and_archive");
-    this.archive = new ArchiveManager({ start, reportProblems, shutdownSignal });
+    this.archive = new ArchiveManager({
+      start,
+      reportProblems,
+      shutdownSignal,
+      onArchived: (archived) => options.report({ kind: "archive_observed", archived }),
+    });
     this.forks = new ArchiveForkCheck(options);
     this.leader = new LeaderSession({
       replicationUser: start.hba.replicationUser,

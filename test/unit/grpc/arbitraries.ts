@@ -574,7 +574,13 @@ export const nodeStatus: fc.Arbitrary<NodeStatus> = fc.oneof(
   withoutSettings.map((status) => ({ ...status, unreached: ["n2", "constructor"] })),
   withoutSettings.map((status) => ({ ...status, takesAnyName: true, takesAnyRules: true, knowsGivenUp: true })),
   fc.tuple(withoutSettings, settingsStatus).map(([status, clusterSettings]) => ({ ...status, clusterSettings })),
-  withoutSettings.map((status) => ({ ...status, receiverBusy: true, lowersParameters: true, restoreTerm: 7n })),
+  withoutSettings.map((status) => ({
+    ...status,
+    receiverBusy: true,
+    archivedLsn: 0n,
+    lowersParameters: true,
+    restoreTerm: 7n,
+  })),
   fc
     .tuple(
       withoutSettings,

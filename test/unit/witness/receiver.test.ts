@@ -55,6 +55,7 @@ async function receiverOf(port: number): Promise<Receiver> {
     replicationUser: "quorate_replication",
     password: () => "secret",
     addressOf: () => ({ host: "127.0.0.1", port, known: null }),
+    unarchived: () => null,
     lowestCopy: () => null,
     streamingCopies: () => [],
     keepBytes: 0,

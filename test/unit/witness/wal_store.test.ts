@@ -40,6 +40,7 @@ async function runRetention(log: WalStore, grows: boolean, overrides: Partial<Re
   const duties = new Duties(() => undefined);
   await new Retention({
     free: () => Promise.resolve(0),
+    unarchived: () => null,
     lowestCopy: () => log.from,
     streamingCopies: () => [],
     keepBytes: SEGMENT,
@@ -68,6 +69,25 @@ describe("a witness on a full disk", () => {
     expect(await runRetention(log, true, { streamingCopies: () => [segments(2), segments(13)] })).toBe(9);
     await log.close();
   });
+});
+
+it.each([
+  ["is retained", { archived: 7, keep: 100, freeMb: 9000, grows: true }, 3],
+  ["is not retained without backups", { archived: null, keep: 100, freeMb: 9000, grows: true }, 9],
+  ["is limited by rejoin.keep_wal", { archived: 0, keep: 3, freeMb: 9000, grows: true }, 6],
+  ["is limited before disk space is low", { archived: 0, keep: 100, freeMb: 1278, grows: true }, 3],
+  ["is not retained on a small disk", { archived: 0, keep: 100, freeMb: 1100, grows: true }, 9],
+  ["stays on a full disk after the loss of the leader", { archived: 7, keep: 1, freeMb: 0, grows: false }, 3],
+])("unarchived WAL that all data nodes have %s", async (_, { archived, keep, freeMb, grows }, first) => {
+  const { log } = await createStore(12);
+  const options = {
+    lowestCopy: () => log.flushedTo,
+    unarchived: () => (archived === null ? null : segments(archived)),
+    keepBytes: keep * SEGMENT,
+    free: () => Promise.resolve(freeMb * 2 ** 20),
+  };
+  expect(await runRetention(log, grows, options)).toBe(first);
+  await log.close();
 });
 
 describe("a record that spans many segments", () => {
@@ -184,6 +204,7 @@ describe("WAL store of a witness", () => {
     const check = async (freeSegments: number, grows: boolean) =>
       new Retention({
         free: () => Promise.resolve(freeSegments * SEGMENT),
+        unarchived: () => null,
         lowestCopy: () => BigInt(SEGMENT),
         streamingCopies: () => [],
         keepBytes: 2 ** 32,

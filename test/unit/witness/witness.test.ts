@@ -44,6 +44,7 @@ it("keeps running but does not vote if a newer version wrote the stored rulesets
     replicationUser: "quorate_replication",
     password: () => "secret",
     addressOf: () => null,
+    unarchived: () => null,
     lowestCopy: () => null,
     streamingCopies: () => [],
     keepBytes: 2 ** 32,

@@ -20,7 +20,7 @@ const OWNERS: Readonly<Record<string, string>> = {
     postgres.failures postgres.fault postgres.finalPosition postgres.postmasterPid postgres.previousDataKept
     postgres.primaryGone postgres.process postgres.receiver postgres.rejoinOptions postgres.restartAtMs
     postgres.retryAtMs postgres.rewindTerm postgres.delay postgres.settings postgres.slotLostInTerm postgres.problems
-    postgres.archiveTerm postgres.relay postgres.interlocks
+    postgres.archiveTerm postgres.archived postgres.relay postgres.interlocks
     postgres.unmanaged postgres.findings postgres.room postgres.unreached postgres.tlsOffer postgres.walDamage
     postgres.sql postgres.listener postgres.diskFullSinceMs postgres.listenerRetries postgres.rejectsSinceMs
     postgres.clientPaths postgres.withoutHotStandby postgres.takeover postgres.tail durable.truncatedAt

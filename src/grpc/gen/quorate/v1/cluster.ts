@@ -404,6 +404,7 @@ export interface NodeStatus {
   flushLsn?: bigint | undefined;
   replayLsn?: bigint | undefined;
   quorumLsn?: bigint | undefined;
+  archivedLsn?: bigint | undefined;
   blocked: Blocked | undefined;
   facts: NodeFacts | undefined;
   ledUntil: bigint;
@@ -3739,6 +3740,7 @@ function createBaseNodeStatus(): NodeStatus {
     flushLsn: undefined,
     replayLsn: undefined,
     quorumLsn: undefined,
+    archivedLsn: undefined,
     blocked: undefined,
     facts: undefined,
     ledUntil: 0n,
@@ -3885,6 +3887,12 @@ export const NodeStatus: MessageFns<NodeStatus> = {
         throw new globalThis.Error("value provided for field message.quorumLsn of type fixed64 too large");
       }
       writer.uint32(169).fixed64(message.quorumLsn);
+    }
+    if (message.archivedLsn !== undefined) {
+      if (BigInt.asUintN(64, message.archivedLsn) !== message.archivedLsn) {
+        throw new globalThis.Error("value provided for field message.archivedLsn of type fixed64 too large");
+      }
+      writer.uint32(2161).fixed64(message.archivedLsn);
     }
     if (message.blocked !== undefined) {
       Blocked.encode(message.blocked, writer.uint32(178).fork()).join();
@@ -4254,6 +4262,14 @@ export const NodeStatus: MessageFns<NodeStatus> = {
             }
 
             message.quorumLsn = reader.fixed64() as bigint;
+            continue;
+          }
+          case 270: {
+            if (tag !== 2161) {
+              break;
+            }
+
+            message.archivedLsn = reader.fixed64() as bigint;
             continue;
           }
           case 22: {
