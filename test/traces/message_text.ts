@@ -34,6 +34,8 @@ export function answerText(result: RecruitResult | PromoteResult | CatchUpResult
 }
 
 export function actionText(action: PostgresAction): string {
+  if (action.kind === "swap" && action.keepStale === true) return "swap, keeping the stale data";
+  if (action.kind === "clone" && action.fromWitness === true) return `restore a backup up to ${action.leader}`;
   if (action.kind === "swap" && action.keepWal === true) return "swap, keeping the old WAL";
   switch (action.kind) {
     case "promote":

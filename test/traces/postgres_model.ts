@@ -341,7 +341,11 @@ export class PostgresModel {
         this.slots = new Map(action.followers.map((f) => [f.id, f.incarnation]));
         return { kind: "followers_set", op };
       case "clone":
-        return this.takeClone(op, leaderOf(action.source ?? action.leader), action.source ?? action.term);
+        return this.takeClone(
+          op,
+          leaderOf(action.source ?? action.leader),
+          action.fromWitness === true ? action.leader : (action.source ?? action.term),
+        );
       case "write_wal_heartbeat":
         if (this.writesWalHeartbeats && this.primary !== null) this.append(this.primary, {});
         return undefined;

@@ -23,6 +23,7 @@ export function configOf(
     sidecarPid: 1,
     unixOffsetMs: 0,
     applyDelayMs: postgres.isDelayed ? 3_600_000 : 0,
+    hasBackups: postgres.archive !== "off",
     admitObservers: observers !== null,
     observers: observers ?? [],
     ...(postgres.tail.isEnabled === undefined ? {} : { truncatesWal: postgres.tail.isEnabled }),

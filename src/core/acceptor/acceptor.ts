@@ -126,7 +126,8 @@ export function onRecruit(ctx: StepContext, call: string, from: Sender, request:
   stepDown(ctx, "higher_promise", `promised term ${request.term} to coordinator ${request.attempt.node}`);
   takeOverAdoptedData(ctx);
   ctx.set({ following: null });
-  cancelClone(ctx);
+  // A clone from a witness depends on no leader, and the election may have no candidate without it.
+  if (ctx.postgres.clone?.witnessHistory === undefined || request.restores === true) cancelClone(ctx);
   ctx.logEvent(
     "info",
     "promised",

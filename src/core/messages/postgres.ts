@@ -156,17 +156,20 @@ export type PostgresAction =
       readonly term: Term;
       /** Clones keep failing, so a backup is tried even where a base backup would be faster. */
       readonly triesBackup?: true;
+      /** `leader` is a witness whose WAL ends on timeline `term`, so the data must come from a backup. */
+      readonly fromWitness?: true;
     }
   | { readonly kind: "cancel_clone" }
   /**
    * Replace the data directory with the finished clone, and keep the old one beside it; permanently if `keepDamaged`,
-   * `keepPrevious` or, on a witness, `keepWal` is set.
+   * `keepStale`, `keepPrevious` or, on a witness, `keepWal` is set.
    */
   | {
       readonly kind: "swap";
       readonly term: Term;
       readonly keepDamaged?: true;
       readonly keepWal?: true;
+      readonly keepStale?: true;
       readonly keepPrevious?: KeepPrevious;
     }
   | RestoreAction

@@ -25,8 +25,9 @@ const RETAINED_BYTES = 64n * 2n ** 20n;
 /** The load has ended when the leader writes this many times more slowly than the node fell behind. */
 const LOAD_DROP_FACTOR = 4;
 
-export function recordCloneFailure(ctx: StepContext, { term, leader, source }: Clone, sourceIsCorrupt = false): void {
-  const latest = { term, leader, source, sourceIsCorrupt, atMs: ctx.nowMs };
+export function recordCloneFailure(ctx: StepContext, clone: Clone, sourceIsCorrupt = false): void {
+  const { term, leader, source, witnessHistory } = clone;
+  const latest = { term, leader, source, sourceIsCorrupt, fromWitness: witnessHistory !== undefined, atMs: ctx.nowMs };
   ctx.setPostgres({ clonesFailed: [...failuresInLastHour(ctx), latest].slice(-FAILURES_KEPT) });
 }
 
@@ -53,6 +54,10 @@ function retryAtMs(ctx: StepContext, following: Leader): number {
   const failed = failuresUnder(ctx, following.leader);
   const last = failed.at(-1);
   if (last === undefined) return 0;
+  const { timings } = ctx.config;
+  // Each attempt may restore a whole backup, and an operator needs the time in between to continue without it.
+  if (last.fromWitness)
+    return last.atMs + Math.min(timings.actionBackoffMs * 2 ** (failed.length - 2), quietMs(timings));
   const delayMs = ctx.config.timings.retryMs * 2 ** (failed.length - 1);
   return last.atMs + Math.min(delayMs, delayLimitMs(ctx, following, false));
 }

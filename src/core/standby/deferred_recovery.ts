@@ -125,15 +125,15 @@ function awaitHistory(ctx: StepContext, deferral: Deferral): void {
 function laterHistory(ctx: StepContext): History | undefined {
   if (ctx.volatile.following !== null) return undefined;
   const [newest] = reachableMembers(ctx.state()).sort((a, b) => comparePositions(b.position, a.position));
-  return newest !== undefined && provesElection(ctx, newest) ? newest.history : undefined;
+  return newest !== undefined && provesElection(ctx, newest, ctx.postgres.position) ? newest.history : undefined;
 }
 
 /**
  * A timeline alone does not prove that it began after all acknowledged commits, since a forced removal creates one too.
  * A ruleset of a later term does: if it force-removed this node, the same status has ended this node's vote.
  */
-function provesElection(ctx: StepContext, { rulesets, systemIdentifier, restoreTerm = TERM_NONE }: NodeStatus) {
-  const { timeline } = ctx.postgres.position;
+export function provesElection(ctx: StepContext, status: NodeStatus, { timeline }: Position): boolean {
+  const { rulesets, systemIdentifier, restoreTerm = TERM_NONE } = status;
   const rulesetTerm = effectiveRulesetsOf(rulesets)?.newestNumber.term ?? TERM_NONE;
   return rulesetTerm > timeline && restoreTerm < timeline && systemIdentifier === ctx.durable.systemIdentifier;
 }

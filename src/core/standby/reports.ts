@@ -39,8 +39,7 @@ export function onReport(ctx: StepContext, report: ServerReport): void {
     case "relayed_set":
       return updateRelayState(ctx, { served: report.nodes });
     case "client_access_set":
-      ctx.setPostgres({ clientAccess: report.open ? "open" : "closed" });
-      return;
+      return ctx.setPostgres({ clientAccess: report.open ? "open" : "closed" });
     case "primary_restarted":
       return ctx.setPostgres({ clientAccess: report.clientAccess });
     case "tail_checked":
@@ -92,8 +91,7 @@ export function onReport(ctx: StepContext, report: ServerReport): void {
       if (ctx.postgres.data === "unmanaged") ctx.setPostgres({ unmanaged: report.unmanaged });
       return;
     case "findings":
-      ctx.setPostgres({ findings: { ...ctx.postgres.findings, ...report.findings } });
-      return;
+      return ctx.setPostgres({ findings: { ...ctx.postgres.findings, ...report.findings } });
     case "fenced":
     case "stopped":
       return ctx.setPostgres({ ...STOPPED, primaryGone: true, postmasterPid: null });
@@ -259,6 +257,7 @@ function onCloned(ctx: StepContext, report: Extract<ServerReport, { kind: "clone
 function onSwapped(ctx: StepContext): void {
   const ready = ctx.postgres.clone?.ready;
   const isKept =
+    ctx.postgres.clone?.witnessHistory !== undefined ||
     ctx.postgres.data === "wal_damaged" ||
     ctx.durable.discardedCommits !== undefined ||
     previousDataToKeep(ctx.state()) !== null;
@@ -302,6 +301,7 @@ function onFailed(ctx: StepContext, report: Extract<ServerReport, { kind: "faile
   const { clone } = postgres;
   const cloneFailed = clone !== null && clone.op === op;
   if (cloneFailed) recordCloneFailure(ctx, clone, report.sourceIsCorrupt);
+  if (cloneFailed && clone.witnessHistory !== undefined) ctx.set({ rejoin: null });
   const previousOp = ctx.before.postgres.op;
   const what = previousOp?.id === op ? previousOp.what : null;
   const { leading } = volatile;
@@ -334,6 +334,7 @@ function onFailed(ctx: StepContext, report: Extract<ServerReport, { kind: "faile
   if (what === "set_relayed") pauseRelaying(ctx);
   // The next position report shows whether the clone replaced the data. If not, the node clones again.
   if (what === "swap") {
+    if (clone?.witnessHistory !== undefined) recordCloneFailure(ctx, clone);
     ctx.background({ kind: "cancel_clone" });
     ctx.setPostgres({ clone: null });
   }

@@ -40,11 +40,13 @@ import { advanceDeferral, beginRecovery, deferralOption } from "./deferred_recov
 import { discardDivergedWal, hasWrongDelay, keepDelayedData } from "./delayed.js";
 import { changesUpstream, connectToRelay, updateRelayState } from "./relay.js";
 import { tryRewind } from "./rewind.js";
+import { recoverStrandedWal } from "./stranded_wal.js";
 import { changeListener, listenerOption } from "./tcp_listener.js";
 import { reportUntruncated } from "./truncation.js";
 
 /** Starts the next operation on the local PostgreSQL, unless this node is the leader. */
 export function manageStandby(ctx: StepContext): void {
+  recoverStrandedWal(ctx);
   const { volatile, postgres } = ctx;
   // A promoted server accepts SQL.
   if (postgres.sql !== "accepted" && volatile.leading !== null) ctx.setPostgres({ sql: "accepted" });

@@ -14,6 +14,7 @@ import { type ClientPaths, NO_CLIENT_PATHS } from "../messages/probes.js";
 import type { TlsOffer } from "../messages/replication_tls.js";
 import type { UnmanagedPostgres } from "../messages/unmanaged.js";
 import type { NodeId, RepositoryState, RulesetRecord } from "../ruleset/ruleset.js";
+import type { History } from "../wal/history.js";
 import { type KnownPositions, NO_KNOWN_POSITIONS } from "../wal/known_positions.js";
 import type { Lsn } from "../wal/lsn.js";
 import type { Position, Term } from "../wal/position.js";
@@ -180,6 +181,8 @@ export interface Clone {
   readonly term: Term;
   readonly startedMs: number;
   readonly percent: number;
+  /** Set if there is no leader. `leader` is then a witness, and `term` its timeline (`standby/stranded_wal.ts`). */
+  readonly witnessHistory?: History;
   /** Set when the clone is complete and on disk. */
   readonly ready: { readonly position: Position; readonly systemIdentifier: string } | null;
 }
@@ -272,4 +275,5 @@ export interface CloneFailure extends Pick<Clone, "term" | "leader" | "source"> 
   /** On this node's clock. */
   readonly atMs: number;
   readonly sourceIsCorrupt: boolean;
+  readonly fromWitness: boolean;
 }

@@ -29,7 +29,7 @@ export const WARNING_CODES: readonly unknown[] = [
   ...["membership_pending", "leaving_cluster"],
   ...["settings_ignored", "hba_differs", "ident_differs"],
   ...["file_edit_ignored", "file_edit_not_replicated", "file_edit_overwritten"],
-  ...["damaged_data_kept", "previous_data_kept", "old_data_kept", "archive_fork_kept"],
+  ...["damaged_data_kept", "previous_data_kept", "old_data_kept", "stale_data_kept", "archive_fork_kept"],
   // `automatic.reload` performs the restart only in a healthy cluster.
   "backup_needs_restart",
   // An untested backup may be intact. A failed test has its own code.

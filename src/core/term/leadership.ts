@@ -161,3 +161,8 @@ export function stepDownAfterFailures(ctx: StepContext, failures: number, reason
 export function earlyConnectPosition({ bootstrapping, partialRecord, position }: PromoteRequest): Position | null {
   return bootstrapping || partialRecord === true ? null : position;
 }
+
+/** Leaves an unreachable leader, as a restart would. If that leader returns, it repeats its `Follow`. */
+export function stopFollowing(ctx: StepContext): void {
+  ctx.set({ following: null });
+}

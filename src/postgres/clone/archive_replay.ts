@@ -67,7 +67,7 @@ export async function replayAndCatchUp(replay: Replay, context: RepositoryContex
       if (end.lsn === previous)
         throw new CodedError(
           "archive_gap",
-          `neither the WAL archive nor the leader has the WAL after ${formatPosition(end)}`,
+          `neither the WAL archive nor the ${leader.isWitness === true ? "witness" : "leader"} has the WAL after ${formatPosition(end)}`,
           { cause },
         );
       previous = end.lsn;

@@ -33,6 +33,8 @@ const RETRY_MS = 200;
 export interface LeaderServer {
   readonly source: Source;
   readonly term: Term;
+  /** A witness serves the WAL in place of the lost leader of `term`. */
+  readonly isWitness?: boolean;
   /** Aborted when the clone is cancelled. */
   readonly signal: AbortSignal;
 }
@@ -127,7 +129,10 @@ export interface AppendOptions {
  */
 export async function appendLeaderWal(leader: LeaderServer, options: AppendOptions): Promise<Position> {
   const { dataDir, user, end } = options;
-  const state = await inspectLeader(leader);
+  const served = await inspectLeader(leader);
+  // A leader archives WAL without waiting for a witness.
+  const isAhead = leader.isWitness === true && end.timeline === leader.term && end.lsn > served.flushed.lsn;
+  const state = isAhead ? { ...served, flushed: end } : served;
   await checkContained(dataDir, end, state);
   await cleanHistoryFiles(dataDir, state.history, user);
   await normalize(dataDir);

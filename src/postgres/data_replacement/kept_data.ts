@@ -15,6 +15,7 @@ const SUFFIXES = {
   damaged: /^damaged$/,
   damaged_witness: /^damaged\.witness-\d+$/,
   discarded: /^discarded\.\d+(-\d+)?$/,
+  stale: /^discarded\.stale-\d+(-\d+)?$/,
   force_removed: /^force_removed\.[0-9a-f]{16}(\.removing)?$/,
 } as const;
 
@@ -40,11 +41,12 @@ export function incarnationOfDir(forceRemovedDir: string): string {
   return forceRemovedDir.replace(/\.removing$/, "").replace(/^.*\./s, "");
 }
 
-/** Unused names for data with commits that the leader of `term` lacks. */
-export async function newDiscardedPaths(liveDir: string, term: Term) {
-  const taken = (await listKeptWithParts(liveDir, "discarded")).map((path) => path.slice(path.lastIndexOf(".") + 1));
-  let id = String(term);
-  for (let suffix = 2; taken.includes(id); suffix++) id = `${term}-${suffix}`;
+/** Unused names for data with commits that the leader of `term` lacks, or for `stale` data that a backup replaced. */
+export async function newDiscardedPaths(liveDir: string, term: Term, kind: "discarded" | "stale" = "discarded") {
+  const taken = (await listKeptWithParts(liveDir, kind)).map((path) => path.slice(path.lastIndexOf(".") + 1));
+  const first = kind === "stale" ? `stale-${term}` : String(term);
+  let id = first;
+  for (let suffix = 2; taken.includes(id); suffix++) id = `${first}-${suffix}`;
   return { oldDir: `${liveDir}.discarded.${id}`, oldPart: `${DISCARDED_SUBDIR_PREFIX}${id}` };
 }
 
@@ -61,7 +63,7 @@ export async function listKept(liveDir: string, kind: keyof typeof SUFFIXES): Pr
 }
 
 /** All paths that an operator has to delete, including those on other disks. The live data uses none of them. */
-export async function listKeptWithParts(liveDir: string, kind: "damaged" | "discarded"): Promise<string[]> {
+export async function listKeptWithParts(liveDir: string, kind: "damaged" | "discarded" | "stale"): Promise<string[]> {
   const isPart = (name: string) => name.startsWith("quorate_") && SUFFIXES[kind].test(name.slice("quorate_".length));
   const inUse = (await listExternalDirs(liveDir)).map(({ path }) => path);
   const kept = new Set<string>();

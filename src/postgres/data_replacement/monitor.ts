@@ -73,6 +73,13 @@ async function listProblems(self: string, liveDir: string): Promise<Problem[]> {
     "this node was recloned because of damaged WAL or a promotion outside Quorate; its old data",
     `the cluster does not need this data. Find the cause in the sidecar log, and save any rows written after such a promotion. Then run \`${removeCommand(damaged)}\``,
   );
+  const stale = await listKeptWithParts(liveDir, "stale");
+  add(
+    stale,
+    "stale_data_kept",
+    "this node was rebuilt from a backup and the WAL of a witness; its old data",
+    `once you have checked the database and a second data node is streaming, run \`${removeCommand(stale)}\``,
+  );
   const ofWitness = await listKept(liveDir, "damaged_witness");
   add(
     ofWitness,

@@ -9,7 +9,7 @@ import { ownRepositories } from "../backup_repository/read_each.js";
 import type { Repository } from "../backup_repository/repository.js";
 import { readDataMajorVersion } from "../binaries/selection.js";
 import type { RepositoryContext } from "../clone/archive_replay.js";
-import { cloneFromBackup, recoverInPlace } from "../clone/backup_clone.js";
+import { type BackupSource, cloneFromBackup, recoverInPlace } from "../clone/backup_clone.js";
 import type { BuildContext, BuiltClone } from "../clone/built_clone.js";
 import { cloneStalled } from "../clone/clone_stalled.js";
 import { inspectLeader } from "../clone/leader_wal.js";
@@ -23,6 +23,8 @@ type SourceKind = "local" | "in_place" | "backup";
 const RETRY_AFTER_MS = 3_600_000;
 /** After this much silence, a base backup is preferred, unless it has failed or the repository was requested. */
 const LIST_MS = 20_000;
+/** Without a leader there is no other source, but an operator must learn that the repository hangs. */
+const LEADERLESS_LIST_MS = 120_000;
 /** The longest wait for the repository once commits wait for this node. */
 const AWAITED_STALL_MS = 30_000;
 /** A node that has just started needs the statuses of the other followers. */
@@ -70,6 +72,24 @@ export class CloneSources {
     return null;
   }
 
+  /** Restores a backup, and appends the WAL of a witness. `backup.replicas` does not apply, since there is no choice. */
+  async buildWithoutLeader(build: BuildContext): Promise<BuiltClone> {
+    const { start, warn } = this.options;
+    const context = { ...build, start, warn, state: await inspectLeader(build.leader), limitMs: (ms: number) => ms };
+    const failures: string[] = [];
+    for (const repository of ownRepositories(start)) {
+      try {
+        const source = await findBackup(repository, context, () => LEADERLESS_LIST_MS);
+        if (source !== null) return await this.restore(source, context);
+        failures.push("the repository has no intact backup in the witness's timeline history");
+      } catch (error) {
+        build.leader.signal.throwIfAborted();
+        failures.push(errorMessage(error));
+      }
+    }
+    throw new Error(`could not restore a backup up to the WAL of the witness: ${failures.join("; ")}`);
+  }
+
   private async fromRepository(
     repository: Repository,
     context: RepositoryContext,
@@ -84,24 +104,19 @@ export class CloneSources {
     if (!isLastResort && isAwaited?.() !== "no")
       return this.skip("node_needed", "commits may be waiting for this node, and must not depend on the repository");
     const limitMs = () => context.limitMs(requested === null && !isLastResort ? LIST_MS : Number.POSITIVE_INFINITY);
-    const startedMs = performance.now();
-    const guard = { stalled: cloneStalled("listing the backups"), signal: leader.signal, limitMs };
-    const contents = await watchProgress(guard, (signal) => repository.list(signal));
-    const isOwn =
-      contents?.systemIdentifier === String(state.systemIdentifier) && contents.major === start.binaries.major;
-    const backup = isOwn ? chooseBackup(contents.backups, state.history, { kind: "latest" }) : null;
-    if (backup === null)
+    const source = await findBackup(repository, context, limitMs);
+    if (source === null)
       return this.skip("no_backup", "the repository has no intact backup in the leader's timeline history");
+    const { backup } = source;
     const isSlower = backup.databaseBytes < SMALL_BYTES && state.flushed.lsn - backup.start.lsn > SMALL_BYTES;
     if (requested === null && !isLastResort && isSlower)
       return this.skip("small_data", `the data is smaller than the WAL written since backup ${backup.label}`);
-    const origin = `backup ${backup.label}`;
-    this.announce("backup", origin, context);
-    return cloneFromBackup(
-      { repository, backup, origin, listMs: performance.now() - startedMs },
-      this.cloneDir,
-      context,
-    );
+    return this.restore(source, context);
+  }
+
+  private restore(source: BackupSource, context: RepositoryContext): Promise<BuiltClone> {
+    this.announce("backup", source.origin, context);
+    return cloneFromBackup(source, this.cloneDir, context);
   }
 
   private isDue(source: SourceKind): boolean {
@@ -140,4 +155,18 @@ export class CloneSources {
       return null;
     }
   }
+}
+
+async function findBackup(
+  repository: Repository,
+  { start, leader, state }: RepositoryContext,
+  limitMs: () => number,
+): Promise<BackupSource | null> {
+  const startedMs = performance.now();
+  const guard = { stalled: cloneStalled("listing the backups"), signal: leader.signal, limitMs };
+  const contents = await watchProgress(guard, (signal) => repository.list(signal));
+  const isOwn =
+    contents?.systemIdentifier === String(state.systemIdentifier) && contents.major === start.binaries.major;
+  const backup = isOwn ? chooseBackup(contents.backups, state.history, { kind: "latest" }) : null;
+  return backup && { repository, backup, origin: `backup ${backup.label}`, listMs: performance.now() - startedMs };
 }

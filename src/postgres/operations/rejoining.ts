@@ -121,12 +121,16 @@ export class Rejoining {
       // Fail before anything is copied.
       await checkOldDirNotOnlyCopy(this.paths);
       // PostgreSQL cannot start on data of another major version.
-      await this.options.selectBinaries?.(this.options.versionOf?.(action.leader) ?? null);
+      if (action.fromWitness !== true)
+        await this.options.selectBinaries?.(this.options.versionOf?.(action.leader) ?? null);
       const { leader, term } = action;
       return {
         source: this.sources.of(action, "clone"),
-        leader: { source: this.sources.of({ leader, term }, "clone"), term },
-        buildOtherwise: (context) => this.cloneSources.build(context, action.triesBackup === true),
+        leader: { source: this.sources.of({ leader, term }, "clone"), term, isWitness: action.fromWitness === true },
+        buildOtherwise: (context) =>
+          action.fromWitness === true
+            ? this.cloneSources.buildWithoutLeader(context)
+            : this.cloneSources.build(context, action.triesBackup === true),
       };
     });
   }
@@ -165,6 +169,7 @@ export class Rejoining {
     const { start } = this.options;
     if (keep.keepPrevious != null) return markPreviousData(start, keep.keepPrevious);
     if (keep.kind === "swap_copy") return {};
+    if (keep.keepStale === true) return newDiscardedPaths(start.dataDir, keep.term, "stale");
     if (keep.keepWal === true) return newDiscardedPaths(start.dataDir, keep.term);
     return keep.keepDamaged === true ? { oldDir: damagedDirOf(start.dataDir), oldPart: DAMAGED_SUBDIR } : {};
   }

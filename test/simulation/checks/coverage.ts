@@ -61,7 +61,7 @@ const WORLD = [
   ...["read_from_standby", "read_in_an_old_session", "two_open_leaders", "chosen_but_never_established"],
   ...["two_coordinators", "established_after_another", "leader_again", "established_by_all_but_one"],
   ...["promoted_but_never_established", "diverged_tail_dropped", "progress_after_healing", "silence_without_a_core"],
-  ...["no_candidate_left", "blocked_and_reported", "chosen_with_position_only_vote"],
+  ...["no_candidate_left", "blocked_and_reported", "chosen_with_position_only_vote", "restored_up_to_a_witness"],
   ...["no_core_left", "bootstrapped_during_faults", "change done", "change refused", "change voided", "change unknown"],
   ...["change_interrupted proposed", "change_interrupted decided"],
   ...["joint_rule_in_effect", "acknowledged_under_a_joint_rule", "found_undecided_finished", "leader_removed"],

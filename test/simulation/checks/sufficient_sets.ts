@@ -35,7 +35,7 @@ function isRewinding({ postgres, loop }: Machine): boolean {
  * Whether these machines must be able to elect a leader once repaired and connected. Considers both their flushed WAL
  * and the WAL that they are about to flush.
  */
-export function mustElectLeader(world: World, set: readonly Machine[], canFetch = canCatchUp): boolean {
+export function mustElectLeader(world: World, set: readonly Machine[], canFetch = canGetWal): boolean {
   const voters = set.filter(canVote);
   // The current leader continues its ruleset change, and a decided marker is final.
   const targetRulesets = voters.flatMap((m) => {
@@ -113,6 +113,20 @@ function canCatchUp(candidate: Machine, source: Machine, walOf: WalOf): boolean 
   if (positionOf(log).timeline < restoreTerm && restoreTerm <= positionOf(newest).timeline) return false;
   const { replication, witnessWal } = source.postgres;
   return replication.slots.retainsWalFrom(candidate.id, lsnOf(log)) && witnessWal.covers(lsnOf(log));
+}
+
+/** Whether the candidate must rebuild itself from a backup: docs/development/elections.md#stranded-wal */
+function canRestore(candidate: Machine, source: Machine, walOf: WalOf): boolean {
+  const { world } = candidate;
+  if (!world.config.hasBackups || !source.witness || rulesetsOf(walOf(candidate)).length === 0) return false;
+  if (world.machines.some(({ disk }) => disk?.restoreTerm !== undefined)) return false;
+  const { timeline } = positionOf(walOf(candidate));
+  const isProven = rulesetsOf(walOf(source)).some(({ number }) => number.term > timeline);
+  return isProven || positionOf(walOf(source)).timeline === timeline;
+}
+
+function canGetWal(candidate: Machine, source: Machine, walOf: WalOf): boolean {
+  return canCatchUp(candidate, source, walOf) || canRestore(candidate, source, walOf);
 }
 
 function suffices(ruleset: Ruleset, candidate: Machine, set: readonly Machine[], mustBeEligible: boolean): boolean {

@@ -71,8 +71,8 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
   {
     name: "recruited-follower-continues",
     file: FILE,
-    find: "  ctx.set({ following: null });\n  cancelClone(ctx);",
-    replace: "  cancelClone(ctx);",
+    find: "  takeOverAdoptedData(ctx);\n  ctx.set({ following: null });",
+    replace: "  takeOverAdoptedData(ctx);",
     why: "A follower that promises a higher term stops following (docs/development/elections.md#recruitment)",
     script: "bootstrap_node_dies_before_first_record.txt",
   },
@@ -224,8 +224,8 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
   {
     name: "clone-continues-after-promise",
     file: FILE,
-    find: "  ctx.set({ following: null });\n  cancelClone(ctx);",
-    replace: "  ctx.set({ following: null });",
+    find: "ctx.postgres.clone?.witnessHistory === undefined || request.restores === true",
+    replace: "false",
     why: "Promising a higher term cancels a clone from an older leader (docs/development/rejoining.md#rejoining)",
     script: "clone_cancelled_by_a_higher_term.txt",
   },

@@ -58,6 +58,8 @@ export interface SimConfig {
   readonly startsWithoutSql: number;
   /** `rejoin.truncate` */
   readonly truncatesWal: boolean;
+  /** A backup repository has a base backup, and all WAL that the witnesses have removed. */
+  readonly hasBackups: boolean;
   readonly operationFails: number;
   readonly operationSlow: number;
   readonly promoteSwallowed: number;
@@ -508,6 +510,7 @@ export const FEATURE_DEFAULTS = {
   replayUsPerByte: 0,
   startsWithoutSql: 0,
   truncatesWal: false,
+  hasBackups: false,
   leaderFaults: [],
   walLosses: [],
   recurringFaults: [],
@@ -560,7 +563,7 @@ function withWitnesses(config: SimConfig): SimConfig {
   const policy: Policy = rng.below(2) === 0 ? { at_least: 2 } : config.policy;
   const scene = kind === "witnesses" ? "newest_on_a_witness" : "newest_on_an_ineligible";
   const scenes = [...config.scenes, ...Array.from({ length: rng.between(1, 2) }, () => scene as SceneKind)];
-  return { ...config, witnesses, policy, scenes };
+  return { ...config, witnesses, policy, scenes, hasBackups: witnesses !== 0 && rng.below(3) !== 0 };
 }
 
 /** Half of the seeds have pg_rewind, and in most of those the database is large enough that a rewind beats a clone. */

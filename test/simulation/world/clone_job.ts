@@ -39,7 +39,7 @@ export class CloneJob {
       done({ kind: "failed", op, reason, data: postgres.hasData ? "present" : "absent", sourceIsCorrupt });
     };
     if (leader === undefined) return failed("no address is known");
-    if (leader.witness) return failed("a witness has no data to clone");
+    if (leader.witness && action.fromWitness !== true) return failed("a witness has no data to clone");
     const reachable = () =>
       machine.resolves && leader.postgres.running && world.network.bothWays(machine.index, leader.index, "wal");
     const { epoch } = leader.postgres;
@@ -50,16 +50,28 @@ export class CloneJob {
         const from = leader.postgres;
         // A standby also serves base backups, up to its replay position.
         const served =
-          from.primary !== null ? from.flushed : mayBeStandby && from.hotStandby.acceptsSql ? from.replayed : null;
+          action.fromWitness === true
+            ? restoredUpTo(from, action.term)
+            : from.primary !== null
+              ? from.flushed
+              : mayBeStandby && from.hotStandby.acceptsSql
+                ? from.replayed
+                : null;
         if (!reachable() || from.epoch !== epoch || served === null) return failed("the leader is gone");
         if (leftUs > 200_000) return poll(leftUs - 200_000);
         if (!world.network.faultsDisabled && machine.rng.chance(world.config.operationFails))
           return failed("no space left, or corrupt pages", op % 2 === 0);
         clone.ready = { tip: served, system: from.system ?? "" };
+        if (action.fromWitness === true) world.mark("restored_up_to_a_witness");
         const position = positionOf(served);
         done({ kind: "cloned", op, position, systemIdentifier: clone.ready.system });
       });
     };
     poll(us);
   }
+}
+
+/** A backup, the archive and the witness together have all of the witness's WAL. */
+function restoredUpTo({ flushed }: Postgres, timeline: bigint): Tip | null {
+  return positionOf(flushed).timeline === timeline ? flushed : null;
 }

@@ -258,6 +258,7 @@ export class Machine {
       sidecarStart: `${this.id}.${this.boot}`,
       initial: world.configuredRuleset,
       witness: this.witness,
+      hasBackups: world.config.hasBackups && !this.witness,
       ...(world.config.truncatesWal && !this.witness ? { truncatesWal: true } : {}),
       timings: timingsFrom(world.detectMs, world.config),
       host: this.id,
