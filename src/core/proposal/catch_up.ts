@@ -49,8 +49,9 @@ export function blockedByCatchUp(
   const missing = newest.map(({ id }) => id);
   const obstacles = eligible.filter((node) => !newest.includes(node)).map((node) => describeObstacle(node, newest));
   const ifLost = missing.every(isWitness)
-    ? `; ${PARTITION_HINT}. If their data is permanently lost, restore a backup, or remove them with ` +
-      "quorate force-remove, which loses the commits that only a witness has"
+    ? `; ${PARTITION_HINT}. While quorate status shows a node as cloning, wait: it restores a backup, which loses no commit. ` +
+      "Otherwise fix its restore error, if any. Only if the other nodes are permanently lost and no backup can be " +
+      "restored, remove them with quorate force-remove, which shows the data loss first"
     : "";
   return {
     code: "needs_catch_up",

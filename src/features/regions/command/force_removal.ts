@@ -174,6 +174,16 @@ async function showSources(
   return undefined;
 }
 
+/** This is no refusal, because a restore can take hours, and an operator may prefer the loss. */
+function warnOfRestores({ context, responses }: Removal): void {
+  for (const { id, status } of responses)
+    if (status?.nodes.some((node) => node.id === id && node.postgres === "cloning") === true)
+      context.stderr.write(
+        `warning: ${id} is restoring a backup, and can then become leader without data loss. A forced removal ` +
+          "cancels that restore. Hint: wait; quorate status shows its progress.\n",
+      );
+}
+
 async function removeByElection(removal: Removal): Promise<ForceRemovalJson | null> {
   const { context, options, responses } = removal;
   const { config, tls } = removal.cluster;
@@ -186,6 +196,7 @@ async function removeByElection(removal: Removal): Promise<ForceRemovalJson | nu
   const continued = planned.plan.json.lost_with.length === 0 ? undefined : await showSources(removal, planned.plan);
   if (continued !== undefined) return continued === null ? null : removeAllBut(removal, continued);
   const plan = await withMissingAfter({ config, tls }, planned.plan);
+  if (plan.json.stranded !== undefined) warnOfRestores(removal);
   const isApproved = await approvePlan(context, options, formatForceRemovalPlan(plan), typeNodeNames(nodes));
   if (!isApproved) return { ...head, ok: true, plan: plan.json };
   const asked = requireConfiguredNode(config, options.node ?? plan.asked);
