@@ -4,8 +4,8 @@ import { open, readFile, rm } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { RECLONE_HINT } from "../../core/hints.js";
-import { syncDirectory } from "../../platform/durable_files.js";
-import { CodedError, errorMessage } from "../../platform/errors.js";
+import { syncDirectory, writeFileDurably } from "../../platform/durable_files.js";
+import { CodedError, errorMessage, hasCode } from "../../platform/errors.js";
 import { chownToUser, findInaccessibleDirectory, type OsUser } from "../../platform/os_user.js";
 import { deadlineAfter, pollUntil } from "../../platform/polling.js";
 import { identify, listByDataDir, type ProcessId } from "../../platform/proc_table.js";
@@ -229,7 +229,12 @@ async function prepareAccess(
  */
 async function writeStandbySignal(dataDir: string, user: OsUser): Promise<void> {
   const path = join(dataDir, "standby.signal");
-  const handle = await open(path, "a", 0o600);
+  const handle = await open(path, "a", 0o600).catch((error: unknown) => {
+    if (!hasCode(error, "EACCES")) throw error;
+    return null;
+  });
+  // An administrator has created the file as root.
+  if (handle === null) return writeFileDurably({ path, content: "", user });
   try {
     await handle.sync();
   } finally {
