@@ -3,7 +3,7 @@
 import { lastCopyHint } from "../hints.js";
 import type { Problem } from "../messages/postgres_facts.js";
 import type { State } from "../state/state.js";
-import { isFormerMember } from "./adoption.js";
+import { hasLostState } from "./adoption.js";
 import { hasActiveLeader } from "./leaders.js";
 import { reachableMembers } from "./membership.js";
 import { postgresState } from "./postgres.js";
@@ -16,7 +16,7 @@ export function lastCopyProblems(state: State): readonly Problem[] {
   const { data, unmanaged } = volatile.postgres;
   const hasOwnData = durable.hadData && data !== "absent" && data !== "wrong_system_id";
   const canLead = hasVote(state) && !volatile.notMember && !isUpgrading && postgresState(state) !== "failed";
-  if (unmanaged === null ? !hasOwnData || canLead : !isFormerMember(unmanaged)) return [];
+  if (unmanaged === null ? !hasOwnData || canLead : !hasLostState(state, config.self)) return [];
   const others = reachableMembers(state);
   if (
     others.some(({ voter, witness, systemIdentifier }) => voter && witness === undefined && systemIdentifier !== null)
