@@ -28,7 +28,7 @@ reachable, another member does not respond, or a normal election is possible.
 
 --keep needs only the node's data directory and its running sidecar. It first replays any later WAL from the archive
 and the reachable nodes, and then force-removes all other members. It is implied if no remaining data node can vote, or
-if the archive continues the WAL of the only one. If it is interrupted, run it again.
+if the archive continues the WAL of the only remaining member. If it is interrupted, run it again.
 
 Exit codes: 0 success, 1 no node removed or outcome unknown (see the message), 3 no sidecar responded,
 4 refused with no changes, 130 interrupted (the message states whether the request continues).`;

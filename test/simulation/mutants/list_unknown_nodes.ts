@@ -43,7 +43,7 @@ export const UNKNOWN_NODE_MUTANTS: readonly Mutant[] = [
   {
     name: "unknown-node-ruleset-trusted",
     file: MEMBERSHIP,
-    find: "      if (!isTrusted(id) && !listsMember(rules, id, status.incarnation)) return true;\n",
+    find: "      if (!isSurvivor && !isTrusted(id) && !listsMember(rules, id, status.incarnation)) return true;\n",
     replace: "",
     why: "A ruleset reported by an unknown node does not establish membership",
     script: "unknown_node_status_ignored.txt",

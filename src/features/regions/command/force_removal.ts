@@ -69,7 +69,7 @@ export async function forceRemove(
   if (keep !== undefined) return removeAllBut(removal, keep);
   const survivor = bestCopy(reports);
   const isComplete = reports.length === inspected.length && dataVoters(reports).length === 0;
-  if (survivor === undefined || !isComplete) return removeByElection(removal);
+  if (survivor === undefined || survivor.is_removed || !isComplete) return removeByElection(removal);
   const refusal = checkNamedNodes(
     responses,
     nodes,
@@ -162,7 +162,7 @@ async function showSources(
     ({ name, use }) => use === "used" && reports.some((each) => each.node === name && each.is_voter),
   );
   const isStranded = !isReached || plan.json.stranded !== undefined;
-  if (isContinued && isStranded && voters.length === 1 && compared.obstacle === null) return best.node;
+  if (isContinued && isStranded && plan.json.remaining.length === 1 && compared.obstacle === null) return best.node;
   const advice = `warning: the archive has later commits, which quorate force-remove --keep ${best.node} recovers`;
   printText(
     context,

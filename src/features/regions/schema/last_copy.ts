@@ -13,6 +13,8 @@ const nodeReport = z.object({
   is_witness: z.boolean(),
   /** The node votes as a member, so an election can use its WAL. */
   is_voter: z.boolean(),
+  /** Another side has continued the cluster, so only an explicit `--keep` opens this copy. */
+  is_removed: z.boolean(),
   /** Null without data. */
   system_identifier: z.string().nullable(),
   /** The data directory has the WAL that PostgreSQL needs to reach consistency. */

@@ -70,7 +70,13 @@ const STATES: Record<Standing | LocalPostgres["data"], Row | typeof WITHOUT_DATA
   catching_up: withState({ nonVoter: true }),
   position_only: withState({ nonVoter: true, rewindsFrom: LATER }),
   relocating: withState({ location: "another disk" }),
-  removed: withState({ forceRemoved: true }),
+  removed: {
+    ...withState({ forceRemoved: true }),
+    whileRunning: async (cluster, id) => {
+      await untilAdvised(cluster, "--keep");
+      expect(await forceRemove(cluster, `${cluster.others(id).join(" ")} --yes`)).toMatchObject({ ok: false });
+    },
+  },
   damaged: { whileRunning: promote, continues: true },
   wal_damaged: { whileStopped: byHand(ADD_ROWS) },
   rewind_incomplete: {
@@ -154,7 +160,7 @@ describe("the printed commands open the last copy", await needsRepository("direc
 
   for (const [name, row] of Object.entries({ ...STATES, ...CAUSES })) {
     if (row === WITHOUT_DATA) continue;
-    test(`in state ${name}`, { tags: name === "empty_state_file" ? ["gate-tools"] : [] }, async () => {
+    test(`in state ${name}`, { tags: name === "empty_state_file" ? ["gate"] : [] }, async () => {
       const { cluster, attach, ...nodes } = lost();
       const id = row.survivor === "observer" ? OBSERVER : nodes[row.survivor ?? "follower"];
       await attach(id);

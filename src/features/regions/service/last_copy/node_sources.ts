@@ -5,6 +5,7 @@ import { isLoopback } from "../../../../config/hosts.js";
 import { TERM_REAL_MAX } from "../../../../core/limits.js";
 import { knownMembers } from "../../../../core/view/membership.js";
 import { hasVote } from "../../../../core/view/self.js";
+import { isRemoved } from "../../../../core/view/standing.js";
 import { formatLsn } from "../../../../core/wal/lsn.js";
 import { CodedError } from "../../../../platform/errors.js";
 import { formatMicros } from "../../../../platform/format.js";
@@ -51,6 +52,7 @@ export async function reportNode(context: NodeContext, readWal: () => Promise<Lo
     node: node.id,
     is_witness: node.witness,
     is_voter: durable.hadData && hasVote(state) && !volatile.notMember && !volatile.stopping,
+    is_removed: isRemoved(state),
     system_identifier: node.witness ? durable.systemIdentifier : control && String(control.systemIdentifier),
     is_intact: !isDamaged,
     highest_term: Math.max(...terms.map((term = 0n) => (term > TERM_REAL_MAX ? 0 : Number(term)))),

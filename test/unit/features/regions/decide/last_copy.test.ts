@@ -28,6 +28,7 @@ describe("the best copy", () => {
     node,
     is_witness: false,
     is_voter: false,
+    is_removed: false,
     system_identifier: "1",
     is_intact: true,
     highest_term: timeline,
