@@ -15,10 +15,10 @@ import { swapMarkerPath } from "../../../../postgres/data_replacement/swap.js";
 import type { LocalPostgresOptions, RestoreHost, Restores } from "../../../../postgres/local_options.js";
 import type { Session } from "../../../../postgres/session/session.js";
 import { Job } from "../../../../sidecar/node/jobs.js";
-import type { ClusterRecovery } from "./cluster_recovery.js";
-import { PreviousDataManager } from "./previous_data_manager.js";
 import { type PromotedDirectory, promoteDirectory } from "../../promote_directory.js";
 import { type ClusterRows, NO_CLUSTER_ROWS, readClusterRows, rewriteState } from "../../rewrite_state.js";
+import type { ClusterRecovery } from "./cluster_recovery.js";
+import { PreviousDataManager } from "./previous_data_manager.js";
 import { RestoreSources, type TakenSource } from "./sources.js";
 
 export interface CommitterOptions extends LocalPostgresOptions {

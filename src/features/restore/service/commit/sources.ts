@@ -12,10 +12,10 @@ import { type PreviousData, writePreviousMarker } from "../../../../postgres/dat
 import { readRestores } from "../../../../postgres/rulesets/restore_table.js";
 import type { Instance } from "../../../../postgres/server/instance.js";
 import type { SafeStartOptions } from "../../../../postgres/server/start_options.js";
+import { removeSlots } from "../../promote_directory.js";
 import { OLDER_VERSION_HINT } from "../copy/plan.js";
 import type { RestoredCopy } from "../copy/restored_copy.js";
 import type { PreviousDataManager } from "./previous_data_manager.js";
-import { removeSlots } from "../../promote_directory.js";
 
 interface FoundSource {
   readonly id: string;
