@@ -79,6 +79,7 @@ const REFUSED: Readonly<Record<string, RegExp>> = {
       "restored_detected_by_peers",
       "restored_streams_and_lags",
       "restored_without_status",
+      "rewind_of_a_non_voter",
       "impossible_promises_are_dropped",
       "switchover_best_candidate",
       "switchover_without_a_vote",
