@@ -123,7 +123,7 @@ async function removeAllBut(removal: Removal, id: string): Promise<ForceRemovalJ
   const gone = membersOf(cluster.config.nodes).flatMap((each) => (each.id === id ? [] : [each.id]));
   const steps = [
     ...(node.observer
-      ? [`delete \`observer\` from ${id} in the configuration files, and run quorate reload ${id}`]
+      ? [`delete \`observer\` from ${id} in the configuration files`]
       : []),
     node.backup === undefined ? "take a backup" : "run quorate backup now --type full",
     ...(gone.length === 0 ? [] : [recoveryHint(gone, [id])]),

@@ -132,7 +132,6 @@ async function rebuild({ cluster, leader: returning, attach }: LostCluster, id: 
   const file = parseDocument(await readFile(cluster.home.config, "utf8"));
   file.deleteIn(["nodes", OBSERVER, "observer"]);
   await writeFile(cluster.home.config, file.toString());
-  expect(await paste(cluster, `quorate reload ${id}`)).toMatchObject({ code: 0 });
   const added = cluster.others(id).filter((each) => each !== returning);
   for (const each of added) cluster.start(each);
   for (const each of added) expect(await changeMembership(cluster, "join", each)).toMatchObject({ ok: true });
