@@ -122,9 +122,7 @@ async function removeAllBut(removal: Removal, id: string): Promise<ForceRemovalJ
   const time = outcome.last_copy?.missing_after ?? null;
   const gone = membersOf(cluster.config.nodes).flatMap((each) => (each.id === id ? [] : [each.id]));
   const steps = [
-    ...(node.observer
-      ? [`delete \`observer\` from ${id} in the configuration files`]
-      : []),
+    ...(node.observer ? [`delete \`observer\` from ${id} in the configuration files`] : []),
     node.backup === undefined ? "take a backup" : "run quorate backup now --type full",
     ...(gone.length === 0 ? [] : [recoveryHint(gone, [id])]),
   ];

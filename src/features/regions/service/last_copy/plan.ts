@@ -153,7 +153,7 @@ async function comparePeers({ context, start, self }: Planning, own: OwnWal, arc
       const report = await askPeer(context, node, { kind: "inspect" }, "report");
       reports.push(report);
       const { wal, system_identifier } = report;
-      if (wal === null || system_identifier !== self.system_identifier) return failed("no WAL of this database");
+      if (wal === null || system_identifier !== self.system_identifier) return failed("no usable WAL of this database");
       const ancestors = wal.ancestors.map(({ timeline, end }) => ({ timeline: BigInt(timeline), end: parseLsn(end) }));
       const extent = { history: { timeline: endOf(report).timeline, ancestors }, end: endOf(report), node };
       const read = (number: bigint) => readPeerSegment(context, node, number);
