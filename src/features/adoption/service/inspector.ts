@@ -275,7 +275,11 @@ async function inspectStopped(dataDir: string, control: ControlData): Promise<Se
 }
 
 async function inspectCopy(dataDir: string, control: ControlData, role: CopyRole): Promise<ServerState> {
-  if (role !== "following") return { ...(await inspectStopped(dataDir, control)), primary: role === "nominated" };
+  if (role !== "following") {
+    // The schemas of the source were checked while it ran.
+    const objections = uncleanShutdownBlockers(control);
+    return { ...(await inspectStopped(dataDir, control)), objections, primary: role === "nominated" };
+  }
   const position = { timeline: control.checkpointTimeline, lsn: control.checkpointLsn };
   const reason = "the data still follows a primary on another host";
   const objections = [{ code: "follows_source", reason, nextStep: "run quorate adopt --cutover" }];
