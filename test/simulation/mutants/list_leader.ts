@@ -172,7 +172,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     name: "fencing-queued",
     file: "src/core/term/leadership.ts",
     find: 'if (hasRequestedFence) ctx.background({ kind: "emergency_fence" });',
-    replace: "",
+    replace: "if (hasRequestedFence) {}",
     why: "Fencing does not wait for another PostgreSQL operation (docs/development/leases.md#fencing)",
     script: "lease_fence_behind_an_operation.txt",
   },
