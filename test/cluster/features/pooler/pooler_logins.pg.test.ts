@@ -55,7 +55,7 @@ async function startPooler() {
     );
   };
   await routeTo(postgres.port);
-  const client = () => connect({ host: HOST, port }, LONG_CONNECT_TIMEOUT_MS);
+  const client = (database = "postgres") => connect({ host: HOST, port, database }, LONG_CONNECT_TIMEOUT_MS);
   const admin = await Console.open(bouncerOptions);
   onTestFinished(() => admin.close());
 
@@ -79,7 +79,7 @@ async function startPooler() {
     waitFor("a login to fail", HEAL_MS, async () =>
       (await readFile(join(bouncerOptions.directory, "log"), "utf8")).includes("connect failed"),
     );
-  const idle = await Promise.all(Array.from({ length: 10 }, client));
+  const idle = await Promise.all(Array.from({ length: 10 }, () => client()));
   /** Changes the leader, and returns the distinct outcomes of ten transactions that begin during the first login. */
   const queryDuringFirstLogin = async () => {
     const next = await slowAddress();
@@ -125,6 +125,8 @@ test("after a failed login, queries during the next one wait, or the agent warns
 /** PgBouncer rejects SUSPEND while any database is paused, so these tests need no version that lacks it. */
 async function startWithoutSuspend() {
   const pooler = await startPooler();
+  // PgBouncer retires an automatic database without clients within 333 ms, and no longer counts it as paused.
+  await pooler.client("template1");
   await pooler.admin.query("PAUSE template1");
   return pooler;
 }
