@@ -83,6 +83,22 @@ async function expectClusterRestart(hosts: readonly Host[]): Promise<void> {
   expect(await directories()).toEqual(before);
 }
 
+/** The survivor has only its `pgdata`. */
+async function expectLastCopyOpens(hosts: readonly Host[]): Promise<void> {
+  const { leader, followers } = await healthy(hosts);
+  await Promise.all(hosts.map((host) => host.losePower()));
+  await leader.powerOn();
+  await leader.run(`systemctl stop quorate && rm -r ${pgdata(leader)}/../state && systemctl start quorate`);
+  const whenPossible = async (command: string) => {
+    await vi.waitFor(() => leader.run(`quorate ${command} --dry-run`), HEALTHY);
+    await leader.run(`quorate ${command} --yes`);
+  };
+  await whenPossible(`force-remove --keep ${leader.id}`);
+  await sql(leader, "insert into kept default values");
+  await Promise.all(followers.map((host) => host.powerOn()));
+  await whenPossible(`readmit ${followers.map(({ id }) => id).join(" ")}`);
+}
+
 export async function expectUsualCommands(hosts: readonly Host[]): Promise<void> {
   await sql((await healthy(hosts)).leader, "create table kept ()");
   await expectPostgresKeepsRunning(hosts);
@@ -95,8 +111,9 @@ export async function expectUsualCommands(hosts: readonly Host[]): Promise<void>
   await expectClusterRestart(hosts);
   for (const action of ["stop", "start"])
     await Promise.all(hosts.map((host) => host.run(`systemctl ${action} quorate`)));
+  await expectLastCopyOpens(hosts);
   const { leader } = await healthy(hosts);
-  expect(await sql(leader, "select count(*) from kept")).toBe("2");
+  expect(await sql(leader, "select count(*) from kept")).toBe("3");
   // Only the last leader can become a plain primary.
   await leader.run("quorate pause && systemctl disable --now quorate && quorate uninstall --yes");
 }
