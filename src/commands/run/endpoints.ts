@@ -9,8 +9,10 @@ import type { State } from "../../core/state/state.js";
 import { leaderships } from "../../core/status/leaderships.js";
 import type { Readings } from "../../core/status/readings.js";
 import { mustFenceWithinMs } from "../../core/term/lease_deadlines.js";
+import { isPortReservedForPatroni } from "../../features/adoption/patroni_port.js";
 import type { KubernetesNode } from "../../features/kubernetes/service.js";
 import type { Snapshot } from "../../json_output/status_snapshot.js";
+import { Periodic } from "../../platform/periodic.js";
 import { withTimeout } from "../../platform/polling.js";
 import { isRunning, type ProcessId } from "../../platform/proc_table.js";
 import { ServiceManager, SystemdWatchdog } from "../../platform/systemd/notify.js";
@@ -63,6 +65,7 @@ export interface EndpointsOptions extends Pick<NodeContext, "certificates"> {
 
 /** After this timeout, the metrics that require a PostgreSQL query are omitted. */
 const TIMES_QUERY_TIMEOUT_MS = 500;
+const ADOPTION_POLL_MS = 200;
 
 export class Endpoints {
   private readonly options: EndpointsOptions;
@@ -71,6 +74,7 @@ export class Endpoints {
   private readonly manager: ServiceManager;
   private readonly watchdog: SystemdWatchdog;
   private readonly callbacks: readonly Callback[];
+  private readonly adoptionPolls = new Periodic(() => this.serveIfAdopted(), { intervalMs: ADOPTION_POLL_MS });
   private postgresState: "managed" | "stopping" | "stopped" = "managed";
   /** Set during a planned restart: the server that keeps running, and for how much longer it may. */
   private leftRunning: { readonly postmaster: ProcessId; readonly remainingMs: () => number } | null = null;
@@ -94,10 +98,24 @@ export class Endpoints {
 
   /** Called once the sidecar accepts connections from its peers. */
   async start(): Promise<void> {
-    const { node, http, openPorts, logger } = this.options;
-    // Null if several nodes share this host and the default port, and no port is configured for this one.
-    const { port } = node.http;
+    const { config, node, loop, logger } = this.options;
     await stopResponder(node, httpHost(node));
+    const isReserved = isPortReservedForPatroni(config, node, loop.state);
+    await this.serveHttp(isReserved ? null : node.http.port);
+    if (isReserved) {
+      logger.info("not listening for HTTP until quorate adopt, because Patroni may need the port");
+      this.adoptionPolls.start();
+    }
+    await this.manager.send({ READY: "1", STATUS: "accepting connections from peers" });
+    this.watchdog.start();
+    this.options.recentHistory.start();
+    for (const callback of this.callbacks) callback.start();
+    this.options.kubernetes?.start(this.options.loop, this.source);
+  }
+
+  /** @param port null also if several nodes share this host and the default port, and this one has none configured. */
+  private async serveHttp(port: number | null): Promise<void> {
+    const { node, http, openPorts, logger } = this.options;
     await http.serve(
       port === null
         ? null
@@ -110,11 +128,12 @@ export class Endpoints {
             log: { warn: (text) => logger.warn(text), info: (text) => logger.info(text) },
           },
     );
-    await this.manager.send({ READY: "1", STATUS: "accepting connections from peers" });
-    this.watchdog.start();
-    this.options.recentHistory.start();
-    for (const callback of this.callbacks) callback.start();
-    this.options.kubernetes?.start(this.options.loop, this.source);
+  }
+
+  private async serveIfAdopted(): Promise<void> {
+    if (this.options.loop.state.volatile.postgres.unmanaged !== null) return;
+    void this.adoptionPolls.stop();
+    await this.serveHttp(this.options.node.http.port);
   }
 
   /**
@@ -183,6 +202,7 @@ export class Endpoints {
   }
 
   async close(): Promise<void> {
+    await this.adoptionPolls.stop();
     this.options.recentHistory.close();
     this.options.page.close();
     this.options.httpsCertificate.close();
