@@ -11,6 +11,7 @@ import { collect } from "../cli/arguments/values.js";
 import type { CliContext } from "../cli/context.js";
 import { paintFor } from "../cli/output/terminal.js";
 import { runQuery } from "../cli/query.js";
+import { fetchSilences } from "../features/silences/command.js";
 import type { WhatIfJson } from "../json_output/inspection_schemas.js";
 import type { StatusJson } from "../json_output/schemas.js";
 import { renderExplanation } from "./output/inspection_text.js";
@@ -23,6 +24,7 @@ Examples:
   quorate explain --without rack=r2              simulate losing all nodes with this label
   quorate explain -c quorate.yaml -o json
 
+Also shows each node's longest silence in the last 30 days, and the timings.detect that would tolerate it.
 Queries every node, with a timeout of 3 s, and makes no changes.
 Exit codes: 0 success, regardless of the cluster state, 3 no sidecar responded.`;
 
@@ -51,9 +53,13 @@ async function explain(context: CliContext, { config, tls }: Cluster, options: E
   const start = sidecarStartHint({ config, answers, hosts: context.hosts });
   const explained = explainCluster({ cluster: config.cluster, answers, startHint: start });
   const lost = simulatedLosses(options);
-  return lost.length === 0
-    ? { ...explained, elected: await fetchLeaderElection(config, explained, tls) }
-    : { ...explained, what_if: simulateLoss(mostCurrentStatus(answers), lost) };
+  if (lost.length > 0) return { ...explained, what_if: simulateLoss(mostCurrentStatus(answers), lost) };
+  const unreachable = answers.filter(({ status }) => status === null).map(({ id }) => id);
+  const [elected, silences] = await Promise.all([
+    fetchLeaderElection(config, explained, tls),
+    fetchSilences({ config, tls }, unreachable),
+  ]);
+  return { ...explained, elected, silences };
 }
 
 interface ExplainOptions extends CommonOptions {

@@ -3,6 +3,7 @@ import { parts } from "./parts.js";
 import { restoreRecordShape } from "./restore.js";
 import { statusShape } from "./schemas.js";
 import { settingsDocumentShape } from "./settings.js";
+import { silencesShape } from "./silences.js";
 
 /** The JSON output of `watch`, `history`, `explain` and `uri`. The compatibility rules in schemas.ts apply. */
 
@@ -151,6 +152,8 @@ export const explainShape = z.looseObject({
     .looseObject({ term: count, leader: id, at: z.iso.datetime(), cause: z.string(), chosen: z.string().nullable() })
     .nullable()
     .optional(),
+  /** Absent with `--without`, or if no sidecar has sent its records. */
+  silences: silencesShape.optional(),
   /** Only with `--without`. */
   what_if: whatIfShape.optional(),
 });

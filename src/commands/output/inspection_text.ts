@@ -8,6 +8,7 @@ import { PARTITION_HINT } from "../../core/hints.js";
 import { operatorReason } from "../../core/messages/admin_requests.js";
 import { TRUNCATED } from "../../core/messages/wal_tail.js";
 import { outageLabel, outageLength, type ReportedOutage } from "../../core/status/outages.js";
+import { renderSilences } from "../../features/silences/text.js";
 import type { ExplainJson, HistoryJson } from "../../json_output/inspection_schemas.js";
 import type { RestoreRecordJson } from "../../json_output/restore.js";
 
@@ -112,6 +113,7 @@ export function renderExplanation(explanation: ExplainJson, paint: Paint): strin
   if (explanation.successors !== undefined) lines.push("", `could take over: ${explanation.successors}`);
   if (explanation.copies !== undefined) lines.push("", `copies of the data: ${explanation.copies}`);
   if (explanation.elected != null) lines.push("", electedText(explanation.elected));
+  if (explanation.silences !== undefined) lines.push("", renderSilences(explanation.silences));
   lines.push("", "state reported by each node:", indent(renderFields(nodes.map(({ id, says }) => [id, says]))));
   return lines.join("\n");
 }

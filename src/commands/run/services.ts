@@ -10,6 +10,7 @@ import { regionsService } from "../../features/regions/service.js";
 import { type AutomaticReloadOptions, automaticReloadService } from "../../features/reload/service.js";
 import { fileEditsService } from "../../features/settings/file_edits.js";
 import { ReplicatedSettings } from "../../features/settings/service.js";
+import { silenceService } from "../../features/silences/service.js";
 import { type UpgradeOptions, UpgradeService } from "../../features/upgrade/service.js";
 import { ReplayStaleness } from "../../sidecar/event_loop/replay_staleness.js";
 import { BackgroundChecks, dutyRoleOf } from "../../sidecar/node/background_checks.js";
@@ -96,6 +97,7 @@ export async function createServices(context: NodeContext, options: Options) {
     automaticReloadService({ ...context, ...options }),
     regionsService(context, local, wal, () => options.apply(context, null)),
     outages,
+    await silenceService(context),
     coreReadings(context),
     { readings: () => local.readings() },
     certificateExpiryService(context, local, tls?.files.certificateFile),

@@ -12,8 +12,10 @@ import {
 } from "../../cli/arguments/options.js";
 import { requireDuration } from "../../cli/arguments/values.js";
 import type { CliContext } from "../../cli/context.js";
-import { reportOutcome, runOperation } from "../../cli/operation.js";
+import { printText, reportOutcome, runOperation } from "../../cli/operation.js";
 import { printResult } from "../../cli/output/render.js";
+import { fetchSilences } from "../silences/command.js";
+import { renderSilences } from "../silences/text.js";
 import { adopt } from "./command/adopt.js";
 import { cancelSource, cutOver, followSource } from "./command/adopt_source.js";
 import { type LeaveCluster, leaveNode } from "./command/leave/leave_node.js";
@@ -151,7 +153,13 @@ async function run(context: CliContext, options: AdoptOptions): Promise<void> {
     });
   }
   await runOperation(context, options, {
-    execute: (cluster) => adopt(context, cluster, settings),
+    execute: async (cluster) => {
+      const json = await adopt(context, cluster, settings);
+      if (json === null || !json.dry_run) return json;
+      const silences = await fetchSilences(cluster);
+      if (silences !== undefined) printText(context, options, renderSilences(silences));
+      return { ...json, silences };
+    },
     render: (json) => formatAdoption(json, options.output !== "json"),
   });
 }

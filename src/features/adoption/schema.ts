@@ -3,6 +3,7 @@
 import * as z from "zod";
 import { refusal } from "../../json_output/operation_schemas.js";
 import { parts } from "../../json_output/parts.js";
+import { silencesShape } from "../../json_output/silences.js";
 
 const { id, count } = parts;
 
@@ -30,6 +31,8 @@ export const adoptShape = z.looseObject({
       to_do: z.array(z.looseObject({ reason: z.string(), next_step: z.string() })).optional(),
     })
     .nullable(),
+  /** Only for a dry run of a conversion in place. */
+  silences: silencesShape.optional(),
 });
 
 export type AdoptJson = z.infer<typeof adoptShape>;

@@ -5959,6 +5959,15 @@ export const AdminService = {
     responseSerialize: (value: JsonResponse): Buffer => Buffer.from(JsonResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): JsonResponse => JsonResponse.decode(value),
   },
+  silences: {
+    path: "/quorate.v1.Admin/Silences" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: JsonRequest): Buffer => Buffer.from(JsonRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): JsonRequest => JsonRequest.decode(value),
+    responseSerialize: (value: JsonResponse): Buffer => Buffer.from(JsonResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): JsonResponse => JsonResponse.decode(value),
+  },
   adoptSource: {
     path: "/quorate.v1.Admin/AdoptSource" as const,
     requestStream: false as const,
@@ -6144,6 +6153,7 @@ export interface AdminServer extends UntypedServiceImplementation {
   uninstall: handleUnaryCall<JsonRequest, JsonResponse>;
   upgrade: handleUnaryCall<JsonRequest, JsonResponse>;
   upgradeState: handleUnaryCall<JsonRequest, JsonResponse>;
+  silences: handleUnaryCall<JsonRequest, JsonResponse>;
   adoptSource: handleUnaryCall<JsonRequest, JsonResponse>;
   lastCopy: handleUnaryCall<JsonRequest, JsonResponse>;
   switchover: handleUnaryCall<HandoverRequest, HandoverResponse>;
