@@ -117,7 +117,7 @@ export async function startCluster(
     upgradeBinDir: options.upgradeBinDir,
     password: null,
     sections: options.sections ?? {},
-    commitGuard: options.commitGuard ?? false,
+    commitGuard: options.commitGuard,
     detect: options.detect ?? `${DETECT_DEFAULT_MS}ms`,
     ...(options.walSegment === undefined ? {} : { walSegment: options.walSegment }),
   };

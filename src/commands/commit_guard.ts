@@ -12,14 +12,16 @@ Examples:
   sudo quorate commit-guard install --bin-dir /usr/lib/postgresql/18/bin
 
 Needs a C compiler, make and PostgreSQL's server headers. The module is tested on a temporary server first. Running
-servers are not affected: PostgreSQL loads the module at its next start, if \`postgres.commit_guard\` is true.`;
+servers are not affected: PostgreSQL loads the module at its next start, if \`postgres.commit_guard\` enables it.
+The packages include modules, so this command is needed only if none of them fits.`;
 
 const TEST_EXAMPLES = `
 Examples:
   quorate commit-guard test
   quorate commit-guard test /tmp/quorate_commit_guard.so --bin-dir /usr/lib/postgresql/18/bin`;
 
-const NEXT = "next: set postgres.commit_guard: true, then run quorate reload --all and quorate restart --all --pending";
+const NEXT =
+  "next: set postgres.commit_guard to auto or true, then run quorate reload --all and quorate restart --all --pending";
 const SCHEMA = "quorate.commit_guard/1";
 
 type Result = Pick<CommitGuardJson, "path" | "postgres" | "changed">;
@@ -65,11 +67,11 @@ export function registerCommitGuard({ install, test }: CommitGuardActions): Regi
       });
     subcommand("test")
       .description("test the commit guard on a temporary server")
-      .argument("[file]", "file of the module (default: the installed one)")
+      .argument("[file]", "file of the module (default: the installed one, then the package's)")
       .addHelpText("after", TEST_EXAMPLES)
       .action(async (file: string | undefined, { binDir, output }: Options) => {
         const result = await test(absolute(binDir), absolute(file)).catch(
-          failWith("commit_guard_failed", "the module failed its test"),
+          failWith("commit_guard_failed", "the test of the commit guard failed"),
         );
         const text = `${result.path} works with PostgreSQL ${result.postgres}`;
         printResult(context, { output }, { schema: SCHEMA, ...result }, () => text);

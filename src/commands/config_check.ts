@@ -128,9 +128,31 @@ function describeConfig(config: ClusterConfig, warnings: readonly Problem[]): ob
     founded: config.founded,
     timings: config.timings,
     bounds: timingBounds(config.timings.detect_ms, membersOf(config.nodes).length),
-    nodes: config.nodes,
+    nodes: config.nodes.map(describeNode),
     warnings,
   };
+}
+
+/** `commit_guard` was released as a boolean, so the key's exact value has a field of its own. */
+function describeNode(node: NodeConfig): object {
+  const { commit_guard: setting } = node.postgres;
+  return { ...node, postgres: { ...node.postgres, commit_guard: Boolean(setting), commit_guard_setting: setting } };
+}
+
+const GUARD_TEXTS = [
+  [true, "required"],
+  ["auto", "enabled if a module passes its test"],
+  [false, "disabled: a cancelled commit returns success, and a failover can lose it"],
+  [null, "off, unless the cluster was bootstrapped with it; `postgres.commit_guard: auto` protects cancelled commits"],
+] as const;
+
+function commitGuardFields({ nodes }: ClusterConfig): [string, string][] {
+  const servers = nodes.filter(({ witness }) => !witness);
+  return GUARD_TEXTS.flatMap(([setting, text]): [string, string][] => {
+    const ids = servers.filter(({ postgres }) => postgres.commit_guard === setting).map(({ id }) => id);
+    if (ids.length === 0) return [];
+    return [["commit guard", ids.length === servers.length ? text : `${ids.join(", ")}: ${text}`]];
+  });
 }
 
 function describeSecurity({ insecure, nodes }: ClusterConfig): string {
@@ -266,6 +288,7 @@ function renderConfig(
     ...regionFields(config),
     ...witnessFields(config),
     ...bootstrapFields(config),
+    ...commitGuardFields(config),
     ["sidecar traffic", describeSecurity(config)],
     ...(details ? detailFields(config) : [failover]),
   ];

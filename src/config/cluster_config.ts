@@ -35,7 +35,8 @@ export interface PostgresConfig {
   readonly ident: readonly string[];
   /** Absolute paths of directories with a Unix socket for local clients. */
   readonly socket_dirs: readonly string[];
-  readonly commit_guard: boolean;
+  /** Null if the key is not set: the default depends on the data directory. */
+  readonly commit_guard: boolean | "auto" | null;
   /** The file-only parameters that cluster-wide settings may set nevertheless. */
   readonly allow_cluster_wide: readonly string[];
   readonly analyze_after_promotion: boolean;

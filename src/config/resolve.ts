@@ -98,7 +98,7 @@ export function resolveNode(file: string, top: FileConfig, id: string, passwords
       hba: node.postgres?.hba ?? top.postgres?.hba ?? [],
       ident: node.postgres?.ident ?? top.postgres?.ident ?? [],
       socket_dirs: node.postgres?.socket_dirs ?? top.postgres?.socket_dirs ?? [],
-      commit_guard: node.postgres?.commit_guard ?? top.postgres?.commit_guard ?? false,
+      commit_guard: node.postgres?.commit_guard ?? top.postgres?.commit_guard ?? null,
       allow_cluster_wide: node.postgres?.allow_cluster_wide ?? top.postgres?.allow_cluster_wide ?? [],
       analyze_after_promotion: node.postgres?.analyze_after_promotion ?? top.postgres?.analyze_after_promotion ?? true,
       node_keys: nodeKeysOf(node),

@@ -6,6 +6,7 @@ import { identLines, pastedLines, socketDirs } from "./local_access_schema.js";
 import { regions } from "./regions_schema.js";
 import {
   booleanKey,
+  booleanOrAuto,
   duration,
   hostName,
   integerInRange,
@@ -125,9 +126,9 @@ const postgres = z.strictObject(
       { text: "none" },
     ),
     commit_guard: key(
-      booleanKey("commit_guard"),
-      "Loads the commit guard, which keeps a cancelled or terminated commit waiting for its quorum. `quorate commit-guard install` installs the module. A change needs a restart of PostgreSQL.",
-      { value: false },
+      booleanOrAuto,
+      "Loads the commit guard, which keeps a cancelled or terminated commit waiting for its quorum. If no module passes its test, PostgreSQL starts without it: `auto` then causes a warning, and `true` degrades the cluster. A change between on and off needs a restart of PostgreSQL.",
+      { text: "`auto` if 0.6.0 or later bootstrapped the cluster with the guard, otherwise `false`" },
     ),
     allow_cluster_wide: key(
       z.array(

@@ -10,7 +10,9 @@ export type ValueForm =
   | { readonly kind: "duration"; readonly minMs: number; readonly maxMs: number }
   | { readonly kind: "size"; readonly bounds: Size }
   | { readonly kind: "log_level"; readonly levels: readonly string[] }
-  | { readonly kind: "boolean" | "host" | "name" | "label" | "hba" | "node" | "policy" | "schedule" };
+  | {
+      readonly kind: "boolean" | "boolean_or_auto" | "host" | "name" | "label" | "hba" | "node" | "policy" | "schedule";
+    };
 
 /**
  * Records the form of a type for the generated reference and JSON Schema. Unlike `meta()`, it does not copy the type.
@@ -59,6 +61,14 @@ export const booleanKey = (key: string) =>
     { kind: "boolean" },
     parsedType(readBoolean, invalidValue("true or false", `use \`${key}: true\`, or remove this key`)),
   );
+
+export const booleanOrAuto = withForm(
+  { kind: "boolean_or_auto" },
+  parsedType(
+    (value) => (typeof value === "string" && /^\s*auto\s*$/i.test(value) ? ("auto" as const) : readBoolean(value)),
+    invalidValue("auto, true or false", "use one of them, or remove this key"),
+  ),
+);
 
 export const nonEmpty = (what: string, hint: string) =>
   z.string({ error: invalidValue(what, hint) }).min(1, { error: invalidValue(what, hint) });

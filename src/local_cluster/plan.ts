@@ -57,7 +57,7 @@ export interface ClusterPlan {
   readonly detect?: string;
   /** `postgres.wal_segment_size`, if not the default. */
   readonly walSegment?: string;
-  readonly commitGuard?: boolean;
+  readonly commitGuard?: boolean | undefined;
   /** `rejoin.max_rate`, if not the default. */
   readonly maxRate?: string;
   /** Further top-level sections, such as `backup`. */
@@ -136,7 +136,7 @@ export function configText(plan: ClusterPlan): string {
       ...(plan.binDir === null ? {} : { bin_dir: plan.binDir }),
       upgrade_bin_dir: plan.upgradeBinDir,
       ...(plan.walSegment === undefined ? {} : { wal_segment_size: plan.walSegment }),
-      ...(plan.commitGuard ? { commit_guard: true } : {}),
+      ...(plan.commitGuard === undefined ? {} : { commit_guard: plan.commitGuard }),
       settings: plan.settings,
       ...(plan.password === null
         ? { hba: [`host all all ${HOST}/32 trust`] }

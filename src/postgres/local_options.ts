@@ -1,3 +1,4 @@
+import type { GuardMode } from "./commit_guard/mode.js";
 import type { LogEvent } from "../core/messages/effects.js";
 import type { OpId, PostgresAction, PostgresReport, RunningPostgres, ServerReport } from "../core/messages/postgres.js";
 import type { MigrationStatus, ReportProblems, RuleDigests, StartupData } from "../core/messages/postgres_facts.js";
@@ -32,8 +33,8 @@ export interface LocalPostgresOptions {
   /** `timings.detect`, from which the limits for operations without progress are derived. */
   readonly detectMs?: number;
   readonly analyzeAfterPromotion?: boolean;
-  /** `postgres.commit_guard`. */
-  readonly commitGuard?: boolean;
+  /** `postgres.commit_guard`, or null if it is not set. */
+  readonly commitGuard?: GuardMode | null;
   readonly walSegmentSizeMb?: number;
   /** Called when this node bootstraps a cluster. */
   readonly localeRequirement?: () => LocaleRequirements;

@@ -60,7 +60,7 @@ describe("the commit guard in a cluster", { ...NEEDS_COMPILER, timeout: 3 * HEAL
     expect(await falseSuccesses(context, true)).toEqual([]);
   });
 
-  test("control: an installed module is not loaded without the key, and rows are lost", async (context) => {
+  test("control: an installed module is not loaded if the key is false, and rows are lost", async (context) => {
     expect(await falseSuccesses(context, false)).toEqual(
       expect.arrayContaining(["cancel", "cancel, SELECT", "cancel, DO NOTHING", "terminate, DO NOTHING"]),
     );

@@ -53,6 +53,8 @@ function typeOf({ form, type, properties }: Annotated): string {
       return "list or string";
     case "schedule":
       return "section, or `off`";
+    case "boolean_or_auto":
+      return "boolean, or `auto`";
     case "boolean":
     case "host":
     case "node":

@@ -44,6 +44,11 @@ function oneWordOf(words: readonly string[], synonyms: readonly string[] = []): 
 
 const VARIABLE: Json = { $ref: "#/definitions/variable" };
 const RULE: Json = { $ref: "#/definitions/rule" };
+const BOOLEANS: readonly Json[] = [
+  { type: "boolean" },
+  text(`^\\s*${anyCase(["true", "yes", "on", "false", "no", "off"])}\\s*$`),
+  VARIABLE,
+];
 const SCALARS: readonly Json[] = [{ type: "string" }, { type: "number" }, { type: "boolean" }];
 /** Without quotes, YAML reads `[fe80::1]` as a list. */
 const HOSTS: readonly Json[] = [
@@ -95,7 +100,9 @@ function spellingsOf(form: ValueForm, base: Json): readonly Json[] {
         VARIABLE,
       ];
     case "boolean":
-      return [{ type: "boolean" }, text(`^\\s*${anyCase(["true", "yes", "on", "false", "no", "off"])}\\s*$`), VARIABLE];
+      return BOOLEANS;
+    case "boolean_or_auto":
+      return [...oneWordOf(["auto"]), ...BOOLEANS];
     case "duration":
       return [text(`^\\s*\\d+(\\.\\d{1,3})?\\s*${TIME_UNITS}\\s*$`), VARIABLE];
     case "size": {

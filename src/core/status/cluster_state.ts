@@ -43,6 +43,8 @@ export const WARNING_CODES: readonly unknown[] = [
   // `automatic.reload` performs the restart that raises a limit only in a healthy cluster.
   "capacity_low",
   "certificate_renewal_due",
+  // `postgres.commit_guard: true` reports other codes.
+  "commit_guard_unavailable",
   // Any role can cause it, and it may be intended.
   "durability_waived",
   // Any role with CREATEDB can cause it.

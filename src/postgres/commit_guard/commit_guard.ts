@@ -10,7 +10,8 @@ import type { SafeStartOptions } from "../server/start_options.js";
 import { oneRow } from "../session/runner.js";
 import { dataDirConfValue } from "../validation/parts.js";
 import { libraryEntry } from "./location.js";
-import { failedProblem, OVERRIDDEN, startFailedProblem } from "./problems.js";
+import { type GuardMode, guardMode } from "./mode.js";
+import { asWarning, failedProblem, OVERRIDDEN, startFailedProblem } from "./problems.js";
 import { ModuleVerifier, type Verdict } from "./verifier.js";
 
 export const PRELOAD_PARAMETER = "shared_preload_libraries";
@@ -21,8 +22,8 @@ const ABORT_POLL_MS = 20;
 const GUARDED_ATTEMPTS = 2;
 
 interface CommitGuardOptions {
-  /** `postgres.commit_guard`. */
-  readonly commitGuard?: boolean;
+  /** `postgres.commit_guard`, or null if it is not set. */
+  readonly commitGuard?: GuardMode | null;
   readonly reportProblems: (source: string, problems: readonly Problem[]) => void;
   readonly warn: (text: string, cause: unknown) => void;
 }
@@ -31,6 +32,8 @@ export class CommitGuard {
   private readonly verifier: ModuleVerifier;
   /** Set while a server runs that did not start with a module that passed its test. */
   private startFailure: Problem | null = null;
+  /** As of the last start or check. A clone or a restore can change it. */
+  private mode: GuardMode = false;
   private reported: Problem | undefined;
 
   constructor(
@@ -62,17 +65,19 @@ export class CommitGuard {
 
   /**
    * Returns the options for the configuration file of a running server. A loaded module stays in it even if its file is
-   * gone, because a pending restart would invite the operator to end the protection.
+   * gone, because a pending restart would invite the operator to end the protection. It also stays if the next
+   * start will use another file, so that an upgrade of the package causes no restart.
    */
   async forRunning({ running }: Instance, start: SafeStartOptions): Promise<SafeStartOptions> {
-    if (this.options.commitGuard !== true) return start;
-    const path = (await this.usableModule(start)) ?? running.commitGuard;
+    const usable = await this.usableModule(start);
+    if (this.mode === false) return start;
+    const path = running.commitGuard ?? usable;
     return path === undefined ? start : withModule(start, path);
   }
 
   /** Whether the server has loaded a tested module. Absent if it has not, and the guard is disabled. */
   async observe({ running, observer }: Instance): Promise<{ readonly commitGuard?: boolean }> {
-    if (running.commitGuard === undefined) return this.options.commitGuard === true ? { commitGuard: false } : {};
+    if (running.commitGuard === undefined) return this.mode === false ? {} : { commitGuard: false };
     const { names } = await oneRow<{ names: string }>(
       observer,
       `select current_setting('${PRELOAD_PARAMETER}') as names`,
@@ -81,15 +86,20 @@ export class CommitGuard {
   }
 
   private async usableModule(start: SafeStartOptions): Promise<string | undefined> {
-    if (this.options.commitGuard !== true) return undefined;
-    const verdict = this.startFailure ?? ((await isOverridden(start)) ? OVERRIDDEN : await this.awaitVerdict(start));
-    const problem = typeof verdict === "string" ? undefined : verdict;
+    this.mode = await guardMode(this.options.commitGuard ?? null, start.dataDir);
+    const verdict = this.mode === false ? undefined : await this.verdictFor(start);
+    const failure = typeof verdict === "string" ? undefined : verdict;
+    const problem = failure !== undefined && this.mode === "auto" ? asWarning(failure) : failure;
     if (problem?.text !== this.reported?.text) {
       this.reported = problem;
       if (problem !== undefined) this.options.warn(`${problem.text}. Hint: ${problem.next}`, problem.code);
       this.options.reportProblems("commit_guard", problem === undefined ? [] : [problem]);
     }
     return typeof verdict === "string" ? verdict : undefined;
+  }
+
+  private async verdictFor(start: SafeStartOptions): Promise<Verdict> {
+    return this.startFailure ?? ((await isOverridden(start)) ? OVERRIDDEN : this.awaitVerdict(start));
   }
 
   /** Fencing and a shutdown wait for a start in progress, so they end this wait. */

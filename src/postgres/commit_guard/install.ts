@@ -9,7 +9,7 @@ import { chooseOsUser } from "../../platform/os_user.js";
 import { programOutput, runProgram } from "../../platform/run_program.js";
 import { switchUserPermanently } from "../../platform/switch_user.js";
 import { type Binaries, findBinaries } from "../binaries/binaries.js";
-import { MODULE_NAME, modulePath, pgConfig } from "./location.js";
+import { MODULE_NAME, ModuleLocator, modulePath, NO_MODULE, pgConfig } from "./location.js";
 import { proveCommitGuard } from "./proof.js";
 
 /** Gives up root permanently, because the test writes in directories that PostgreSQL's OS user can modify. */
@@ -17,10 +17,17 @@ export async function testCommitGuard(binDir: string | null, file: string | null
   const user = await chooseOsUser({});
   const binaries = await findBinaries({ configured: binDir, user });
   if (user.drop) switchUserPermanently(user);
-  const path = file ?? (await modulePath(binaries));
-  const dir = await mkdtemp(join(tmpdir(), "quorate-guard-"));
-  await proveCommitGuard({ binaries, user: { ...user, drop: false }, path, dir });
-  return { path, postgres: binaries.version };
+  let failure: unknown;
+  for (const path of file === null ? await new ModuleLocator().find(binaries) : [file]) {
+    const dir = await mkdtemp(join(tmpdir(), "quorate-guard-"));
+    try {
+      await proveCommitGuard({ binaries, user: { ...user, drop: false }, path, dir });
+      return { path, postgres: binaries.version };
+    } catch (error) {
+      failure ??= error;
+    }
+  }
+  throw failure ?? new Error(`${NO_MODULE} for PostgreSQL ${binaries.major}`);
 }
 
 /**

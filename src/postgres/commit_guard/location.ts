@@ -1,4 +1,6 @@
+import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
+import { fileURLToPath } from "node:url";
 import { programOutput } from "../../platform/run_program.js";
 import type { Binaries } from "../binaries/binaries.js";
 
@@ -16,6 +18,33 @@ export async function modulePath(binaries: Binaries): Promise<string> {
   const dir = process.env.QUORATE_COMMIT_GUARD_DIR || (await pgConfig(binaries, "--pkglibdir"));
   return resolve(dir, `${MODULE_NAME}.so`);
 }
+
+/** The path of a package's module, relative to the application's directory. */
+export const prebuiltName = (major: number): string => `commit_guard/prebuilt/${major}/${MODULE_NAME}.so`;
+
+/** This code runs directly in dist. The path changes with every upgrade of the package. */
+export function prebuiltPath({ major }: Binaries): string {
+  return fileURLToPath(new URL(`../${prebuiltName(major)}`, import.meta.url));
+}
+
+/** Remembers the answer of pg_config, because the sidecar searches every few seconds. */
+export class ModuleLocator {
+  private installed: { readonly binDir: string; readonly path: string } | null = null;
+
+  /** Returns the modules that exist for these binaries: the one built on this host, then the package's. */
+  async find(binaries: Binaries): Promise<string[]> {
+    const { binDir } = binaries;
+    if (this.installed?.binDir !== binDir) {
+      const canLocate = process.env.QUORATE_COMMIT_GUARD_DIR || existsSync(join(binDir, "pg_config"));
+      // A failing pg_config must not hide the package's module. `quorate commit-guard install` reports its error.
+      const path = canLocate ? await modulePath(binaries).catch(() => null) : null;
+      this.installed = path === null ? null : { binDir, path };
+    }
+    return [...(this.installed === null ? [] : [this.installed.path]), prebuiltPath(binaries)].filter(existsSync);
+  }
+}
+
+export const NO_MODULE = "no module is installed, and this build of Quorate includes none";
 
 /** The path as an element of `shared_preload_libraries`. */
 export function libraryEntry(path: string): string {

@@ -5,7 +5,7 @@ import type { Problem } from "../../core/messages/postgres_facts.js";
 import { writeFileDurably } from "../../platform/durable_files.js";
 import { readIfExists } from "../../platform/exists.js";
 import { makeServerDir, type SafeStartOptions } from "../server/start_options.js";
-import { modulePath } from "./location.js";
+import { ModuleLocator, NO_MODULE, prebuiltPath } from "./location.js";
 import { failedProblem, missingProblem } from "./problems.js";
 import { proveCommitGuard } from "./proof.js";
 
@@ -20,20 +20,31 @@ let lastTest: Promise<unknown> = Promise.resolve();
 
 /** Tests each pair of a module and a server binary once, and stores a success across restarts. */
 export class ModuleVerifier {
-  private location: { readonly binDir: string; readonly path: string } | null = null;
-  private known: { readonly digest: string; verdict: Promise<Verdict>; testedMs: number } | null = null;
+  private readonly locator = new ModuleLocator();
+  /** By the module's path. */
+  private readonly known = new Map<string, { readonly digest: string; verdict: Promise<Verdict>; testedMs: number }>();
 
   constructor(private readonly closing: AbortSignal) {}
 
-  /** Never rejects. */
+  /** Returns the first module that passes. Never rejects. */
   async verify(start: SafeStartOptions): Promise<Verdict> {
+    let problem: Problem | undefined;
+    for (const path of await this.locator.find(start.binaries)) {
+      const verdict = await this.verifyFile(start, path);
+      if (typeof verdict === "string") return verdict;
+      problem ??= verdict;
+    }
+    return problem ?? missingProblem(start.binaries, NO_MODULE);
+  }
+
+  private async verifyFile(start: SafeStartOptions, path: string): Promise<Verdict> {
     const { binaries } = start;
     const { binDir } = binaries;
     try {
-      if (this.location?.binDir !== binDir) this.location = { binDir, path: await modulePath(binaries) };
-      const { path } = this.location;
       const [module, { size, mtimeMs }] = await Promise.all([readFile(path), stat(join(binDir, "postgres"))]);
-      const digest = createHash("sha256").update(module).update(`${path} ${binDir} ${size} ${mtimeMs}`).digest("hex");
+      // A new package with the same module needs no new test.
+      const origin = path === prebuiltPath(binaries) ? "prebuilt" : path;
+      const digest = createHash("sha256").update(module).update(`${origin} ${binDir} ${size} ${mtimeMs}`).digest("hex");
       return await this.verdictOn(start, path, digest);
     } catch (error) {
       return missingProblem(binaries, error);
@@ -41,9 +52,12 @@ export class ModuleVerifier {
   }
 
   private async verdictOn(start: SafeStartOptions, path: string, digest: string): Promise<Verdict> {
-    if (this.known?.digest !== digest)
-      this.known = { digest, verdict: this.test(start, path, digest), testedMs: performance.now() };
-    const { known } = this;
+    const before = this.known.get(path);
+    const known =
+      before?.digest === digest
+        ? before
+        : { digest, verdict: this.test(start, path, digest), testedMs: performance.now() };
+    this.known.set(path, known);
     const verdict = await known.verdict;
     if (verdict !== path && performance.now() - known.testedMs > RETRY_MS) {
       known.testedMs = performance.now();

@@ -15,6 +15,7 @@ import { diagnoseRefusal } from "../rulesets/refusal.js";
 import { asReplicatedFault } from "../rulesets/replicated_fault.js";
 import { writeRecord } from "../rulesets/write_record.js";
 import { beginArchiving } from "../server/archiving.js";
+import { markNewCluster } from "../commit_guard/mode.js";
 import { bootstrapDataDir } from "../server/bootstrap.js";
 import { STOP_DEADLINE_MS } from "../server/instance.js";
 import { chooseLocale, LOCALE_UNCONFIRMED } from "../server/locale.js";
@@ -176,6 +177,7 @@ export class Leading {
       locale,
       ...(walSegmentSizeMb === undefined ? {} : { walSegmentSizeMb }),
     });
+    await markNewCluster(this.options.commitGuard ?? null, start);
     reportProblems("locale", problems);
     for (const { text } of problems) warn(text, null);
     if (movedTo !== null)

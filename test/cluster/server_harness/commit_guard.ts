@@ -1,10 +1,11 @@
 import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
-import { chmod, cp, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { chmod, cp, mkdtemp, readFile, rm, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { onTestFinished, vi } from "vitest";
+import type { Binaries } from "../../../src/postgres/binaries/binaries.js";
 import { buildCommitGuard } from "../../../src/postgres/commit_guard/install.js";
-import { MODULE_NAME, pgConfig } from "../../../src/postgres/commit_guard/location.js";
+import { MODULE_NAME, pgConfig, prebuiltName } from "../../../src/postgres/commit_guard/location.js";
 import { skipUnless } from "../../support/runner/skip.js";
 import { clusterBinaries } from "../harness/binaries.js";
 
@@ -44,6 +45,21 @@ export async function buildModule(edit?: readonly [from: string, to: string]): P
   if (!source.includes(edit[0])) throw new Error(`could not find "${edit[0]}" in the module's source`);
   await writeFile(file, source.replace(...edit));
   return buildCommitGuard(copy, binaries, dir);
+}
+
+/** Returns a directory with this build, laid out as in a package, but with no module. */
+export async function copyApplication(): Promise<string> {
+  const [root, dir] = [join(SOURCE_DIR, ".."), await executableDir()];
+  for (const name of ["bin", "dist", "package.json"]) await cp(join(root, name), join(dir, name), { recursive: true });
+  await symlink(join(root, "node_modules"), join(dir, "node_modules"));
+  return dir;
+}
+
+export async function addPrebuilt(application: string, target: Binaries): Promise<void> {
+  await cp(
+    await buildCommitGuard(SOURCE_DIR, target, await executableDir()),
+    join(application, prebuiltName(target.major)),
+  );
 }
 
 export async function installModule(): Promise<void> {

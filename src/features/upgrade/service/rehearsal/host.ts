@@ -7,6 +7,7 @@ import { CodedError, errorMessage } from "../../../../platform/errors.js";
 import { exists, ifExists } from "../../../../platform/exists.js";
 import { checkHost } from "../../../../postgres/backup_repository/host_check.js";
 import { type Binaries, findBinaries, InvalidBinDir, isExecutable } from "../../../../postgres/binaries/binaries.js";
+import { guardMode } from "../../../../postgres/commit_guard/mode.js";
 import { ModuleVerifier } from "../../../../postgres/commit_guard/verifier.js";
 import { isMountPoint } from "../../../../postgres/data_directory/data_dir.js";
 import {
@@ -53,10 +54,15 @@ export async function checkUpgradeHost(
     const [problem] = repository === undefined ? [] : await checkHost(repository.config, host);
     if (problem !== undefined) throw new CodedError(problem.code, problem.message);
   }
-  if (!node.postgres.commit_guard) return;
+  const mode = await guardMode(node.postgres.commit_guard, start.dataDir);
+  if (mode === false) return;
   // The result is stored, so the first start of the new version does not wait for this test.
-  const verdict = await new ModuleVerifier(signal).verify({ ...start, binaries });
-  if (typeof verdict !== "string") throw new CodedError(verdict.code, `${verdict.text}. Hint: ${verdict.next}.`);
+  const verifier = new ModuleVerifier(signal);
+  const verdict = await verifier.verify({ ...start, binaries });
+  if (typeof verdict === "string") return;
+  // A node that has no usable module now loses no protection.
+  if (mode === "auto" && typeof (await verifier.verify(start)) !== "string") return;
+  throw new CodedError(verdict.code, `${verdict.text}. Hint: ${verdict.next}, or set postgres.commit_guard: false.`);
 }
 
 /** The swap follows the decision, so whatever could prevent it must be found here. */
