@@ -19,6 +19,8 @@ export interface SetupHost {
   run(program: string, args: readonly string[]): Promise<CommandOutcome>;
   /** Runs `quorate config check --node` in a child process, because that command permanently drops root privileges. */
   checkConfig(file: string, node: string): Promise<CommandOutcome>;
+  /** Runs `quorate commit-guard test`, which drops them too. */
+  testCommitGuard(binDir: string): Promise<CommandOutcome>;
   /** Returns the PostgreSQL installation that the sidecar would use. @throws if there is none. */
   findPostgres(node: NodeConfig): Promise<{ readonly binDir: string; readonly version: string }>;
   /** Returns the OS user that the sidecar would run as. */
@@ -37,6 +39,7 @@ export function systemdHost(): SetupHost {
     environmentFile: "/etc/default/quorate",
     run,
     checkConfig: (file, node) => run(process.execPath, [...quorate, "config", "check", file, "--node", node]),
+    testCommitGuard: (binDir) => run(process.execPath, [...quorate, "commit-guard", "test", "--bin-dir", binDir]),
     findUser: async (node) => (await nodeUser()).resolveNodeUser(node),
     findPostgres: async (node) => {
       const { findNodeBinaries, resolveNodeUser } = await nodeUser();

@@ -7,6 +7,7 @@ import { isLoopback, isOnThisHost } from "../../../config/hosts.js";
 import { errorMessage, hasCode } from "../../../platform/errors.js";
 import { exists } from "../../../platform/exists.js";
 import { hostResolver } from "../../../platform/host_resolver.js";
+import { shellQuote } from "../../../platform/shell_quote.js";
 import { type SetupHost, unitProperty } from "./host.js";
 
 const refused = (code: string, message: string) => new CommandFailed(EXIT.refused, code, message);
@@ -43,6 +44,14 @@ export async function requirePostgres(host: SetupHost, node: NodeConfig): Return
   return host.findPostgres(node).catch((error: unknown) => {
     throw refused(errorCodeOf(error, "postgres_not_installed"), errorMessage(error));
   });
+}
+
+/** Returns a warning if the configuration enables the commit guard, and no module works with these binaries. */
+export async function checkCommitGuard(host: SetupHost, node: NodeConfig, binDir: string): Promise<string | null> {
+  if (!node.postgres.commit_guard) return null;
+  const { ok, stderr } = await host.testCommitGuard(binDir);
+  if (ok) return null;
+  return `${stderr.split("\n")[0]}. Hint: build it with quorate commit-guard install --bin-dir ${shellQuote(binDir)}`;
 }
 
 /** Binds the port briefly, on the addresses on which the node will listen. */

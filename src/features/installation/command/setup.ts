@@ -16,6 +16,7 @@ import { withFounded } from "./config_template.js";
 import { type SetupHost, unitProperty } from "./host.js";
 import {
   checkAddress,
+  checkCommitGuard,
   checkPorts,
   checkStoppedPostgres,
   isPortInUse,
@@ -53,6 +54,7 @@ export async function setUpHost(context: AdminContext, host: SetupHost, request:
   const warnings = [await checkAddress(config, node, context.hosts), await checkStoppedPostgres(host, node)];
   const postgres = node.witness ? null : await requirePostgres(host, node);
   const service = isRunning ? null : await checkPorts(host, node, postgres?.binDir ?? null, request.disablePostgres);
+  if (postgres !== null) warnings.push(await checkCommitGuard(host, node, postgres.binDir));
   for (const warning of warnings) if (warning !== null) writeLines(context.stderr, `warning: ${warning}`);
 
   const created = await installFiles(context, host, bundle, missing);

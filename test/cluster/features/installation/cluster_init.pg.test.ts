@@ -16,6 +16,7 @@ import { cli, errorCode } from "../../../unit/cli/cli_run.js";
 import { HEAL_MS } from "../../harness/cluster.js";
 import { quorate } from "../../harness/command.js";
 import { waitFor } from "../../harness/waiting.js";
+import { privateModulePath } from "../../server_harness/commit_guard.js";
 
 /** A host whose /etc is a directory of the test, and whose service manager starts a real sidecar. */
 function loopbackHost(paths: ClusterPaths, id: string): SetupHost {
@@ -35,12 +36,18 @@ function loopbackHost(paths: ClusterPaths, id: string): SetupHost {
       const { code, ...output } = await quorate(["config", "check", file, "--node", node]);
       return { ok: code === 0, ...output };
     },
+    testCommitGuard: async (binDir) => {
+      const { code, ...output } = await quorate(["commit-guard", "test", "--bin-dir", binDir], HEAL_MS);
+      return { ok: code === 0, ...output };
+    },
     findUser: async () => ({ name: "postgres", gid: process.getgid?.() ?? 0 }),
     findPostgres: () => findBinaries(),
   };
 }
 
 test("three nodes bootstrap from the bundles of `quorate init`, and then set `founded`", NEEDS_LINUX, async () => {
+  // Setup succeeds, and the cluster becomes healthy, although the hosts have no commit guard.
+  await privateModulePath();
   const paths = await createClusterDir(undefined);
   onTestFinished(async () => expect(await destroyLocalCluster(paths)).toEqual([]));
   await mkdir(paths.logs, { recursive: true });
@@ -68,7 +75,11 @@ test("three nodes bootstrap from the bundles of `quorate init`, and then set `fo
 
   for (const run of await Promise.all([...nodes.keys()].map((id) => setup(id, `${HEAL_MS}ms`)))) {
     expect(run).toMatchObject({ code: 0 });
-    expect(setupShape.parse(JSON.parse(run.stdout))).toMatchObject({ bootstrapped: true, founded: true });
+    expect(setupShape.parse(JSON.parse(run.stdout))).toMatchObject({
+      bootstrapped: true,
+      founded: true,
+      warnings: expect.arrayContaining([expect.stringContaining("commit-guard install")]),
+    });
   }
   for (const id of nodes.keys()) expect(await installed(id)).toMatchObject({ config: { founded: true } });
   expect(JSON.parse((await setup("n1", "1m")).stdout)).toMatchObject({ created: [], founded: true });

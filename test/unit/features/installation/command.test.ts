@@ -68,7 +68,7 @@ describe("quorate init", () => {
       config: {
         founded: true,
         nodes: Array(3).fill({
-          postgres: { settings: { shared_buffers: "1GB" }, socket_dirs: ["/var/run/postgresql"] },
+          postgres: { settings: { shared_buffers: "1GB" }, socket_dirs: ["/var/run/postgresql"], commit_guard: "auto" },
         }),
       },
     });

@@ -56,6 +56,7 @@ async function start(id = "n1") {
       return { ok: reply !== undefined, stdout: (await reply?.()) ?? "", stderr: "" };
     },
     checkConfig: async () => ({ ok: true, stdout: "", stderr: "" }),
+    testCommitGuard: async () => ({ ok: true, stdout: "", stderr: "" }),
     findUser: async () => ({ name: "postgres", gid: process.getgid?.() ?? 0 }),
     findPostgres: async () => ({ binDir: "/usr/lib/postgresql/15/bin", version: "15.1" }),
   };
@@ -95,6 +96,15 @@ describe("quorate setup", () => {
     });
     expect(JSON.parse((await setup(["--no-start"])).stdout)).toMatchObject({ created: [] });
     expect(await snapshot(etc)).toEqual(installed);
+  });
+
+  test("succeeds with one more line if no commit guard fits", async () => {
+    const { setup } = await start();
+    const { warnings } = JSON.parse((await setup(["--no-start"])).stdout);
+    const testCommitGuard = async () => ({ ok: false, stdout: "", stderr: "wrong version\nerror code: x" });
+    const { code, stdout } = await setup(["--no-start"], { testCommitGuard });
+    const hint = expect.stringMatching(/^wrong version.*commit-guard install --bin-dir \S+15\/bin$/);
+    expect([code, JSON.parse(stdout).warnings]).toEqual([0, [...warnings, hint]]);
   });
 
   test.each([
