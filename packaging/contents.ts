@@ -3,6 +3,7 @@ import { lstatSync, mkdirSync, readdirSync, readFileSync, readlinkSync, symlinkS
 import { dirname, join } from "node:path";
 import { gzipSync } from "node:zlib";
 import type { Application } from "./application.js";
+import type { Modules } from "./commit_guard.js";
 import { thirdPartyLicenses } from "./components.js";
 import { type Architecture, PACKAGE_VERSION } from "./metadata.js";
 import type { Runtime } from "./runtime.js";
@@ -17,6 +18,7 @@ export interface Build {
   readonly date: number;
   readonly application: Application;
   readonly runtime: Runtime;
+  readonly modules: Modules;
 }
 
 /** Where a format puts things, relative to its prefix. */
@@ -67,9 +69,10 @@ export function packagedUnit(name: string, command: string): string {
     .replace(/^Description=.*\n/m, "$&Documentation=man:quorate(1)\n");
 }
 
-export function stage(prefix: string, layout: Layout, { application, runtime }: Build): void {
+export function stage(prefix: string, layout: Layout, { application, runtime, modules }: Build): void {
   const at = (...path: string[]) => join(prefix, ...path);
   copy(application.dir, at(layout.application));
+  for (const [name, path] of modules.files) copy(path, at(layout.application, name));
   for (const file of runtime.files)
     writeFile(
       at(layout.application, "runtime", file),

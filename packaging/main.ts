@@ -3,6 +3,7 @@ import { copyFileSync, existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } 
 import { basename, join } from "node:path";
 import { Command, InvalidArgumentError } from "@commander-js/extra-typings";
 import { buildApplication } from "./application.js";
+import { ModuleBuilder } from "./commit_guard.js";
 import { billOfMaterials } from "./components.js";
 import { buildDeb } from "./deb.js";
 import { ARCHITECTURES, type Architecture, NODE_VERSION, sourceDate, VERSION } from "./metadata.js";
@@ -52,6 +53,7 @@ const options = new Command("npm run package --")
     matching(/^\d+\.\d+\.\d+$/, "X.Y.Z"),
     NODE_VERSION,
   )
+  .option("--require-commit-guard", "fail if a module of the commit guard cannot be built, instead of omitting it")
   .parse()
   .opts();
 
@@ -92,8 +94,13 @@ runMain(() => {
   try {
     const application = buildApplication(join(work, "application"));
     const date = sourceDate();
+    const builder = new ModuleBuilder(join(work, "modules"));
     for (const { arch, runtime } of targets) {
-      const build = { arch, runtime, application, date, release: Number(options.release) };
+      const modules = builder.build(arch, runtime.glibc);
+      if (options.requireCommitGuard && modules.omissions.length > 0)
+        throw new BuildError(modules.omissions.join("\n"));
+      for (const omission of modules.omissions) process.stderr.write(`warning: ${omission}\n`);
+      const build = { arch, runtime, modules, application, date, release: Number(options.release) };
       for (const format of formats) publish(FORMATS[format].build(build, join(work, `${format}-${arch}`)), out);
       const sbom = join(work, `quorate-${VERSION}-linux-${arch}.cdx.json`);
       writeFile(sbom, billOfMaterials([...runtime.components, ...application.components], arch, date));

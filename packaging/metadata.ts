@@ -6,8 +6,8 @@ import { ROOT, readJson } from "./tools.js";
 export const NODE_VERSION = "24.16.0";
 
 export const ARCHITECTURES = {
-  amd64: { conda: "linux-64", rpm: "x86_64", elf: "Advanced Micro Devices X86-64" },
-  arm64: { conda: "linux-aarch64", rpm: "aarch64", elf: "AArch64" },
+  amd64: { conda: "linux-64", node: "x64", rpm: "x86_64", elf: "Advanced Micro Devices X86-64" },
+  arm64: { conda: "linux-aarch64", node: "arm64", rpm: "aarch64", elf: "AArch64" },
 } as const;
 export type Architecture = keyof typeof ARCHITECTURES;
 

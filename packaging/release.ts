@@ -63,7 +63,7 @@ runMain(() => {
 
   for (const name of arch) {
     const runtime = runtimes === undefined ? [] : ["--runtime", join(runtimes, name)];
-    run("npm", ["run", "-s", "package", "--", "--out", out, "--arch", name, ...runtime]);
+    run("npm", ["run", "-s", "package", "--", "--out", out, "--arch", name, "--require-commit-guard", ...runtime]);
   }
   run("npm", ["pack", "--silent", "--pack-destination", out]);
   // The npm tarball has its own list, because it also contains the dependencies that dist does not use.

@@ -23,8 +23,10 @@ const INSTALL_HINTS = {
 } as const;
 export type Tool = keyof typeof INSTALL_HINTS;
 
+export const isInstalled = (program: string): boolean => spawnSync(program, ["--version"]).error === undefined;
+
 export function requireTools(tools: readonly Tool[]): void {
-  const missing = [...new Set(tools)].filter((tool) => spawnSync(tool, ["--version"]).error !== undefined);
+  const missing = [...new Set(tools)].filter((tool) => !isInstalled(tool));
   if (missing.length > 0)
     throw new BuildError(
       missing.map((tool) => `could not find ${tool} in PATH. Hint: ${INSTALL_HINTS[tool]}.`).join("\n"),

@@ -54,7 +54,7 @@ async function prepare(admin: Host, hosts: readonly Host[]): Promise<void> {
     await host.run("install -d -m 700 /root/.ssh");
     await host.write("/root/.ssh/authorized_keys", key);
     await host.run(`set -e; ${block(PAGE, "Before you begin", "sh")}`);
-    expect((await host.tryRun("command -v node nodejs")).out).toBe("");
+    expect((await host.tryRun("command -v node nodejs cc gcc make")).out).toBe("");
     await host.run("systemctl is-active postgresql@15-main");
   }
 }
@@ -79,6 +79,8 @@ async function expectHealthy(admin: Host): Promise<void> {
   const { nodes, warnings } = statusShape.parse(JSON.parse(await vi.waitFor(status, HEALTHY)));
   expect(nodes.map(({ role }) => role).sort()).toEqual(["follower", "follower", "leader"]);
   expect(warnings).toEqual([]);
+  const guards = async () => statusShape.parse(JSON.parse(await status())).nodes.map((node) => node.commit_guard);
+  await expect.poll(guards, HEALTHY).toEqual([true, true, true]);
 }
 
 async function expectVerifiedProxy(admin: Host, node: Host): Promise<void> {

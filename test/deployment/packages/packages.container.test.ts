@@ -4,6 +4,8 @@ import { homedir, tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { RELEASE_MAJORS } from "../../../packaging/commit_guard.js";
+import { prebuiltName } from "../../../src/postgres/commit_guard/location.js";
 import { listFiles } from "../../../packaging/contents.js";
 import { ARCHITECTURES, NODE_VERSION, VERSION } from "../../../packaging/metadata.js";
 import { ROOT, readJson, readText } from "../../../packaging/tools.js";
@@ -51,7 +53,7 @@ nodes:
 ${[1, 2, 3].map((n) => `  n${n}: { host: 127.0.0.1, port: 744${n}, postgres: { port: 544${n} } }`).join("\n")}
 `;
 
-const TOOLS = needsPrograms("micromamba", "dpkg-deb", "rpmbuild", "readelf");
+const TOOLS = needsPrograms("micromamba", "dpkg-deb", "rpmbuild", "readelf", "gcc");
 
 describe("packages", firstSkip(NEEDS_LINUX, TOOLS), () => {
   let out: string;
@@ -85,6 +87,11 @@ describe("packages", firstSkip(NEEDS_LINUX, TOOLS), () => {
       const leaks = (content: Buffer | string) => paths.some((path) => content.includes(path));
       expect(leaks(header.stdout)).toBe(false);
       expect(listFiles(root).filter((file) => leaks(readFileSync(join(root, file))))).toEqual([]);
+    });
+
+    test("each major version has a commit guard", () => {
+      for (const dir of ["deb/usr/lib/quorate/package", `${TARBALL}/lib/quorate`])
+        expect(listFiles(join(root, dir))).toEqual(expect.arrayContaining(RELEASE_MAJORS.map(prebuiltName)));
     });
 
     test("OpenSSL reads its configuration and modules only from a directory that root owns", () => {
@@ -201,6 +208,8 @@ describe("packages", firstSkip(NEEDS_LINUX, TOOLS), () => {
       test("after a restart, the next installation deletes the unused version", async () => {
         await output(`systemctl restart ${unit}; ${manager.install(3)}`);
         expect((await output(`ls -d ${LIB}/versions/*`)).split("\n")).not.toContain(firstVersion);
+        const guarded = Array(3).fill({ commit_guard: true, pending_restart: [] });
+        await expect.poll(async () => (await status()).nodes, POLL).toMatchObject(guarded);
         await expect.poll(async () => (await host.tryRun("quorate status")).code, POLL).toBe(0);
       });
 
