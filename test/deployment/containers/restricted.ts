@@ -14,7 +14,7 @@ nodes:
   n2: { host: 127.0.0.1, port: 7002, http: { port: 8002 }, postgres: { port: 5002 } }
 policy: majority
 timings: { detect: 4s }
-postgres: { commit_guard: true, superuser: { password_file: password } }`,
+postgres: { superuser: { password_file: password } }`,
   password: "hunter2",
   users: `"postgres" "hunter2"`,
   "pgbouncer.ini": `[databases]

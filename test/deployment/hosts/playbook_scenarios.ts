@@ -152,16 +152,20 @@ export const packageUpgraded: Scenario = {
 };
 
 export const guarded: Scenario = {
-  name: "the playbook builds and enables the commit guard, and replaces a deleted module",
+  name: "a new cluster has the commit guard, and the playbook builds it on request and replaces a deleted module",
   async run(cluster) {
     const expectProtected = async () => {
       const nodes = (await cluster.healthy()).nodes.filter(({ role }) => role !== "witness");
       assert.deepEqual(new Set(nodes.map((node) => node.commit_guard)), new Set([true]));
     };
+    await expectProtected();
+    await cluster.host("n1").run("! command -v gcc");
     cluster.configure({}, { commit_guard: true });
     await cluster.controller.playbook();
     await expectProtected();
-    await cluster.host("n1").run("rm /usr/lib/postgresql/15/lib/quorate_commit_guard.so");
+    await cluster
+      .host("n1")
+      .run("rm /usr/lib/{postgresql/15/lib,quorate/current/commit_guard/prebuilt/15}/quorate_commit_guard.so");
     await cluster.host("n1").run("until [[ $(quorate status --json) = *commit_guard_missing* ]]; do sleep 1; done");
     assert.deepEqual(await cluster.controller.playbook(), ["n1"]);
     await expectProtected();

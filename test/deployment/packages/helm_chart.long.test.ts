@@ -134,9 +134,12 @@ describe("the Helm chart", needsPrograms("helm"), () => {
     );
   });
 
-  test("enables the commit guard only on request", async () => {
+  test("leaves the commit guard to the bootstrap, unless a value decides", async () => {
     const guardOf = async (values: object) => (await configOf(render(values))).nodes[0]?.postgres.commit_guard;
-    expect(await guardOf({})).toBe(false);
+    expect(await guardOf({})).toBeNull();
+    expect(await guardOf({ commitGuard: null })).toBeNull();
+    // Also what --reuse-values passes from the chart of 0.5.0.
+    expect(await guardOf({ commitGuard: false, replicas: 2, witness: { enabled: true } })).toBe(false);
     expect(await guardOf({ commitGuard: true, replicas: 2, witness: { enabled: true } })).toBe(true);
   });
 

@@ -27,7 +27,7 @@
   {{- $own := dict "cert" "/run/quorate/https/tls.crt" "key" "/run/quorate/https/tls.key" }}
   {{- $_ := set $config "http" (set (ternary dict $own (empty .Values.https.existingSecret)) "https" .Values.https.mode) }}
 {{- end }}
-{{- if .Values.commitGuard }}{{ $_ := set $config.postgres "commit_guard" true }}{{ end }}
+{{- if kindIs "bool" .Values.commitGuard }}{{ $_ := set $config.postgres "commit_guard" .Values.commitGuard }}{{ end }}
 {{- if eq (int .Values.replicas) 1 }}
   {{- $_ := set $config "single_node" true }}
   {{- if .Values.shrinkToSingleNode }}{{ $_ := set $config.automatic "shrink_to_single_node" true }}{{ end }}

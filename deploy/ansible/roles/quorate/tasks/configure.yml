@@ -12,7 +12,7 @@
     argv: [/usr/bin/quorate, commit-guard, install, --bin-dir, "{{ quorate_host_query.postgresql_bin_dir }}", --json]
   register: quorate_guard
   changed_when: quorate_guard.rc == 0 and (quorate_guard.stdout | from_json).changed
-  when: quorate_has_commit_guard and not ansible_check_mode
+  when: quorate_builds_commit_guard and not ansible_check_mode
 
 # Until then, the sidecar does not report that a restart is pending.
 - name: Wait until a running sidecar has tested the commit guard

@@ -106,10 +106,13 @@ quorate_virtual_ip_sidecars: >-
 quorate_repositories: >-
   {{ ['backup', 'restore_from'] | select('in', quorate_config) | map('extract', quorate_config) | list
      + ([quorate_config.backup.second] if quorate_config.backup.second is defined else []) }}
-quorate_has_commit_guard: "{{ quorate_has_postgresql and quorate_merged_config.postgres.commit_guard | default(false) | bool }}"
-quorate_versioned_packages: "{{ quorate_platform.packages + ([quorate_platform.headers] if quorate_has_commit_guard else []) }}"
+# The default and `auto` use the package's module.
+quorate_builds_commit_guard: >-
+  {{ quorate_has_postgresql and quorate_merged_config.postgres.commit_guard | default('auto') | lower != 'auto'
+     and quorate_merged_config.postgres.commit_guard | bool }}
+quorate_versioned_packages: "{{ quorate_platform.packages + ([quorate_platform.headers] if quorate_builds_commit_guard else []) }}"
 quorate_extra_packages: >-
-  {{ quorate_postgresql_extra_packages + (quorate_platform.compiler if quorate_has_commit_guard else [])
+  {{ quorate_postgresql_extra_packages + (quorate_platform.compiler if quorate_builds_commit_guard else [])
      + (['pgbackrest'] if 'pgbackrest' in quorate_repositories | map(attribute='tool', default='') else []) }}
 quorate_secrets:
   backup: "{{ quorate_backup_secrets }}"
