@@ -275,14 +275,11 @@ function pauseHint(responses: readonly StatusResponse[]): string {
 function recoveryHint(gone: readonly string[], remaining: readonly string[]): string {
   const names = gone.join(" and ");
   const copies = remaining.length === 1 ? "only one copy of the data remains, so act now: " : "";
-  if (inKubernetes()) {
-    const claims = gone.map((id) => `data-${id}`).join(" ");
+  if (inKubernetes())
     return (
-      `${copies}replace ${names} with empty nodes, and never start them with their old volumes. If those are ` +
-      "readable, take snapshots first: they may have the only copy of lost commits. Then run " +
-      `kubectl delete pvc ${claims} --wait=false && kubectl delete pod ${gone.join(" ")}`
+      `${copies}start ${names}. A pod with an empty volume joins automatically. For a pod that still has its data, ` +
+      "run quorate lost-commits, then quorate readmit. For a pod whose volume is destroyed, run quorate reinit POD --dry-run"
     );
-  }
   return (
     `${copies}start new nodes and add them with quorate join. If ${names} can be repaired, start them only where ` +
     "they can reach the leader, then run quorate readmit; otherwise remove them from all configuration files"
