@@ -14,10 +14,17 @@ async function fromPage(page: string, pattern: RegExp): Promise<string> {
   return text;
 }
 
-/** The function from docs/connecting/connection-strings.md#safe-retries, verbatim. */
+/** A key without the commit guard, as docs/connecting/connection-strings.md#safe-retries describes it. */
 export async function documentedRecipe(): Promise<PlaceOrder> {
-  const code = await fromPage("connecting/connection-strings.md", /## Safe retries\n.*?```js\n(.*?)```/s);
-  return new Function(`${code}; return placeOrder;`)() as PlaceOrder;
+  const barrier = await fromPage("connecting/connection-strings.md", /the barrier `(.*?)`/);
+  const sql = `with placed as (insert into orders values ($1, $2) on conflict (id) do nothing) ${barrier}`;
+  return async (client, id, item) => {
+    const codes: unknown[] = [];
+    const onNotice = ({ code }: { code: string | undefined }) => codes.push(code);
+    client.on("notice", onNotice);
+    await client.query(sql, [id, item]).finally(() => client.off("notice", onNotice));
+    if (codes.includes("01000")) throw new Error("the commit was cancelled");
+  };
 }
 
 /** The statement that the example in docs/connecting/application-tests.md retries. */
