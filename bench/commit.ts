@@ -1,3 +1,4 @@
+import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import type * as z from "zod";
 import { type ConnectTarget, connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../src/local_cluster/client.js";
@@ -9,7 +10,7 @@ import { listPostgres } from "../src/local_cluster/processes.js";
 import { buildCommitGuard } from "../src/postgres/commit_guard/install.js";
 import { startBaselineCluster } from "./baseline_cluster.js";
 import { type Bench, describeMachine, leaderIn, runBench, startCluster } from "./bench.js";
-import { measureCommits, prepareLoad } from "./commit_load.js";
+import { measureCommits, prepareLoad, transactionBlock } from "./commit_load.js";
 import type { benchCommitShape } from "./json_schemas.js";
 import { choicesFlag, flag, integerFlag, integerListFlag, UsageError } from "./options.js";
 import { pairedRatio, quantile, rounded } from "./statistics.js";
@@ -20,6 +21,8 @@ import { pairedRatio, quantile, rounded } from "./statistics.js";
  *
  * With `--witness on`, one cluster serves both sides: commits wait only for its witness, or as the baseline only for its
  * standby. The other node is frozen meanwhile.
+ *
+ * With `--token on`, one cluster serves both sides too: BEGIN, INSERT and COMMIT with and without a commit token.
  */
 
 type Result = z.output<typeof benchCommitShape>;
@@ -43,6 +46,8 @@ async function measure(bench: Bench): Promise<Result> {
     );
   const witness = choicesFlag(bench.flags, "witness", ["on", "off"]).includes("on");
   if (witness && policy !== "majority") throw new UsageError("--witness on requires --policy majority");
+  const token = choicesFlag(bench.flags, "token", ["on", "off"]).includes("on");
+  if (token && witness) throw new UsageError("--token on cannot be combined with --witness on");
   // The baseline standbys do not start with less than the value of initdb.
   const settings = { max_connections: Math.max(100, ...levels.map((clients) => clients + 20)) };
   const commitGuard = choicesFlag(bench.flags, "commit-guard", ["on", "off"]).includes("on");
@@ -56,7 +61,8 @@ async function measure(bench: Bench): Promise<Result> {
     await cluster.untilStatus("the commit guard", RECOVERY_TIMEOUT_MS, ({ nodes }) =>
       nodes.every((n) => n.commit_guard || n.role === "witness"),
     );
-  const { measured, baseline, needed } = await (witness ? againstStandby : againstPlain)(bench, cluster);
+  const compare = token ? againstNoToken : againstPlain;
+  const { measured, baseline, needed } = await (witness ? againstStandby : compare)(bench, cluster);
   const pairs: Pair[] = [];
   for (let round = 0; round < count; round++) {
     for (const clients of levels) {
@@ -76,6 +82,7 @@ async function measure(bench: Bench): Promise<Result> {
       nodes: NODES,
       policy,
       witness,
+      token,
       commit_guard: commitGuard,
       measure_ms: witness ? FROZEN_MS : MEASURE_MS,
       names: `ANY ${needed} of ${NODES - 1}`,
@@ -85,14 +92,26 @@ async function measure(bench: Bench): Promise<Result> {
   };
 }
 
-async function againstPlain(bench: Bench, cluster: LocalCluster) {
+/** The primary's address, and the number of standbys that its commits wait for. */
+async function findPrimary(cluster: LocalCluster) {
   const status = await cluster.untilHealthy("a leader", RECOVERY_TIMEOUT_MS);
   const leader = leaderOf(status);
-  // The baseline waits for as many standbys as the leader does.
   const names = status.enforced?.names ?? "";
   const needed = Number(/^ANY (\d+) /.exec(names)?.[1]);
   if (!Number.isInteger(needed)) throw new Error(`could not parse the leader's synchronous_standby_names: '${names}'`);
-  const quorate = { host: HOST, port: leader.port };
+  return { quorate: { host: HOST, port: leader.port }, needed };
+}
+
+async function againstNoToken({ signal }: Bench, cluster: LocalCluster) {
+  const { quorate, needed } = await findPrimary(cluster);
+  await prepareLoad(quorate, await readFile(join(import.meta.dirname, "../deploy/commit_outcome.sql"), "utf8"));
+  const side = (suffix?: string) => (clients: number) =>
+    measureCommits(quorate, clients, MEASURE_MS, signal, transactionBlock(suffix));
+  return { measured: side("returning quorate_commits.token()"), baseline: side(), needed };
+}
+
+async function againstPlain(bench: Bench, cluster: LocalCluster) {
+  const { quorate, needed } = await findPrimary(cluster);
   const model = await connect(quorate, LONG_CONNECT_TIMEOUT_MS);
   try {
     const plain = await startBaselineCluster({ bench, model, standbys: NODES - 1, needed });
@@ -159,7 +178,7 @@ function render({ summary }: Result): string {
 }
 
 await runBench(
-  { clients: "1,8,32", pairs: "10", policy: "majority", "commit-guard": "off", witness: "off" },
+  { clients: "1,8,32", pairs: "10", policy: "majority", "commit-guard": "off", witness: "off", token: "off" },
   measure,
   render,
 );

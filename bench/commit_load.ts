@@ -1,3 +1,4 @@
+import type { QueryConfig } from "pg";
 import { type ConnectTarget, connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../src/local_cluster/client.js";
 
 const STATEMENT = {
@@ -5,13 +6,24 @@ const STATEMENT = {
   text: "insert into public.bench_commit (client, n, filler) values ($1, $2, 'sixty bytes of something, so that a row is no toy row at all')",
 };
 
+/** The statements that commit one row. */
+export type Transaction = (values: number[]) => readonly QueryConfig[];
+
+const AUTOCOMMIT: Transaction = (values) => [{ ...STATEMENT, values }];
+
+/** @param suffix is appended to the insert. */
+export function transactionBlock(suffix = ""): Transaction {
+  const insert = { ...STATEMENT, text: `${STATEMENT.text} ${suffix}` };
+  return (values) => [{ text: "begin" }, { ...insert, values }, { text: "commit" }];
+}
+
 const WARM_UP_MS = 300;
 
-/** Creates the empty table for `measureCommits`. */
-export async function prepareLoad(address: ConnectTarget): Promise<void> {
+/** Creates the empty table for `measureCommits`, and runs `setup`. */
+export async function prepareLoad(address: ConnectTarget, setup = ""): Promise<void> {
   const client = await connect(address, LONG_CONNECT_TIMEOUT_MS);
   try {
-    await client.query("create table public.bench_commit (client int, n bigint, filler text)");
+    await client.query(`create table public.bench_commit (client int, n bigint, filler text); ${setup}`);
   } finally {
     disconnect(client);
   }
@@ -23,6 +35,7 @@ export async function measureCommits(
   clients: number,
   measureMs: number,
   signal: AbortSignal,
+  transaction = AUTOCOMMIT,
 ): Promise<number> {
   const connections = await Promise.all(
     Array.from({ length: clients }, () => connect(address, LONG_CONNECT_TIMEOUT_MS)),
@@ -34,7 +47,7 @@ export async function measureCommits(
     const loop = async (connection: (typeof connections)[number], client: number) => {
       for (let n = 0; performance.now() < to; n++) {
         signal.throwIfAborted();
-        await connection.query({ ...STATEMENT, values: [client, n] });
+        for (const statement of transaction([client, n])) await connection.query(statement);
         const now = performance.now();
         if (now >= from && now < to) commits++;
       }
