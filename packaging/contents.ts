@@ -34,7 +34,13 @@ interface Layout {
 }
 
 const UNITS = ["quorate.service", "quorate@.service", "quorate-pooler.service"];
-const DATA_FILES = ["quorate.example.yaml", "quorate.rules.yml", "quorate.grafana.json", "read_your_writes.sql"];
+const DATA_FILES = [
+  "quorate.example.yaml",
+  "quorate.rules.yml",
+  "quorate.grafana.json",
+  "read_your_writes.sql",
+  "commit_outcome.sql",
+];
 const DOCUMENTS = ["README.md", "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md", "docs"];
 
 export function listFiles(dir: string): string[] {
