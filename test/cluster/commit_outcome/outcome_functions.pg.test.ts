@@ -25,6 +25,7 @@ import {
 /** The long timeout lets a leader outlast the tests that stop replication. */
 const shared = sharedCluster({
   detect: "10s",
+  commitGuard: false,
   walSegment: "1MB",
   settings: { wal_level: "logical", max_prepared_transactions: 4 },
 });
