@@ -1,10 +1,10 @@
 /** Sends the requests of an upgrade to the sidecars, including this one. */
-import { lookUp } from "../../../core/lookup.js";
 import { NO_UPGRADE_VOTE } from "../../../core/operations/upgrade_decision.js";
-import { type JsonRpc, jsonCall, sendAdminRequest } from "../../../grpc/admin_request_client.js";
+import type { JsonRpc } from "../../../grpc/admin_request_client.js";
 import { CodedError } from "../../../platform/errors.js";
 import { abortAfter } from "../../../platform/polling.js";
 import type { AgreementPorts } from "../../../sidecar/event_loop/upgrade_agreement.js";
+import { callPeer } from "../../../sidecar/node/peer_request.js";
 import type { NodeContext } from "../../../sidecar/node/service.js";
 import {
   UPGRADE_RPC,
@@ -77,24 +77,13 @@ export class UpgradePeers {
     return null;
   };
 
-  private async call<Q, A>(id: string, rpc: JsonRpc<Q, A>, request: Q, signal: AbortSignal): Promise<A> {
-    const { core, config, certificates } = this.context;
-    const address = core.transport.reachedAt(id);
-    const dataDir = lookUp(core.state?.volatile.peers, id)?.status?.facts.dataDir;
-    if (address === null || dataDir === undefined) throw new CodedError("no_response", `${id} is unreachable`);
-    const limits = { deadlineMs: STEP_DEADLINE_MS, detectMs: this.patienceMs };
-    const target = {
-      ...address,
-      ...limits,
-      id,
-      dataDir,
-      cluster: config.cluster,
-      tls: certificates?.current() ?? null,
-    };
-    const reply = await sendAdminRequest(target, jsonCall(rpc.method), JSON.stringify(request), signal);
-    signal.throwIfAborted();
-    if (reply.ok) return rpc.response.parse(JSON.parse(reply.result), { jitless: true });
-    if (reply.unimplemented !== true) throw new CodedError("no_response", `request to ${id} failed: ${reply.reason}`);
-    throw new CodedError("old_sidecar", `the sidecar of ${id} does not support ${rpc.command}. Hint: upgrade Quorate.`);
+  private call<Q, A>(id: string, rpc: JsonRpc<Q, A>, request: Q, signal: AbortSignal): Promise<A> {
+    return callPeer(
+      this.context,
+      { id, deadlineMs: STEP_DEADLINE_MS, detectMs: this.patienceMs },
+      rpc,
+      request,
+      signal,
+    );
   }
 }
