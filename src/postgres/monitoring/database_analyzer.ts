@@ -15,16 +15,17 @@ import type { Session } from "../session/session.js";
 const WATCH_INTERVAL_MS = 200;
 /** If the locks cannot be read in this time, the session is assumed to block someone. */
 const WATCH_TIMEOUT_MS = 2_000;
-/** An index expression may never return. */
-const TABLE_TIMEOUT_MS = 600_000;
+/** An index expression may never return. The largest sample, of 3 million pages, takes over an hour. */
+const TABLE_TIMEOUT_MS = 2 * 3_600_000;
 
 /**
- * SKIP_LOCKED does not cover indexes and child tables. The cost limits are the defaults of autovacuum. The connection
+ * SKIP_LOCKED does not cover indexes and child tables. The costs allow 1,000 reads per second, a third of a default
+ * cloud volume: the sampled pages are mostly cold, and clients need the disk most after a promotion. The connection
  * check ends the statement if the sidecar exits.
  */
 const SETTINGS = `
   set lock_timeout = '1ms'; set statement_timeout = 0; set vacuum_cost_delay = '2ms'; set vacuum_cost_limit = 200;
-  set client_connection_check_interval = '200ms'`;
+  set vacuum_cost_page_miss = 100; set client_connection_check_interval = '200ms'`;
 
 const IS_STALE = `
   coalesce(greatest(pg_stat_get_last_analyze_time(oid), pg_stat_get_last_autoanalyze_time(oid)) < $1, true)`;
