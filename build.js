@@ -28,6 +28,7 @@ const ENTRIES = {
   main: "main.ts",
   no_debugger: "no_debugger.ts",
   base_backup_child: "postgres/clone/base_backup_child.ts",
+  prewarm_child: "features/prewarm/prewarm_child.ts",
   pooler_main: "local_cluster/testing/pooler_main.ts",
   supervisor_main: "local_cluster/testing/supervisor_main.ts",
   feed: "features/feed/index.ts",

@@ -14,6 +14,7 @@ import {
   requireConfig,
   requireNodeArgument,
 } from "../cli/arguments/options.js";
+import { requireCacheWait } from "../cli/arguments/values.js";
 import type { CliContext } from "../cli/context.js";
 import { reportOutcome } from "../cli/operation.js";
 import type { MaintenanceJson } from "../json_output/membership.js";
@@ -27,7 +28,7 @@ If the node is the leader, it switches over first. It remains a voting member an
 The command refuses if writes would block without the node, unless you use --force. Automatic failover stays enabled
 for the other nodes; use quorate pause to disable it.${EXIT_CODES_HELP}`;
 
-type MaintenanceOptions = CommonOptions & MaintenanceSettings;
+type MaintenanceOptions = CommonOptions & MaintenanceSettings & { readonly waitForCache?: string };
 
 export function registerMaintenance(program: Command, context: CliContext): void {
   const command = program
@@ -40,6 +41,7 @@ export function registerMaintenance(program: Command, context: CliContext): void
       "proceed even if writes would block without the node, or a transaction behind quorate pooler must be " +
         "terminated",
     )
+    .option("--wait-for-cache <duration>", "wait this long for warm standby caches before a switchover, or else refuse")
     .option("--reason <text>", "reason to record in the history", DEFAULT_REASON)
     .addHelpText("after", EXAMPLES);
   addCommonOptions(addConsentOptions(command), NODE_OR_CERTIFICATE_HELP).action(
@@ -49,7 +51,7 @@ export function registerMaintenance(program: Command, context: CliContext): void
       const certificateOf = argument === undefined ? undefined : options.node;
       const cluster = { config, tls: await requireClientTlsForNode(context, config, certificateOf) };
       const step = options.end === true ? endMaintenance : beginMaintenance;
-      const result = await step(context, cluster, node, options);
+      const result = await step(context, cluster, node, { ...options, cacheWaitMs: requireCacheWait(options) });
       if (result === null) return context.exitWith(EXIT.interrupted);
       const { outcome, done } = result;
       const may_lead = options.end === true;

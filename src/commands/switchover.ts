@@ -4,6 +4,7 @@ import type { Command } from "commander";
 import { requireNodeByName } from "../admin_client/configuration/lookup.js";
 import type { Interrupts } from "../admin_client/context.js";
 import { CommandFailed, EXIT } from "../admin_client/errors.js";
+import { waitForCaches } from "../admin_client/leadership/cold_cache.js";
 import { confirmLosses } from "../admin_client/leadership/consent.js";
 import { transferLeadership } from "../admin_client/leadership/handover.js";
 import { formatRefusal } from "../admin_client/refusal.js";
@@ -12,7 +13,7 @@ import { DEFAULT_REASON } from "../admin_client/sidecars/requests.js";
 import { fetchAllStatuses, mostCurrentStatus } from "../admin_client/sidecars/status_query.js";
 import { abortableSleep, withInterrupt } from "../admin_client/waiting.js";
 import { addCommonOptions, addConsentOptions, type CommonOptions, requireConfig } from "../cli/arguments/options.js";
-import { requireDuration } from "../cli/arguments/values.js";
+import { requireCacheWait, requireDuration } from "../cli/arguments/values.js";
 import type { CliContext } from "../cli/context.js";
 import { reportOutcome } from "../cli/operation.js";
 import type { ClusterConfig } from "../config/cluster_config.js";
@@ -57,6 +58,7 @@ Exit codes: 0 success, 1 a different node is the leader or outcome unknown (see 
 
 interface HandoverOptions extends CommonOptions {
   readonly at?: string;
+  readonly waitForCache?: string;
   readonly to?: string;
   readonly region?: string;
   readonly dryRun?: boolean;
@@ -97,6 +99,10 @@ function register(program: Command, context: CliContext, { kind, description, ex
       .option("--region <region>", "switch over to a node in this region, and make it the home region")
       .option("--dry-run", "with --region: check whether the switch can start now, without changing anything")
       .option("--at <time>", "wait until this local time before starting, such as 03:00 or 2026-01-31T03:00")
+      .option(
+        "--wait-for-cache <duration>",
+        "wait this long for the candidates to prewarm their caches, or else refuse",
+      )
       .option("--force", "terminate long transactions behind quorate pooler, instead of refusing");
   else
     command
@@ -120,6 +126,7 @@ async function run(
   options: HandoverOptions,
 ): Promise<void> {
   const deadlineMs = requireDuration("--deadline", options.deadline, "5s, 1500ms or 1m");
+  const cacheWaitMs = requireCacheWait(options);
   const { region } = options;
   if (options.dryRun === true && region === undefined)
     throw new CommandFailed(EXIT.usage, "invalid_argument", "--dry-run requires --region");
@@ -135,6 +142,8 @@ async function run(
     if (!(await waitForSchedule(context, atMs))) return context.exitWith(EXIT.interrupted);
   }
   const cluster = await connect();
+  if (cacheWaitMs !== undefined && !(await waitForCaches(context, cluster, options, cacheWaitMs)))
+    return context.exitWith(EXIT.interrupted);
   const request = { ...options, kind, deadlineMs, isUnattended: options.at !== undefined };
   const execute = async () => {
     const { confirmRegion: confirmed } = options;

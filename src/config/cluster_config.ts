@@ -40,6 +40,8 @@ export interface PostgresConfig {
   /** The file-only parameters that cluster-wide settings may set nevertheless. */
   readonly allow_cluster_wide: readonly string[];
   readonly analyze_after_promotion: boolean;
+  /** Null if prewarming is disabled. */
+  readonly prewarm_rate_kb_per_s: number | null;
   /** What the node's own block sets, such as `hba` and `settings.work_mem`. It overrides cluster-wide settings. */
   readonly node_keys: readonly string[];
   readonly superuser: Credentials;

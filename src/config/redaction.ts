@@ -100,6 +100,7 @@ const NODE: Allowlist = {
     commit_guard: "all",
     allow_cluster_wide: "all",
     analyze_after_promotion: "all",
+    prewarm_rate_kb_per_s: "all",
     node_keys: "all",
     superuser: { user: "all" },
     replication: { user: "all" },

@@ -22,6 +22,7 @@ export const DEFAULT_AT_ONCE = 2;
 /** A total rather than a per-node limit, because all nodes that are down need the same WAL. */
 export const DEFAULT_KEEP_WAL_KB = 4 * 1024 * 1024;
 const DEFAULT_KEEP_LOG_KB = 64 * 1024;
+const DEFAULT_PREWARM_RATE_KB = 32 * 1024;
 /** The default of initdb. */
 const DEFAULT_WAL_SEGMENT_KB = 16 * 1024;
 const DATA_ROOT = "/var/lib/quorate";
@@ -101,6 +102,7 @@ export function resolveNode(file: string, top: FileConfig, id: string, passwords
       commit_guard: node.postgres?.commit_guard ?? top.postgres?.commit_guard ?? null,
       allow_cluster_wide: node.postgres?.allow_cluster_wide ?? top.postgres?.allow_cluster_wide ?? [],
       analyze_after_promotion: node.postgres?.analyze_after_promotion ?? top.postgres?.analyze_after_promotion ?? true,
+      prewarm_rate_kb_per_s: resolvePrewarmRate({ ...top.postgres, ...node.postgres }),
       node_keys: nodeKeysOf(node),
       superuser: role("superuser", DEFAULT_SUPERUSER),
       replication: role("replication", DEFAULT_REPLICATION_USER),
@@ -195,4 +197,8 @@ export function resolveCluster(file: string, top: FileConfig, policy: Policy, pa
     timings: deriveTimings(top.timings?.detect ?? DETECT_DEFAULT_MS, top.timings?.suspend_limit),
     file,
   };
+}
+
+function resolvePrewarmRate({ prewarm_rate = DEFAULT_PREWARM_RATE_KB }: NonNullable<FileNode["postgres"]>) {
+  return prewarm_rate;
 }

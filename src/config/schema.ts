@@ -56,6 +56,13 @@ const role = (what: string, user: string) =>
 
 /** The limits of MAX_RATE in BASE_BACKUP: https://www.postgresql.org/docs/current/protocol-replication.html */
 const RATE = { min: 32, max: 2 ** 20, of: "the clone rate per second", word: "unlimited", perSecond: true } as const;
+const PREWARM_RATE = {
+  min: 1024,
+  max: 2 ** 20,
+  of: "the prewarm rate per second",
+  word: "disabled",
+  perSecond: true,
+} as const;
 /** With less, a follower could lose the WAL it needs during a simple restart and would have to be cloned. */
 const WAL_RETENTION = { min: 256 * 1024, max: 2 ** 31, of: "WAL retention" } as const;
 
@@ -144,6 +151,11 @@ const postgres = z.strictObject(
       booleanKey("analyze_after_promotion"),
       "Runs a throttled `ANALYZE` of all databases on a new primary. This restores the dead row counts that autovacuum needs, which PostgreSQL does not replicate.",
       { value: true },
+    ),
+    prewarm_rate: key(
+      size(PREWARM_RATE),
+      "Maximum rate per second at which a standby that may lead reads the primary's hot pages from its own disk into the kernel's cache. A read counts as at least 32 kB, so the default allows about 1,000 IOPS. Since 0.6.0.",
+      { value: "32MB" },
     ),
     superuser: key(role("superuser", "postgres"), "The PostgreSQL superuser."),
     replication: key(role("replication", "quorate_replication"), "The role for streaming replication and cloning."),

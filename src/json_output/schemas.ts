@@ -3,6 +3,7 @@ import { backupStatusShape } from "./backup.js";
 import { regionsShape } from "./home_json.js";
 import { parts } from "./parts.js";
 import { restoredCopyShape } from "./restore.js";
+import { standbyCacheShape } from "./standby_cache.js";
 
 /**
  * The JSON output that scripts and dashboards can rely on. Fields may be added, but are never renamed or removed. Null
@@ -333,6 +334,8 @@ export const statusShape = z.looseObject({
   backup: backupStatusShape.optional(),
   /** Absent if there is none. A sidecar reports its own, and `quorate status` those of all nodes. */
   restored_copies: z.array(restoredCopyShape).optional(),
+  /** The standbys that prewarm their cache. A sidecar reports its own, and `quorate status` those of all nodes. */
+  standby_caches: z.array(standbyCacheShape).optional(),
   blocked: z
     .looseObject({
       code: z.string(),

@@ -25,6 +25,7 @@ import type { BackupStatusJson } from "./backup.js";
 import { forcedRemovalJson, isOutsideHistory } from "./fork_status.js";
 import { homeJson } from "./home_json.js";
 import type { RestoredCopyJson } from "./restore.js";
+import type { StandbyCacheJson } from "./standby_cache.js";
 import { failoverEstimateJson, type ReplayRates, replayJson } from "./status/failover_estimate.js";
 import { nodeSetsToUnblock, spareFollowers, tolerableFailures } from "./status/fault_tolerance.js";
 import { lookUpMembership, type PeerObservation, voteJson } from "./status/voter_status.js";
@@ -57,6 +58,7 @@ export interface SnapshotOptions {
   /** The last leader, if it has become a standalone primary. */
   readonly uninstalled?: string | undefined;
   readonly backup?: BackupStatusJson | undefined;
+  readonly standbyCache?: StandbyCacheJson | undefined;
   readonly restoredCopy?: Pick<RestoredCopyJson, "copy" | "preparation"> | undefined;
 }
 
@@ -104,6 +106,7 @@ export function buildSnapshot(state: State, options: SnapshotOptions, rates: Rep
     restore_term: leader?.restoreTerm === undefined ? null : Number(leader.restoreTerm),
     ...backupJson(options),
     ...restoredCopiesJson(state.config.self, options),
+    ...standbyCachesJson(options),
     lease: leaseJson(state),
     blocked: uninstalledJson(options) ?? blockedJson(state, observed, leader, effective),
     uri:
@@ -141,6 +144,10 @@ export type Snapshot = ReturnType<typeof buildSnapshot>;
 function restoredCopiesJson(node: string, { restoredCopy }: SnapshotOptions): { restored_copies?: RestoredCopyJson[] } {
   const { copy = null, preparation = null } = restoredCopy ?? {};
   return copy === null && preparation === null ? {} : { restored_copies: [{ node, copy, preparation }] };
+}
+
+function standbyCachesJson({ standbyCache }: SnapshotOptions): { standby_caches?: StandbyCacheJson[] } {
+  return standbyCache === undefined ? {} : { standby_caches: [standbyCache] };
 }
 
 function backupJson({ backup }: SnapshotOptions): { readonly backup?: BackupStatusJson } {

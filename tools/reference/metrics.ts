@@ -92,6 +92,8 @@ export async function sampleExposition(): Promise<string> {
     certificates: [{ certificate: "node", notAfterMs: 1, lifetimeMs: 1 }],
     replayStalenessMs: 1,
     failoverAgeMs: 1,
+    hotBytes: 1,
+    cachedHotBytes: 1,
   });
   return `${gauges}\n${await events.registry.metrics()}`;
 }

@@ -15,6 +15,7 @@ import type { AdminContext } from "../context.js";
 import { invocationCommand } from "../context.js";
 import { mostCurrentStatus, type StatusResponse, unreachableStatus } from "../sidecars/status_query.js";
 import { homeWarnings } from "./home_region.js";
+import { standbyCaches } from "./standby_caches.js";
 import { takeoverWarnings } from "./takeover_summary.js";
 
 /** Returns the most current status, or a placeholder if no node responded, with the warnings added. */
@@ -27,10 +28,12 @@ export function statusWithWarnings(
   const status = mostCurrentStatus(responses) ?? unreachableStatus(config, responses);
   const requests = responses.flatMap((response) => response.status?.orders ?? []);
   const copies = responses.flatMap((response) => response.status?.restored_copies ?? []);
+  const caches = standbyCaches(responses);
   const nodes = status.nodes.map((node) => ({ ...node, quorate_version: quorateVersionOf(node, responses) }));
   return {
     ...status,
     restored_copies: copies.length === 0 ? undefined : copies,
+    standby_caches: caches.length === 0 ? undefined : caches,
     nodes,
     orders: requests,
     warnings: [

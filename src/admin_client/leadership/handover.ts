@@ -24,6 +24,7 @@ import {
   noSidecarAnswered,
   type StatusResponse,
 } from "../sidecars/status_query.js";
+import { warnOfColdCaches } from "./cold_cache.js";
 import { type Consent, confirmLosses, withFitnessConsent } from "./consent.js";
 import { awaitSlowElection } from "./slow_election.js";
 import { refuseIfUninstalled } from "./uninstalled.js";
@@ -130,6 +131,7 @@ export async function transferLeadership(
   context.stderr.write(`requesting a ${kind} from ${before.leader ?? "no leader"} to ${goal}, via ${recipient.id}\n`);
   await confirmLosses(context, before, kind === "failover" ? { yes: true } : options);
   if (kind === "failover") warnOfUnfitTarget(context, before, options.to);
+  else warnOfColdCaches(context, responses, options);
   warnOfLeavingHome(context, before, options.to);
   return withFitnessConsent(context, options, (allowUnfit) =>
     requestTransfer(context, cluster, { ...options, allowUnfit }, { recipient, before }),

@@ -9,6 +9,8 @@ import type { AdminContext, Cluster } from "../context.js";
 import { CommandFailed, EXIT } from "../errors.js";
 import { sendInterruptibly } from "../sidecars/cancellation.js";
 import { requestCause, requestTarget } from "../sidecars/requests.js";
+import { fetchAllStatuses } from "../sidecars/status_query.js";
+import { waitForCaches, warnOfColdCaches } from "./cold_cache.js";
 import { type Consent, confirmLosses, withFitnessConsent } from "./consent.js";
 import { handoverOutcome } from "./handover.js";
 import { EMPTY_CHANGE_OUTCOME, findLeader, type Outcome, requestRulesetChange } from "./ruleset_change.js";
@@ -19,6 +21,7 @@ const RESPONSE_MARGIN_MS = 30_000;
 
 export interface MaintenanceSettings extends Consent {
   readonly end?: boolean;
+  readonly cacheWaitMs?: number | undefined;
   readonly force?: boolean;
   readonly reason: string;
 }
@@ -32,6 +35,9 @@ type Step = (
 ) => Promise<{ readonly outcome: Outcome; readonly done: readonly string[] } | null>;
 
 export const beginMaintenance: Step = async (context, cluster, node, options) => {
+  // The cluster may change during the wait, so all checks follow it.
+  if (options.cacheWaitMs !== undefined && (await findLeader(cluster)).leader.id === node.id)
+    if (!(await waitForCaches(context, cluster, {}, options.cacheWaitMs))) return null;
   const { leader, status } = await findLeader(cluster);
   const without = forecastWithout(status, node.id);
   if (without.writes === "stop" && options.force !== true) {
@@ -39,6 +45,7 @@ export const beginMaintenance: Step = async (context, cluster, node, options) =>
     return { outcome: refused(leader.id, "writes_would_stop", without.says, next), done: [] };
   }
   if (leader.id === node.id) {
+    warnOfColdCaches(context, await fetchAllStatuses(cluster.config, cluster.tls), {});
     await confirmLosses(context, status, options);
     const switchover = await withFitnessConsent(context, options, (allowUnfit) =>
       switchOverFrom(context, cluster, node, { ...options, allowUnfit }),

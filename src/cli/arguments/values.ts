@@ -31,6 +31,10 @@ export function requireDuration(option: string, text: string, examples: string, 
   return ms;
 }
 
+export function requireCacheWait({ waitForCache }: { readonly waitForCache?: string }): number | undefined {
+  return waitForCache === undefined ? undefined : requireDuration("--wait-for-cache", waitForCache, "90s or 30m");
+}
+
 /** An absent option means no limit. */
 export function requireLimit(option: string, text: string | undefined): number {
   if (text === undefined) return Number.MAX_SAFE_INTEGER;

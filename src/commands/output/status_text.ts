@@ -2,6 +2,7 @@
 
 import { poolerLines, problemLines, restartHint, settingLines } from "../../admin_client/analysis/pending_settings.js";
 import { rejoinProgress } from "../../admin_client/analysis/rejoin_progress.js";
+import { standbyCacheFields } from "../../admin_client/analysis/standby_caches.js";
 import { adminRequestLines, describeDataCopies } from "../../admin_client/analysis/status_summary.js";
 import { describeSuccessors } from "../../admin_client/analysis/takeover_summary.js";
 import type { StatusResponse } from "../../admin_client/sidecars/status_query.js";
@@ -132,6 +133,7 @@ export function summaryFields(status: StatusJson): (readonly [string, string])[]
     ],
     ...(successors === null ? [] : ([["could take over", successors]] as const)),
     ...failoverFields(status),
+    ...standbyCacheFields(status.standby_caches),
     ...(copies === null ? [] : ([["copies of the data", copies]] as const)),
     ...changeFields(status),
     ...timelineFields(status),

@@ -6,6 +6,7 @@ import { uninstallNoticeService } from "../../features/adoption/uninstall_notice
 import { BackupService } from "../../features/backup/service.js";
 import type { KubernetesNode } from "../../features/kubernetes/service.js";
 import { AutomaticMembership } from "../../features/membership/service.js";
+import { PrewarmService } from "../../features/prewarm/service.js";
 import { regionsService } from "../../features/regions/service.js";
 import { type AutomaticReloadOptions, automaticReloadService } from "../../features/reload/service.js";
 import { fileEditsService } from "../../features/settings/file_edits.js";
@@ -113,6 +114,7 @@ export async function createServices(context: NodeContext, options: Options) {
     }),
     backgroundService("first", () => startDnsMonitor(context)),
     node.witness ? null : debianClusterService(context),
+    node.witness ? null : new PrewarmService(context, local),
     // It stores only the duties that have been added.
     checks,
   ]);

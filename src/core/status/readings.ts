@@ -14,6 +14,8 @@ export interface Readings {
   readonly freeBytes?: number | undefined;
   readonly replayStalenessMs?: number;
   readonly failoverAgeMs?: number | null;
+  readonly hotBytes?: number | null;
+  readonly cachedHotBytes?: number | null;
 }
 
 export interface Capacity {

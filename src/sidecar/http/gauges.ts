@@ -5,6 +5,7 @@ import { effectiveRulesetsOf } from "../../core/ruleset/effective_rulesets.js";
 import type { Readings } from "../../core/status/readings.js";
 import { healthSamples } from "./gauges/health.js";
 import { type GaugeReadings, limitSamples } from "./gauges/limits.js";
+import { prewarmSamples } from "./gauges/prewarm.js";
 import { flag, type Sample, seconds } from "./gauges/sample.js";
 import { servesReads, servesWrites } from "./health.js";
 import type { View, ViewResult } from "./view.js";
@@ -60,6 +61,7 @@ export async function renderGauges(
         ]
       : []),
     ...limitSamples(readings),
+    ...prewarmSamples(readings),
   ];
   const name = "process_cpu_seconds_total";
   const help = "Total user and system CPU time of the sidecar in seconds";

@@ -5986,6 +5986,15 @@ export const AdminService = {
     responseSerialize: (value: JsonResponse): Buffer => Buffer.from(JsonResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): JsonResponse => JsonResponse.decode(value),
   },
+  hotPages: {
+    path: "/quorate.v1.Admin/HotPages" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: JsonRequest): Buffer => Buffer.from(JsonRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): JsonRequest => JsonRequest.decode(value),
+    responseSerialize: (value: JsonResponse): Buffer => Buffer.from(JsonResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): JsonResponse => JsonResponse.decode(value),
+  },
   switchover: {
     path: "/quorate.v1.Admin/Switchover" as const,
     requestStream: false as const,
@@ -6156,6 +6165,7 @@ export interface AdminServer extends UntypedServiceImplementation {
   silences: handleUnaryCall<JsonRequest, JsonResponse>;
   adoptSource: handleUnaryCall<JsonRequest, JsonResponse>;
   lastCopy: handleUnaryCall<JsonRequest, JsonResponse>;
+  hotPages: handleUnaryCall<JsonRequest, JsonResponse>;
   switchover: handleUnaryCall<HandoverRequest, HandoverResponse>;
   failover: handleUnaryCall<HandoverRequest, HandoverResponse>;
   giveUp: handleUnaryCall<GiveUpRequest, HandoverResponse>;
