@@ -37,7 +37,7 @@ export const PATRONI_NAMES = ["patroni", "patroni_quick"] as const;
 type PatroniName = (typeof PATRONI_NAMES)[number];
 
 /** The default and the minimum timeouts, according to Patroni's documentation. */
-const PATRONI: Readonly<Record<PatroniName, PatroniTimes>> = {
+export const PATRONI: Readonly<Record<PatroniName, PatroniTimes>> = {
   patroni: { ttl: 30, loop_wait: 10, retry_timeout: 10, primary_start_timeout: 300, synchronous_mode: false },
   // With a start timeout of 0, Patroni fails over after a crash instead of restarting in place. Only synchronous mode
   // then preserves acknowledged rows.
@@ -131,7 +131,7 @@ export async function patroniPeer(bench: Bench, peer: PatroniName): Promise<Peer
 }
 
 /** Queries PostgreSQL directly, because Patroni's member list can be stale. */
-async function hasStreamingStandbys(node: NodePlan, followers: number, synchronous: boolean): Promise<boolean> {
+export async function hasStreamingStandbys(node: NodePlan, followers: number, synchronous: boolean): Promise<boolean> {
   const client = await connect({ host: HOST, port: node.pgPort }).catch(() => null);
   if (client === null) return false;
   try {

@@ -46,7 +46,7 @@ async function cpuSeconds(pid: number): Promise<number> {
 }
 
 /** The user and system seconds of the process, then those of its exited children. */
-async function cpuTimes(pid: number): Promise<number[]> {
+export async function cpuTimes(pid: number): Promise<number[]> {
   const stat = await readFile(`/proc/${pid}/stat`, "latin1");
   // Field 2 is the command in parentheses and may contain spaces. The times are fields 14 to 17.
   const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
