@@ -1,6 +1,6 @@
 /** A real PgBouncer and pooler agent without a cluster. The test publishes the routes in place of the sidecars. */
 import type { ChildProcess } from "node:child_process";
-import { appendFile, chmod, readFile, writeFile } from "node:fs/promises";
+import { appendFile, chmod, readFile, rename, writeFile } from "node:fs/promises";
 import { type AddressInfo, createConnection, createServer } from "node:net";
 import { join } from "node:path";
 import type pg from "pg";
@@ -83,8 +83,14 @@ export async function poolerSetup(existing: (at: Record<Server, string>) => Exis
   const plain = await readFile(ini, "utf8");
   const line = (server: Server) => `host=${HOST} port=${ports[server]} dbname=postgres`;
   const at = { n1: line("n1"), n2: line("n2"), other: line("other") };
-  const configure = ({ before = "", after = "", more = "" }: ExistingConfig) =>
-    writeFile(ini, `${plain.replace(/%include.*/, (include) => `${before}\n${include}\n${after}`)}${more}\n`);
+  const configure = async ({ before = "", after = "", more = "" }: ExistingConfig) => {
+    // The agent may reload at any time, and an empty file would make PgBouncer disconnect its clients.
+    await writeFile(
+      `${ini}.new`,
+      `${plain.replace(/%include.*/, (include) => `${before}\n${include}\n${after}`)}${more}\n`,
+    );
+    await rename(`${ini}.new`, ini);
+  };
   await configure(existing(at));
   const process: ChildProcess = runBouncer(bouncerOptions);
   onTestFinished(() => killChild(process));
@@ -183,7 +189,10 @@ export async function poolerSetup(existing: (at: Record<Server, string>) => Exis
       await waitFor("the agent to find the new leader", HEAL_MS, routesToLeader);
     },
     async client(database: string, user = "postgres") {
-      const client = await connect({ host: HOST, port, database, user }, LONG_CONNECT_TIMEOUT_MS);
+      const client = await connect(
+        { host: HOST, port, database, user, queryTimeoutMs: HOLD_MS },
+        LONG_CONNECT_TIMEOUT_MS,
+      );
       onTestFinished(() => disconnect(client));
       return client;
     },
