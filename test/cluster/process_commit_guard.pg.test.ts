@@ -89,6 +89,19 @@ describe("the commit guard on one server", NEEDS_COMPILER, () => {
     expect(proveCommitGuard).toHaveBeenCalledOnce();
   });
 
+  test("is tested in advance on an empty node, but not in a cluster without it", async () => {
+    await installModule();
+    vi.mocked(proveCommitGuard).mockClear();
+    const options = { commitGuard: null, warn: vi.fn(), reportProblems: vi.fn() };
+    const guard = new CommitGuard(options, new AbortController().signal);
+    await guard.testInAdvance(instance.startOptions());
+    expect(proveCommitGuard).not.toHaveBeenCalled();
+    await guard.testInAdvance({ ...instance.startOptions(), dataDir: join(instance.stateDir, "absent") });
+    expect(proveCommitGuard).toHaveBeenCalledOnce();
+    expect((await start()).state).toEqual({ commitGuard: true, codes: [] });
+    expect(proveCommitGuard).toHaveBeenCalledOnce();
+  });
+
   test("holds every kind of commit at every log level, and then cancels only a procedure", async () => {
     await installModule();
     const { server } = await start({ log_min_messages: "fatal", max_prepared_transactions: "2" });

@@ -3,6 +3,7 @@ import { lookUp } from "../../core/lookup.js";
 import type { Problem } from "../../core/messages/postgres_facts.js";
 import { deadlineAfter, withTimeout } from "../../platform/polling.js";
 import { readAutoConf } from "../data_directory/auto_conf.js";
+import { hasData } from "../data_directory/data_dir.js";
 import { DamagedWal } from "../data_directory/wal_damage.js";
 import { Instance, type InstanceOptions } from "../server/instance.js";
 import { fileSettings } from "../server/settings.js";
@@ -11,7 +12,7 @@ import { oneRow } from "../session/runner.js";
 import { dataDirConfValue } from "../validation/parts.js";
 import { libraryEntry } from "./location.js";
 import { type GuardMode, guardMode } from "./mode.js";
-import { asWarning, failedProblem, OVERRIDDEN, startFailedProblem } from "./problems.js";
+import { asWarning, OVERRIDDEN, startFailedProblem, untestedProblem } from "./problems.js";
 import { ModuleVerifier, type Verdict } from "./verifier.js";
 
 export const PRELOAD_PARAMETER = "shared_preload_libraries";
@@ -41,6 +42,15 @@ export class CommitGuard {
     private readonly closing: AbortSignal,
   ) {
     this.verifier = new ModuleVerifier(closing);
+  }
+
+  /**
+   * Tests the module while the node waits for its bootstrap, clone or adoption. On a slow host, the first start would
+   * otherwise give up on the result. A node without data cannot know yet whether its cluster has the guard.
+   */
+  async testInAdvance(start: SafeStartOptions): Promise<void> {
+    const { commitGuard } = this.options;
+    if (commitGuard === null ? !(await hasData(start.dataDir)) : commitGuard) await this.verifier.verify(start);
   }
 
   /** Starts PostgreSQL with the module if possible, and otherwise without it. */
@@ -111,7 +121,7 @@ export class CommitGuard {
       start.fenced?.throwIfAborted();
       if (verdict !== null) return verdict;
     }
-    return failedProblem(start.binaries, `no result within ${TEST_WAIT_MS / 1000} s`);
+    return untestedProblem(TEST_WAIT_MS);
   }
 }
 

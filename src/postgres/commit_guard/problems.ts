@@ -28,6 +28,14 @@ export function failedProblem(binaries: Binaries, error: unknown): Problem {
   };
 }
 
+export function untestedProblem(waitedMs: number): Problem {
+  return {
+    code: "commit_guard_failed",
+    text: `the test of the commit guard had no result within ${waitedMs / 1000} s`,
+    next: "check the load of this host. The test continues, and a restart becomes pending once it has passed",
+  };
+}
+
 export function startFailedProblem(error: unknown): Problem {
   return {
     code: "commit_guard_skipped",

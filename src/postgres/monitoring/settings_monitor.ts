@@ -94,6 +94,9 @@ export class SettingsMonitor {
       warn: options.warn,
     });
     this.commitGuard = new CommitGuard(options, running.shutdownSignal);
+    this.commitGuard
+      .testInAdvance(options.start)
+      .catch((error: unknown) => options.warn("could not test the commit guard in advance", error));
     const tick = () => {
       // `check` reads the same files, and reports a failure.
       this.stopIfReplayIsPaused().catch(() => undefined);
