@@ -13,7 +13,7 @@ const binaries = await clusterBinaries();
 function startFrom(cluster: TestCluster, application: string, ids = cluster.ids): void {
   for (const id of ids) {
     cluster.entryPoints.set(id, join(application, "bin/quorate.js"));
-    cluster.start(id);
+    cluster.start(id, ["--record", cluster.recording(id)]);
   }
 }
 
@@ -75,7 +75,7 @@ describe("without postgres.commit_guard", { ...NEEDS_COMPILER, timeout: 4 * HEAL
     await addPrebuilt(application, binaries);
     await Promise.all(cluster.ids.map((id) => cluster.killNode(id)));
     await rm(cluster.node("n1").dataDir, { recursive: true });
-    cluster.startAll();
+    startFrom(cluster, application);
     await expectGuard(cluster, undefined);
     for (const id of cluster.ids) expect(await cluster.queryValue(id, "show shared_preload_libraries")).toBe("");
   });

@@ -120,6 +120,10 @@ describe("the cluster of docker-compose.yml", () => {
     released ? null : NO_UPGRADE,
   );
 
+  scenario("the commit guard is enabled in a new cluster, and not by an upgrade", async () => {
+    await cluster.healthy(({ nodes }) => nodes.every(({ commit_guard }) => (commit_guard === undefined) === released));
+  });
+
   scenario("`docker stop` of the leader switches over and shuts PostgreSQL down cleanly", async () => {
     const { leader } = await cluster.healthy();
     expect(await cluster.stop(leader), "exit code (137 if Docker had to kill the container)").toBe(0);
