@@ -9,6 +9,7 @@ import { renderFields, renderTable, writeJson } from "../cli/output/render.js";
 import { dependsOnZones } from "../config/automatic_zone.js";
 import { timingBounds } from "../config/bounds.js";
 import { type ClusterConfig, membersOf, type NodeConfig, type RejoinConfig } from "../config/cluster_config.js";
+import { reportedNode } from "../config/comparison.js";
 import { expectedRuleset, faultTolerance } from "../config/policy.js";
 import { formatProblem, type Problem } from "../config/problems.js";
 import { selectNode } from "../config/select_node.js";
@@ -128,15 +129,9 @@ function describeConfig(config: ClusterConfig, warnings: readonly Problem[]): ob
     founded: config.founded,
     timings: config.timings,
     bounds: timingBounds(config.timings.detect_ms, membersOf(config.nodes).length),
-    nodes: config.nodes.map(describeNode),
+    nodes: config.nodes.map(reportedNode),
     warnings,
   };
-}
-
-/** `commit_guard` was released as a boolean, so the key's exact value has a field of its own. */
-function describeNode(node: NodeConfig): object {
-  const { commit_guard: setting } = node.postgres;
-  return { ...node, postgres: { ...node.postgres, commit_guard: Boolean(setting), commit_guard_setting: setting } };
 }
 
 const GUARD_TEXTS = [

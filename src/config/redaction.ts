@@ -98,6 +98,7 @@ const NODE: Allowlist = {
     ident: "all",
     socket_dirs: "all",
     commit_guard: "all",
+    commit_guard_setting: "all",
     allow_cluster_wide: "all",
     analyze_after_promotion: "all",
     prewarm_rate_kb_per_s: "all",

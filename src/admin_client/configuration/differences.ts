@@ -39,6 +39,10 @@ function diffValues(fileValue: unknown, runningValue: unknown, keys: Keys): Keye
   // A policy is compared as a whole, because it can be a string on one side and a map on the other.
   if (isObject(fileValue) && isObject(runningValue) && keys[0] !== "policy") {
     const [fileEntries, runningEntries] = [new Map(Object.entries(fileValue)), new Map(Object.entries(runningValue))];
+    // Before 0.6.0, only a boolean is reported: see `reportedNode`.
+    if (keys.at(-1) === "postgres" && fileEntries.has(EXACT_GUARD) && runningEntries.has(EXACT_GUARD))
+      for (const entries of [fileEntries, runningEntries])
+        entries.set("commit_guard", entries.get(EXACT_GUARD)).delete(EXACT_GUARD);
     // A built-in key that is missing on one side belongs to another Quorate version and is ignored. User-defined keys
     // are not.
     const isUserDefined =
@@ -55,6 +59,7 @@ function diffValues(fileValue: unknown, runningValue: unknown, keys: Keys): Keye
   return file === running ? [] : [{ keys, file, in_force: running }];
 }
 
+const EXACT_GUARD = "commit_guard_setting";
 const USER_DEFINED_MAPS: ReadonlySet<string> = new Set(["settings", "labels", "options"]);
 
 /** Merges a difference that all nodes share into one, since it comes from a top-level key. */

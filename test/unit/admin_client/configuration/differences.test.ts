@@ -1,5 +1,7 @@
 import { expect, test } from "vitest";
 import { diffConfigs } from "../../../../src/admin_client/configuration/differences.js";
+import { comparableValues } from "../../../../src/config/comparison.js";
+import { loadConfig } from "../../../../src/config/load.js";
 
 const node = (id: string, settings: Readonly<Record<string, string>> = {}, more = {}) => ({
   id,
@@ -40,5 +42,29 @@ test("compares node names, settings and labels that contain dots", () => {
   expect(diffConfigs(configWith({ "topology.zone": "a" }, [{ id: "db.c" }]), configWith({}))).toEqual([
     { path: "nodes.db.c", file: "named", in_force: null },
     { path: "nodes.db.a.labels.topology.zone", file: '"a"', in_force: null },
+  ]);
+});
+
+async function valuesWith(postgres: string) {
+  const nodes = [1, 2, 3].map((i) => `n${i}: { host: 10.0.0.${i} }`).join(", ");
+  const text = `cluster: shop\nnodes: { ${nodes} }\npolicy: majority\ninsecure: true\npostgres: { ${postgres} }\n`;
+  const read = await loadConfig({ file: "/etc/quorate.yaml", text, env: {}, secrets: "skip" });
+  if (read.kind !== "loaded") throw new Error(JSON.stringify(read.problems));
+  return comparableValues(read.config, String);
+}
+
+test("an unset commit_guard equals the default of 0.5.0", async () => {
+  const released = { nodes: ["n1", "n2", "n3"].map((id) => ({ id, postgres: { commit_guard: false } })) };
+  expect(diffConfigs(await valuesWith(""), released)).toEqual([]);
+  expect(diffConfigs(released, await valuesWith(""))).toEqual([]);
+  expect(diffConfigs(await valuesWith("commit_guard: auto"), released)).toHaveLength(1);
+});
+
+test.each([
+  ["false", "false"],
+  ["auto", '"auto"'],
+])("commit_guard: %s differs from an unset key", async (value, file) => {
+  expect(diffConfigs(await valuesWith(`commit_guard: ${value}`), await valuesWith(""))).toEqual([
+    { path: "postgres.commit_guard", file, in_force: "null" },
   ]);
 });
