@@ -1,4 +1,3 @@
-import type { GuardMode } from "./commit_guard/mode.js";
 import type { LogEvent } from "../core/messages/effects.js";
 import type { OpId, PostgresAction, PostgresReport, RunningPostgres, ServerReport } from "../core/messages/postgres.js";
 import type { MigrationStatus, ReportProblems, RuleDigests, StartupData } from "../core/messages/postgres_facts.js";
@@ -13,6 +12,7 @@ import type { History } from "../core/wal/history.js";
 import type { Duties } from "../platform/duties.js";
 import type { CloneLimits } from "./clone/clone_job.js";
 import type { LocalCopy } from "./clone/local_copy.js";
+import type { GuardMode } from "./commit_guard/mode.js";
 import type { PromotionRecord } from "./data_directory/foreign_promotion.js";
 import type { Passwords } from "./roles/role_manager.js";
 import type { Instance } from "./server/instance.js";

@@ -7,12 +7,16 @@ test.for([
   ["commit_guard: Auto", true, "auto"],
   ["commit_guard: yes", true, true],
   ["commit_guard: off", false, false],
-] as const)("config check reports the commit guard for %s", async ([line, commit_guard, commit_guard_setting]) => {
-  const { config } = await loadText(`${VALID_CONFIG}postgres: { ${line} }\n`);
-  const check = async (...args: string[]) => (await cli(["config", "check", config!.file, ...args])).stdout;
-  expect(JSON.parse(await check("--json")).nodes[0].postgres).toMatchObject({ commit_guard, commit_guard_setting });
-  expect((await check()).match(/^commit guard /gm)).toHaveLength(1);
-});
+] as const)(
+  "config check reports the commit guard for %s",
+  { tags: ["wording"] },
+  async ([line, commit_guard, commit_guard_setting]) => {
+    const { config } = await loadText(`${VALID_CONFIG}postgres: { ${line} }\n`);
+    const check = async (...args: string[]) => (await cli(["config", "check", config!.file, ...args])).stdout;
+    expect(JSON.parse(await check("--json")).nodes[0].postgres).toMatchObject({ commit_guard, commit_guard_setting });
+    expect((await check()).match(/^commit guard /gm)).toHaveLength(1);
+  },
+);
 
 test("any other value is rejected", async () => {
   const loaded = await loadText(`${VALID_CONFIG}postgres: { commit_guard: maybe }\n`);
