@@ -11,6 +11,7 @@ export const SCRIPT = await readFile(new URL("../../../deploy/commit_outcome.sql
 export const TOKEN = "select quorate_commits.token()";
 export const OUTCOME = "select quorate_commits.outcome($1)";
 export const UNKNOWN = { code: "QR002" };
+export const IN_PROGRESS = "in progress";
 
 /** Installs the functions unless they exist, with a table that has no key. Returns the leader. */
 export async function install(cluster: TestCluster): Promise<string> {
@@ -49,7 +50,7 @@ export function pay(client: pg.Client, end = "commit"): Promise<string> {
 export function finalOutcome(client: pg.Client, token: string | null): Promise<string> {
   return waitForValue(`the outcome of ${token}`, HEAL_MS, async () => {
     const outcome = await firstValue(client, OUTCOME, token);
-    return outcome === "in progress" ? null : outcome;
+    return outcome === IN_PROGRESS ? null : outcome;
   });
 }
 

@@ -13,6 +13,7 @@ import {
   CANCEL_WAITING,
   finalOutcome,
   firstValue,
+  IN_PROGRESS,
   install,
   OUTCOME,
   pay,
@@ -92,7 +93,7 @@ test("an idle server answers while an open transaction has unflushed WAL", async
   await client.query("begin isolation level repeatable read read only; select");
   const [committed, open] = [await pay(admin), await pay(admin, "")];
   expect(await firstValue(client, OUTCOME, committed)).toBe("committed");
-  for (const asking of [client, admin]) expect(await firstValue(asking, OUTCOME, open)).toBe("in progress");
+  for (const asking of [client, admin]) expect(await firstValue(asking, OUTCOME, open)).toBe(IN_PROGRESS);
 });
 
 test("nothing is final without a quorum, whatever the asking transaction does", async () => {
@@ -107,7 +108,7 @@ test("nothing is final without a quorum, whatever the asking transaction does", 
   const ofSuccessor = altered(tokens[0] ?? "", 2, "999");
   for (const state of ["select", "begin"]) {
     await client.query(state);
-    for (const token of [...tokens, ofSuccessor]) expect(await firstValue(client, BRIEFLY, token)).toBe("in progress");
+    for (const token of [...tokens, ofSuccessor]) expect(await firstValue(client, BRIEFLY, token)).toBe(IN_PROGRESS);
   }
   resume();
   for (const [i, token] of tokens.entries())
@@ -125,7 +126,7 @@ test("a statement that began before a policy change does not use the old quorum"
   await setPolicy("at_least:3");
   const resume = freezeReceivers(cluster, cluster.others(leader).slice(1));
   await admin.query("set synchronous_commit = local; commit");
-  expect([await answer, await firstValue(client, BRIEFLY, token)]).toEqual(["in progress", "in progress"]);
+  expect([await answer, await firstValue(client, BRIEFLY, token)]).toEqual([IN_PROGRESS, IN_PROGRESS]);
   resume();
   expect(await finalOutcome(client, token)).toBe("committed");
 
@@ -220,7 +221,7 @@ test(
     const successor = await cluster.crashLeader(leader);
     await waitFor("the new route", HEAL_MS, () => bouncer.routesTo(cluster.node(successor).pgPort));
     const asking = await bouncer.client();
-    for (const token of [kept, undone]) expect(await firstValue(asking, OUTCOME, token)).toBe("in progress");
+    for (const token of [kept, undone]) expect(await firstValue(asking, OUTCOME, token)).toBe(IN_PROGRESS);
     for (const sql of ["commit prepared 'a'", "rollback prepared 'b'"]) await asking.query(sql);
     for (const token of [...committed, kept]) expect(await finalOutcome(asking, token), token).toBe("committed");
     for (const token of [...aborted, undone]) expect(await finalOutcome(asking, token), token).toBe("aborted");
