@@ -27,7 +27,7 @@ export interface Bench {
 const EXIT_FAILED = 1;
 const EXIT_USAGE = 64;
 const EXIT_INTERRUPTED = 130;
-const BOOTSTRAP_TIMEOUT_MS = 90_000;
+const BOOTSTRAP_TIMEOUT_MS = 300_000;
 const RECOVERY_TIMEOUT_MS = 300_000;
 
 /**

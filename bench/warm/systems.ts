@@ -52,7 +52,7 @@ export abstract class System {
   async stop(node: NodePlan): Promise<void> {
     const manager = readEntry(this.release(node) ?? 0);
     if (manager === null) return;
-    sendSignal(manager, "SIGTERM");
+    sendSignal(manager, this.name === "Quorate" ? "SIGHUP" : "SIGTERM");
     await waitFor(this.bench, `${node.id} to stop`, async () => !isStillRunning(manager) || null);
   }
 

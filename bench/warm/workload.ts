@@ -1,8 +1,9 @@
 /** A table with one row per page, and clients that read a random subset of its pages. */
+
+import { setTimeout as sleep } from "node:timers/promises";
 import type pg from "pg";
 import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../../src/local_cluster/client.js";
 import { HOST, type NodePlan } from "../../src/local_cluster/plan.js";
-import { setTimeout as sleep } from "node:timers/promises";
 
 const PAGES_PER_MB = 128;
 const PAGES_PER_QUERY = 100;
@@ -21,10 +22,13 @@ export async function withClient<T>(node: NodePlan, use: (client: pg.Client) => 
 export function createTable(node: NodePlan, megabytes: number): Promise<void> {
   return withClient(node, async (client) => {
     await client.query(`
-      set synchronous_commit = remote_apply; create table event ();
+      create table event ();
       create table item (id int, body text default repeat('x', 420)) with (fillfactor = 10);
       copy item (id) from program 'seq ${megabytes * PAGES_PER_MB}' (freeze)`);
     await client.query("checkpoint");
+    // A standby that stops before this checkpoint would replay the table again.
+    await client.query(`do $$ declare lsn pg_lsn := pg_current_wal_flush_lsn(); begin
+      while exists (select from pg_stat_replication where replay_lsn < lsn) loop perform pg_sleep(0.2); end loop; end $$`);
   });
 }
 
