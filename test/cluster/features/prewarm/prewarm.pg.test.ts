@@ -11,8 +11,8 @@ import type { StatusJson } from "../../../../src/json_output/schemas.js";
 import { connect, disconnect } from "../../../../src/local_cluster/client.js";
 import { HOST } from "../../../../src/local_cluster/plan.js";
 import { MB } from "../../../../src/platform/format.js";
-import { HEAL_MS } from "../../harness/cluster.js";
 import { errorCode } from "../../../unit/cli/cli_run.js";
+import { HEAL_MS } from "../../harness/cluster.js";
 import { quorate } from "../../harness/command.js";
 import { sharedCluster } from "../../harness/scenarios.js";
 
