@@ -11,7 +11,7 @@ const FETCH_ROWS = 64;
 
 /** The sidecar's sessions disable all other event triggers, and these too since PostgreSQL 17. */
 const ACTIVE_TRIGGERS = `
-  select evtname from pg_event_trigger
+  select evtname, starts_with(evtfoid::regproc::text, 'quorate_move.') as of_migration from pg_event_trigger
    where evtenabled in ('A', 'R') and evtevent like 'ddl%' and coalesce('CREATE FUNCTION' = any (evttags), true)
      and current_setting('event_triggers', true) is distinct from 'off'`;
 
@@ -44,7 +44,9 @@ export async function listBuffers(session: Queries): Promise<PageList> {
     if (!hasCode(cause, UNDEFINED_FILE)) throw cause;
     throw new Error("pg_buffercache is not installed. Hint: install PostgreSQL's contrib package", { cause });
   });
-  const [trigger] = await session.query<{ evtname: string }>(ACTIVE_TRIGGERS);
+  const [trigger] = await session.query<{ evtname: string; of_migration: boolean }>(ACTIVE_TRIGGERS);
+  // A migration needs ALWAYS to capture every schema change.
+  if (trigger?.of_migration) throw new Error("database postgres is being migrated. Prewarming resumes afterwards");
   if (trigger !== undefined)
     throw new Error(
       `event trigger ${JSON.stringify(trigger.evtname)} would run as a superuser. Hint: enable it without ALWAYS or REPLICA`,

@@ -86,6 +86,16 @@ test("the reader process reads nothing while it is paused", async () => {
   expect([cached[0], result.cachedBytes]).toEqual([0, 8192]);
 });
 
+test("does not advise changing a migration's event trigger", { tags: ["wording"] }, async () => {
+  const session = await leaderSession();
+  await session.query(`
+    begin; create schema quorate_move;
+    create function quorate_move.watch() returns event_trigger language plpgsql as 'begin end';
+    create event trigger changes on ddl_command_end execute function quorate_move.watch();
+    alter event trigger changes enable always`);
+  await expect(listBuffers(session)).rejects.toThrow("is being migrated");
+});
+
 test("runs no event trigger", async () => {
   const session = await leaderSession();
   await session.query(`
