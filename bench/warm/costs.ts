@@ -41,12 +41,14 @@ async function commitP99({ primary, bench }: Quorate): Promise<number> {
   return quantile(latencies, 0.99) ?? Number.NaN;
 }
 
+function readerOf(system: Quorate) {
+  return listChildren(system.pidOf(system.standby)).find(({ pid }) => title(pid)?.includes("prewarm_child"));
+}
+
 /** Stops and continues the reader process of a warming standby, so that the machine's drift affects both sides. */
 export async function measureLatency(system: Quorate) {
   const { bench, disks, standby } = system;
-  const reader = await waitFor(bench, "the reader process", async () =>
-    listChildren(system.pidOf(standby)).find(({ pid }) => title(pid)?.includes("prewarm_child")),
-  );
+  const reader = await waitFor(bench, "the reader process", async () => readerOf(system));
   const pairs = [];
   for (let n = 0; n < PAIRS_PER_ROUND * integerFlag(bench.flags, "rounds", 1); n++) {
     signal(reader, "SIGSTOP");
@@ -74,6 +76,8 @@ export async function measureSteadyState(system: Quorate, { pages, hotMb }: Scen
   await writeFile(control, Buffer.alloc(CONTROL_MB * MB));
   await evict([control]);
   await system.untilReady(hotMb);
+  // The CPU time of the first pass counts once its process has exited.
+  await waitFor(bench, "the reader to exit", async () => readerOf(system) === undefined || null);
   await readFile(control);
   const readers = new Readers([system.primary], pages, integerFlag(bench.flags, "queries", 1));
   const observe = async (role: "primary" | "standby" | "other") => {

@@ -66,3 +66,10 @@ export async function cachedMegabytes(paths: readonly string[]): Promise<number>
   const lines = (await programOutput("fincore", ["-nbo", "RES", ...paths])).split("\n");
   return Math.round(lines.reduce((sum, line) => sum + Number(line), 0) / MB);
 }
+
+/** @returns a function for the MB of cache that the machine has reclaimed since this call. Any may distort a result. */
+export function reclaimMeter(): () => number {
+  const pages = () => Number(/^pgsteal_file (\d+)/m.exec(readFileSync("/proc/vmstat", "utf8"))?.[1]);
+  const before = pages();
+  return () => Math.round(((pages() - before) * 4096) / MB);
+}

@@ -2,7 +2,7 @@
 import { pause } from "../../src/local_cluster/waiting.js";
 import { integerFlag } from "../options.js";
 import { mean, rounded } from "../statistics.js";
-import { cachedMegabytes, evict, tableFiles } from "./disks.js";
+import { cachedMegabytes, evict, reclaimMeter, tableFiles } from "./disks.js";
 import { type System, waitFor } from "./systems.js";
 import { Readers, readAll, withClient } from "./workload.js";
 
@@ -35,6 +35,7 @@ export async function measureRound(system: System, scenario: Scenario, fault: (t
   const { bench, disks, primary, standby } = system;
   const seconds = integerFlag(bench.flags, "observe", 1);
   await rebootStandby(system, scenario);
+  const reclaimed = reclaimMeter();
   const startedMs = performance.now();
   const readers = new Readers([primary, standby], scenario.pages, integerFlag(bench.flags, "queries", 1));
   try {
@@ -71,6 +72,7 @@ export async function measureRound(system: System, scenario: Scenario, fault: (t
       slow_s: seconds - after.filter(isFast).length,
       mean_percent: Math.round((100 * mean(after)) / before),
       ...reads,
+      reclaimed_mb: reclaimed(),
       /** Per second, from `BEFORE_S` before the fault. */
       rates: readers.rates(faultMs - BEFORE_S * 1000, BEFORE_S + Math.floor((commitMs - faultMs) / 1000) + seconds),
     };
