@@ -61,7 +61,7 @@ function recordStep(recorder: SilenceRecorder, { volatile: { nowMs, lastContactM
   const at = { nowMs, unixMs: Date.now() };
   recorder.onStep(at);
   for (const id in lastContactMs) {
-    const status = lastContactMs[id] === nowMs ? lookUp(peers, id)?.status : null;
+    const status = lookUp(lastContactMs, id) === nowMs ? lookUp(peers, id)?.status : null;
     if (status != null) recorder.onHeartbeat(id, status.sidecarStart, at);
   }
 }
