@@ -1,4 +1,4 @@
-/** The settings that need every sidecar upgraded: docs/operations/rolling-upgrade.md#clusters-with-older-nodes */
+/** The settings that need every sidecar upgraded: CHANGELOG.md#clusters-with-older-nodes */
 import type { AdminRefusal } from "../core/messages/admin_requests.js";
 
 /** A loaded file, or the configuration that a sidecar of any version reports. */

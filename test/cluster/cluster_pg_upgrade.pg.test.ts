@@ -1,4 +1,4 @@
-/** docs/operations/upgrade.md#after-a-manual-pg_upgrade */
+/** docs/operations/major-upgrade.md#after-a-manual-pg_upgrade */
 import { exec } from "node:child_process";
 import { existsSync } from "node:fs";
 import { rm } from "node:fs/promises";

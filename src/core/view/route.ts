@@ -42,7 +42,7 @@ export interface Route {
   readonly suspended?: boolean | undefined;
 }
 
-/** A cluster's role in an online migration: docs/operations/major-upgrade.md#how-the-cutover-works */
+/** A cluster's role in an online migration: docs/operations/online-migration.md#how-the-cutover-works */
 export interface MigrationRouting {
   /** If false, clients must use the other cluster. */
   readonly serves: boolean;

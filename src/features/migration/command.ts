@@ -21,7 +21,7 @@ Examples:
   quorate migrate end                               ends the migration and reverse replication
 
 The source is any PostgreSQL 15 or later: a Quorate cluster, a single server or a managed service. Its password comes from
-PGPASSWORD or ~/.pgpass. docs/operations/major-upgrade.md describes a major version upgrade.
+PGPASSWORD or ~/.pgpass. docs/operations/online-migration.md describes a major version upgrade.
 
 Exit codes: 0 done, 1 failed (verify: not passed), 3 no sidecar answered, 4 refused, with nothing left half done.`;
 

@@ -1,7 +1,7 @@
 /**
  * The state machine that keeps source and target from both accepting writes. Each cluster stores its own state in one
  * row. A step is one conditional update of that row, so only one of two concurrent commands succeeds. The names of the
- * states are stored. docs/operations/major-upgrade.md#how-the-cutover-works
+ * states are stored. docs/operations/online-migration.md#how-the-cutover-works
  */
 
 export type AccessState = "open" | "shut" | "follows" | "ended";

@@ -150,7 +150,7 @@ export async function containsUnknownData({ durable, dataDir, user }: DataDirCon
     throw new StartRefused(
       `system identifier mismatch: ${dataDir} has ${controlData.systemIdentifier}, but the state file of this node has ` +
         `${systemIdentifier}. ${NOTHING_CHANGED}. Hint: restore the correct data directory, or move this one aside and keep it. ` +
-        "After pg_upgrade, see docs/operations/upgrade.md#after-a-manual-pg_upgrade.",
+        "After pg_upgrade, see docs/operations/major-upgrade.md#after-a-manual-pg_upgrade.",
     );
   return false;
 }

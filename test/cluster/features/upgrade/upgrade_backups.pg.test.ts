@@ -41,7 +41,7 @@ const LONG = { timeout: 900_000 };
 const plan = { walSegment: "1MB" };
 const ROWS = "select string_agg(n::text, ',' order by n) from t";
 const SECTION = "Restore a backup from before the upgrade";
-const LINK = `docs/operations/upgrade.md#${SECTION.toLowerCase().replaceAll(" ", "-")}`;
+const LINK = `docs/operations/major-upgrade.md#${SECTION.toLowerCase().replaceAll(" ", "-")}`;
 
 /** Returns a time after the commit. */
 async function insert(cluster: TestCluster, n: number): Promise<string> {
@@ -68,7 +68,7 @@ async function expectRestoresOnlyNewVersion(cluster: TestCluster, before: string
 
 /** Follows the manual, with this test's binaries and repository. */
 async function expectOldVersionRestorable(context: TestContext, location: Storage["section"]) {
-  const page = await readFile(new URL("../../../../docs/operations/upgrade.md", import.meta.url), "utf8");
+  const page = await readFile(new URL("../../../../docs/operations/major-upgrade.md", import.meta.url), "utf8");
   const [, yaml = "", command = ""] =
     new RegExp(`## ${SECTION}.*?\`yaml\n(.*?)\`.*?\\$ quorate (.*?)\n`, "s").exec(page) ?? [];
   const copy = await dedicatedCluster(

@@ -285,7 +285,7 @@ class Host:
             self.refuse(
                 "major_version_differs",
                 "%s contains data of PostgreSQL %s. Hint: set quorate_postgresql_version to that version. For a major "
-                "version upgrade, see docs/operations/upgrade.md." % (self.pgdata, major),
+                "version upgrade, see docs/operations/major-upgrade.md." % (self.pgdata, major),
             )
         if major and not self.has_state():
             self.refuse(

@@ -1,7 +1,7 @@
 /**
  * The cutover: the serving cluster blocks writes, its last changes arrive, and the other cluster starts to accept
  * writes. A rollback is the same procedure with the clusters exchanged.
- * docs/operations/major-upgrade.md#how-the-cutover-works
+ * docs/operations/online-migration.md#how-the-cutover-works
  */
 
 import { setTimeout as sleep } from "node:timers/promises";

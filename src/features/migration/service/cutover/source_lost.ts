@@ -1,7 +1,7 @@
 /**
  * Opens the target when the source is lost for good. Nothing can fence the source or confirm that its last changes
  * arrived, so this is the one operation that can lose acknowledged rows.
- * docs/operations/major-upgrade.md#if-the-source-is-lost
+ * docs/operations/online-migration.md#if-the-source-is-lost
  */
 import { type Client, DatabaseError } from "pg";
 import { destroyClient } from "../../../../postgres/session/destroy_client.js";

@@ -52,7 +52,7 @@ export const timeOf = (ms: number): string => formatMicros(BigInt(Math.ceil(ms))
 export const NOT_COVERED = ["no_backup", "backup_not_found", "timeline_not_found", "target_before_backup"];
 export const OLDER_VERSION_HINT =
   "a state from before a major upgrade can be restored only as a new cluster with the old binaries: see " +
-  "docs/operations/upgrade.md#restore-a-backup-from-before-the-upgrade";
+  "docs/operations/major-upgrade.md#restore-a-backup-from-before-the-upgrade";
 
 export async function planRestore(options: PlanOptions): Promise<RestorePlan> {
   const contents = await options.source.repository.list(options.signal);

@@ -26,7 +26,7 @@ export const NEEDS_SOURCE_DUMP = skipUnless(
 );
 const RETRY_MS = 25;
 const PAUSE_MS = 10;
-const PAGE = new URL("../../../../../docs/operations/major-upgrade.md", import.meta.url);
+const PAGE = new URL("../../../../../docs/operations/online-migration.md", import.meta.url);
 
 /** The arguments of each `quorate migrate` command in one section of the manual page, by default the first. */
 export function documentedCommands(heading = ""): readonly (readonly string[])[] {
