@@ -83,6 +83,16 @@ test("ANALYZE yields to DDL and to DROP DATABASE, even if it ignores cancellatio
   expect(await untilCompleted()).toMatchObject({ tables: 0, failed: 0 });
 });
 
+test("an interrupted ANALYZE is repeated at a higher read rate", async (context) => {
+  const cluster = await dedicatedCluster(context, await TestCluster.bootstrap(PLAN));
+  const slow = "if current_setting('vacuum_cost_page_miss')::int >= 100 then perform pg_sleep(3600); end if;";
+  const { leader, clients, untilCompleted } = await switchOverWith(cluster, trapped("slow", slow));
+  const sleeping = "select count(*) from pg_stat_activity where wait_event = 'PgSleep'";
+  await waitFor("ANALYZE", HEAL_MS, async () => (await cluster.queryValue(leader, sleeping)) === "1");
+  await clients.run("alter table slow add other int");
+  expect(await untilCompleted()).toMatchObject({ tables: 1, failed: 0 });
+});
+
 test("postgres.analyze_after_promotion turns it off", async (context) => {
   const cluster = await dedicatedCluster(context, await TestCluster.create(3, PLAN));
   const config = parseDocument(await readFile(cluster.home.config, "utf8"));

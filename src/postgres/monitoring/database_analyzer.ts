@@ -18,14 +18,17 @@ const WATCH_TIMEOUT_MS = 2_000;
 /** An index expression may never return. The largest sample, of 3 million pages, takes over an hour. */
 const TABLE_TIMEOUT_MS = 2 * 3_600_000;
 
-/**
- * SKIP_LOCKED does not cover indexes and child tables. The costs allow 1,000 reads per second, a third of a default
- * cloud volume: the sampled pages are mostly cold, and clients need the disk most after a promotion. The connection
- * check ends the statement if the sidecar exits.
- */
+/** SKIP_LOCKED does not cover indexes and child tables. The connection check ends the statement if the sidecar exits. */
 const SETTINGS = `
   set lock_timeout = '1ms'; set statement_timeout = 0; set vacuum_cost_delay = '2ms'; set vacuum_cost_limit = 200;
-  set vacuum_cost_page_miss = 100; set client_connection_check_interval = '200ms'`;
+  set client_connection_check_interval = '200ms'`;
+
+/**
+ * The first attempt makes 1,000 reads per second, a third of a default cloud volume: the sampled pages are mostly cold,
+ * and clients need the disk most after a promotion. A frequently locked table would never finish at that rate, so each
+ * interruption doubles it, up to autovacuum's default.
+ */
+const pageMissCost = (interruptions: number) => Math.max(2, Math.floor(100 / 2 ** interruptions));
 
 const IS_STALE = `
   coalesce(greatest(pg_stat_get_last_analyze_time(oid), pg_stat_get_last_autoanalyze_time(oid)) < $1, true)`;
@@ -72,6 +75,8 @@ export class DatabaseAnalyzer {
   failed = 0;
   /** The OIDs of the tables that are left, in order. Null until they have been listed. */
   private remaining: Set<string> | null = null;
+  /** How often the analysis of a table was interrupted, by OID. */
+  private readonly interruptions = new Map<string, number>();
   private tableStartedMs = 0;
   private interruption: "yielded" | "timed_out" | null = null;
 
@@ -113,15 +118,18 @@ export class DatabaseAnalyzer {
   private async analyzeTable(session: Session, oid: string): Promise<boolean> {
     const { promotedAt, warn } = this.options;
     const nameIfDue = async () => (await session.query<{ name: string }>(NAME_IF_DUE, [promotedAt, oid]))[0]?.name;
+    const interruptions = this.interruptions.get(oid) ?? 0;
     let name: string | undefined;
     try {
       name = await nameIfDue();
       if (name === undefined) return true;
+      await session.query(`set vacuum_cost_page_miss = ${pageMissCost(interruptions)}`);
       await session.query(`analyze (skip_locked) ${name}`);
       if ((await nameIfDue()) !== undefined) return false;
       this.analyzed++;
     } catch (error) {
       if (isLockTimeout(error)) return false;
+      if (this.interruption === "yielded") this.interruptions.set(oid, interruptions + 1);
       const isTimeout = this.interruption === "timed_out";
       if (!isTimeout && !(error instanceof DatabaseError && error.severity === "ERROR")) throw error;
       const reason = isTimeout ? `not finished after ${TABLE_TIMEOUT_MS / 1000} s` : errorMessage(error);
