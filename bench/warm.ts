@@ -25,6 +25,7 @@ const DEFAULTS = {
   steady: "65",
   "list-gb": "64",
   rate: "",
+  "fast-rounds": "on",
   detect: "1500ms",
   plot: "",
 };
@@ -90,16 +91,21 @@ class Run {
     }
     if (parts.includes("steady")) this.report("steady", await measureSteadyState(system, first));
     for (const scenario of parts.includes("failover") ? this.scenarios : []) {
-      await system.restartWith(scenario.buffersMb, fastRate(scenario));
+      await system.restartWith(scenario.buffersMb, this.roundRate(scenario));
       await this.repeat(system, scenario, "rounds");
     }
     if (parts.includes("overflow")) {
       const buffersMb = Math.ceil(first.hotMb / 3);
-      await system.restartWith(buffersMb, fastRate(first));
+      await system.restartWith(buffersMb, this.roundRate(first));
       await this.repeat(system, { ...first, buffersMb }, "rounds", ["crash"]);
     }
     await system.stopAll();
     for (const node of system.cluster.plan.nodes) for (const path of tableFiles(node)) await rm(path);
+  }
+
+  private roundRate(scenario: Scenario): string {
+    const { flags } = this.bench;
+    return choicesFlag(flags, "fast-rounds", ["on", "off"]).includes("on") ? fastRate(scenario) : flag(flags, "rate");
   }
 
   private async repeat(system: System, scenario: Scenario, option: string, faults = this.faults): Promise<void> {

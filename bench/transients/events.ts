@@ -9,6 +9,8 @@ export interface Event {
 }
 
 const UP_TO_5 = [5, 1, 2, 5, 3];
+/** Longer than Quorate's default failure detection timeout, and shorter than Patroni's. */
+const BEYOND_DETECT = [2, 5, 3];
 /** The longest random delay before an event, so that it does not always hit the same phase of the timers. */
 const PHASE_MS = 500;
 
@@ -23,6 +25,8 @@ export const EVENTS = {
   "leader-stall": { title: "leader's sidecar stalls, 3 s", seconds: [3], onPlain: false },
   "follower-stall": { title: "follower's sidecar stalls, 3 s", seconds: [3], onPlain: false },
   "leader-restart": { title: "leader's sidecar killed, restarted after 1 s", seconds: [1], onPlain: false },
+  "primary-cut-long": { title: "primary's host cut off, 2 to 5 s", seconds: BEYOND_DETECT, onPlain: true },
+  "primary-paused-long": { title: "primary's host paused, 2 to 5 s", seconds: BEYOND_DETECT, onPlain: true },
   crash: { title: "host crash", seconds: [], onPlain: false },
   partition: { title: "primary's host cut off, lasting", seconds: [], onPlain: false },
   isolation: { title: "leader cut off from its peers only, lasting", seconds: [], onPlain: false },

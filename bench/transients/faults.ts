@@ -17,6 +17,8 @@ export const FAULTS: Readonly<Record<EventName, (deployment: Deployment, roles: 
   "standbys-paused": (deployment, { standbys }) => pauseHosts(deployment, standbys),
   "primary-cut": (_, { primary }) => dropPackets([primary], [SUBNET]),
   "primary-paused": (deployment, { primary }) => pauseHosts(deployment, [primary]),
+  "primary-cut-long": (_, { primary }) => dropPackets([primary], [SUBNET]),
+  "primary-paused-long": (deployment, { primary }) => pauseHosts(deployment, [primary]),
   "leader-stall": (deployment, { primary }) => stallSidecar(deployment, primary),
   "follower-stall": (deployment, { standbys }) => stallSidecar(deployment, standbys[1] ?? standbys[0]),
   "leader-restart": (deployment, { primary }) => ({
