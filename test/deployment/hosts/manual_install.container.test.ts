@@ -98,6 +98,19 @@ async function expectVerifiedProxy(admin: Host, node: Host): Promise<void> {
   ).rejects.toThrow(/certificate verify failed/);
 }
 
+async function expectFailoverDrill(admin: Host, hosts: readonly Host[]): Promise<void> {
+  const leader = async () => {
+    const { nodes } = statusShape.parse(JSON.parse(await asAdministrator(admin, "quorate status -o json || true")));
+    const id = nodes.find(({ role }) => role === "leader")?.id;
+    return hosts.find((host) => host.id === id) ?? expect.unreachable("no leader");
+  };
+  const former = await leader();
+  await former.run(blocks(PAGE, "10. Test a failover", "sh")[1] ?? expect.unreachable());
+  await expect.poll(async () => (await leader()).id, HEALTHY).not.toBe(former.id);
+  await former.run("systemctl stop drill");
+  await expectHealthy(admin);
+}
+
 test("the page has three commands per host, the copy included, and none is a list of commands", () => {
   expect([...copyCommands, ...hostCommands]).toHaveLength(COMMANDS_PER_HOST);
   for (const command of [...copyCommands, ...hostCommands]) expect(command).not.toMatch(/[;&|`(]/);
@@ -162,5 +175,6 @@ test("its commands lead to a healthy cluster with TLS, which systemctl controls"
   await rebooted.run("test -f /var/lib/postgresql/15/main/PG_VERSION");
 
   await expectVerifiedProxy(admin, rebooted);
+  await expectFailoverDrill(admin, hosts);
   await expectUsualCommands(hosts);
 });
