@@ -4,8 +4,8 @@ import { coreTimings } from "./derive.js";
 
 /**
  * After a freeze (SIGSTOP, or a hypervisor pausing all CPUs), an old leader may serve reads for this many ms before its
- * sidecar fences it. Measured with QUORATE_THAWS in test/cluster/cluster_lease.pg.test.ts on two CPUs: at most 31 ms with 20
- * busy sessions, and at most 74 ms with six runnable processes per CPU.
+ * sidecar fences it. Measured with QUORATE_THAWS in test/cluster/fencing/cluster_lease.pg.test.ts on two CPUs:
+ * at most 31 ms with 20 busy sessions, and at most 74 ms with six runnable processes per CPU.
  */
 const THAW_MS = 100;
 

@@ -12,7 +12,7 @@ const manifest = JSON.parse(readFileSync(join(ROOT, "package.json"), "utf8")) as
 
 /**
  * Returns the files of the repository that `npm pack` includes. Packs a copy without dependencies, which take seconds
- * to compress and are covered by test/cluster/package.pg.test.ts.
+ * to compress and are covered by test/cluster/npm_package/package.pg.test.ts.
  */
 async function packedFiles(): Promise<ReadonlySet<string>> {
   const copy = await mkdtemp(join(tmpdir(), "quorate-test-"));

@@ -1,0 +1,33 @@
+/** The built command with all its modules. No cluster runs. */
+import { expect, test } from "vitest";
+import { allEntries, type CommandEntry } from "../../../src/cli/output/command_tree.js";
+import { quorate } from "../harness/command.js";
+
+test("every help fits in 100 columns", async () => {
+  const tree: CommandEntry = JSON.parse((await quorate(["man", "--tree"])).stdout);
+  const lines = allEntries(tree).flatMap(({ help, notes }) => `${help}${notes}`.split("\n"));
+  expect(lines.filter((line) => line.length > 100)).toEqual([]);
+});
+
+test("every command has a group, and the first steps come first", async () => {
+  const { stdout } = await quorate(["--help"]);
+  expect(stdout).not.toMatch(/^Commands:/m);
+  expect(stdout.match(/(?<=^ {2})\w+/gm)?.slice(0, 3)).toEqual(["demo", "init", "setup"]);
+});
+
+test.each([
+  ["give-up", "force-remove", ["n1"]],
+  ["move", "migrate", ["status"]],
+  ["rejoin", "readmit", []],
+  ["leave", "uninstall", ["--dry-run"]],
+  ["lost", "lost-commits", []],
+  ["report", "support-bundle", ["--log"]],
+])("%s is the same command as %s", async (former, name, args) => {
+  const run = async (command: string) => {
+    const { code, stderr } = await quorate(["-c", "/nowhere.yaml", command, ...args]);
+    return { code, stderr, help: (await quorate([command, "--help"])).stdout };
+  };
+  const expected = await run(name);
+  expect(expected.help).toContain(`quorate ${name}|${former}`);
+  expect(await run(former)).toEqual(expected);
+});
