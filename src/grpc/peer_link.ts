@@ -1,10 +1,8 @@
 /**
  * The connection to one peer, used for unary calls and a subscription to its status.
  *
- * The subscription has three states. *Waiting*: there is no stream, and a timer opens the next one. *Opened*: the
- * stream has delivered no message yet. *Up*: it has. It returns to waiting if the stream ends, delivers an invalid
- * message or is idle for `silenceMs`. An idle stream is the only sign of a half-open connection, so in that case the
- * connection is replaced too. It is also replaced as soon as a network outage has ended.
+ * An idle stream is the only sign of a half-open connection, so the connection is replaced together with such a stream.
+ * It is also replaced as soon as a network outage has ended.
  */
 
 import { isIP } from "node:net";
@@ -12,6 +10,7 @@ import type { Client, ClientReadableStream, ClientUnaryCall, StatusObject } from
 import { connectivityState, Metadata, status } from "@grpc/grpc-js";
 import type { NodeStatus } from "../core/messages/nodes.js";
 import { probeTcp } from "../platform/tcp_probe.js";
+import { AddressChoice, sameAddress } from "./address_choice.js";
 import { type RawMethod, WATCH } from "./calls.js";
 import type { Failure, Reply } from "./channel.js";
 import {
@@ -29,11 +28,6 @@ import type { DialTls } from "./tls.js";
 import type { PeerAddress } from "./wire/nodes.js";
 
 export type { PeerAddress };
-
-/** Compares literally, without resolving names. */
-function sameAddress(a: Omit<PeerAddress, "id">, b: Omit<PeerAddress, "id">): boolean {
-  return a.host === b.host && a.port === b.port;
-}
 
 /** A stale duplicate instance neither votes nor follows. A non-voter that follows is only catching up. */
 function isIdle(lastInstance: Pick<NodeStatus, "voter" | "role"> | null): boolean {
@@ -78,40 +72,71 @@ export const TRY_ALTERNATE_AFTER = 8;
  */
 const CONNECT_MS = 2_000;
 
+type Stream = ClientReadableStream<Buffer>;
+
+/**
+ * The state of the status subscription.
+ *
+ * - `waiting` → `opened`: the timer expires, or the peer is known to be running.
+ * - `opened` → `up`: the stream delivers a valid status.
+ * - `opened` or `up` → `waiting`: the stream ends, delivers an invalid message or is idle for `silenceMs`, or the link
+ *   switches to another instance of the peer.
+ * - Any state → `closed`.
+ *
+ * Only the stream of the current state is read. Every earlier one has been cancelled, and its events are ignored.
+ */
+type Subscription =
+  /** There is no stream. After a failure, the timer opens the next one. */
+  | { readonly state: "waiting" }
+  /** The stream has delivered nothing yet. The timer is its idle timeout. */
+  | { readonly state: "opened"; readonly stream: Stream }
+  /**
+   * The peer is reachable: no failure is counted or reported, and `reached` and `lastInstance` are set. The timer is the
+   * idle timeout. Heartbeats repeat the `bytes` of the last `status`, and need not be decoded again.
+   */
+  | { readonly state: "up"; readonly stream: Stream; readonly bytes: Buffer; readonly status: NodeStatus }
+  /** Final. There is no stream and no timer, and no call is started or completed. */
+  | { readonly state: "closed" };
+
+/** The failures since the last status. */
+interface Failures {
+  readonly count: number;
+  /** Determines the delay of the next attempt. At most `count`, because `reconnectNow` resets it. */
+  readonly backoffStep: number;
+  /** The last failure that was passed to `lost`. */
+  readonly reported: Failure | null;
+}
+
+const NO_FAILURES: Failures = { count: 0, backoffStep: 0, reported: null };
+
 export class PeerLink {
+  private subscription: Subscription = { state: "waiting" };
+  private timer: NodeJS.Timeout | null = null;
+  private failures = NO_FAILURES;
+  private readonly outages: OutageDetector;
+
   private channel: Client;
   private channelOpenedMs = performance.now();
+  /** The pending calls, all of which use `channel`. */
   private readonly calls = new Set<ClientUnaryCall>();
-  private stream: ClientReadableStream<Buffer> | null = null;
-  private up = false;
-  private reported: Failure | null = null;
-  private failures = 0;
-  private timer: NodeJS.Timeout | null = null;
-  /** The last message. Heartbeats repeat the same bytes and need not be decoded again. */
-  private last: { readonly bytes: Buffer; readonly status: NodeStatus } | null = null;
-  private closed = false;
-  private preferredAddress: PeerAddress;
-  /** The address that the peer advertises, if it differs from the one previously known. */
-  private alternateAddress: PeerAddress | null = null;
-  private usingAlternate = false;
+  /** Whether the channel uses the last known IP address instead of the host name. */
+  private byIp = false;
+  /** The last attempt may have failed to resolve the host name, so the next one uses the last known IP address. */
+  private nameFailed = false;
+
+  private readonly addresses: AddressChoice;
+  /**
+   * The advertised address of another sidecar with the same node name, for example when the old host of a relocated
+   * node is started again.
+   */
+  private duplicate: DuplicateInstance | null = null;
+
   /** The address from which the last status was received. */
   private reached: PeerAddress | null = null;
   /** The host name and IP address of the connection that delivered the last status. */
   private lastContact: { readonly host: string; readonly ip: string } | null = null;
   /** The sidecar instance that sent the last status. */
   private lastInstance: NodeStatus | null = null;
-  /**
-   * The advertised address of another sidecar with the same node name, for example when the old host of a relocated
-   * node is started again.
-   */
-  private duplicate: DuplicateInstance | null = null;
-  /** Whether the channel uses the last known IP address instead of the host name. */
-  private byIp = false;
-  /** The last attempt may have failed to resolve the host name, so the next one uses the last known IP address. */
-  private nameFailed = false;
-  /** Failures since the last status. Unlike `failures`, not reset by `reconnectNow`. */
-  private failuresSinceStatus = 0;
-  private readonly outages: OutageDetector;
 
   constructor(private readonly options: PeerLinkOptions) {
     this.outages = new OutageDetector({
@@ -120,13 +145,9 @@ export class PeerLink {
         this.lastContact === null || this.reached === null
           ? "refused"
           : probeTcp({ host: this.lastContact.ip, port: this.reached.port }, timeoutMs),
-      onEnded: () => {
-        this.dropStream();
-        this.replaceChannel();
-        this.open();
-      },
+      onEnded: () => this.onOutageEnded(),
     });
-    this.preferredAddress = options.peer;
+    this.addresses = new AddressChoice(options.peer);
     this.channel = this.dial();
   }
 
@@ -137,31 +158,27 @@ export class PeerLink {
    * @param by the start id of the advertising sidecar, or null if unknown.
    */
   learn(reported: Omit<PeerAddress, "id">, by: string | null): void {
-    const { preferredAddress, lastInstance, up } = this;
+    const { lastInstance, isUp } = this;
     if (this.duplicate !== null && sameAddress(this.duplicate, reported)) this.duplicate = null;
     if (by !== null && by !== lastInstance?.sidecarStart && !sameAddress(this.currentAddress, reported)) {
       // Record it even while disconnected: the configured address may still lead to the stale instance.
       this.duplicate = { ...reported, sidecarStart: by };
-      if (up && isIdle(lastInstance)) return this.switchInstance(this.duplicate);
-      if (up) return;
+      if (isUp && isIdle(lastInstance)) return this.switchInstance(this.duplicate);
+      if (isUp) return;
     }
-    if (this.alternateAddress !== null && sameAddress(this.alternateAddress, reported)) return;
-    this.alternateAddress = sameAddress(preferredAddress, reported) ? null : { ...reported, id: preferredAddress.id };
-    if (this.alternateAddress === null) this.usingAlternate = false;
-    else if (!this.up && this.failuresSinceStatus >= TRY_ALTERNATE_AFTER) this.switchAddress();
+    const isNewAlternate = this.addresses.offer(reported);
+    if (isNewAlternate && !isUp && this.failures.count >= TRY_ALTERNATE_AFTER) this.switchAddress();
   }
 
   /**
    * Replaces an address learned from other nodes with the one that the peer advertises. If the link is up at the old
    * address, it keeps using that.
    */
-  correct({ host, port }: Omit<PeerAddress, "id">): void {
-    const lastContact = this.up && !sameAddress(this.currentAddress, { host, port }) ? this.currentAddress : null;
-    const same = sameAddress(this.currentAddress, { host, port });
-    this.preferredAddress = { id: this.preferredAddress.id, host, port };
-    this.alternateAddress = lastContact;
-    this.usingAlternate = lastContact !== null;
-    if (!same && lastContact === null) this.replaceChannel();
+  correct(advertised: Omit<PeerAddress, "id">): void {
+    const before = this.currentAddress;
+    this.addresses.reset(advertised);
+    if (this.isUp) this.addresses.use(before);
+    else if (!sameAddress(before, advertised)) this.replaceChannel();
   }
 
   /** The address at which the peer was last reached, or null if it never was. */
@@ -174,32 +191,77 @@ export class PeerLink {
    * old address of a peer that was given a new name. Null if `host` is already an IP address.
    */
   addressOf(host: string): KnownAddress | null {
-    const { lastContact, lastInstance, up } = this;
+    const { lastContact, lastInstance, isUp: current } = this;
     if (lastContact === null || isIP(host) !== 0) return null;
-    return lastContact.host === host || lastInstance?.facts.host === host ? { ip: lastContact.ip, current: up } : null;
+    return lastContact.host === host || lastInstance?.facts.host === host ? { ip: lastContact.ip, current } : null;
   }
 
   /** The address currently in use. */
   get currentAddress(): PeerAddress {
-    return (this.usingAlternate ? this.alternateAddress : null) ?? this.preferredAddress;
+    return this.addresses.current;
   }
 
   get isUsingAlternate(): boolean {
-    return this.usingAlternate;
+    return this.addresses.isUsingAlternate;
   }
 
   call(method: RawMethod, bytes: Buffer, deadlineMs: number, done: (reply: Reply) => void): void {
-    if (this.closed) return;
+    if (this.isClosed) return;
     const call = callUnary({ channel: this.channel, method, bytes, deadlineMs }, (reply) => {
       this.calls.delete(call);
-      if (!this.closed) done(reply);
+      if (!this.isClosed) done(reply);
     });
     this.calls.add(call);
   }
 
   /** Starts the subscription. The stream is reopened whenever it ends. */
   open(): void {
-    if (this.closed) return;
+    if (this.isClosed) return;
+    this.enter({ state: "opened", stream: this.openStream() });
+  }
+
+  /** Called when the peer is known to be running. Reconnects immediately instead of waiting for an earlier attempt. */
+  reconnectNow(): void {
+    if (this.isClosed || this.isUp) return;
+    // Keep a stream that is waiting for its first message on a new or working connection. Otherwise two nodes would
+    // restart each other's streams endlessly.
+    const stuck = this.connectivity() === connectivityState.CONNECTING && !this.connectingFor(REOPEN_MAX_MS);
+    if (this.subscription.state === "opened" && !stuck) return;
+    this.enter({ state: "waiting" });
+    this.failures = { ...this.failures, backoffStep: 0 };
+    this.refreshChannel(REOPEN_MAX_MS);
+    this.open();
+  }
+
+  close(): void {
+    if (this.isClosed) return;
+    this.enter({ state: "closed" });
+    this.outages.stop();
+    this.stopTimer();
+    this.dropChannel();
+  }
+
+  private get isUp(): boolean {
+    return this.subscription.state === "up";
+  }
+
+  private get isClosed(): boolean {
+    return this.subscription.state === "closed";
+  }
+
+  private get stream(): Stream | null {
+    return "stream" in this.subscription ? this.subscription.stream : null;
+  }
+
+  /** Performs every transition. A callback may have closed the link in the meantime. */
+  private enter(next: Subscription): void {
+    if (this.isClosed) return;
+    const before = this.stream;
+    this.subscription = next;
+    if (before !== this.stream) before?.cancel();
+  }
+
+  private openStream(): Stream {
     this.stopTimer();
     // The peer's IP address may have changed, so try the name again after each attempt at the known address.
     if (this.byIp) this.nameFailed = false;
@@ -210,59 +272,43 @@ export class PeerLink {
       this.options.subscription(),
       new Metadata(),
     );
-    this.stream = stream;
     this.timer = setTimeout(() => this.onIdleTimeout(), this.options.silenceMs).unref();
     stream.on("data", (bytes: Buffer) => {
-      if (this.stream === stream) this.message(bytes);
+      if (this.stream === stream) this.onMessage(stream, bytes);
     });
     // Every end of the stream also emits "status". An unhandled error event would terminate the process.
     stream.on("error", () => {});
     stream.on("status", ({ code, details }: StatusObject) => {
-      if (this.stream === stream) this.ended(code, details);
+      if (this.stream === stream) this.onStreamEnded(code, details);
     });
+    return stream;
   }
 
-  /** Called when the peer is known to be running. Reconnects immediately instead of waiting for an earlier attempt. */
-  reconnectNow(): void {
-    if (this.closed || this.up) return;
-    // Keep a stream that is waiting for its first message on a new or working connection. Otherwise two nodes would
-    // restart each other's streams endlessly.
-    const stuck = this.connectivity() === connectivityState.CONNECTING && !this.connectingFor(REOPEN_MAX_MS);
-    if (this.stream !== null && !stuck) return;
-    this.dropStream();
-    this.failures = 0;
-    this.refreshChannel(REOPEN_MAX_MS);
-    this.open();
+  /** A link that is still up stays up with the new stream, because no loss was reported. */
+  private onOutageEnded(): void {
+    const before = this.subscription;
+    this.enter({ state: "waiting" });
+    this.replaceChannel();
+    if (before.state === "up") this.enter({ ...before, stream: this.openStream() });
+    else this.open();
   }
 
-  close(): void {
-    if (this.closed) return;
-    this.closed = true;
-    this.outages.stop();
-    this.stopTimer();
-    this.dropStream();
-    this.dropChannel();
+  private decode(bytes: Buffer): ReadStatus {
+    const last = this.subscription;
+    if (last.state === "up" && last.bytes.equals(bytes)) return { ok: true, status: last.status };
+    return this.options.read(bytes);
   }
 
-  private message(bytes: Buffer): void {
+  private onMessage(stream: Stream, bytes: Buffer): void {
     this.timer?.refresh();
     this.outages.restart();
-    let status = this.last?.bytes.equals(bytes) ? this.last.status : null;
-    if (status === null) {
-      const read = this.options.read(bytes);
-      if (!read.ok) {
-        this.handleFailure(read);
-        return;
-      }
-      status = read.status;
-      this.last = { bytes, status };
-    }
-    const addressChanged = !this.up && this.recordAddress();
-    this.up = true;
+    const read = this.decode(bytes);
+    if (!read.ok) return this.handleFailure(read);
+    const { status } = read;
+    const addressChanged = !this.isUp && this.recordAddress();
+    this.enter({ state: "up", stream, bytes, status });
+    this.failures = NO_FAILURES;
     this.reached = this.currentAddress;
-    this.reported = null;
-    this.failures = 0;
-    this.failuresSinceStatus = 0;
     this.lastInstance = status;
     this.options.status(status);
     if (addressChanged) this.options.addressChanged();
@@ -284,39 +330,37 @@ export class PeerLink {
     return before === null ? isIP(host) === 0 : before.host !== host || before.ip !== ip;
   }
 
-  private ended(code: status, details: string): void {
+  private onStreamEnded(code: status, details: string): void {
     if (isUnresolved(details)) this.nameFailed = true;
     const stopped = "the sidecar closed the connection, probably because it is shutting down";
     this.handleFailure(code === status.OK ? { kind: "lost", reason: stopped } : failure(code, details));
   }
 
   private onIdleTimeout(): void {
-    if (!this.up && !this.byIp) this.nameFailed = true;
+    if (!this.isUp && !this.byIp) this.nameFailed = true;
     // Replace the connection even if it appears ready, in which case `refreshChannel` would keep it.
     if (!this.connectingFor(CONNECT_MS)) this.replaceChannel();
     this.handleFailure({ kind: "lost", reason: "heartbeats have stopped" });
   }
 
-  /** The only transition into the *waiting* state. */
+  /** Enters `waiting`, and schedules the next attempt. */
   private handleFailure(cause: Failure): void {
     // The cached IP address may now belong to another server. Then only the host name leads to the peer.
-    const wrongServer = this.byIp && !this.up && cause.kind !== "lost";
+    const wrongServer = this.byIp && !this.isUp && cause.kind !== "lost";
     if (wrongServer) this.lastContact = null;
     const failure: Failure = wrongServer ? { kind: "lost", reason: cause.reason } : cause;
     this.stopTimer();
-    this.dropStream();
-    this.up = false;
-    this.last = null;
+    this.enter({ state: "waiting" });
     const untrusted = failure.kind === "untrusted";
     // The old channel would retry the handshake on its own schedule. A new one connects only when used.
     if (untrusted || wrongServer) this.replaceChannel();
     const maxMs = untrusted ? REOPEN_UNTRUSTED_MS : REOPEN_MAX_MS;
-    const span = Math.min(maxMs, REOPEN_MIN_MS * 2 ** Math.min(this.failures, 8));
-    this.failures += 1;
-    this.failuresSinceStatus += 1;
-    if (this.failuresSinceStatus % TRY_ALTERNATE_AFTER === 0) {
+    const { count, backoffStep, reported } = this.failures;
+    const span = Math.min(maxMs, REOPEN_MIN_MS * 2 ** Math.min(backoffStep, 8));
+    this.failures = { count: count + 1, backoffStep: backoffStep + 1, reported };
+    if (this.failures.count % TRY_ALTERNATE_AFTER === 0) {
       if (this.duplicate !== null) this.useAddress(this.duplicate);
-      else if (this.alternateAddress !== null) this.switchAddress();
+      else this.switchAddress();
     }
     // Add jitter, so that nodes that disconnected together do not retry in lockstep.
     const delayMs = Math.max(REOPEN_MIN_MS, span * (0.8 + 0.2 * Math.random()));
@@ -324,8 +368,8 @@ export class PeerLink {
       this.refreshChannel(CONNECT_MS);
       this.open();
     }, delayMs).unref();
-    if (!isNewFailure(failure, this.reported)) return;
-    this.reported = failure;
+    if (!isNewFailure(failure, reported)) return;
+    this.failures = { ...this.failures, reported: failure };
     this.options.lost(failure);
   }
 
@@ -349,24 +393,19 @@ export class PeerLink {
     this.channelOpenedMs = performance.now();
   }
 
-  /** Switches to the other address. */
   private switchAddress(): void {
-    this.usingAlternate = !this.usingAlternate;
-    this.replaceChannel();
+    if (this.addresses.toggle()) this.replaceChannel();
   }
 
-  private useAddress({ host, port }: DuplicateInstance): void {
+  private useAddress(duplicate: DuplicateInstance): void {
     this.duplicate = null;
-    this.usingAlternate = !sameAddress(this.preferredAddress, { host, port });
-    if (this.usingAlternate) this.alternateAddress = { id: this.preferredAddress.id, host, port };
+    this.addresses.use(duplicate);
     this.replaceChannel();
   }
 
   /** Drops the current stream even if it is up, because the subscription and the calls must go to the same instance. */
   private switchInstance(duplicate: DuplicateInstance): void {
-    this.dropStream();
-    this.up = false;
-    this.last = null;
+    this.enter({ state: "waiting" });
     this.useAddress(duplicate);
     this.open();
   }
@@ -383,12 +422,6 @@ export class PeerLink {
     for (const call of this.calls) call.cancel();
     this.calls.clear();
     this.channel.close();
-  }
-
-  private dropStream(): void {
-    const { stream } = this;
-    this.stream = null;
-    stream?.cancel();
   }
 
   private stopTimer(): void {
