@@ -17,8 +17,8 @@ import { MISSING_MEMBER_CODES } from "../proposal/force_remove.js";
 import { predictReplies, rankOf } from "../proposal/pre_vote.js";
 import type { NodeId } from "../ruleset/ruleset.js";
 import { hasPassed, leaderlessSinceMs } from "../state/clock.js";
-import type { Idle } from "../state/election.js";
-import type { Suspicion } from "../state/state.js";
+import type { Decision, Idle } from "../state/election.js";
+import type { Suspicion, Volatile } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
 import { stepDown } from "../term/leadership.js";
 import { blockedBySuspension } from "../term/lease_deadlines.js";
@@ -92,6 +92,7 @@ function restartForFailover(ctx: StepContext): void {
     abandonElection(ctx, election, "failover", "an operator requested a failover", false);
 }
 
+/** Each early return is a reason not to start an election now, in order of precedence. */
 function considerElection(ctx: StepContext, idle: Idle): void {
   // A restore has its own time limits, and an election would end it.
   const restoring = restoringPeer(ctx.state());
@@ -100,57 +101,85 @@ function considerElection(ctx: StepContext, idle: Idle): void {
   const detected = reasonToElect(ctx);
   if (detected !== null && isPreventedByPause(ctx, idle, detected)) return reportPausedElection(ctx, detected);
   const reason = requested ?? detected;
-  if (reason === null) {
-    reportMissingQuorum(ctx);
-    if (ctx.volatile.possibleSinceMs !== null) ctx.set({ possibleSinceMs: null });
-    if (idle.failedAttempts > 0 && leaderlessSinceMs(ctx.volatile) === ctx.nowMs)
-      ctx.set({ election: { ...idle, failedAttempts: 0 } });
-    return;
-  }
+  if (reason === null) return stayIdle(ctx, idle);
   if (ctx.volatile.stopping || !hasVote(ctx)) return;
+  const wanted = { reason, isRequested: requested !== null };
+  const decision = preVote(ctx, idle, wanted);
+  if (!decision.ok) return reportPreVote(ctx, reason, { blocked: decision.blocked, possibleSinceMs: null });
+  const isOtherElecting = isOtherCoordinatorActive(ctx);
+  const startAtMs = scheduleElection(ctx, wanted, decision.proposal.candidate, isOtherElecting);
+  if (!hasPassed(ctx, Math.max(idle.notBeforeMs, startAtMs))) return;
+  if (ctx.volatile.notMember) return leaveElectionToMembers(ctx, reason);
+  if (isOtherElecting) return;
+  startElection(ctx, reason, idle.failedAttempts);
+}
+
+interface WantedElection {
+  readonly reason: Suspicion;
+  /** By an operator or a restore. Such an election has no delay, and retries failed catch-ups. */
+  readonly isRequested: boolean;
+}
+
+function stayIdle(ctx: StepContext, idle: Idle): void {
+  reportMissingQuorum(ctx);
+  if (ctx.volatile.possibleSinceMs !== null) ctx.set({ possibleSinceMs: null });
+  if (idle.failedAttempts > 0 && leaderlessSinceMs(ctx.volatile) === ctx.nowMs)
+    ctx.set({ election: { ...idle, failedAttempts: 0 } });
+}
+
+function preVote(ctx: StepContext, idle: Idle, { reason, isRequested }: WantedElection): Decision {
   const adoptionBlocker = findAdoptionBlocker(ctx);
-  const futile = requested === null ? futileCatchUps(ctx, idle) : [];
-  const decision =
-    adoptionBlocker === null
-      ? decideCached(ctx.config, predictReplies(ctx.state(), reason), candidateRule(ctx), futile)
-      : ({ ok: false, blocked: adoptionBlocker } as const);
-  if (!decision.ok) {
-    const blocked = refineBlocked(ctx.state(), decision.blocked, ctx.volatile.blocked);
-    ctx.set({ blocked, possibleSinceMs: null });
-    logBlocked(ctx, blocked, reason);
-    return;
-  }
+  const futile = isRequested ? [] : futileCatchUps(ctx, idle);
+  if (adoptionBlocker !== null) return { ok: false, blocked: adoptionBlocker };
+  return decideCached(ctx.config, predictReplies(ctx.state(), reason), candidateRule(ctx), futile);
+}
+
+function reportPreVote(
+  ctx: StepContext,
+  reason: Suspicion,
+  outcome: Pick<Volatile, "blocked" | "possibleSinceMs">,
+): void {
+  const blocked = outcome.blocked === null ? null : refineBlocked(ctx.state(), outcome.blocked, ctx.volatile.blocked);
+  ctx.set({ blocked, possibleSinceMs: outcome.possibleSinceMs });
+  if (blocked !== null) logBlocked(ctx, blocked, reason);
+}
+
+/** Records that the election is possible, and returns the time at which this node may start it. */
+function scheduleElection(
+  ctx: StepContext,
+  { reason, isRequested }: WantedElection,
+  candidate: NodeId,
+  isOtherElecting: boolean,
+): number {
+  const state = ctx.state();
   // The rank delay starts when the election becomes possible, and again when another coordinator abandons its election.
   // Otherwise all waiting nodes would start together and outbid each other.
-  const isElecting = isOtherCoordinatorActive(ctx);
-  const possibleSinceMs = (isElecting ? null : ctx.volatile.possibleSinceMs) ?? ctx.nowMs;
-  const state = ctx.state();
-  const { candidate } = decision.proposal;
-  const isDiskFull = requested === null && electionsKeepFailing(state) && hasFullDisk(state, candidate);
-  const wouldKeepLeader =
-    requested === null && electionsKeepFailing(state) && candidate === reason.leader && waitsForFollowers(ctx, reason);
-  const futileElection = wouldKeepLeader
-    ? blockedByFollowers(candidate)
-    : isDiskFull
-      ? blockedByFullDisk(candidate)
-      : null;
-  const blocked = futileElection === null ? null : refineBlocked(state, futileElection, ctx.volatile.blocked);
-  ctx.set({ blocked, possibleSinceMs });
-  if (blocked !== null) logBlocked(ctx, blocked, reason);
+  const possibleSinceMs = (isOtherElecting ? null : ctx.volatile.possibleSinceMs) ?? ctx.nowMs;
+  const postponement = isRequested ? null : findPostponement(ctx, reason, candidate);
+  reportPreVote(ctx, reason, { blocked: postponement?.blocked ?? null, possibleSinceMs });
   // The rank delay is scaled on slow hosts: if `Recruit` arrives late, two coordinators start together and neither
   // wins.
-  const ranksMs = requested === null ? rankOf(state) * ctx.config.timings.rankDelayMs * electionDelayFactor(state) : 0;
-  const pauseMs = wouldKeepLeader ? SAME_LEADER_PAUSE_MS : isDiskFull ? FULL_DISK_PAUSE_MS : 0;
-  const startAtMs = Math.max(reason.sinceMs, possibleSinceMs) + ranksMs + pauseMs;
-  if (!hasPassed(ctx, Math.max(idle.notBeforeMs, startAtMs))) return;
-  if (ctx.volatile.notMember && reason.leader === ctx.self)
-    return stepDown(
-      ctx,
-      "not_member",
-      `${reason.cause}; this node is not a member, so the members must elect a new leader`,
-    );
-  if (ctx.volatile.notMember || isElecting) return;
-  startElection(ctx, reason, idle.failedAttempts);
+  const ranksMs = isRequested ? 0 : rankOf(state) * ctx.config.timings.rankDelayMs * electionDelayFactor(state);
+  return Math.max(reason.sinceMs, possibleSinceMs) + ranksMs + (postponement?.delayMs ?? 0);
+}
+
+/** After repeated failures, an election that would fail in the same way is postponed. */
+function findPostponement(
+  ctx: StepContext,
+  reason: Suspicion,
+  candidate: NodeId,
+): { readonly blocked: Blocked; readonly delayMs: number } | null {
+  const state = ctx.state();
+  if (!electionsKeepFailing(state)) return null;
+  if (candidate === reason.leader && waitsForFollowers(ctx, reason))
+    return { blocked: blockedByFollowers(candidate), delayMs: SAME_LEADER_PAUSE_MS };
+  if (hasFullDisk(state, candidate)) return { blocked: blockedByFullDisk(candidate), delayMs: FULL_DISK_PAUSE_MS };
+  return null;
+}
+
+function leaveElectionToMembers(ctx: StepContext, { leader, cause }: Suspicion): void {
+  if (leader === ctx.self)
+    stepDown(ctx, "not_member", `${cause}; this node is not a member, so the members must elect a new leader`);
 }
 
 /**
