@@ -55,9 +55,9 @@ function suspect(state: State, known: KnownLeader | null): Finding | null {
   if (leader === config.self) return null;
   const peer = lookUp(volatile.peers, leader);
   if (isFresh(state, peer) && peer.status.ledUntil >= term) {
-    const { leftWhy } = peer.status;
+    const { stepDownReason } = peer.status;
     const cause = () =>
-      `${leader} stepped down as leader of term ${term}${leftWhy === undefined ? "" : `: ${leftWhy}`}`;
+      `${leader} stepped down as leader of term ${term}${stepDownReason === undefined ? "" : `: ${stepDownReason}`}`;
     return { term, leader, firstHand: true, cause };
   }
   const { timings } = config;

@@ -51,11 +51,11 @@ function isAdvancing({ stalled }: Work, { op, failures }: LocalPostgres): boolea
 
 /** Runs before the deadlines of a step are checked. */
 export function trackOwnAdvance(ctx: StepContext): void {
-  const { work, postgres } = ctx.volatile;
+  const { work, postgres, leading } = ctx.volatile;
   const isLong = work !== null && hasPassed(ctx, work.sinceMs, ctx.config.timings.heartbeatMs);
   // A node that waits for another clone in its region has a timeout of its own.
-  const works = (isLong && isAdvancing(work, postgres)) || postgres.cloneWait?.term === ctx.durable.promise.term;
-  recordAdvance(ctx, ctx.self, works, ctx.before.postgres, postgres, ctx.volatile.leading !== null);
+  const isWorking = (isLong && isAdvancing(work, postgres)) || postgres.cloneWait?.term === ctx.durable.promise.term;
+  recordAdvance(ctx, ctx.self, { isWorking, before: ctx.before.postgres, after: postgres, isLeader: leading !== null });
 }
 
 /** Runs before the status is stored. */
@@ -65,31 +65,32 @@ export function trackPeerAdvance(ctx: StepContext, id: NodeId, status: NodeStatu
   const { work } = status;
   // A sidecar before 0.5.0 reports only its clone.
   const isCopying = status.postgres === "cloning" && (status.facts.rejoin?.percent ?? 0) > 0;
-  const works = work === undefined ? isCopying : !work.stalled && work.ageMs !== before.work?.ageMs;
-  recordAdvance(ctx, id, works, before, status, status.role === "leader");
+  const isWorking = work === undefined ? isCopying : !work.stalled && work.ageMs !== before.work?.ageMs;
+  recordAdvance(ctx, id, { isWorking, before, after: status, isLeader: status.role === "leader" });
 }
 
 type Positions = Pick<NodeStatus, "flushLsn" | "replayLsn" | "receiverBusy">;
 
-function recordAdvance(
-  ctx: StepContext,
-  id: NodeId,
-  works: boolean,
-  was: Positions,
-  is: Positions,
-  leads: boolean,
-): void {
+interface Activity {
+  /** A long step is in progress, and has not stalled. */
+  readonly isWorking: boolean;
+  readonly before: Positions;
+  readonly after: Positions;
+  readonly isLeader: boolean;
+}
+
+function recordAdvance(ctx: StepContext, id: NodeId, { isWorking, before, after, isLeader }: Activity): void {
   // A primary's background processes write WAL even if no follower can receive it.
-  const hasGrown = (before: Lsn | null, now: Lsn | null) => !leads && before !== null && now !== null && now > before;
-  const hasFlushed = hasGrown(was.flushLsn, is.flushLsn);
+  const hasGrown = (from: Lsn | null, to: Lsn | null) => !isLeader && from !== null && to !== null && to > from;
+  const hasFlushed = hasGrown(before.flushLsn, after.flushLsn);
   const { advanced, nowMs } = ctx.volatile;
   const last = lookUp(advanced, id);
-  const writeMs = hasFlushed || was.receiverBusy !== true ? nowMs : (last?.writeMs ?? nowMs);
-  const writes =
-    is.receiverBusy === true && !hasPassed(ctx, writeMs, DISK_REQUEST_DETECTS * ctx.config.timings.detectMs);
-  if (!works && !writes && !hasFlushed && !hasGrown(was.replayLsn, is.replayLsn)) return;
+  const writeMs = hasFlushed || before.receiverBusy !== true ? nowMs : (last?.writeMs ?? nowMs);
+  const isWriting =
+    after.receiverBusy === true && !hasPassed(ctx, writeMs, DISK_REQUEST_DETECTS * ctx.config.timings.detectMs);
+  if (!isWorking && !isWriting && !hasFlushed && !hasGrown(before.replayLsn, after.replayLsn)) return;
   const flushMs = hasFlushed ? nowMs : (last?.flushMs ?? 0);
-  ctx.set({ advanced: withEntry(advanced, id, { anyMs: nowMs, flushMs, writeMs }) });
+  ctx.set({ advanced: withEntry(advanced, id, { lastAdvanceMs: nowMs, flushMs, writeMs }) });
 }
 
 export function onWorkObserved(ctx: StepContext, op: OpId, stalled: boolean): void {

@@ -293,7 +293,7 @@ export interface NodeStatus extends Findings, RelayStatus, RegionEvidence, WalEv
    */
   readonly ledUntil: Term;
   /** Why this node last stepped down, for display. Absent if it has not since its sidecar started. */
-  readonly leftWhy?: string;
+  readonly stepDownReason?: string;
   /** This node has no server running as primary of this or a lower term; 0 if unknown. Needs no confirmation. */
   readonly fencedUntil: Term;
   /** The term whose leader this node suspects, or 0. */

@@ -14,7 +14,7 @@ export interface Work {
 /** When this node last observed that a node had advanced. */
 export interface Advance {
   /** By a step in progress, or by flushing or replaying WAL. */
-  readonly anyMs: number;
+  readonly lastAdvanceMs: number;
   readonly flushMs: number;
   /** When its walreceiver began the current disk request. */
   readonly writeMs: number;

@@ -138,7 +138,7 @@ export function buildStatus(state: State, before?: NodeStatus): NodeStatus {
   };
   const settings = pendingSettingsOf(postgres);
   const problems = collectProblems(state);
-  if (leading === null && volatile.stepDownReason !== null) status.leftWhy = volatile.stepDownReason;
+  if (leading === null && volatile.stepDownReason !== null) status.stepDownReason = volatile.stepDownReason;
   if (durable.moved !== undefined) status.moved = durable.moved;
   const branchPoint = reuseIfUnchanged(before?.branchPoint, ownRemoval(state)?.branchPoint ?? null);
   if (branchPoint !== null) status.branchPoint = branchPoint;

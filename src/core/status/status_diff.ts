@@ -58,7 +58,7 @@ const FIELDS: { readonly [K in Exclude<keyof NodeStatus, keyof Findings>]-?: Fie
   whyNot: DELAYED,
   postgres: DELAYED,
   ledUntil: IMMEDIATE,
-  leftWhy: NOT_COMPARED,
+  stepDownReason: NOT_COMPARED,
   fencedUntil: IMMEDIATE,
   suspects: IMMEDIATE,
   backWithinMs: IMMEDIATE,

@@ -15,7 +15,7 @@ import { mayBeBusy, timeoutFactor } from "./timeout_scaling.js";
 
 /** The last time that one of these nodes advanced; 0 if none has. */
 export function lastAdvanceMs({ volatile }: Pick<State, "volatile">, nodes: readonly NodeId[]): number {
-  return Math.max(0, ...nodes.map((id) => lookUp(volatile.advanced, id)?.anyMs ?? 0));
+  return Math.max(0, ...nodes.map((id) => lookUp(volatile.advanced, id)?.lastAdvanceMs ?? 0));
 }
 
 /** This node, and the members that have promised this term. */

@@ -154,7 +154,7 @@ export const status = message<NodeStatus, pb.NodeStatus>({
   actions: orEmpty(listOf(actionRecord, WIRE_LIMITS.actionRecords)),
   unreached: orEmpty(listOf(nodeId, WIRE_LIMITS.members)),
   moved: orAbsent(move),
-  leftWhy: orAbsent(text),
+  stepDownReason: named("leftWhy", orAbsent(text)),
   takesAnyName: trueOrAbsent,
   takesAnyRules: trueOrAbsent,
   knowsGivenUp: trueOrAbsent,

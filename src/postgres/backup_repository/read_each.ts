@@ -26,7 +26,7 @@ export interface Readings<R, T> {
   readonly failed: readonly Failed<R>[];
 }
 
-/** None, one or two. */
+/** The node's configured repositories. */
 export function ownRepositories<R>(node: {
   readonly repository?: R | undefined;
   readonly second?: R | undefined;

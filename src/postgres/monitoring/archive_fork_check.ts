@@ -51,7 +51,7 @@ type Own = Awaited<ReturnType<ArchiveForkCheck["readOwn"]>>;
 export class ArchiveForkCheck {
   private findings: Findings | null = null;
   private isReplaced = false;
-  /** Until then, a problem of the previous sidecar stays in effect. */
+  /** False until a check is conclusive; inherited problems remain meanwhile. */
   private hasResult = false;
   private readonly duty: Duty | null;
 

@@ -82,7 +82,7 @@ export class ArchiveManager {
   private behindSinceMs: number | null = null;
   private listing: { readonly history: History; readonly archives: Promise<Archives> } | null = null;
   private notBeforeMs = 0;
-  /** Until then, a problem of the previous sidecar stays in effect. */
+  /** False until a check is conclusive; inherited problems remain meanwhile. */
   private hasResult = false;
 
   constructor(private readonly options: ArchiveManagerOptions) {}

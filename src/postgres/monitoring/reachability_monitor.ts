@@ -31,7 +31,7 @@ interface ReachabilityOptions extends Pick<LocalPostgresOptions, "report" | "rep
 export class ReachabilityMonitor {
   private readonly failed = new Map<NodeId, ConnectFailure & { readonly times: number }>();
   private lastReported = "";
-  /** Until then, a problem of the previous sidecar stays in effect. */
+  /** False until a check is conclusive; inherited problems remain meanwhile. */
   private hasResult = false;
 
   constructor(

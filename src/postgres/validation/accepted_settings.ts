@@ -134,7 +134,7 @@ export class AcceptedSettings {
       const { worked } = stored;
       if (worked === null || sameParts(worked, tried.accepted)) return null;
       const parts = stored.accepted.filter((part) => !worked.some((other) => isSame(part, other)));
-      const refused = [...stored.refused, { parts, said: output }];
+      const refused = [...stored.refused, { parts, serverError: output }];
       this.starting = { ...stored, accepted: worked, refused };
       // A test start would accept these parts again.
       this.failsTestStart = false;
@@ -357,7 +357,10 @@ function asRestored(part: Part): Part {
 function revertedTo(previous: readonly Part[], stored: StoredValidation, error: string): StoredValidation {
   const added = stored.accepted.filter((part) => !previous.some((other) => isSame(part, other)));
   const removed = previous.filter((part) => !stored.accepted.some((other) => isSame(part, other)));
-  const change = { parts: added.length > 0 ? added : removed, said: `logins failed after the reload (${error})` };
+  const change = {
+    parts: added.length > 0 ? added : removed,
+    serverError: `logins failed after the reload (${error})`,
+  };
   const accepted = previous.map((part) => (removed.includes(part) ? asRestored(part) : part));
   return { ...stored, accepted, refused: [...stored.refused, change], lockedOut: true };
 }

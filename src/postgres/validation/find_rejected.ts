@@ -5,7 +5,7 @@ export interface Refused {
   /** Several parts if they are valid only together, such as a certificate and its key. */
   readonly parts: readonly Part[];
   /** PostgreSQL's error message. */
-  readonly said: string;
+  readonly serverError: string;
 }
 
 export interface Outcome {
@@ -42,7 +42,7 @@ export async function findRefused(parts: readonly Part[], attempt: Attempt): Pro
       return;
     }
     if (units.length === 1) {
-      refused.push({ parts: suspectParts(all, failure), said: failure });
+      refused.push({ parts: suspectParts(all, failure), serverError: failure });
       return;
     }
     const [first, second] = split(units, failure);

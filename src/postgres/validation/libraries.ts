@@ -61,7 +61,7 @@ export async function checkSessionLibraries(
     const error = /^FATAL:.*/m.exec(output)?.[0] ?? output;
     // The temporary cluster may lack a file or parameter of the node. `checkLibraries` has found the libraries.
     if (NOT_LOADABLE.test(error) || (await openSession(without)) !== null) return [];
-    return [{ parts: [part], said: error.replace(/^FATAL:\s+/, "") }];
+    return [{ parts: [part], serverError: error.replace(/^FATAL:\s+/, "") }];
   }
   return [];
 }

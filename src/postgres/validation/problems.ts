@@ -14,7 +14,7 @@ const SOURCE_NAMES: Readonly<Record<Part["from"], string>> = {
 
 /** @param accepted the parts in effect; omitted if nothing has been applied yet. */
 export function rejectedSettingProblem(
-  { parts, said: output }: Refused,
+  { parts, serverError: output }: Refused,
   server: HintedServer,
   accepted?: readonly Part[],
 ): Problem {

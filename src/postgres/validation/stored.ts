@@ -19,12 +19,16 @@ export interface StoredValidation {
 const FORMAT = 1;
 /** Parts are compared as JSON text, so they must keep all their keys, in order. */
 const PARTS = z.array(z.custom<Part>());
+/** The file stores `serverError` under the key `said`. */
+const REFUSED = z
+  .object({ parts: PARTS, said: z.string() })
+  .transform(({ parts, said }): Refused => ({ parts, serverError: said }));
 const FILE = z
   .object({
     format: z.literal(FORMAT),
     digest: z.string(),
     accepted: PARTS,
-    refused: z.array(z.custom<Refused>()),
+    refused: z.array(REFUSED),
     worked: PARTS.nullable(),
     lockedOut: z.literal(true).optional(),
   })
@@ -49,9 +53,10 @@ export class AcceptedFile {
 
   async write(stored: StoredValidation): Promise<void> {
     if (JSON.stringify(stored) === JSON.stringify(this.known)) return;
+    const refused = stored.refused.map(({ parts, serverError }) => ({ parts, said: serverError }));
     await writeJsonFile(
       this.path,
-      { format: FORMAT, ...stored },
+      { format: FORMAT, ...stored, refused },
       { user: this.user, sync: "file", indent: 1, checksum: true },
     );
     this.known = stored;

@@ -89,7 +89,7 @@ export async function validateParts(
         each.parts.find(({ from }) => from === "settings"),
         start.userSettings,
       ),
-      detail: each.said,
+      detail: each.serverError,
     }));
   } catch (error) {
     if (error instanceof BaselineStartFailed) return [{ ...wouldNotStartProblem(error.message), key: [] }];

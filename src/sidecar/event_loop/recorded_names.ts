@@ -14,6 +14,7 @@ const KEYS: readonly Name[] = [
   { core: "location", recorded: "place", isIn: (v) => "sidecarStart" in v || "hadData" in v },
   { core: "unmanaged", recorded: "unadopted", isIn: (v) => "rulesets" in v },
   { core: "problems", recorded: "troubles", isIn: (v) => "rulesets" in v },
+  { core: "stepDownReason", recorded: "leftWhy", isIn: (v) => "rulesets" in v },
 ];
 
 /** Values of the key `kind`. */

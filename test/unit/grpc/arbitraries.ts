@@ -620,7 +620,7 @@ export const nodeStatus: fc.Arbitrary<NodeStatus> = fc.oneof(
   fc
     .tuple(withoutSettings, orNull(lsn))
     .map(([status, from]) => ({ ...status, knowsWitnesses: true, witness: { from } })),
-  fc.tuple(withoutSettings, text(80)).map(([status, leftWhy]) => ({ ...status, leftWhy })),
+  fc.tuple(withoutSettings, text(80)).map(([status, stepDownReason]) => ({ ...status, stepDownReason })),
   fc.tuple(withoutSettings, moved).map(([status, last]) => ({ ...status, moved: last })),
 );
 

@@ -32,7 +32,7 @@ describe("search for rejected settings", () => {
     const parts = [...MANY.slice(0, 9), library, ...MANY.slice(9)];
     expect(await findRefused(parts, postgres.attempt)).toEqual({
       accepted: MANY,
-      refused: [{ parts: [library], said: output }],
+      refused: [{ parts: [library], serverError: output }],
     });
     expect(postgres.attempts()).toBe(3);
   });
@@ -40,7 +40,7 @@ describe("search for rejected settings", () => {
   it("finds several settings whose messages name nothing, and keeps the order of the rest", async () => {
     const postgres = rejecting({ setting_3: "no", setting_17: "never", setting_18: "not here" });
     const { accepted, refused } = await findRefused(MANY, postgres.attempt);
-    expect(refused.map(({ parts, said: output }) => [parts.map(({ name }) => name), output])).toEqual([
+    expect(refused.map(({ parts, serverError: output }) => [parts.map(({ name }) => name), output])).toEqual([
       [["setting_3"], "no"],
       [["setting_17"], "never"],
       [["setting_18"], "not here"],
@@ -55,7 +55,10 @@ describe("search for rejected settings", () => {
     const attempt: Attempt = (parts) => Promise.resolve(parts.some(({ name }) => name === "ssl") ? output : null);
     const [first, ...others] = tls;
     const parts = first === undefined ? [] : [first, ...MANY, ...others];
-    expect(await findRefused(parts, attempt)).toEqual({ accepted: MANY, refused: [{ parts: [key], said: output }] });
+    expect(await findRefused(parts, attempt)).toEqual({
+      accepted: MANY,
+      refused: [{ parts: [key], serverError: output }],
+    });
   });
 
   it("reports no setting if PostgreSQL also fails to start without any", async () => {
