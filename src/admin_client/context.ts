@@ -31,7 +31,7 @@ export interface AdminContext {
   readonly validateNode?: (node: NodeConfig, wholeFile: boolean) => Promise<readonly RejectedSetting[]>;
 }
 
-export interface RejectedSetting extends Problem {
+export interface RejectedSetting extends Problem<string> {
   /** Path of the rejected key, relative to the node. Just `postgres` if the cause is not in the configuration file. */
   readonly key: readonly (string | number)[];
 }

@@ -1,8 +1,7 @@
 /** The pooler agent's client for one sidecar: it subscribes to routing updates and sends responses. */
 import type { Client, ClientReadableStream, StatusObject } from "@grpc/grpc-js";
 import { Metadata, status } from "@grpc/grpc-js";
-import { NO_POOLER_RESPONSE, type PoolerResponse } from "../core/messages/poolers.js";
-import type { Problem } from "../core/messages/postgres_facts.js";
+import { NO_POOLER_RESPONSE, type PoolerProblem, type PoolerResponse } from "../core/messages/poolers.js";
 import type { TlsMaterial } from "../platform/tls/material.js";
 import { HELD, ROUTE } from "./calls.js";
 import { callUnary, type Failure, failure, isNewFailure, isUnresolved, openChannel } from "./channel.js";
@@ -49,7 +48,7 @@ export class RouteClient {
    */
   private isListening = false;
   private answer = NO_POOLER_RESPONSE;
-  private problems: readonly Problem[] = [];
+  private problems: readonly PoolerProblem[] = [];
   private successorTerm: bigint | undefined;
 
   constructor(private readonly options: RouteClientOptions) {
@@ -66,7 +65,7 @@ export class RouteClient {
   }
 
   /** Replaces the problems that the node shows for this pooler. */
-  report(problems: readonly Problem[]): void {
+  report(problems: readonly PoolerProblem[]): void {
     this.problems = problems;
     if (this.isListening) this.respond(this.answer);
   }

@@ -105,7 +105,7 @@ export class Retention {
       "WAL, so a node that is down may be unable to take over";
     const next = "free space on that disk without deleting any of the witness's files";
     this.options.reportProblems("witness_room", [
-      ...(isLow ? [{ code: "witness_room", text, next }] : []),
+      ...(isLow ? [{ code: "witness_room" as const, text, next }] : []),
       ...(freeInodes < INODES_NEEDED
         ? [noInodesProblem({ label: "the WAL", path: this.options.dir, freeInodes })]
         : []),

@@ -1,4 +1,6 @@
 /** The script commands `assess` and `takeover`. */
+
+import { receivedCode } from "../../src/core/messages/status_codes.js";
 import { statusOf } from "../../src/core/status/status.js";
 import type { ScriptedCluster } from "./scripted_cluster.js";
 
@@ -7,7 +9,7 @@ const SUBJECT = "x";
 export function assess(world: ScriptedCluster, words: readonly string[]): void {
   const codes = words.filter((word) => !world.machines.has(word) && word !== "unchecked");
   const assessment = {
-    findings: codes.map((code) => ({ code, subject: SUBJECT, text: code, next: "repair it" })),
+    findings: codes.map((code) => ({ code: receivedCode(code), subject: SUBJECT, text: code, next: "repair it" })),
     collations: codes.includes("collation_mismatch") ? [] : [SUBJECT],
     isComplete: !words.includes("unchecked"),
   };

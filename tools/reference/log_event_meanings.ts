@@ -1,4 +1,12 @@
+import { STATUS_CODES } from "../../src/core/messages/status_codes.js";
 import type { Meanings } from "./log_events.js";
+
+const NOT_LOGGED = ["uninstalled", "restore_under_way"];
+const BLOCKED_EVENTS = Object.fromEntries(
+  Object.entries(STATUS_CODES.blocked)
+    .filter(([code]) => !NOT_LOGGED.includes(code))
+    .map(([code, { meaning }]) => [`blocked_${code}`, `${meaning}.`]),
+);
 
 /** The text of docs/reference/log-events.md. Every event that src logs needs a line here. */
 export const LOG_EVENT_MEANINGS: Meanings = {
@@ -117,36 +125,8 @@ export const LOG_EVENT_MEANINGS: Meanings = {
     election_ended: "The coordinator abandoned its election attempt.",
   },
   "Blocked elections": {
-    blocked_not_enough:
-      "Too few nodes are reachable to elect a leader without risking the loss of acknowledged commits.",
-    blocked_no_quorum: "The leader or candidate has too few streaming standbys for a quorum, so writes are blocked.",
-    blocked_region_unconfirmed:
-      "All available nodes of a region have restarted, and no voter of another region or operator has confirmed it.",
+    ...BLOCKED_EVENTS,
     region_confirmed: "An operator confirmed that a restarted region was not force-removed, so it may elect a leader.",
-    blocked_paused: "An election is needed, but automatic failover is paused.",
-    blocked_commits_missing: "No available node has all WAL that is known to be committed.",
-    blocked_needs_catch_up: "The newest WAL is on a node that may not lead, and no eligible node can fetch it.",
-    blocked_wiped_node: "A node that the election needs has lost its data, so its vote does not count.",
-    blocked_disk_full: "The node that would be elected has a full disk.",
-    blocked_nobody: "No node responded, or none is eligible to lead.",
-    blocked_mixed_clusters: "The nodes have data with different system identifiers.",
-    blocked_no_ruleset: "The newest WAL contains no ruleset. Report this as a bug.",
-    blocked_founding_incomplete: "Bootstrap waits until all nodes of the configuration are reachable.",
-    blocked_different_configuration:
-      "Bootstrap waits because the nodes are configured with different members or policies.",
-    blocked_founded_already:
-      "Bootstrap is refused because the cluster already exists, but no reachable member has its data.",
-    blocked_restore_required: "Bootstrap is refused because there is a backup to restore. Run `quorate restore`.",
-    blocked_repository_unchecked: "Bootstrap waits until each data node has read the backup repository.",
-    blocked_data_not_ready: "Nodes with the cluster's data are reachable, but cannot take part in an election yet.",
-    blocked_state_lost: "No leader can be elected, and a node has the data of a cluster but no usable state file.",
-    blocked_not_adopted:
-      "Bootstrap is refused because a node has existing PostgreSQL data. Run `quorate adopt` to use it.",
-    blocked_adopting: "The adoption of existing PostgreSQL servers has not completed on all nodes.",
-    blocked_not_gone: "A forced removal is refused because a node to be removed is reachable.",
-    blocked_remaining_missing: "A forced removal waits for a member that would remain.",
-    blocked_invalid_ruleset:
-      "A forced removal is refused because the remaining members would not form a valid ruleset.",
   },
   Leadership: {
     promoting: "The node is being promoted to primary.",

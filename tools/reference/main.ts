@@ -10,6 +10,7 @@ import { metricsPage } from "./metrics.js";
 import { PARAMETER_REASONS } from "./parameter_reasons.js";
 import { parametersPage, parametersSet } from "./parameters.js";
 import { proxyFiles } from "./proxy_files.js";
+import { statusCodeFiles } from "./status_codes.js";
 
 const ROOT = new URL("../../", import.meta.url);
 
@@ -22,6 +23,7 @@ const files = {
   "docs/reference/log-events.md": logEventsPage(logEvents(sources), LOG_EVENT_MEANINGS),
   "docs/reference/parameters-set.md": parametersPage(parametersSet(), PARAMETER_REASONS),
   "docs/reference/cli.md": cliPage(readCommandTree()),
+  ...statusCodeFiles(),
   ...proxyFiles(),
 };
 

@@ -1,17 +1,9 @@
 /** The files that repeat the recommended settings of PgBouncer, HAProxy and keepalived. */
-import { readFileSync } from "node:fs";
 import { PGBOUNCER_LINES } from "../../src/config/pgbouncer_settings.js";
 import { haproxySection, keepalivedConfig } from "./proxy_configs.js";
+import { withRegion } from "./region.js";
 
 const ROLE = "deploy/ansible/roles/quorate";
-const REGION = /^( *)(.*BEGIN generate:reference.*\n)[\s\S]*?^(?=.*END generate:reference)/m;
-
-/** @returns the path, and the file's content with `text` between its two marker comments. */
-function withRegion(path: string, text: string): readonly [string, string] {
-  const before = readFileSync(new URL(`../../${path}`, import.meta.url), "utf8");
-  if (!REGION.test(before)) throw new Error(`${path} lacks the comments BEGIN and END generate:reference`);
-  return [path, before.replace(REGION, (_, indent, marker) => indent + marker + text.replace(/^(?=.)/gm, indent))];
-}
 
 const fenced = (language: string, text: string) => `\`\`\`${language}\n${text}\`\`\`\n`;
 

@@ -1,7 +1,7 @@
 /** Formats the pending restarts and problems in a status. Older sidecars do not report them. */
 
 import { requiresPrimaryFirst } from "../../core/messages/postgres_facts.js";
-import { isOnlyWarning, misroutesClients } from "../../core/status/cluster_state.js";
+import { isOnlyWarning, misroutesClients } from "../../core/messages/status_codes.js";
 import type { StatusJson } from "../../json_output/schemas.js";
 
 type NodeJson = StatusJson["nodes"][number];

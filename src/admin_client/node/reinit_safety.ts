@@ -14,7 +14,7 @@ import { mostCurrentStatus } from "../sidecars/status_query.js";
 type NodeJson = StatusJson["nodes"][number];
 
 /** Returns a refusal unless the leader that the other nodes report confirms its leadership itself. */
-export function clusterFactsOf(responses: readonly StatusResponse[], node: string): ClusterFacts | Blocked {
+export function clusterFactsOf(responses: readonly StatusResponse[], node: string): ClusterFacts | Blocked<string> {
   const status = mostCurrentStatus(responses.filter(({ id }) => id !== node));
   const leader = status?.leader ?? null;
   if (status === null || leader === null || !status.established) {

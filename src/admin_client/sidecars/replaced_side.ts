@@ -1,5 +1,6 @@
 /** A command may reach both sides of a forced removal while they cannot reach each other. */
 
+import type { Problem } from "../../core/messages/postgres_facts.js";
 import { FORK_HINT, HISTORY_FORKED } from "../../core/view/forks.js";
 import type { StatusJson } from "../../json_output/schemas.js";
 
@@ -27,7 +28,7 @@ export function withReplacedLeader(id: string, status: StatusJson, all: readonly
     code: HISTORY_FORKED,
     text: `the history has forked (split brain): force-removed node ${other.leader} is leader of term ${other.term}`,
     next: `stop the force-removed nodes, or restore the network so that they stop themselves, and ${FORK_HINT}`,
-  };
+  } satisfies Problem;
   const nodes = status.nodes.map((node) =>
     node.id === id ? { ...node, troubles: [...(node.troubles ?? []), problem] } : node,
   );

@@ -17,6 +17,7 @@ import type { ClientPaths } from "./probes.js";
 import type { RegionEvidence } from "./region_evidence.js";
 import type { RelayStatus } from "./relays.js";
 import type { TlsOffer } from "./replication_tls.js";
+import type { BlockedCode, ReceivedCode } from "./status_codes.js";
 import type { Takeover } from "./takeover.js";
 import type { UnmanagedPostgres } from "./unmanaged.js";
 import type { WorkStatus } from "./work.js";
@@ -393,8 +394,8 @@ export interface WitnessWal {
 }
 
 /** Why the cluster cannot make progress. Shown by `quorate status`. */
-export interface Blocked {
-  readonly code: string;
+export interface Blocked<Code extends string = BlockedCode | ReceivedCode> {
+  readonly code: Code;
   readonly reason: string;
   readonly missing: readonly NodeId[];
   readonly nextStep: string;

@@ -1,5 +1,6 @@
 import type { Term } from "../wal/position.js";
 import type { Problem } from "./postgres_facts.js";
+import type { PoolerCode, ReceivedCode } from "./status_codes.js";
 
 /** A pooler whose agent is connected to this node, and its latest report. */
 export interface Pooler {
@@ -8,7 +9,7 @@ export interface Pooler {
   /** Null until the pooler has been asked to pause its clients. */
   readonly answer: PoolerResponse | null;
   /** Problems that the agent has detected. Absent if there are none, or if the agent does not report problems. */
-  readonly problems?: readonly Problem[];
+  readonly problems?: readonly PoolerProblem[];
   /** The term of another leader to which the pooler routes its clients. Reported only to a suspended leader. */
   readonly successorTerm?: Term | undefined;
 }
@@ -27,3 +28,5 @@ export interface PoolerResponse {
   /** Description of what is still running; empty if unknown. */
   readonly running: string;
 }
+
+export type PoolerProblem = Problem<PoolerCode | ReceivedCode>;

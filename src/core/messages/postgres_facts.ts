@@ -9,6 +9,7 @@ import type { Lsn } from "../wal/lsn.js";
 import type { Position, Term } from "../wal/position.js";
 import type { SettingsStatus } from "./cluster_settings.js";
 import type { Interlocks } from "./interlocks.js";
+import type { ProblemCode, ReceivedCode } from "./status_codes.js";
 import type { UnmanagedPostgres } from "./unmanaged.js";
 
 /** How this node rejoined, or is rejoining. For display only. */
@@ -74,11 +75,10 @@ export interface HeldSetting {
 
 /**
  * A condition that would affect the next failover, restart or backup, or a part of the configuration that was rejected.
- * A problem makes the cluster degraded, except for a few that cannot be fixed (`isOnlyWarning`).
+ * `STATUS_CODES` defines whether it makes the cluster degraded.
  */
-export interface Problem {
-  /** Machine-readable code in snake_case. */
-  readonly code: string;
+export interface Problem<Code extends string = ProblemCode | ReceivedCode> {
+  readonly code: Code;
   /** One sentence that describes the problem. */
   readonly text: string;
   /** A hint on how to fix it. */

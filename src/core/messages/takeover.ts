@@ -1,44 +1,31 @@
 /** Whether a node could take over as leader, and what would be lost: docs/operations/takeover-checks.md */
 
+import { lookUp } from "../lookup.js";
 import type { Problem } from "./postgres_facts.js";
-
-/** What a promotion would cause, worst first. */
-export type TakeoverEffect = "corruption" | "errors" | "loss" | "delay" | "none";
+import { STATUS_CODES, type TakeoverCode, type TakeoverEffect } from "./status_codes.js";
 
 export const CORRUPT_PAGES = "corrupt_pages";
 /** Concerns the node that its subject names, so it is always published as shared. */
 export const CORRUPT_SOURCE = "corrupt_source";
 
-const EFFECT_BY_CODE: ReadonlyMap<string, TakeoverEffect> = new Map([
-  ["collation_mismatch", "corruption"],
-  [CORRUPT_PAGES, "errors"],
-  ["library_missing", "errors"],
-  ["locale_missing", "errors"],
-  ["extension_outdated", "errors"],
-  ["database_unreadable", "errors"],
-  ["logical_slot_unconsumed", "loss"],
-  ["physical_slot_unconsumed", "loss"],
-  ["logical_slot_synchronizing", "loss"],
-  ["logical_slot_not_synchronized", "loss"],
-  ["slot_copy_begins_late", "loss"],
-  ["archive_needs_leader", "loss"],
-  ["replication_behind", "delay"],
-  ["replay_paused", "delay"],
-  ["replay_stalled", "delay"],
-  ["older_minor_version", "none"],
-]);
+const TAKEOVER_CODE_COUNT = Object.keys(STATUS_CODES.takeover).length;
+
+/** A risk, also in the form of the JSON output. */
+interface Coded {
+  readonly code: string;
+}
 
 /** A code that only a later version sends is not taken for harmless. */
-export function effectOf({ code }: Pick<TakeoverRisk, "code">): TakeoverEffect {
-  return EFFECT_BY_CODE.get(code) ?? "loss";
+export function effectOf({ code }: Coded): TakeoverEffect {
+  return lookUp(STATUS_CODES.takeover, code)?.effect ?? "loss";
 }
 
 /** Whether the risk corrupts data or fails statements. */
-export function isHarmful(risk: Pick<TakeoverRisk, "code">): boolean {
+export function isHarmful(risk: Coded): boolean {
   return effectOf(risk) === "corruption" || effectOf(risk) === "errors";
 }
 
-export function needsConsent(risk: Pick<TakeoverRisk, "code">): boolean {
+export function needsConsent(risk: Coded): boolean {
   return isHarmful(risk) || effectOf(risk) === "loss";
 }
 
@@ -74,7 +61,8 @@ export const NOT_ASSESSED: Assessment = Object.freeze({ findings: [], collations
 /** The most findings of one code, and the most collations, in an assessment. */
 export const SUBJECTS_MAX = 16;
 
-export interface TakeoverRisk extends Pick<TakeoverFinding, "code" | "subject"> {
+export interface TakeoverRisk extends Pick<TakeoverFinding, "subject"> {
+  readonly code: TakeoverFinding["code"] | TakeoverCode;
   /** No other member is known to be free of the risk, so the choice of the leader makes no difference. */
   readonly isShared?: boolean | undefined;
 }
@@ -126,7 +114,7 @@ export function isBehind(status: Reported | null | undefined): boolean {
 }
 
 /** A commit or an election that needed the node would wait, so it counts toward no tolerated failure. */
-export function isStuck({ code }: Pick<TakeoverRisk, "code">): boolean {
+export function isStuck({ code }: Coded): boolean {
   return code === "replication_behind" || code === "replay_stalled";
 }
 
@@ -145,7 +133,7 @@ export function unfitnessOf(status: Reported | null | undefined): Unfitness {
   if (status?.takeover === undefined) return FIT;
   const count = (effect: TakeoverEffect) => ownRisks(status).filter((risk) => effectOf(risk) === effect).length;
   return {
-    harm: count("corruption") * EFFECT_BY_CODE.size * SUBJECTS_MAX + count("errors"),
+    harm: count("corruption") * TAKEOVER_CODE_COUNT * SUBJECTS_MAX + count("errors"),
     loss: count("loss"),
     doubt: count("none") + (status.takeover.isComplete ? 0 : 2),
   };

@@ -9,6 +9,7 @@
  * n2.
  */
 
+import type { BlockedCode } from "../messages/status_codes.js";
 import { compareDamage } from "../messages/takeover.js";
 import { enforcementFor } from "../quorum/enforcement.js";
 import { meetsCandidacy, missingFor, revokes } from "../quorum/sufficiency.js";
@@ -380,7 +381,7 @@ function noBootstrapNode(holders: readonly NodeId[]): Decision {
   );
 }
 
-function blocked(code: string, reason: string, missing: readonly NodeId[], nextStep: string): Decision {
+function blocked(code: BlockedCode, reason: string, missing: readonly NodeId[], nextStep: string): Decision {
   return { ok: false, blocked: { code, reason, missing, nextStep } };
 }
 

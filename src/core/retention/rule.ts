@@ -29,7 +29,7 @@ const KEPT_TAILS_MAX = 3;
 const ACCEPT_LOSS = "To delete the data regardless, add --discard-old-data";
 
 /** Returns null if the data may be deleted. An unknown fact never permits that. */
-export function whyKeep(deletion: Deletion): Blocked | null {
+export function whyKeep(deletion: Deletion): Blocked<string> | null {
   switch (deletion.kind) {
     case "node_data":
       return whyClusterNeedsNode(deletion) ?? whyOnlyCopy(deletion);
@@ -48,7 +48,7 @@ export function whyKeep(deletion: Deletion): Blocked | null {
   }
 }
 
-function keep(code: string, reason: string, nextStep: string, missing: readonly NodeId[] = []): Blocked {
+function keep(code: string, reason: string, nextStep: string, missing: readonly NodeId[] = []): Blocked<string> {
   return { code, reason, missing, nextStep };
 }
 
@@ -58,7 +58,7 @@ function keep(code: string, reason: string, nextStep: string, missing: readonly 
  *
  * Example: two of five members have lost their state files. If each blocked the other, neither could be repaired.
  */
-export function whyNotSetAside(deletion: NodeDataDeletion): Blocked | null {
+export function whyNotSetAside(deletion: NodeDataDeletion): Blocked<string> | null {
   const isWorking = deletion.cluster.nodes.some(({ id, defect }) => id === deletion.node && defect === false);
   return whyClusterNeedsNode(deletion, isWorking);
 }
@@ -69,7 +69,7 @@ export function whyNotSetAside(deletion: NodeDataDeletion): Blocked | null {
  * Example: n1 leads n2 and n3 under `majority`. The data of n3 may be deleted while n2 streams. While n2 is down, the
  * newest commits are only on n1 and n3, so the deletion would leave a single copy.
  */
-function whyClusterNeedsNode({ node, cluster }: NodeDataDeletion, checksMembers = true): Blocked | null {
+function whyClusterNeedsNode({ node, cluster }: NodeDataDeletion, checksMembers = true): Blocked<string> | null {
   const { leader, ruleset } = cluster;
   if (leader === node) return keep("leads", `${node} is the leader`, "run quorate switchover first");
   if (ruleset === null)
@@ -116,7 +116,7 @@ function blocksAsSuspect(peer: PeerFacts, node: NodeId, { leader, nodes }: Clust
  * Example: n1 is force-removed while it is down, so its state file looks like that of any member. The leader lists n1
  * as removed, but the state file lists no node: the data predates the removal.
  */
-function whyOnlyCopy(deletion: NodeDataDeletion): Blocked | null {
+function whyOnlyCopy(deletion: NodeDataDeletion): Blocked<string> | null {
   const { node, stored, cluster } = deletion;
   if (!deletion.hasData) return null;
   if (stored === null)
@@ -145,7 +145,7 @@ function whyOnlyCopy(deletion: NodeDataDeletion): Blocked | null {
  * Example: n3 has recorded 2:0/90 as committed. If the leader's timeline 3 begins at 2:0/A0, the leader has those
  * commits. If it begins at 2:0/50, n3 may have their only copy.
  */
-function whyOutsideHistory(deletion: NodeDataDeletion, stored: StoredFacts): Blocked | null {
+function whyOutsideHistory(deletion: NodeDataDeletion, stored: StoredFacts): Blocked<string> | null {
   const { node, isWitness, cluster } = deletion;
   const rejoin = `let the sidecar of ${node} run until it is streaming. ${ACCEPT_LOSS}`;
   if (stored.systemIdentifier !== cluster.systemIdentifier)
@@ -193,13 +193,13 @@ function differsInRemovals({ cluster: { removedNodes } }: NodeDataDeletion, stor
  * Example: n1 wrote up to 2:0/90, and timeline 3 begins at 2:0/50. Its data is deleted after the clone, unless n1 has
  * recorded that a quorum had flushed WAL beyond 2:0/50.
  */
-function whyKeepReplacedData(data: ReplacedDataDeletion): Blocked | null {
+function whyKeepReplacedData(data: ReplacedDataDeletion): Blocked<string> | null {
   if (data.isInLeadersHistory || !(data.hasDiscardedCommits || data.isWitnessBeforeRemoval)) return null;
   return keep(COMMITS_DISCARDED, "the replaced data may have commits that the leader lacks", "copy what is needed");
 }
 
 /** Example: n1 has recorded 2:0/90 as committed. It never truncates its WAL for a timeline that begins at 2:0/50. */
-function whyKeepTail(tail: TailDeletion): Blocked | null {
+function whyKeepTail(tail: TailDeletion): Blocked<string> | null {
   const next = "wait for the rewind or clone";
   if (tail.isPreviousData) return keep("previous_data_needed", "quorate restore --undo may need this data", next);
   // The election proves that the tail has no acknowledged commit. This position only reveals a node that lost WAL.
@@ -207,7 +207,7 @@ function whyKeepTail(tail: TailDeletion): Blocked | null {
   return keep(COMMITS_DISCARDED, "the new history lacks commits that a quorum has acknowledged", next);
 }
 
-function whyKeepCopyOfTail({ ageMs, newer }: KeptTailExpiry): Blocked | null {
+function whyKeepCopyOfTail({ ageMs, newer }: KeptTailExpiry): Blocked<string> | null {
   if (ageMs >= KEEP_TAIL_MS || newer >= KEPT_TAILS_MAX) return null;
   return keep("recent", "the truncated WAL is kept for inspection", "wait until it expires");
 }
@@ -216,7 +216,7 @@ function whyKeepCopyOfTail({ ageMs, newer }: KeptTailExpiry): Blocked | null {
  * Example: n1 sets its data aside for a restored copy, and fails before it is established as the leader. The restore
  * may never take effect, so the cluster may still need the commits in that data.
  */
-function whyKeepPreviousData({ isRestoring, isRestoreSettled }: PreviousDataDeletion): Blocked | null {
+function whyKeepPreviousData({ isRestoring, isRestoreSettled }: PreviousDataDeletion): Blocked<string> | null {
   if (isRestoring === false && isRestoreSettled === true) return null;
   const cause = isRestoring ? "a restore is in progress" : "this node does not have the data of an established leader";
   return keep(
@@ -230,7 +230,7 @@ function whyKeepPreviousData({ isRestoring, isRestoreSettled }: PreviousDataDele
  * Example: n1 acknowledged 4:0/60, was force-removed at 4:0/50, and has rejoined. Until `quorate lost-commits` has saved the
  * commits in between, they exist only in old data.
  */
-function whyKeepForceRemovedData({ isLossSaved, acceptsLoss }: ForceRemovedDataDeletion): Blocked | null {
+function whyKeepForceRemovedData({ isLossSaved, acceptsLoss }: ForceRemovedDataDeletion): Blocked<string> | null {
   if (isLossSaved === true || acceptsLoss) return null;
   return keep(
     "loss_not_saved",
@@ -245,7 +245,7 @@ function whyKeepForceRemovedData({ isLossSaved, acceptsLoss }: ForceRemovedDataD
  * Example: two full backups are retained. A restore to the wrong time and its undo add two, which would expire the
  * backup that the next attempt needs.
  */
-function whyKeepBackups({ restoreTerm, members }: BackupExpiry): Blocked | null {
+function whyKeepBackups({ restoreTerm, members }: BackupExpiry): Blocked<string> | null {
   if (restoreTerm === TERM_NONE) return null;
   // Until a member has rejoined, its data directory is the previous data.
   const holders = members

@@ -7,6 +7,7 @@ import { LAG_CAUGHT_UP_BYTES } from "../limits.js";
 import { lookUp } from "../lookup.js";
 import type { NodeStatus } from "../messages/nodes.js";
 import type { Problem } from "../messages/postgres_facts.js";
+import { isProblemCode } from "../messages/status_codes.js";
 import {
   type Assessment,
   CORRUPT_PAGES,
@@ -49,7 +50,9 @@ export function compareTakeover(ctx: StepContext): void {
   }));
   const risks = [
     ...findings.map(({ code, subject, isShared }) => ({ code, subject, ...(isShared ? { isShared } : {}) })),
-    ...(isOlder(ctx.postgres.settings?.version, leaderVersion) ? [{ code: "older_minor_version", subject: "" }] : []),
+    ...(isOlder(ctx.postgres.settings?.version, leaderVersion)
+      ? [{ code: "older_minor_version" as const, subject: "" }]
+      : []),
   ];
   const published = reuseIfEqual(before.published, { risks, collations, isComplete });
   const problems = reuseIfEqual(before.problems, findings.map(problemOf));
@@ -99,7 +102,9 @@ function problemOf({
   isShared,
 }: TakeoverFinding & { readonly isShared: boolean }): Problem {
   if (!isShared || code === CORRUPT_SOURCE) return { code, text, next };
-  return nextIfShared === undefined ? { code: `${code}_shared`, text, next } : { code, text, next: nextIfShared };
+  if (nextIfShared !== undefined) return { code, text, next: nextIfShared };
+  const shared = `${code}_shared`;
+  return { code: isProblemCode(shared) ? shared : code, text, next };
 }
 
 function unversionedOf(collations: readonly string[]): string | null {

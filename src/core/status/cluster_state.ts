@@ -1,77 +1,10 @@
+import { type DegradedReason, isOnlyWarning, misroutesClients } from "../messages/status_codes.js";
 import { faultToleranceOf, largestToleratedFailure } from "../quorum/fault_tolerance.js";
 import { COMMITS_DISCARDED, HISTORY_FORKED } from "../view/forks.js";
 import { describeFaultTolerance, type RulesetOutput, rulesetFromStatus } from "./fault_tolerance_summary.js";
 
 /** The overall health of a cluster, shared by `quorate status`, `quorate explain` and the web page. */
 export type ClusterState = "healthy" | "degraded" | "no_leader";
-
-/**
- * Problems that do not make the cluster degraded, because they last and would mask later ones. An administrator cannot
- * fix that PostgreSQL before 17 keeps logical slots on one node only, that an apply worker confirms rows while its
- * postmaster dies, or the locale of a cluster. A sidecar reads its configuration only at startup, so the files are
- * outdated for a while after a ruleset change. A host may be temporarily slow, and a running migration is intentional.
- */
-export const WARNING_CODES: readonly unknown[] = [
-  "logical_slot_synchronizing",
-  // A fault of all nodes, which no failover makes worse.
-  ...["collation_mismatch_shared", "library_missing_shared", "locale_missing_shared", "extension_outdated_shared"],
-  ...["database_unreadable_shared", "database_not_checked"],
-  // Only the slot's consumer can end these.
-  ...["logical_slot_unconsumed", "physical_slot_unconsumed"],
-  ...["wal_budget_exceeded", "slot_disk_space_low"],
-  // Running sidecars use the last addresses.
-  "dns_slow",
-  ...["package_upgraded", "package_auto_installed", "debian_cluster_registered"],
-  "minor_check_overdue",
-  ...["logical_slot_kept_by_leader_alone", "subscription_may_lose_rows", "move_under_way", "moved_away"],
-  ...["policy_ignored", "members_ignored", "in_maintenance", "slow_for_detect", "few_letters"],
-  // The normal progress of `automatic.membership`.
-  ...["membership_pending", "leaving_cluster"],
-  ...["settings_ignored", "hba_differs", "ident_differs"],
-  ...["file_edit_ignored", "file_edit_not_replicated", "file_edit_overwritten"],
-  ...["damaged_data_kept", "previous_data_kept", "old_data_kept", "stale_data_kept", "archive_fork_kept"],
-  // `automatic.reload` performs the restart only in a healthy cluster.
-  "backup_needs_restart",
-  // An untested backup may be intact. A failed test has its own code.
-  "backup_verification_overdue",
-  // Any local user can cause it in /tmp, and it affects no failover.
-  "socket_dir_unusable",
-  // Password files reach the nodes at different times, and all nodes use the leader's passwords meanwhile.
-  "password_not_applied",
-  // `wraparound_imminent` follows long before writes fail.
-  "wraparound_approaching",
-  // `automatic.reload` performs the restart that raises a limit only in a healthy cluster.
-  "capacity_low",
-  "certificate_renewal_due",
-  // `postgres.commit_guard: true` reports other codes.
-  "commit_guard_unavailable",
-  // Any role can cause it, and it may be intended.
-  "durability_waived",
-  // Any role with CREATEDB can cause it.
-  "move_database_untrusted",
-  ...["settings_behind", "settings_ahead", "settings_unconfirmed"],
-  // The normal progress of `automatic.reload`.
-  ...["reload_pending", "reload_skipped", "restart_scheduled", "change_queued", "change_running"],
-];
-
-export function isOnlyWarning({ code }: { readonly code?: unknown }): boolean {
-  return WARNING_CODES.includes(code);
-}
-
-/**
- * The problems of a pooler that keep its clients from reaching the leader, now or after the next leader change.
- */
-const MISROUTING: readonly unknown[] = [
-  "database_pinned",
-  "route_not_loaded",
-  "not_included",
-  "no_database_follows",
-  "primary_unreachable",
-];
-
-export function misroutesClients({ code }: { readonly code?: unknown }): boolean {
-  return MISROUTING.includes(code);
-}
 
 /** The input for the health evaluation: a subset of the output of `quorate status -o json`. */
 export interface HealthInput {
@@ -131,7 +64,7 @@ export const DEGRADED_REASONS = {
     const pooler = poolers?.find(({ problems }) => problems?.some(misroutesClients));
     return pooler === undefined ? null : `check pooler ${pooler.name}`;
   },
-} satisfies Record<string, (input: HealthInput) => string | null>;
+} satisfies Record<DegradedReason, (input: HealthInput) => string | null>;
 
 function degradedReason(input: HealthInput): string | null {
   return Object.values(DEGRADED_REASONS).reduce<string | null>((found, check) => found ?? check(input), null);

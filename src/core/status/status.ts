@@ -12,6 +12,7 @@ import {
 } from "../messages/informational.js";
 import type { NodeStatus } from "../messages/nodes.js";
 import type { Problem, WalDamage } from "../messages/postgres_facts.js";
+import type { NodeReasonCode } from "../messages/status_codes.js";
 import { RECOVERY_PENDING, STATE_DAMAGED, type UnmanagedPostgres } from "../messages/unmanaged.js";
 import { enforcementFor } from "../quorum/enforcement.js";
 import type { NodeId } from "../ruleset/ruleset.js";
@@ -107,7 +108,7 @@ export function buildStatus(state: State, before?: NodeStatus): NodeStatus {
     position: currentPosition(state),
     rulesets: postgres.rulesets,
     voter: hasVote(state),
-    whyNot: whyNot(state),
+    whyNot: nodeReason(state)?.text ?? null,
     postgres: postgresState(state),
     ledUntil: leading === null ? durable.promotionStarted : TERM_NONE,
     fencedUntil: leading === null && postgres.primaryGone ? durable.promotionStarted : TERM_NONE,
@@ -241,45 +242,64 @@ function collectProblems(state: State): readonly Problem[] {
   return own.length === 0 ? problems : [...own, ...problems];
 }
 
-function whyNot(state: State): string | null {
+interface NodeReason {
+  readonly code: NodeReasonCode;
+  readonly text: string;
+}
+
+function reason(code: NodeReasonCode, text: string | null): NodeReason | null {
+  return text === null ? null : { code, text };
+}
+
+function nodeReason(state: State): NodeReason | null {
   const standing = standingOf(state);
   if (standing === "removed") return describeStanding(state, standing);
-  if (state.volatile.postgres.data === "wrong_system_id") return state.volatile.postgres.fault;
-  if (state.volatile.postgres.data === "rewind_incomplete") return describeIncompleteRewind(state);
+  if (state.volatile.postgres.data === "wrong_system_id") return reason("data_lost", state.volatile.postgres.fault);
+  if (state.volatile.postgres.data === "rewind_incomplete") return reason("damaged", describeIncompleteRewind(state));
   const [problem] = restoredInPlaceProblems(state);
-  if (problem !== undefined) return `${problem.text}. Hint: ${problem.next}`;
+  if (problem !== undefined) return reason("replaced", `${problem.text}. Hint: ${problem.next}`);
   const { data, unmanaged, walDamage } = state.volatile.postgres;
-  if (data === "wal_damaged" && walDamage !== null) return describeWalDamage(state, walDamage);
-  if (unmanaged !== null && hasLostState(state, state.config.self)) return describeFormerMember(state, unmanaged);
+  if (data === "wal_damaged" && walDamage !== null) return reason("damaged", describeWalDamage(state, walDamage));
+  if (unmanaged !== null && hasLostState(state, state.config.self))
+    return reason("unmanaged", describeFormerMember(state, unmanaged));
   if (unmanaged !== null && state.config.initial.awaitsAdoption && !isBootstrapDisabled(state))
-    return "the data has not been adopted yet";
-  if (unmanaged !== null) return describeUnmanaged(state, unmanaged);
+    return reason("unmanaged", "the data has not been adopted yet");
+  if (unmanaged !== null) return reason("unmanaged", describeUnmanaged(state, unmanaged));
   return describeStanding(state, standing);
 }
 
-function describeStanding(state: State, standing: Standing): string | null {
+function describeStanding(state: State, standing: Standing): NodeReason | null {
   switch (standing) {
     case "removed":
-      return `this node, or the leader that it followed, was force-removed. It no longer participates in the cluster. Hint: ${hasActiveLeader(state) ? "" : "keep this data. Once a leader is reachable, "}${FORCE_REMOVED_HINT}`;
+      return reason(
+        "removed",
+        `this node, or the leader that it followed, was force-removed. It no longer participates in the cluster. Hint: ${hasActiveLeader(state) ? "" : "keep this data. Once a leader is reachable, "}${FORCE_REMOVED_HINT}`,
+      );
     case "damaged":
     case "data_lost":
     case "position_without_data":
-      return describeLostData(state.config);
+      return reason("data_lost", describeLostData(state.config));
     case "relocating":
-      return describeRelocation(state);
+      return reason("relocating", describeRelocation(state));
     case "catching_up":
     case "position_only":
-      return state.durable.lostWal !== undefined
-        ? lostWalProblem(state.durable.lostWal).text
-        : "this node was restored from a snapshot, rewound or re-cloned, and may lack WAL that it acknowledged; it " +
-            "votes again after catching up with a leader";
+      return reason(
+        "catching_up",
+        state.durable.lostWal !== undefined
+          ? lostWalProblem(state.durable.lostWal).text
+          : "this node was restored from a snapshot, rewound or re-cloned, and may lack WAL that it acknowledged; it " +
+              "votes again after catching up with a leader",
+      );
     case "rulesets_unknown":
-      return state.volatile.postgres.sql !== "accepted"
-        ? "PostgreSQL accepts no SQL, and its WAL does not show the rulesets; this node votes again once it streams"
-        : "the ruleset table was dropped or emptied, so the rulesets in effect are unknown; this node votes again " +
-            "after receiving them from a leader";
+      return reason(
+        "rulesets_unknown",
+        state.volatile.postgres.sql !== "accepted"
+          ? "PostgreSQL accepts no SQL, and its WAL does not show the rulesets; this node votes again once it streams"
+          : "the ruleset table was dropped or emptied, so the rulesets in effect are unknown; this node votes again " +
+              "after receiving them from a leader",
+      );
     case "voter":
-      return state.volatile.postgres.fault ?? describeEmpty(state);
+      return reason("fault", state.volatile.postgres.fault) ?? reason("awaits_clone", describeEmpty(state));
   }
 }
 

@@ -33,7 +33,7 @@ async function isInUse(dataDir: string, { dir }: DebianCluster): Promise<boolean
 
 export async function findRegistrationProblems(dataDir: string): Promise<Problem[]> {
   const describe = async (cluster: DebianCluster) => ({
-    code: "debian_cluster_registered",
+    code: "debian_cluster_registered" as const,
     text:
       `${dataDir} is still registered as Debian's cluster in ${cluster.dir}, so pg_dropcluster or a purge of the ` +
       `package postgresql-${cluster.version} would delete the data`,

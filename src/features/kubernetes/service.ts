@@ -2,6 +2,7 @@
 
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
 import type { ReloadRequest, ReloadResult } from "../../core/messages/admin_requests.js";
+import { isProblemCode } from "../../core/messages/status_codes.js";
 import type { Durable } from "../../core/state/durable.js";
 import type { Duties, Duty } from "../../platform/duties.js";
 import type { CodedError } from "../../platform/errors.js";
@@ -123,8 +124,10 @@ export class KubernetesNode {
   private async restart(): Promise<void> {
     const cause = `ConfigMap ${this.context.objects.bootstrap_config_map} has no bootstrap record`;
     const result = await this.parts.reload({ force: true, cause }, null);
-    if (result.kind === "refused")
-      throw new ProblemError(result.refusal.code, result.refusal.reason, result.refusal.nextStep);
+    if (result.kind === "refused") {
+      const { code, reason, nextStep } = result.refusal;
+      throw new ProblemError(isProblemCode(code) ? code : "reload_refused", reason, nextStep);
+    }
     this.parts.log.logger.info({ mark: "bootstrap_permitted" }, `${cause}; restarting the sidecar to bootstrap`);
   }
 }

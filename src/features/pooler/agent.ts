@@ -5,8 +5,7 @@
 import { randomUUID } from "node:crypto";
 import type { ClusterConfig } from "../../config/cluster_config.js";
 import { lookUp } from "../../core/lookup.js";
-import { NO_POOLER_RESPONSE } from "../../core/messages/poolers.js";
-import type { Problem } from "../../core/messages/postgres_facts.js";
+import { NO_POOLER_RESPONSE, type PoolerProblem } from "../../core/messages/poolers.js";
 import {
   type PeerAddress,
   type PoolerIdentity,
@@ -80,7 +79,7 @@ export class Agent {
   private readonly monitor: Monitor;
   private readonly pooler: PoolerIdentity;
   private clusters: readonly ClusterConfig[] = [];
-  private problems: readonly Problem[] = [];
+  private problems: readonly PoolerProblem[] = [];
   private routes: ReadonlyMap<string, Subscription> = new Map();
   private readonly timer: Periodic;
   /** The last response to a pause request. `held` is null if the clients cannot be paused. */

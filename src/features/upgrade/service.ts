@@ -185,12 +185,12 @@ export class UpgradeService implements Service {
   private reportProblems(): void {
     const { plan } = this.options.file.current ?? {};
     const stopped = {
-      code: "upgrade_under_way",
+      code: "upgrade_under_way" as const,
       text: `the node is stopped for an upgrade to PostgreSQL ${plan?.to}`,
       next: "wait, and keep the sidecars of a majority of the members running; they end the upgrade by themselves",
     };
     const failing = {
-      code: "upgrade_failed",
+      code: "upgrade_failed" as const,
       text: `could not complete a step of the upgrade: ${this.failure}`,
       next: "fix the error; the sidecar retries",
     };

@@ -3,6 +3,7 @@
 import type { ChangeSummary, ElectionPhases, EnforcedSetting, NodeFacts } from "../../core/messages/informational.js";
 import type { NodeStatus } from "../../core/messages/nodes.js";
 import type { Problem, RejoinFacts, RejoinWork } from "../../core/messages/postgres_facts.js";
+import type { ReceivedCode } from "../../core/messages/status_codes.js";
 import type { UnmanagedPostgres } from "../../core/messages/unmanaged.js";
 import type { DivergedWal } from "../../core/messages/wal_tail.js";
 import * as pb from "../gen/quorate/v1/cluster.js";
@@ -18,6 +19,7 @@ import {
   nodeId,
   percentage,
   position,
+  statusCode,
   systemIdentifier,
   term,
   text,
@@ -96,8 +98,6 @@ export const change = message<ChangeSummary, pb.ChangeShown>({
 
 export const enforced = message<EnforcedSetting, pb.Enforced>({ names: text, exact: flag });
 
-export const problem = message<Problem, pb.Trouble>({ code: word, text, next: text });
-
 type Settings = NonNullable<NodeStatus["settings"]>;
 
 const pending = message<Settings["pending"][number], pb.PendingSetting>({ name: word, from: text, to: text });
@@ -146,4 +146,7 @@ export const unmanaged = message<UnmanagedPostgres, pb.Unadopted>({
   objections: firstOf(objection, WIRE_LIMITS.problems),
 });
 
-export const problems = orEmpty(firstOf(problem, WIRE_LIMITS.problems));
+export function problems<Code extends string>() {
+  const problem = message<Problem<Code | ReceivedCode>, pb.Trouble>({ code: statusCode<Code>(word), text, next: text });
+  return orEmpty(firstOf(problem, WIRE_LIMITS.problems));
+}

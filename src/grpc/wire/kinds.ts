@@ -1,5 +1,6 @@
 /** The value types used in messages, each with its validation. */
 
+import { type ReceivedCode, receivedCode } from "../../core/messages/status_codes.js";
 import { isNodeName } from "../../core/ruleset/node_names.js";
 import { isEmptyPosition, type Position, TERM_FIRST, TERM_MAX } from "../../core/wal/position.js";
 import type * as pb from "../gen/quorate/v1/cluster.js";
@@ -77,6 +78,11 @@ const truncatedTo = (charsMax: number): Kind<string> => ({
 });
 export const text = truncatedTo(WIRE_LIMITS.textChars);
 export const word = truncatedTo(WIRE_LIMITS.nameChars);
+
+/** A code of the status. One that this version does not define is passed on unchanged. */
+export function statusCode<Code extends string>({ write, read }: Kind<string>): Kind<Code | ReceivedCode, string> {
+  return { write, read: (wire) => receivedCode(read(wire)) };
+}
 
 /** Never splits a surrogate pair. */
 function truncate(value: string, charsMax: number): string {

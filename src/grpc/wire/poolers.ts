@@ -1,6 +1,6 @@
 /** Codecs for messages between a sidecar and pooler agents: routing updates, and whether clients are paused. */
-import type { PoolerResponse } from "../../core/messages/poolers.js";
-import type { Problem } from "../../core/messages/postgres_facts.js";
+import type { PoolerProblem, PoolerResponse } from "../../core/messages/poolers.js";
+import type { PoolerCode } from "../../core/messages/status_codes.js";
 import type { MigrationRouting, Route } from "../../core/view/route.js";
 import type { Term } from "../../core/wal/position.js";
 import * as pb from "../gen/quorate/v1/admin.js";
@@ -19,7 +19,7 @@ export interface PoolerIdentity {
 
 export interface PoolerReport extends PoolerIdentity {
   readonly answer: PoolerResponse;
-  readonly problems?: readonly Problem[];
+  readonly problems?: readonly PoolerProblem[];
   readonly successorTerm?: Term | undefined;
 }
 
@@ -54,6 +54,12 @@ export const routeUpdate = codec(
 export const heldRequest = codec(
   "Held",
   pb.HeldRequest,
-  message<PoolerReport, pb.HeldRequest>({ id: token, name: word, answer, problems, successorTerm: orAbsent(term) }),
+  message<PoolerReport, pb.HeldRequest>({
+    id: token,
+    name: word,
+    answer,
+    problems: problems<PoolerCode>(),
+    successorTerm: orAbsent(term),
+  }),
 );
 export const heldResponse = codec("Held response", pb.HeldResponse, emptyBody());

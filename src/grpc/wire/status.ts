@@ -7,6 +7,7 @@ import { type Blocked, NEVER_PAUSED, type NodeStatus, type Pause, type WitnessWa
 import type { DiskSpace } from "../../core/messages/postgres_facts.js";
 import type { ClientPaths, PathFault } from "../../core/messages/probes.js";
 import type { RelayAssignment } from "../../core/messages/relays.js";
+import type { ProblemCode } from "../../core/messages/status_codes.js";
 import type { Takeover, TakeoverRisk } from "../../core/messages/takeover.js";
 import type { WorkStatus } from "../../core/messages/work.js";
 import { isPortableName } from "../../core/ruleset/node_names.js";
@@ -25,6 +26,7 @@ import {
   name,
   nodeId,
   position,
+  statusCode,
   systemIdentifier,
   term,
   text,
@@ -37,7 +39,12 @@ import { allSeen, leaseAsk, leaseGrant, missingNodes, move, promises } from "./p
 import { history, records } from "./rulesets.js";
 import { arranged, firstOf, type Kind, listOf, message, named, orAbsent, orEmpty, orNull } from "./table.js";
 
-const blocked = message<Blocked, pb.Blocked>({ code: name, reason: text, missing: missingNodes, nextStep: text });
+const blocked = message<Blocked, pb.Blocked>({
+  code: statusCode(name),
+  reason: text,
+  missing: missingNodes,
+  nextStep: text,
+});
 
 const diskSpace = message<DiskSpace, pb.Room>({ freeBytes: bytes, lacking: flag });
 
@@ -75,7 +82,7 @@ const clientPaths = message<ClientPaths, pb.ClientPaths>({
 
 const takeover = message<Takeover, pb.Takeover>({
   risks: firstOf(
-    message<TakeoverRisk, pb.TakeoverRisk>({ code: name, subject: text, isShared: trueOrAbsent }),
+    message<TakeoverRisk, pb.TakeoverRisk>({ code: statusCode(name), subject: text, isShared: trueOrAbsent }),
     WIRE_LIMITS.takeoverSubjects,
   ),
   collations: firstOf(text, WIRE_LIMITS.takeoverSubjects),
@@ -145,7 +152,7 @@ export const status = message<NodeStatus, pb.NodeStatus>({
   checkpointed: flag,
   awaitsCheckpoint: orAbsent(flag),
   settings,
-  problems: named("troubles", problems),
+  problems: named("troubles", problems<ProblemCode>()),
   interlocks: orAbsent(interlocks),
   unloggedTables: count,
   takeover: orAbsent(takeover),

@@ -70,7 +70,7 @@ export function refuseIfReplaced(
 export function archiveForkProblems(evidence: ArchiveEvidence): readonly Problem[] {
   const { history, archived, archivedHistory, removal, restoreTerm, backups } = evidence;
   const { timeline } = history;
-  const forked = (text: string, next: string) => [{ code: "archive_forked", text, next }];
+  const forked = (text: string, next: string): Problem[] => [{ code: "archive_forked", text, next }];
   if (evidence.wasTaken || (archivedHistory !== null && conflictingTimeline(archivedHistory, history) !== null))
     return forked(
       `another server has archived its own timeline ${timeline}, so a restore may mix two histories`,

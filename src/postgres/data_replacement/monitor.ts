@@ -1,5 +1,6 @@
 /** Reports kept data in `quorate status` until it is removed. */
 import type { Problem, ReportProblems } from "../../core/messages/postgres_facts.js";
+import type { ProblemCode } from "../../core/messages/status_codes.js";
 import { COMMITS_DISCARDED } from "../../core/view/forks.js";
 import { privileged } from "../../platform/deployment.js";
 import { exists } from "../../platform/exists.js";
@@ -56,7 +57,7 @@ export class KeptDataMonitor {
 
 async function listProblems(self: string, liveDir: string): Promise<Problem[]> {
   const problems: Problem[] = [];
-  const add = (paths: readonly string[], code: string, subject: string, next: string) => {
+  const add = (paths: readonly string[], code: ProblemCode, subject: string, next: string) => {
     if (paths.length > 0) problems.push({ code, text: `${subject} is kept in ${paths.join(" and ")}`, next });
   };
   const discarded = await listKeptWithParts(liveDir, "discarded");

@@ -150,7 +150,7 @@ export class ArchiveManager {
     if (start.archiver === undefined) return;
     const problems = await start.archiver.configure().then(
       () => [],
-      (error: unknown) => [{ code: "backup_not_configured", text: errorMessage(error), next: FIX_HINT }],
+      (error: unknown) => [{ code: "backup_not_configured" as const, text: errorMessage(error), next: FIX_HINT }],
     );
     reportProblems("backup_tool", problems);
   }

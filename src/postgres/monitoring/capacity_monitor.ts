@@ -1,5 +1,6 @@
 /** Reports connections, prepared transactions, WAL senders and replication slots that are running out. */
 import type { Problem } from "../../core/messages/postgres_facts.js";
+import type { ProblemCode } from "../../core/messages/status_codes.js";
 import { identifier } from "../../core/sql_hint.js";
 import type { Capacity } from "../../core/status/readings.js";
 import type { SqlRunner } from "../session/runner.js";
@@ -86,7 +87,7 @@ export class CapacityMonitor {
 }
 
 /** Omits the current number, because each change of the text is sent to all nodes. */
-function describe(code: string, { parameter, user }: Usage, finding: string): Problem {
+function describe(code: ProblemCode, { parameter, user }: Usage, finding: string): Problem {
   const resource = RESOURCES[parameter];
   const users = user === null ? "" : `; its users include ${resource.user} ${identifier(user).sql}`;
   return {

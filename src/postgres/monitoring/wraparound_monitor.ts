@@ -1,5 +1,6 @@
 /** Reports a primary that is running out of transaction or multixact IDs. No failover would give it more. */
 import type { Problem } from "../../core/messages/postgres_facts.js";
+import type { ProblemCode } from "../../core/messages/status_codes.js";
 import { identifier } from "../../core/sql_hint.js";
 import type { Readings } from "../../core/status/readings.js";
 import { adviseOnWraparound, type IdSupply, readIdSupply, type WraparoundAdvice } from "../server/wraparound.js";
@@ -30,7 +31,7 @@ const HORIZONS = `
   union all select 'prepared', coalesce(max(age(transaction)), 0) from pg_prepared_xacts
   union all select 'slot', coalesce(max(greatest(age(xmin), age(catalog_xmin))), 0) from pg_replication_slots`;
 
-function wraparoundCode({ kind, left, age, freezeAge }: IdSupply): string | null {
+function wraparoundCode({ kind, left, age, freezeAge }: IdSupply): ProblemCode | null {
   if (left < CRITICAL_IDS) return "wraparound_imminent";
   const isNear =
     kind === "multixact_member" ? left < WARNING_MEMBERS : age > Math.max(WARNING_AGE, freezeAge + VACUUM_IDS);
@@ -71,7 +72,7 @@ export class WraparoundMonitor {
   }
 }
 
-function describe(code: string, { kind, left, database }: IdSupply, { holder, hint }: WraparoundAdvice): Problem {
+function describe(code: ProblemCode, { kind, left, database }: IdSupply, { holder, hint }: WraparoundAdvice): Problem {
   // Rounded, because each change of the text is sent to all nodes.
   const supply =
     left === 0

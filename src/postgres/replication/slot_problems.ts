@@ -1,4 +1,5 @@
 import type { Problem } from "../../core/messages/postgres_facts.js";
+import type { ProblemCode } from "../../core/messages/status_codes.js";
 import { identifier, literal, psqlCommand, runOnServer, sql } from "../../core/sql_hint.js";
 import type { UserSlot } from "../sql/slots.js";
 import { traitsOf } from "../versions.js";
@@ -132,7 +133,7 @@ function isCopyingTable(slot: UserSlot, all: readonly UserSlot[]): boolean {
 }
 
 /** A warning, because no repair of the node ends it. A switchover to the node still needs consent. */
-function unconsumedProblem(code: string, slots: readonly UserSlot[]): Problem {
+function unconsumedProblem(code: ProblemCode, slots: readonly UserSlot[]): Problem {
   return {
     code,
     text:
@@ -154,7 +155,7 @@ export function reportedSlotProblems(found: readonly Problem[], persistent: read
   const lasting = found.filter(
     (problem) => [BEGINS_LATE, PHYSICAL_UNCONSUMED].includes(problem.code) || persistent.includes(problem),
   );
-  return [...lasting, ...recent.map(({ text }) => ({ code: "logical_slot_synchronizing", text, next }))];
+  return [...lasting, ...recent.map(({ text }) => ({ code: "logical_slot_synchronizing" as const, text, next }))];
 }
 
 function formatSlots(slots: readonly UserSlot[]): string {

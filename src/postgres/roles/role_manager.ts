@@ -132,7 +132,7 @@ export class RoleManager {
         text: `the new password in ${PASSWORD_SETTINGS[role]} is not in effect, because only the leader can apply it`,
         next: "set the same password on the leader",
       })),
-    ].map((problem) => ({ code: "password_not_applied", ...problem }));
+    ].map((problem) => ({ code: "password_not_applied" as const, ...problem }));
     const text = problems.map((problem) => `${problem.text}. Hint: ${problem.next}.`).join(" ");
     if (text === this.outdated) return;
     if (text !== "") warn(text, text);

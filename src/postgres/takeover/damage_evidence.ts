@@ -35,7 +35,7 @@ export function damageFindings(
   self: string,
   isPrimary: boolean,
 ): TakeoverFinding[] {
-  const ofSources = sources.map(({ node, text }) => ({
+  const ofSources: TakeoverFinding[] = sources.map(({ node, text }) => ({
     code: CORRUPT_SOURCE,
     subject: node,
     text: `${node} has corrupt pages: ${text}`,
@@ -48,7 +48,7 @@ export function damageFindings(
       ? "The sidecar is verifying all pages"
       : `Corrupt files: ${files.join(", ")}${pages.length > files.length ? " and more" : ""}`;
   const reclone = inKubernetes() ? reinitHint(self, true) : reinitHint(self, false, "--from leader");
-  const finding = {
+  const finding: TakeoverFinding = {
     code: CORRUPT_PAGES,
     subject: "",
     text: `${cause}. ${detail}`,

@@ -2,6 +2,7 @@
 
 import { lookUp } from "../../core/lookup.js";
 import { boundedLine } from "../../core/messages/problem_text.js";
+import type { ProblemCode } from "../../core/messages/status_codes.js";
 import {
   type Assessment,
   SUBJECTS_MAX,
@@ -127,7 +128,7 @@ function collationMismatch(self: string, collation: UsedCollation): TakeoverFind
 }
 
 function unusable(self: string, database: string, needs: DatabaseNeeds | undefined): TakeoverFinding[] {
-  const finding = (code: string, subject: string, what: string, error: string) => ({
+  const finding = (code: ProblemCode, subject: string, what: string, error: string) => ({
     code,
     subject,
     text: `could not use ${what} on this host: ${error}`,

@@ -23,7 +23,7 @@ import { rejectedSettingProblem, wouldNotStartProblem } from "./problems.js";
 
 const TIMEOUT_MS = 30_000;
 
-export interface Refusal extends Problem {
+export interface Refusal extends Problem<string> {
   /** Path of the key under `postgres` in the configuration, or empty if the cause is elsewhere. */
   readonly key: readonly (string | number)[];
   /** PostgreSQL's own message. */

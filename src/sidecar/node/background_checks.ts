@@ -3,6 +3,7 @@
 import { join } from "node:path";
 import * as z from "zod";
 import type { Problem } from "../../core/messages/postgres_facts.js";
+import { receivedCode } from "../../core/messages/status_codes.js";
 import type { State } from "../../core/state/state.js";
 import { BackgroundFile } from "../../platform/background_file.js";
 import type { Duty, DutyRole } from "../../platform/duties.js";
@@ -20,7 +21,12 @@ const TICK_MS_MAX = 5_000;
 const SCHEMA = z.object({
   overdue: z.array(z.object({ name: z.string(), limitMs: z.number(), reason: z.string() })),
   /** By source. */
-  problems: z.record(z.string(), z.array(z.object({ code: z.string(), text: z.string(), next: z.string() }))),
+  problems: z.record(
+    z.string(),
+    z.array(
+      z.object({ code: z.string().transform<Problem["code"]>(receivedCode), text: z.string(), next: z.string() }),
+    ),
+  ),
 });
 type Stored = z.infer<typeof SCHEMA>;
 

@@ -2,7 +2,7 @@
 
 import { lookUp } from "../../core/lookup.js";
 import type { Problem } from "../../core/messages/postgres_facts.js";
-import { isOnlyWarning } from "../../core/status/cluster_state.js";
+import { isOnlyWarning } from "../../core/messages/status_codes.js";
 import type { DutyName } from "../../platform/duty_list.js";
 import type { NodeContext } from "./service.js";
 

@@ -42,7 +42,7 @@ export class PasswordWatcher {
         ? read.message
         : await credentials.configure(`${this.role}Password`, read.password).then(() => null, errorMessage);
     const problem = {
-      code: "password_not_applied",
+      code: "password_not_applied" as const,
       text: `could not load postgres.${this.role}.password_file, so the previous password stays in effect: ${failure}`,
       next: `fix the reported error${startedAsRoot ? ", or restart the sidecar if only root may read the file" : ""}`,
     };

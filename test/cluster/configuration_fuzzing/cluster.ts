@@ -2,7 +2,7 @@ import { chmod, mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { registerStatus } from "../../../src/commands/status.js";
-import { isOnlyWarning } from "../../../src/core/status/cluster_state.js";
+import { isOnlyWarning } from "../../../src/core/messages/status_codes.js";
 import type { StatusJson } from "../../../src/json_output/schemas.js";
 import { type ClusterPlan, configText, HOST, LOW_MEMORY_SETTINGS } from "../../../src/local_cluster/plan.js";
 import { isClean, verifyRows } from "../../../src/local_cluster/verify.js";

@@ -1,4 +1,5 @@
 import type { RestartRecord } from "../../../src/core/messages/postgres_facts.js";
+import { receivedCode } from "../../../src/core/messages/status_codes.js";
 import { detachStageOf } from "../../../src/core/sidecar_restart/detach.js";
 import { restartRecordOf } from "../../../src/core/sidecar_restart/restart_record.js";
 import type { State } from "../../../src/core/state/state.js";
@@ -263,7 +264,7 @@ const UNFIT_CODES = ["collation_mismatch", "library_missing", "logical_slot_not_
 /** Only reports the risk. It outlasts other faults, so that elections meet it. */
 function makeUnfit(world: World, machine: Machine, forUs: number): void {
   const report = (to: Machine, codes: readonly string[]) => {
-    const findings = codes.map((code) => ({ code, subject: "x", text: code, next: "repair it" }));
+    const findings = codes.map((code) => ({ code: receivedCode(code), subject: "x", text: code, next: "repair it" }));
     const assessment = { findings, collations: codes.length === 0 ? ["x"] : [], isComplete: true };
     if (to.loop !== null && !to.witness)
       to.whenAwake(() => to.deliver({ kind: "postgres", report: { kind: "takeover_assessed", assessment } }));

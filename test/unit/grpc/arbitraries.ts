@@ -28,6 +28,7 @@ import type {
   Refusal,
   Sender,
 } from "../../../src/core/messages/nodes.js";
+import { receivedCode } from "../../../src/core/messages/status_codes.js";
 import type { UnmanagedPostgres } from "../../../src/core/messages/unmanaged.js";
 import type { Credentials } from "../../../src/core/ports.js";
 import type { Policy } from "../../../src/core/ruleset/policy.js";
@@ -451,7 +452,7 @@ const settings = fc.record({
 });
 
 const diskSpace = fc.record({ freeBytes: fc.nat(2 ** 30), lacking: fc.boolean() });
-export const problems = fc.array(fc.record({ code: text(20), text: text(80), next: text(80) }), {
+export const problems = fc.array(fc.record({ code: text(20).map(receivedCode), text: text(80), next: text(80) }), {
   minLength: 1,
   maxLength: 3,
 });
@@ -496,7 +497,12 @@ const withoutSettings: fc.Arbitrary<NodeStatus> = fc.record({
   replayLsn: orNull(lsn),
   quorumLsn: orNull(lsn),
   blocked: orNull(
-    fc.record({ code: text(20), reason: text(80), missing: listWith((node) => node), nextStep: text(80) }),
+    fc.record({
+      code: text(20).map(receivedCode),
+      reason: text(80),
+      missing: listWith((node) => node),
+      nextStep: text(80),
+    }),
   ),
   fencedUntil: anyTerm,
   leaseAsk: orNull(fc.record({ stampMs: ms, leaseMs: ms })),
@@ -564,8 +570,8 @@ export const nodeStatus: fc.Arbitrary<NodeStatus> = fc.oneof(
     ...status,
     takeover: {
       risks: [
-        { code: "library_missing", subject: "$libdir/vector", isShared: true },
-        { code: "replay_paused", subject: "" },
+        { code: "library_missing" as const, subject: "$libdir/vector", isShared: true },
+        { code: "replay_paused" as const, subject: "" },
       ],
       collations: ["libc en_US.UTF-8 2.36"],
       isComplete: status.voter,

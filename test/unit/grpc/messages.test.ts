@@ -1,6 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { type FollowRequest, NEVER_PAUSED, type NodeStatus } from "../../../src/core/messages/nodes.js";
+import { receivedCode } from "../../../src/core/messages/status_codes.js";
 import type { Ruleset } from "../../../src/core/ruleset/ruleset.js";
 import type { Envelope } from "../../../src/grpc/envelope.js";
 import * as admin from "../../../src/grpc/wire/admin_requests.js";
@@ -59,7 +60,12 @@ describe("a node name that older versions reject", () => {
       seen,
       takesAnyName: true,
       pause: { paused: true, number: 1, by: "DB4" },
-      blocked: { code: "missing", reason: "DB4 and n3 are missing", missing: ["DB4", "n3"], nextStep: "start them" },
+      blocked: {
+        code: receivedCode("missing"),
+        reason: "DB4 and n3 are missing",
+        missing: ["DB4", "n3"],
+        nextStep: "start them",
+      },
     };
     const bytes = codecs.watchUpdate.encode(ENVELOPE, updateOf(status));
     expect(readByProto("WatchUpdate", bytes).status).toMatchObject({

@@ -1,10 +1,10 @@
 import { describe, expect, test } from "vitest";
 import type { NodeStatus } from "../../../src/core/messages/nodes.js";
+import { isOnlyWarning } from "../../../src/core/messages/status_codes.js";
 import type { RulesetRecord } from "../../../src/core/ruleset/ruleset.js";
 import { initialDurable } from "../../../src/core/state/durable.js";
 import type { Leading } from "../../../src/core/state/leading.js";
 import { initialState } from "../../../src/core/state/state.js";
-import { isOnlyWarning } from "../../../src/core/status/cluster_state.js";
 import { timingsFrom } from "../../../src/core/timings.js";
 import { buildSnapshot } from "../../../src/json_output/status_snapshot.js";
 import { ReplayMeter } from "../../../src/sidecar/event_loop/replay_meter.js";

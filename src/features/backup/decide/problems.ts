@@ -1,6 +1,7 @@
 /** What `quorate status` reports about backups. */
 
 import type { Problem } from "../../../core/messages/postgres_facts.js";
+import type { ProblemCode } from "../../../core/messages/status_codes.js";
 import { formatDuration } from "../../../platform/format.js";
 import type { Gap } from "../../../postgres/backup_repository/continuity.js";
 import type { BaseBackup } from "../../../postgres/backup_repository/repository.js";
@@ -9,7 +10,7 @@ import type { DueBackup } from "../decide.js";
 import { isoTime } from "./summary.js";
 
 /** A hint that is part of the message takes precedence. */
-function problem(code: string, message: string, next: string): Problem {
+function problem(code: ProblemCode, message: string, next: string): Problem {
   const [text = message, hint = next] = message.split(" Hint: ");
   return { code, text: text.replace(/\.$/, ""), next: hint.replace(/\.$/, "") };
 }

@@ -410,7 +410,7 @@ export class BackupLeadership {
   }
 
   /** Applies the retention, or returns why every backup must be kept. */
-  private async expire(job: BackupJob): Promise<Blocked | null> {
+  private async expire(job: BackupJob): Promise<Blocked<string> | null> {
     const { repository, catalog, logger } = this.options;
     const [before, { expiry }] = [this.situation(), this.view()];
     const isReplaceable = expiry !== undefined && mayExpire(before) && whyFullIsRequired(before) === null;
@@ -431,6 +431,6 @@ export class BackupLeadership {
   }
 }
 
-function describeKept({ reason, nextStep }: Blocked): string {
+function describeKept({ reason, nextStep }: Blocked<string>): string {
   return `no backup was expired: ${reason}. Hint: ${nextStep}.`;
 }

@@ -1,7 +1,7 @@
 /** One repository on a data node: polls it, takes backups while it leads, and serves `quorate backup`. */
 
 import type { Problem } from "../../../core/messages/postgres_facts.js";
-import { isOnlyWarning } from "../../../core/status/cluster_state.js";
+import { isOnlyWarning } from "../../../core/messages/status_codes.js";
 import type { Term } from "../../../core/wal/position.js";
 import type { BackupListJson, BackupRequest, BackupResponse, BackupStatusJson } from "../../../json_output/backup.js";
 import type { Duty } from "../../../platform/duties.js";

@@ -1,6 +1,7 @@
 /** Reports lasting failures of the adapter as problems, with one log event per cause instead of one per retry. */
 
 import type { Problem } from "../../../core/messages/postgres_facts.js";
+import type { ProblemCode } from "../../../core/messages/status_codes.js";
 import { errorMessage } from "../../../platform/errors.js";
 import type { Logger } from "../../../platform/telemetry/log.js";
 import { hasStatus } from "../api.js";
@@ -9,7 +10,7 @@ import { isOutage } from "./reconciler.js";
 /** A failure that has its own problem code and hint. */
 export class ProblemError extends Error {
   constructor(
-    readonly code: string,
+    readonly code: ProblemCode,
     message: string,
     readonly hint: string,
   ) {
@@ -71,7 +72,7 @@ export class Failures {
 }
 
 export function problemOf(error: unknown, consequence: string): Problem {
-  const problem = (code: string, next: string) => ({ code, text: `${consequence}: ${errorMessage(error)}`, next });
+  const problem = (code: ProblemCode, next: string) => ({ code, text: `${consequence}: ${errorMessage(error)}`, next });
   if (error instanceof ProblemError) return problem(error.code, error.hint);
   if (isOutage(error))
     return problem(

@@ -5,14 +5,13 @@ import { errorMessage } from "../../../platform/errors.js";
 import { Periodic } from "../../../platform/periodic.js";
 import type { HostPort } from "../decide/node_view.js";
 import { DatabasesFile } from "./databases_file.js";
-import { errorFinding, type Finding } from "./finding.js";
+import { errorFinding, type Finding, isForStatus, type StatusFinding } from "./finding.js";
 import { type Inspection, inspect } from "./inspect.js";
 import { probeLogin } from "./login_probe.js";
 import { type NodeAddress, NodeAddresses } from "./node_addresses.js";
 import type { PgBouncerController, PoolerLog } from "./pgbouncer_controller.js";
 import { type Failure, PrimaryCheck } from "./primary_check.js";
 import { probeServer } from "./server_probe.js";
-import { VERSION_CODES } from "./settings.js";
 import { readServerTls } from "./tls_files.js";
 
 export interface MonitorOptions {
@@ -24,19 +23,10 @@ export interface MonitorOptions {
   readonly pinned?: readonly string[] | undefined;
   readonly log: PoolerLog;
   readonly nodes: () => readonly NodeAddress[];
-  readonly changed: (problems: readonly Finding[]) => void;
+  readonly changed: (problems: readonly StatusFinding[]) => void;
 }
 
 const INSPECT_EVERY_MS = 2_000;
-/** Advice on tuning and versions, which only `--check` prints. */
-const ADVICE = [
-  ...VERSION_CODES,
-  "max_prepared_statements",
-  "server_connect_timeout",
-  "server_check",
-  "tcp_keepalive",
-  "startup_parameters",
-];
 
 export class Monitor {
   readonly primaryCheck = new PrimaryCheck();
@@ -87,7 +77,7 @@ export class Monitor {
         inspect({ console, pid, file, holdMs, pinned, nodes: nodes(), addresses: this.addresses }),
       );
       this.latest = result ?? this.latest;
-      if (result !== null) this.inspected = result.findings.filter(({ code }) => !ADVICE.includes(code));
+      if (result !== null) this.inspected = result.findings;
     } catch (error) {
       const what = `could not inspect PgBouncer: ${errorMessage(error)}`;
       this.inspected = [errorFinding("inspection_failed", what, "run quorate pooler --check")];
@@ -105,7 +95,7 @@ export class Monitor {
       ...(problem ? [problem] : []),
       ...this.inspected,
       ...this.tlsFindings,
-    ];
+    ].filter(isForStatus);
     const now = [...new Map(all.map((finding) => [finding.what, finding])).values()];
     const missingIn = (others: readonly Finding[]) => (finding: Finding) =>
       !others.some(({ code, what }) => code === finding.code && what === finding.what);

@@ -1,15 +1,13 @@
 /** Checks the PgBouncer version and global settings needed for a leader change without client errors. */
 import { PGBOUNCER_SETTINGS } from "../../../config/pgbouncer_settings.js";
 import { compareVersion, untestedVersion } from "../../../platform/tested_versions.js";
-import { errorFinding, type Finding, warningFinding } from "./finding.js";
+import { errorFinding, type Finding, type FindingCode, warningFinding } from "./finding.js";
 
 /** Limitations and the versions that removed them, from PgBouncer's changelog. */
 const FIXED_IN: readonly (readonly [string, string])[] = [
   ["1.21", "named prepared statements fail in transaction mode"],
   ["1.24", "a transaction that hangs on a dead server can only be ended by disconnecting all clients of its database"],
 ];
-
-export const VERSION_CODES = ["old_version", "security_advisories", "no_suspend", "untested_version"];
 
 const KEEPALIVE_MAX_S = 10;
 
@@ -18,7 +16,7 @@ const recommended = (name: keyof typeof PGBOUNCER_SETTINGS) => `${name} = ${PGBO
 export function checkVersion(version: string): readonly Finding[] {
   const isBefore = (since: string) => compareVersion(version, since) < 0;
   const findings: Finding[] = [];
-  const add = (code: string, what: string, next: string) => findings.push(warningFinding(code, what, next));
+  const add = (code: FindingCode, what: string, next: string) => findings.push(warningFinding(code, what, next));
   const limitations = FIXED_IN.filter(([since]) => isBefore(since)).map(([, what]) => what);
   if (limitations.length > 0)
     add("old_version", `PgBouncer ${version}: ${limitations.join("; ")}`, "install PgBouncer 1.24 or newer");

@@ -1,4 +1,4 @@
-/** What `quorate status` shows of `automatic.reload`. `isOnlyWarning` lists the codes that do not degrade the cluster. */
+/** What `quorate status` shows of `automatic.reload`. */
 
 import type { PendingSetting, Problem } from "../../../core/messages/postgres_facts.js";
 import { DISTRIBUTION_MS, type Wait } from "../decide.js";

@@ -1,8 +1,9 @@
 /** Gauges of the verdicts of `quorate status`, computed from the same snapshot by the same functions. */
 
+import { isOnlyWarning } from "../../../core/messages/status_codes.js";
 import { isStuck } from "../../../core/messages/takeover.js";
 import { toleratedFailures } from "../../../core/quorum/fault_tolerance.js";
-import { DEGRADED_REASONS, isOnlyWarning } from "../../../core/status/cluster_state.js";
+import { DEGRADED_REASONS } from "../../../core/status/cluster_state.js";
 import { rulesetFromStatus } from "../../../core/status/fault_tolerance_summary.js";
 import { isForkProblem } from "../../../core/view/forks.js";
 import type { Snapshot } from "../../../json_output/status_snapshot.js";

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { isOnlyWarning } from "../../../../src/core/status/cluster_state.js";
+import { isOnlyWarning } from "../../../../src/core/messages/status_codes.js";
 import {
   type Action,
   type ChangedFile,

@@ -10,7 +10,7 @@ import {
 } from "../../../../src/json_output/status/fault_tolerance.js";
 import { member } from "../../core/rulesets.js";
 
-const blocked = (code: string, missing: readonly string[] = []): Blocked => ({
+const blocked = (code: Blocked["code"], missing: readonly string[] = []): Blocked => ({
   code,
   missing,
   reason: "",

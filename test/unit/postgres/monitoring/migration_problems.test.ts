@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import type { MigrationStatus } from "../../../../src/core/messages/postgres_facts.js";
-import { isOnlyWarning } from "../../../../src/core/status/cluster_state.js";
+import { isOnlyWarning } from "../../../../src/core/messages/status_codes.js";
 import { migrationProblems } from "../../../../src/postgres/monitoring/migration_monitor.js";
 
 const migrationState = (state: MigrationStatus["state"], turn: number): MigrationStatus => ({

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { isOnlyWarning } from "../../../../src/core/status/cluster_state.js";
+import { isOnlyWarning } from "../../../../src/core/messages/status_codes.js";
 import { subscriptionProblems } from "../../../../src/postgres/replication/subscription_problems.js";
 
 const subscription = (name: string, synchronous_commit: string) => ({ name, database: "shop", synchronous_commit });

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
+import { isOnlyWarning } from "../../../../src/core/messages/status_codes.js";
 import { needsConsent } from "../../../../src/core/messages/takeover.js";
-import { isOnlyWarning } from "../../../../src/core/status/cluster_state.js";
 import type { WalsenderRow } from "../../../../src/postgres/replication/observe.js";
 import {
   followerSlotProblems,

@@ -1,8 +1,9 @@
 import { expect, it } from "vitest";
+import { receivedCode } from "../../../../src/core/messages/status_codes.js";
 import { ProblemRegistry } from "../../../../src/sidecar/event_loop/problem_registry.js";
 
-const OLD = { code: "old", text: "a password expired", next: "set a new one" };
-const FULL = { code: "full", text: "the archive lacks 3 files", next: "look at archive_command" };
+const OLD = { code: receivedCode("old"), text: "a password expired", next: "set a new one" };
+const FULL = { code: receivedCode("full"), text: "the archive lacks 3 files", next: "look at archive_command" };
 
 it("publishes the problems of all sources, only when they change", () => {
   const published: unknown[] = [];
@@ -39,10 +40,10 @@ it("leaves a fact unknown until all its sources have checked it, unless one affi
 it("limits the number and length of problems, and escapes their text", () => {
   const registry = new ProblemRegistry();
   const text = `büro\n\u001b[31m\u202e${"😀".repeat(1_000_000)}`;
-  const many = Array.from({ length: 1000 }, () => ({ code: "many", text, next: text }));
-  registry.report("catalog", [...many, { code: "other", text: "short", next: "" }]);
+  const many = Array.from({ length: 1000 }, () => ({ code: receivedCode("many"), text, next: text }));
+  registry.report("catalog", [...many, { code: receivedCode("other"), text: "short", next: "" }]);
   const problems = registry.reportedBy("catalog") ?? [];
   expect(JSON.stringify(problems).length).toBeLessThan(200_000);
-  expect(problems.at(-1)).toEqual({ code: "other", text: "short", next: "" });
+  expect(problems.at(-1)).toEqual({ code: receivedCode("other"), text: "short", next: "" });
   for (const each of [problems[0]?.text, problems[0]?.next]) expect(each).toMatch(/^büro[\\\w[]+😀+\.\.\.$/u);
 });

@@ -1,13 +1,13 @@
 /** `quorate status` and the alerts agree: promtool evaluates the shipped rules on what the exporters print. */
 import { describe, expect, test } from "vitest";
 import { operatorCause } from "../../../../src/core/messages/admin_requests.js";
-import { clusterState, type DEGRADED_REASONS, WARNING_CODES } from "../../../../src/core/status/cluster_state.js";
+import { NODE_PROBLEMS, receivedCode } from "../../../../src/core/messages/status_codes.js";
+import { clusterState, type DEGRADED_REASONS } from "../../../../src/core/status/cluster_state.js";
 import type { Readings } from "../../../../src/core/status/readings.js";
 import type { Snapshot } from "../../../../src/json_output/status_snapshot.js";
 import { EventMetrics } from "../../../../src/platform/telemetry/prometheus.js";
 import { renderGauges } from "../../../../src/sidecar/http/gauges.js";
 import type { View } from "../../../../src/sidecar/http/view.js";
-import { sourcesBelow } from "../../../../tools/lint/sources.js";
 import { CLUSTER, detachedStandby, follower, leader, row } from "./fake_view.js";
 import { firedAlerts, lastingAlerts, NEEDS_PROMTOOL } from "./promtool.js";
 
@@ -27,22 +27,10 @@ async function scrapeBoth(change: Change, cluster?: string): Promise<string> {
   return (await scrape(leader({}, change), {}, cluster)) + (await scrape(follower({}, change), {}, cluster));
 }
 
-const problems = (code: string) => [{ code, text: "", next: "" }];
+const problems = (code: string) => [{ code: receivedCode(code), text: "", next: "" }];
 const onStandby = (change: Parameters<typeof row>[1]): Change => ({ nodes: [row("n1"), row("n2", change), row("n3")] });
 const firedInShop = async (scrapes: readonly string[], intervalS?: number) =>
   (await firedAlerts(scrapes, intervalS)).get("shop") ?? [];
-
-/** A superset, so that it needs no maintenance: every snake_case string in a file that handles problems. */
-function problemCodes(): string[] {
-  const words = sourcesBelow("src")
-    .filter(
-      ({ path, text }) =>
-        !path.endsWith("/cluster_state.ts") &&
-        (/\bnext[:,]|\bnext }/.test(text) || /Problem\b.*postgres_facts|reportProblems|TakeoverFinding/.test(text)),
-    )
-    .flatMap(({ text }) => text.match(/(?<=")[a-z]+(_[a-z0-9]+)+(?=")|(?<=code: ")[a-z]+(?=")/g) ?? []);
-  return [...new Set([...words, ...WARNING_CODES.map(String), "code_of_a_later_version"])];
-}
 
 /** The compiler requires an entry for each reason. */
 const DEGRADED: Record<keyof typeof DEGRADED_REASONS, readonly [Change, ...Change[]]> = {
@@ -67,7 +55,7 @@ const DEGRADED: Record<keyof typeof DEGRADED_REASONS, readonly [Change, ...Chang
 
 describe("the shipped alerts", NEEDS_PROMTOOL, () => {
   test("fire for a problem code if and only if it degrades the cluster", async () => {
-    const codes = problemCodes();
+    const codes = [...Object.keys(NODE_PROBLEMS), "code_of_a_later_version"];
     expect(codes).toEqual(
       expect.arrayContaining(["cannot_flush", "history_forked", "collation_mismatch", "witness_room"]),
     );

@@ -85,7 +85,7 @@ describe("the status page", () => {
 
   test("names the missing nodes, and the next step", () => {
     const blocked = {
-      code: "no_quorum",
+      code: "no_quorum" as const,
       reason: "n2 and n3 are gone",
       missing: ["n2"],
       next_step: "start n2",
@@ -107,7 +107,7 @@ describe("the status page", () => {
   });
 
   test("shows problems and pending requests without their details, which can quote names and output", () => {
-    const problem = { code: "hba", text: "a line was refused", next: "write host all all" };
+    const problem = { code: "hba_refused" as const, text: "a line was refused", next: "write host all all" };
     const request = {
       node: "n1",
       order: "join n4: by ada on db1",

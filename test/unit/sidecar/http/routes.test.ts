@@ -83,7 +83,7 @@ describe("HTTP routes", () => {
 
   test("/patroni reports a paused replay", async () => {
     const view = follower();
-    const status = { ...view.local.status, problems: [{ code: "replay_paused", text: "", next: "" }] };
+    const status = { ...view.local.status, problems: [{ code: "replay_paused" as const, text: "", next: "" }] };
     const { json } = await get("/patroni", { ...view, local: { ...view.local, status } });
     expect(json.xlog.paused).toBe(true);
   });

@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import type { Problem } from "../../../../src/core/messages/postgres_facts.js";
+import { receivedCode } from "../../../../src/core/messages/status_codes.js";
 import { Duties, type DutyRole, SKIPPED } from "../../../../src/platform/duties.js";
 import { DUTIES, type DutyName } from "../../../../src/platform/duty_list.js";
 import { chooseOsUser } from "../../../../src/platform/os_user.js";
@@ -106,7 +107,7 @@ describe("after a restart", () => {
   });
 
   test("a finding is reported until it has been checked again", async () => {
-    const problem = (code: string) => [{ code, text: "", next: "" }];
+    const problem = (code: string) => [{ code: receivedCode(code), text: "", next: "" }];
     const first = await startSidecar("disks", () => undefined);
     first.problems.report("archive", problem("archive_fails"));
     first.problems.report("disks", problem("corrupt_pages"));
@@ -133,6 +134,6 @@ describe("after a restart", () => {
 
 test("the manual lists every duty under its code", async () => {
   const page = await readFile(new URL("../../../../docs/reference/codes.md", import.meta.url), "utf8");
-  const row = (code: string) => page.split("\n").find((line) => line.startsWith(`| \`${code}\` |`)) ?? "";
+  const row = (code: string) => page.split("\n").findLast((line) => line.startsWith(`| \`${code}\` |`)) ?? "";
   expect(Object.entries(DUTIES).filter(([name, { code }]) => !row(code).includes(`\`${name}\``))).toEqual([]);
 });

@@ -9,8 +9,8 @@ import type { ClusterConfig } from "../../../../../src/config/cluster_config.js"
 import { Agent, type AgentOptions } from "../../../../../src/features/pooler/agent.js";
 import { type CheckOptions, checkPgBouncer } from "../../../../../src/features/pooler/service/check.js";
 import { Console } from "../../../../../src/features/pooler/service/console.js";
+import { VERSION_CODES } from "../../../../../src/features/pooler/service/finding.js";
 import { isPostgresReachable } from "../../../../../src/features/pooler/service/server_probe.js";
-import { VERSION_CODES } from "../../../../../src/features/pooler/service/settings.js";
 import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../../../../../src/local_cluster/client.js";
 import { freePorts } from "../../../../../src/local_cluster/free_ports.js";
 import {

@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import type { TakeoverCode } from "../../../../../src/core/messages/status_codes.js";
 import type { Takeover } from "../../../../../src/core/messages/takeover.js";
 import type { State } from "../../../../../src/core/state/state.js";
 import {
@@ -53,7 +54,7 @@ test("an extension's package is refused if it is too old on only some nodes", ()
 
 test("an unfit or unchecked member is refused, and a fault of all is a warning", () => {
   const fit = { risks: [], collations: [], isComplete: true };
-  const having = (code: string, isShared = false) => ({ ...fit, risks: [{ code, subject: "", isShared }] });
+  const having = (code: TakeoverCode, isShared = false) => ({ ...fit, risks: [{ code, subject: "", isShared }] });
   const check = (published: Takeover, takeover: Takeover) => {
     const volatile = { postgres: { takeover: { published } }, peers: { n2: { status: { takeover } } } };
     return requireFit({ config: { self: "n1" }, volatile } as unknown as State, ["n1", "n2"]);
