@@ -4,8 +4,6 @@ import { once } from "node:events";
 import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
-import { setTimeout as delay } from "node:timers/promises";
-import type pg from "pg";
 import { type ConnectTarget, connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../src/local_cluster/client.js";
 import type { LocalCluster } from "../src/local_cluster/cluster.js";
 import { freePorts } from "../src/local_cluster/free_ports.js";
@@ -13,6 +11,7 @@ import { HOST } from "../src/local_cluster/plan.js";
 import { quorateCommand } from "../src/local_cluster/sidecars.js";
 import { until } from "../src/local_cluster/waiting.js";
 import { chooseOsUser } from "../src/platform/os_user.js";
+import { CutoverClients } from "../test/cluster/features/migration/harness/cutover_clients.js";
 import { runInitdb, startPostgres } from "./baseline_cluster.js";
 import type { Bench } from "./bench.js";
 
@@ -67,24 +66,18 @@ export interface Workload {
 }
 
 /** Each client inserts numbered rows into the table `written`, on whichever server accepts them. */
-export class Writers {
-  readonly acked: number[] = [];
-  readonly ackedMs: number[] = [];
-  private next = 1;
-  private stopped = false;
-  private readonly loops: readonly Promise<void>[];
-
-  constructor(
-    private readonly ports: readonly number[],
-    clients: number,
-    private readonly workload?: Workload,
-  ) {
-    this.loops = Array.from({ length: clients }, () => this.write());
-  }
-
-  async end(): Promise<void> {
-    this.stopped = true;
-    await Promise.all(this.loops);
+export class Writers extends CutoverClients {
+  constructor(ports: readonly number[], clients: number, workload?: Workload) {
+    const pauseMs = workload?.pauseMs ?? 0;
+    super({
+      ports: () => ports,
+      login: { database: DATABASE, user: workload?.user ?? "postgres" },
+      clients,
+      transaction: (id) => `insert into public.written values (${id}); ${workload?.statement() ?? ""}`,
+      pauseMs,
+      retryMs: RETRY_MS + pauseMs,
+      isRejection: workload?.isRejection,
+    });
   }
 
   /** Counts the rows acknowledged so far that are missing on this server. */
@@ -95,28 +88,5 @@ export class Writers {
     disconnect(client);
     const present = new Set(rows.map(({ id }) => Number(id)));
     return acked.filter((id) => !present.has(id)).length;
-  }
-
-  private async write(): Promise<void> {
-    const { workload } = this;
-    const login = { host: HOST, database: DATABASE, user: workload?.user ?? "postgres" };
-    let client: pg.Client | null = null;
-    for (let at = 0; !this.stopped; ) {
-      const id = this.next++;
-      if (workload !== undefined) await delay(workload.pauseMs);
-      try {
-        client ??= await connect({ ...login, port: this.ports[at % this.ports.length] ?? 0 });
-        await client.query(`insert into public.written values (${id}); ${workload?.statement() ?? ""}`);
-        this.acked.push(id);
-        this.ackedMs.push(performance.now());
-      } catch (error) {
-        if (workload?.isRejection(error) === true) continue;
-        if (client !== null) disconnect(client);
-        client = null;
-        at += 1;
-        await delay(RETRY_MS);
-      }
-    }
-    if (client !== null) disconnect(client);
   }
 }

@@ -21,6 +21,7 @@ import { programOutput } from "../src/platform/run_program.js";
 import type { Binaries } from "../src/postgres/binaries/binaries.js";
 import { readControlData } from "../src/postgres/data_directory/control_data.js";
 import { fence } from "../src/postgres/server/fence.js";
+import { PersistentClients } from "../test/cluster/harness/persistent_clients.js";
 import { type Bench, chooseBinaries, describeMachine, leaderIn, runBench, startCluster } from "./bench.js";
 import { choicesFlag, flag, integerFlag, UsageError } from "./options.js";
 import { rounded } from "./statistics.js";
@@ -100,28 +101,22 @@ async function plainDowntimeMs({ binaries, home }: Bench, next: Binaries, leader
 /** The clients never reconnect, so any error fails the benchmark. */
 async function underLoad<T>({ signal }: Bench, port: number, work: () => Promise<T>) {
   const acks: { readonly n: number; readonly atMs: number }[] = [];
-  let [next, isOver] = [1, false];
-  const write = async () => {
-    const client = await connect({ host: HOST, port }, 60_000);
-    try {
-      for (; !isOver; await pause(PAUSE_MS, signal)) {
-        const n = next++;
-        await client.query({ text: `insert into demo_ledger values (${n})`, query_timeout: 600_000 } as {
-          text: string;
-        });
-        acks.push({ n, atMs: Date.now() });
-      }
-    } finally {
-      disconnect(client);
-    }
-  };
-  const worked = pause(WARM_UP_MS, signal)
-    .then(work)
-    .finally(() => {
-      isOver = true;
-    });
-  const [result] = await Promise.all([worked, ...Array.from({ length: CLIENTS }, write)]);
-  return { result, acks };
+  const target = { host: HOST, port, queryTimeoutMs: 600_000 };
+  const clients = await Promise.all(Array.from({ length: CLIENTS }, () => connect(target, 60_000)));
+  const inserts = clients.map((client) => async (n: number) => {
+    await client.query(`insert into demo_ledger values (${n})`);
+    acks.push({ n, atMs: Date.now() });
+  });
+  const load = new PersistentClients(inserts, PAUSE_MS);
+  try {
+    const result = await pause(WARM_UP_MS, signal).then(work);
+    const errors = await load.end();
+    if (errors.length > 0) throw new Error(`clients of PgBouncer saw errors: ${errors.join("; ")}`);
+    return { result, acks };
+  } finally {
+    // After a failure, this also stops the clients that PgBouncer still holds.
+    for (const client of clients) disconnect(client);
+  }
 }
 
 async function upgradeBehindPooler(bench: Bench, cluster: LocalCluster, next: Binaries) {

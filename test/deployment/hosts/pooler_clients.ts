@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { setTimeout as delay } from "node:timers/promises";
 import pg from "pg";
+import { PersistentClients } from "../../cluster/harness/persistent_clients.js";
 import { PASSWORD } from "./controller.js";
 
 const PAUSE_MS = 50;
@@ -15,7 +15,6 @@ const READ = { database: "shop_ro", query: "select pg_sleep(0.05)" };
  */
 export async function withoutClientErrors<T>(host: string, operation: () => Promise<T>): Promise<T> {
   const errors: string[] = [];
-  let isOver = false;
   const login = { host, port: 6432, user: "shop", password: PASSWORD };
   const timeouts = { connectionTimeoutMillis: TIMEOUT_MS, query_timeout: TIMEOUT_MS };
   const clients = [WRITE, WRITE, READ, READ].map(({ database, query }) => {
@@ -24,20 +23,19 @@ export async function withoutClientErrors<T>(host: string, operation: () => Prom
     client.on("error", record);
     return { client, query, record };
   });
-  const loop = async ({ client, query }: (typeof clients)[number]) => {
-    while (!isOver) await client.query(query).then(() => delay(PAUSE_MS));
-    await client.query(query);
-  };
   try {
     await Promise.all(clients.map(({ client, query }) => client.connect().then(() => client.query(query))));
     const reader = await clients.at(-1)?.client.query("select pg_is_in_recovery() as standby");
     assert.deepEqual(reader?.rows, [{ standby: true }]);
-    const loops = clients.map((each) => loop(each).catch(each.record));
-    const result = await operation().finally(() => {
-      isOver = true;
-      return Promise.all(loops);
-    });
-    assert.deepEqual(errors, [], "clients of PgBouncer saw errors");
+    const transactions = clients.map(
+      ({ client, query }) =>
+        () =>
+          client.query(query),
+    );
+    const load = new PersistentClients(transactions, PAUSE_MS);
+    const result = await operation().finally(() => load.end());
+    await Promise.all(clients.map(({ client, query, record }) => client.query(query).catch(record)));
+    assert.deepEqual([...load.errors, ...errors], [], "clients of PgBouncer saw errors");
     return result;
   } finally {
     await Promise.all(clients.map(({ client }) => client.end()));

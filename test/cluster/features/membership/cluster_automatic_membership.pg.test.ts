@@ -5,6 +5,7 @@ import { MockApi } from "../../../unit/features/kubernetes/mock_api.js";
 import { HEAL_MS, type TestCluster } from "../../harness/cluster.js";
 import { quorate } from "../../harness/command.js";
 import { Load } from "../../harness/load.js";
+import { PersistentClients } from "../../harness/persistent_clients.js";
 import { waitFor } from "../../harness/waiting.js";
 import { Bouncer, NEEDS_PGBOUNCER } from "../pooler/harness/bouncer.js";
 import { AutomaticCluster, ids } from "./harness/automatic_membership.js";
@@ -115,7 +116,8 @@ describe("automatic membership", () => {
       for (const id of ids("45")) await auto.start(id, five, api.env);
       await auto.untilMembers("12345", { at_least: 4 });
       await auto.expectReadyMembers("12345");
-      const written = await writer.end();
+      expect(await writer.end()).toEqual([]);
+      const written = writer.acked.length;
       const { leader } = await cluster.untilHealthy();
       expect(await cluster.queryValue(leader, "select count(*) from scaled")).toBe(String(written));
 
@@ -138,21 +140,8 @@ async function switchOverTo(cluster: TestCluster, to: string): Promise<void> {
   });
 }
 
-/** Inserts rows until `end`, which returns their number and rejects after any error. */
 async function writeThrough(bouncer: Bouncer) {
   const client = await bouncer.client();
   await client.query("create table scaled (n int)");
-  let stopped = false;
-  const writing = (async () => {
-    let written = 0;
-    for (; !stopped; written++) await client.query("insert into scaled select 1 from pg_sleep(0.02)");
-    return written;
-  })();
-  writing.catch(() => undefined);
-  return {
-    end: () => {
-      stopped = true;
-      return writing;
-    },
-  };
+  return new PersistentClients([() => client.query("insert into scaled select 1 from pg_sleep(0.02)")]);
 }

@@ -1,10 +1,10 @@
-import { setTimeout as sleep } from "node:timers/promises";
 import { expect, onTestFinished, test } from "vitest";
 import type { VerifyOptions } from "../../../../src/features/migration/schema.js";
 import { migration } from "../../../../src/features/migration/service.js";
 import { connect, disconnect } from "../../../../src/local_cluster/client.js";
 import { HOST } from "../../../../src/local_cluster/plan.js";
 import { HEAL_MS } from "../../harness/cluster.js";
+import { PersistentClients } from "../../harness/persistent_clients.js";
 import type { StandaloneServer } from "../../harness/standalone_server.js";
 import { waitFor } from "../../harness/waiting.js";
 import { MigrationPair } from "./harness/migration_pair.js";
@@ -30,26 +30,27 @@ async function tamper(server: StandaloneServer, sql: string): Promise<void> {
  * Runs overlapping transactions that change the same few rows in different tables. @returns a function that stops them.
  */
 async function write(server: StandaloneServer): Promise<() => Promise<void>> {
-  let running = true;
   const statements = [
     "update hot set n = n + 1 where id = 1",
     "begin; insert into log values (1, 'x'); select pg_sleep(0.01); update hot set n = n + 1 where id = 2; commit",
     "set synchronous_commit = off; insert into parted values ((random() * 199)::int)",
   ];
   const started = new Set<string>();
-  const writers = statements.map(async (sql) => {
-    const client = await session(server);
-    while (running) {
-      await client.query(sql);
-      started.add(sql);
-      await sleep(2);
-    }
-    disconnect(client);
-  });
-  await waitFor("each writer to commit", HEAL_MS, () => started.size === statements.length);
+  const clients = await Promise.all(statements.map(async (sql) => ({ sql, client: await session(server) })));
+  const transactions = clients.map(
+    ({ sql, client }) =>
+      () =>
+        client.query(sql).then(() => started.add(sql)),
+  );
+  const writers = new PersistentClients(transactions, 2);
+  await waitFor(
+    () => `each writer to commit (errors: ${writers.errors})`,
+    HEAL_MS,
+    () => started.size === statements.length,
+  );
   return async () => {
-    running = false;
-    await Promise.all(writers);
+    expect(await writers.end()).toEqual([]);
+    for (const { client } of clients) disconnect(client);
   };
 }
 

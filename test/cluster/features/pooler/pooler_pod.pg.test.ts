@@ -5,6 +5,7 @@ import { describe, expect, test } from "vitest";
 import { drainPgBouncer } from "../../../../src/features/pooler/service/drain.js";
 import { runPooler } from "../../../../src/local_cluster/pgbouncer.js";
 import { HOST } from "../../../../src/local_cluster/plan.js";
+import { PersistentClients } from "../../harness/persistent_clients.js";
 import { NEEDS_PGBOUNCER } from "./harness/bouncer.js";
 import { poolerPod } from "./harness/pooler_pod.js";
 
@@ -16,21 +17,6 @@ async function servingPod() {
   pod.lead("n1");
   await pod.until("the route", () => pod.count("route_loaded") === 1);
   return { pod, console };
-}
-
-/** Inserts rows until stopped. `stop` rejects if a statement has failed. */
-function writer(client: pg.Client) {
-  let isStopped = false;
-  const running = (async () => {
-    while (!isStopped) await client.query("insert into t values (0)");
-  })();
-  running.catch(() => undefined);
-  return {
-    stop: () => {
-      isStopped = true;
-      return running;
-    },
-  };
 }
 
 /** Starts a drain whose clients' time is already over. */
@@ -83,14 +69,15 @@ describe("a pooler pod", NEEDS_PGBOUNCER, () => {
 
   test("loads renewed certificates for both sides without a client error", async () => {
     const { pod, console } = await servingPod();
-    const writers = (await Promise.all([pod.client(), pod.client(), pod.client()])).map(writer);
+    const clients = await Promise.all([pod.client(), pod.client(), pod.client()]);
+    const writers = new PersistentClients(clients.map((client) => () => client.query("insert into t values (0)")));
     const open = await pod.client();
     await open.query("begin; insert into t values (1)");
     const renewed = await pod.renewCertificate();
     await pod.until("the reload", () => pod.count("pgbouncer_tls_reloaded") === 1);
     await open.query("commit");
     await expect(pod.client()).rejects.toThrow(/certificate/);
-    await Promise.all(writers.map(({ stop }) => stop()));
+    expect(await writers.end()).toEqual([]);
     await pod.renewServerCertificate(renewed);
     await console.query("RECONNECT");
     const { rows } = await (await pod.client(renewed["ca.crt"])).query("select n from t where n = 1");

@@ -2,9 +2,7 @@
 import { execFile } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { setTimeout as delay } from "node:timers/promises";
 import { promisify } from "node:util";
-import type pg from "pg";
 import { expect, onTestFinished } from "vitest";
 import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../../../../../src/local_cluster/client.js";
 import { HOST } from "../../../../../src/local_cluster/plan.js";
@@ -16,6 +14,7 @@ import { type CommandResult, quorate } from "../../../harness/command.js";
 import { NetworkLink } from "../../../harness/network.js";
 import { StandaloneServer } from "../../../harness/standalone_server.js";
 import { waitFor } from "../../../harness/waiting.js";
+import { CutoverClients } from "./cutover_clients.js";
 
 /** The npm package contains only the server binaries. */
 const HAS_DUMP = existsSync(join((await clusterBinaries()).binDir, "pg_dump"));
@@ -43,48 +42,21 @@ export async function untilProblem(cluster: TestCluster, code: string): Promise<
 }
 
 /** An application that writes to whichever cluster accepts writes, and records the acknowledged rows. */
-export class Application {
-  readonly acked: number[] = [];
-  private stopped = false;
-  private readonly loop: Promise<void>;
-
-  constructor(
-    private readonly ports: () => readonly number[],
-    private readonly database: string,
-    private readonly user = "postgres",
-  ) {
-    this.loop = this.write();
+export class Application extends CutoverClients {
+  constructor(ports: () => readonly number[], database: string, user = "postgres") {
+    super({
+      ports,
+      login: { database, user },
+      clients: 1,
+      transaction: (n) => `begin; insert into orders (n) values (${n}); insert into log_no_key values (${n}); commit`,
+      pauseMs: PAUSE_MS,
+      retryMs: RETRY_MS,
+    });
   }
 
   async expectProgress(): Promise<void> {
     const targetCount = this.acked.length + 20;
     await waitFor("the application to write", HEAL_MS, () => this.acked.length >= targetCount);
-  }
-
-  async end(): Promise<readonly number[]> {
-    this.stopped = true;
-    await this.loop;
-    return this.acked;
-  }
-
-  private async write(): Promise<void> {
-    let client: pg.Client | null = null;
-    for (let n = 1, portIndex = 0; !this.stopped; n++) {
-      const ports = this.ports();
-      try {
-        const { database, user } = this;
-        client ??= await connect({ host: HOST, port: ports[portIndex % ports.length] ?? 0, database, user });
-        await client.query(`begin; insert into orders (n) values (${n}); insert into log_no_key values (${n}); commit`);
-        this.acked.push(n);
-        await delay(PAUSE_MS);
-      } catch {
-        if (client !== null) disconnect(client);
-        client = null;
-        portIndex += 1;
-        await delay(RETRY_MS);
-      }
-    }
-    if (client !== null) disconnect(client);
   }
 }
 
