@@ -9,8 +9,9 @@ import { observeLeader, observeStandby } from "../../../src/postgres/replication
 import type { Promoted } from "../../../src/postgres/replication/promote.js";
 import type { SafeStartOptions } from "../../../src/postgres/server/start_options.js";
 import { backUp, queryRestored, recommendedCommand } from "../harness/backup_restore.js";
+import { until } from "../harness/waiting.js";
 import { Cluster } from "../server_harness/replication_cluster.js";
-import { type Node, until } from "../server_harness/replication_node.js";
+import type { Node } from "../server_harness/replication_node.js";
 
 /** The archive command runs once for each of many small segments. */
 const ARCHIVED_MS = 60_000;

@@ -13,7 +13,8 @@ import { STOP_DEADLINE_MS } from "../../../src/postgres/server/instance.js";
 import type { Running } from "../../../src/postgres/server/safe_start.js";
 import type { Session } from "../../../src/postgres/session/session.js";
 import { probe, startupPacket } from "../../../src/postgres/session/startup_probe.js";
-import { binaries, CLIENT_ROLE, Instance, testUser, until } from "../server_harness/instance.js";
+import { until } from "../harness/waiting.js";
+import { binaries, CLIENT_ROLE, Instance, testUser } from "../server_harness/instance.js";
 
 describe("client access", () => {
   let instance: Instance;

@@ -12,7 +12,8 @@ import { socketFile } from "../../../src/postgres/session/socket_dir.js";
 import { AcceptedIdent } from "../../../src/postgres/validation/accepted_ident.js";
 import { validateConfiguration } from "../../../src/postgres/validation/validate_configuration.js";
 import { NEEDS_ROOT } from "../../support/runner/skip.js";
-import { binaries, Instance, REPLICATION_USER, SUPERUSER, testUser, until } from "../server_harness/instance.js";
+import { until } from "../harness/waiting.js";
+import { binaries, Instance, REPLICATION_USER, SUPERUSER, testUser } from "../server_harness/instance.js";
 import { connectAs, loginAs, OTHER_USER, otherUid, publicSocketDir } from "../server_harness/local_clients.js";
 
 const REJECTED = "28000";

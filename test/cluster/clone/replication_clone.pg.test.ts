@@ -38,8 +38,9 @@ import {
 import { discardOld, swap } from "../../../src/postgres/data_replacement/swap.js";
 import type { Session } from "../../../src/postgres/session/session.js";
 import { LAST_CHECKSUM_FAILURE } from "../../../src/postgres/takeover/damage_monitor.js";
+import { until } from "../harness/waiting.js";
 import { Cluster } from "../server_harness/replication_cluster.js";
-import { type Node, REPLICATION_PASSWORD, until } from "../server_harness/replication_node.js";
+import { type Node, REPLICATION_PASSWORD } from "../server_harness/replication_node.js";
 
 const run = promisify(execFile);
 

@@ -8,8 +8,9 @@ import { cloneFromLocalCopy } from "../../../src/postgres/clone/local_copy.js";
 import { readHistory } from "../../../src/postgres/data_directory/history_file.js";
 import { truncateWal } from "../../../src/postgres/data_directory/truncate_wal.js";
 import { observeLeader, observeStandby } from "../../../src/postgres/replication/observe.js";
+import { until } from "../harness/waiting.js";
 import { Cluster } from "../server_harness/replication_cluster.js";
-import { type Node, REPLICATION_PASSWORD, until } from "../server_harness/replication_node.js";
+import { type Node, REPLICATION_PASSWORD } from "../server_harness/replication_node.js";
 
 const TERM = 5n;
 

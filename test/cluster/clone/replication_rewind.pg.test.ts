@@ -7,8 +7,9 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { spawnIdentity } from "../../../src/platform/os_user.js";
 import { observeLeader, observeStandby } from "../../../src/postgres/replication/observe.js";
 import { checkpoint } from "../../../src/postgres/replication/promote.js";
+import { until } from "../harness/waiting.js";
 import { Cluster } from "../server_harness/replication_cluster.js";
-import { type Node, SUPERUSER, until } from "../server_harness/replication_node.js";
+import { type Node, SUPERUSER } from "../server_harness/replication_node.js";
 
 const run = promisify(execFile);
 

@@ -13,10 +13,11 @@ import { listChildren, title } from "../../../src/platform/proc_table.js";
 import type { CloneLimits } from "../../../src/postgres/clone/clone_job.js";
 import { readCloneMarker } from "../../../src/postgres/data_replacement/clone_marker.js";
 import { LocalPostgres } from "../../../src/postgres/local_postgres.js";
+import { until } from "../harness/waiting.js";
 import { NO_RESTORES } from "../server_harness/no_restores.js";
 import { fixedPasswords } from "../server_harness/passwords.js";
 import { Cluster } from "../server_harness/replication_cluster.js";
-import { type Node, REPLICATION_PASSWORD, until } from "../server_harness/replication_node.js";
+import { type Node, REPLICATION_PASSWORD } from "../server_harness/replication_node.js";
 
 const run = promisify(execFile);
 

@@ -9,8 +9,9 @@ import { validateConfiguration } from "../../../src/postgres/validation/validate
 import { errorCode } from "../../unit/cli/cli_run.js";
 import { HEAL_MS } from "../harness/cluster.js";
 import { quorate } from "../harness/command.js";
+import { until } from "../harness/waiting.js";
 import { buildModule, installModule, NEEDS_COMPILER, privateModulePath } from "../server_harness/commit_guard.js";
-import { binaries, Instance, SUPERUSER, testUser, until } from "../server_harness/instance.js";
+import { binaries, Instance, SUPERUSER, testUser } from "../server_harness/instance.js";
 
 vi.mock("../../../src/postgres/commit_guard/proof.js", { spy: true });
 

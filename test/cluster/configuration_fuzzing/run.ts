@@ -1,5 +1,6 @@
+import { errorMessage } from "../../../src/platform/errors.js";
 import { expectReplayed } from "../harness/recordings.js";
-import { messageOf, withDeadline } from "../routine_administration/deadline.js";
+import { within } from "../harness/waiting.js";
 import { type Behavior, differences } from "./behavior.js";
 import { registerCleanup } from "./cleanup.js";
 import { SETTLE_TIMEOUT_MS, WorldCluster } from "./cluster.js";
@@ -26,14 +27,14 @@ export async function runWorld(parts: readonly Part[], baseline: Behavior): Prom
   let phase = world.initdb === null ? "bootstrap" : "adoption";
   try {
     const setup = world.initdb === null ? bootstrap(cluster) : adopt(cluster);
-    const application = await withDeadline(SETUP_TIMEOUT_MS, `${phase} to finish`, setup);
+    const application = await within(`${phase} to finish`, SETUP_TIMEOUT_MS, setup);
     for (const operation of world.operations) {
       await application.waitForWrites(SETTLE_TIMEOUT_MS);
       phase = operation;
       leader = await cluster.waitUntilSettled(`a healthy cluster before: ${operation}`);
-      await withDeadline(
-        OPERATION_TIMEOUT_MS,
+      await within(
         `${operation} to finish`,
+        OPERATION_TIMEOUT_MS,
         OPERATION_HANDLERS[operation]({ cluster, application, leader }),
       );
       await application.waitForWrites(SETTLE_TIMEOUT_MS);
@@ -55,7 +56,7 @@ export async function runWorld(parts: readonly Part[], baseline: Behavior): Prom
     outcome =
       error instanceof Refused
         ? { kind: "refused", reason: error.message }
-        : { kind: "failed", reason: `${phase}: ${messageOf(error)}`, logs: cluster.tested.logTail() };
+        : { kind: "failed", reason: `${phase}: ${errorMessage(error)}`, logs: cluster.tested.logTail() };
   }
   return cleanUp(destroy, outcome);
 }
@@ -66,6 +67,6 @@ async function cleanUp(destroy: () => Promise<void>, outcome: Outcome): Promise<
     return outcome;
   } catch (error) {
     if (outcome.kind === "failed") return outcome;
-    return { kind: "failed", reason: `cleanup: ${messageOf(error)}`, logs: "" };
+    return { kind: "failed", reason: `cleanup: ${errorMessage(error)}`, logs: "" };
   }
 }

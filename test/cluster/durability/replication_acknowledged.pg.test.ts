@@ -6,8 +6,9 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from
 import { contains } from "../../../src/core/wal/history.js";
 import { observeLeader, observeStandby } from "../../../src/postgres/replication/observe.js";
 import { applySyncStandbyNames } from "../../../src/postgres/replication/sync_names.js";
+import { until } from "../harness/waiting.js";
 import { Cluster } from "../server_harness/replication_cluster.js";
-import { type Node, syncStandbyNamesOf, until } from "../server_harness/replication_node.js";
+import { type Node, syncStandbyNamesOf } from "../server_harness/replication_node.js";
 
 describe("commit acknowledgement", () => {
   let cluster: Cluster;

@@ -15,8 +15,9 @@ import {
   readRulesets,
   writeRuleset,
 } from "../../../src/postgres/rulesets/ruleset_table.js";
+import { until } from "../harness/waiting.js";
 import { Cluster } from "../server_harness/replication_cluster.js";
-import { type Node, until } from "../server_harness/replication_node.js";
+import type { Node } from "../server_harness/replication_node.js";
 
 const RULESET: Ruleset = {
   policy: { at_least: 2 },

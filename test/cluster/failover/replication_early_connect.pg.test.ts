@@ -9,8 +9,9 @@ import { normalize } from "../../../src/postgres/data_directory/normalize.js";
 import { segmentName } from "../../../src/postgres/data_directory/segment_name.js";
 import { observeLeader } from "../../../src/postgres/replication/observe.js";
 import { ensureSlots } from "../../../src/postgres/replication/slots.js";
+import { until } from "../harness/waiting.js";
 import { Cluster } from "../server_harness/replication_cluster.js";
-import { identityOf, type Node, syncStandbyNamesOf, until } from "../server_harness/replication_node.js";
+import { identityOf, type Node, syncStandbyNamesOf } from "../server_harness/replication_node.js";
 
 describe("a follower connects before its leader is promoted", () => {
   let cluster: Cluster;

@@ -10,8 +10,9 @@ import { segmentName } from "../../../src/postgres/data_directory/segment_name.j
 import { observe, observeLeader, observeStandby } from "../../../src/postgres/replication/observe.js";
 import { checkpoint } from "../../../src/postgres/replication/promote.js";
 import { ensureSlots, maintainStandbySlots, slotName } from "../../../src/postgres/replication/slots.js";
+import { until } from "../harness/waiting.js";
 import { Cluster } from "../server_harness/replication_cluster.js";
-import { identityOf, type Node, syncStandbyNamesOf, until } from "../server_harness/replication_node.js";
+import { identityOf, type Node, syncStandbyNamesOf } from "../server_harness/replication_node.js";
 
 async function historyFilesOf(node: Node): Promise<string[]> {
   return (await readdir(join(node.dataDir, "pg_wal"))).filter((name) => name.endsWith(".history")).sort();

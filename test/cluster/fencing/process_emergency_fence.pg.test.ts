@@ -8,10 +8,10 @@ import { POSITION_EMPTY } from "../../../src/core/wal/position.js";
 import { Duties } from "../../../src/platform/duties.js";
 import { listByDataDir } from "../../../src/platform/proc_table.js";
 import { LocalPostgres } from "../../../src/postgres/local_postgres.js";
+import { until } from "../harness/waiting.js";
 import { NO_RESTORES } from "../server_harness/no_restores.js";
 import { fixedPasswords } from "../server_harness/passwords.js";
 import { Cluster } from "../server_harness/replication_cluster.js";
-import { until } from "../server_harness/replication_node.js";
 
 const PASSWORDS = { superuserPassword: "super-secret", replicationPassword: "repl-secret" };
 

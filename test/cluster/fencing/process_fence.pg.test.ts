@@ -5,8 +5,8 @@ import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { isRunning, listByDataDir, listChildren } from "../../../src/platform/proc_table.js";
 import { fence, sweepOrphans } from "../../../src/postgres/server/fence.js";
-import { within } from "../harness/waiting.js";
-import { binaries, Instance, until } from "../server_harness/instance.js";
+import { until, within } from "../harness/waiting.js";
+import { binaries, Instance } from "../server_harness/instance.js";
 
 describe("fencing", () => {
   let instance: Instance;

@@ -41,6 +41,18 @@ export async function waitForValue<T>(
   }
 }
 
+/** Like `waitForValue`, with a default deadline that suits single servers. It also polls again after `false`. */
+export function until<T>(
+  what: string,
+  probe: () => T | undefined | false | Promise<T | undefined | false>,
+  deadlineMs = 60_000,
+): Promise<T> {
+  return waitForValue<T>(what, deadlineMs, async () => {
+    const value = await probe();
+    return value === false ? null : value;
+  });
+}
+
 /** Like `waitFor`, for a promise. The work is not cancelled on timeout. */
 export function within<T>(what: string, deadlineMs: number, work: Promise<T>): Promise<T> {
   return new Promise((resolve, reject) => {

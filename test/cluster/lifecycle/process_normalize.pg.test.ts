@@ -9,7 +9,8 @@ import { normalize } from "../../../src/postgres/data_directory/normalize.js";
 import { readPostmasterPid } from "../../../src/postgres/data_directory/postmaster_pid.js";
 import { fence, stopFast } from "../../../src/postgres/server/fence.js";
 import { STOP_DEADLINE_MS } from "../../../src/postgres/server/instance.js";
-import { binaries, Instance, testUser, until } from "../server_harness/instance.js";
+import { until } from "../harness/waiting.js";
+import { binaries, Instance, testUser } from "../server_harness/instance.js";
 
 /** PostgreSQL's own log message. */
 const WAITS_FOR_WAL = "waiting for WAL to become available";

@@ -16,7 +16,8 @@ import { fence, releaseSharedMemory } from "../../../src/postgres/server/fence.j
 import { initdb } from "../../../src/postgres/server/initdb.js";
 import { NO_SYNC_STANDBY } from "../../../src/postgres/server/settings.js";
 import { RunSegments } from "../../support/runner/shared_memory.js";
-import { binaries, Instance, SUPERUSER, testUser, until } from "../server_harness/instance.js";
+import { until } from "../harness/waiting.js";
+import { binaries, Instance, SUPERUSER, testUser } from "../server_harness/instance.js";
 import { NO_RESTORES } from "../server_harness/no_restores.js";
 import { fixedPasswords } from "../server_harness/passwords.js";
 

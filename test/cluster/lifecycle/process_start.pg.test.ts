@@ -17,7 +17,8 @@ import { STOP_DEADLINE_MS } from "../../../src/postgres/server/instance.js";
 import { safeStart } from "../../../src/postgres/server/safe_start.js";
 import { traitsOf } from "../../../src/postgres/versions.js";
 import { unlessPostgres } from "../../support/runner/postgres_versions.js";
-import { binaries, Instance, SUPERUSER, testUser, until } from "../server_harness/instance.js";
+import { until } from "../harness/waiting.js";
+import { binaries, Instance, SUPERUSER, testUser } from "../server_harness/instance.js";
 
 /** As `pg_controldata` prints it. */
 const RECOVERY_STATE = "in archive recovery";

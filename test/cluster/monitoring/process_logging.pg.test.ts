@@ -4,7 +4,8 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { listByDataDir } from "../../../src/platform/proc_table.js";
 import { readLastArchiveError } from "../../../src/postgres/monitoring/archive_command.js";
 import { fence } from "../../../src/postgres/server/fence.js";
-import { binaries, Instance, until } from "../server_harness/instance.js";
+import { until } from "../harness/waiting.js";
+import { binaries, Instance } from "../server_harness/instance.js";
 
 describe.each([
   { logging_collector: "on" },

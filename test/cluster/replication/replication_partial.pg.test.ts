@@ -16,8 +16,9 @@ import { slotName } from "../../../src/postgres/replication/slots.js";
 import { inspectTrailingWal } from "../../../src/postgres/replication/stop_replication.js";
 import { InterimReceiver } from "../../../src/postgres/wal_stream/interim_receiver.js";
 import { PgWalSink } from "../../../src/postgres/wal_stream/pg_wal_sink.js";
+import { until } from "../harness/waiting.js";
 import { Cluster } from "../server_harness/replication_cluster.js";
-import { identityOf, type Node, SUPERUSER, syncStandbyNamesOf, until } from "../server_harness/replication_node.js";
+import { identityOf, type Node, SUPERUSER, syncStandbyNamesOf } from "../server_harness/replication_node.js";
 
 const PAGE = 8192n;
 const SEGMENT = 1024n * 1024n;

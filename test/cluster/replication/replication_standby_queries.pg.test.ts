@@ -4,8 +4,9 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vites
 import { replicationClient } from "../../../src/postgres/replication/connection.js";
 import { observeLeader, observeStandby } from "../../../src/postgres/replication/observe.js";
 import { backupOptions, walsenderOptions } from "../../../src/postgres/server/timeouts.js";
+import { until } from "../harness/waiting.js";
 import { Cluster } from "../server_harness/replication_cluster.js";
-import { type Node, SUPERUSER, until } from "../server_harness/replication_node.js";
+import { type Node, SUPERUSER } from "../server_harness/replication_node.js";
 
 describe("long-running queries on a follower", () => {
   let cluster: Cluster;

@@ -4,8 +4,9 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from
 import { listProc } from "../../../src/local_cluster/proc_files.js";
 import { releaseSharedMemory } from "../../../src/postgres/server/fence.js";
 import { killAll } from "../harness/processes.js";
+import { until } from "../harness/waiting.js";
 import { Cluster } from "../server_harness/replication_cluster.js";
-import { type Node, until } from "../server_harness/replication_node.js";
+import type { Node } from "../server_harness/replication_node.js";
 
 const ROWS = "select coalesce(string_agg(n::text, ' ' order by n), '') as rows from public.ev";
 const WAITS = "select from pg_stat_activity where wait_event = 'SyncRep' and backend_type like 'logical replication%'";

@@ -3,8 +3,9 @@
  * with a failover after each scenario. docs/development/testing.md lists the options. The last line of output is `N
  * passed, N failed`.
  */
+
+import { errorMessage } from "../../../src/platform/errors.js";
 import { ALL_SCENARIOS, QUICK } from "./all_scenarios.js";
-import { messageOf } from "./deadline.js";
 import { readOptions, type YearOptions } from "./options.js";
 import type { ScenarioResult } from "./result.js";
 import { planYear } from "./schedule.js";
@@ -34,7 +35,7 @@ async function runYears({ scenarios, seed, years }: YearOptions): Promise<readon
       for (const fault of entry.failures) log(`  FAILED: ${fault}`);
     }
   } catch (error) {
-    faults.push(`the run ended early: ${messageOf(error)}`);
+    faults.push(`the run ended early: ${errorMessage(error)}`);
   } finally {
     faults.push(...(await year.end()));
   }

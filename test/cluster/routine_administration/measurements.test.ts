@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
+import { within } from "../harness/waiting.js";
 import { BaselineFailovers } from "./baseline.js";
-import { withDeadline } from "./deadline.js";
 import type { ScenarioResult } from "./result.js";
 import { segmentsBetween } from "./segments.js";
 import { renderYear } from "./table.js";
@@ -19,8 +19,8 @@ describe("the segments that a restore needs", () => {
 });
 
 test("a timeout names what was awaited", async () => {
-  await expect(withDeadline(10, "something that never happens", new Promise(() => undefined))).rejects.toThrow(
-    "timed out after 0.01 s waiting for something that never happens",
+  await expect(within("something that never happens", 10, new Promise(() => undefined))).rejects.toThrow(
+    "timed out after 10 ms waiting for something that never happens",
   );
 });
 

@@ -1,4 +1,4 @@
-import { withDeadline } from "./deadline.js";
+import { within } from "../harness/waiting.js";
 
 const DEADLINE_MS = 240_000;
 
@@ -13,6 +13,6 @@ export class UndoStack {
   /** Runs each step once, in reverse order. */
   async run(): Promise<void> {
     for (let undo = this.#steps.pop(); undo !== undefined; undo = this.#steps.pop())
-      await withDeadline(DEADLINE_MS, "the scenario to be undone", undo());
+      await within("the scenario to be undone", DEADLINE_MS, undo());
   }
 }

@@ -1,9 +1,10 @@
 import { setTimeout as delay } from "node:timers/promises";
+import { errorMessage } from "../../../src/platform/errors.js";
 import { expectReplayed } from "../harness/recordings.js";
+import { within } from "../harness/waiting.js";
 import { BaselineFailovers } from "./baseline.js";
 import { bootstrap, createYearCluster } from "./bootstrap.js";
 import type { YearCluster } from "./cluster.js";
-import { messageOf, withDeadline } from "./deadline.js";
 import { failOver } from "./failovers.js";
 import { YearLoad } from "./load.js";
 import { keepPostgresLogs } from "./postgres_logs.js";
@@ -55,7 +56,7 @@ export class Year {
       const expectation = await this.#runAndMeasure(environment, scenario.run(context), entry);
       await this.#failOverAfter(environment, await this.#checkStatus(environment, expectation, undos, entry), entry);
     } catch (error) {
-      entry.failures.push(messageOf(error));
+      entry.failures.push(errorMessage(error));
     }
     const usable =
       (await this.#undoAndVerify(environment, undos, entry)) && (await this.#remeasureBaseline(environment, entry));
@@ -76,7 +77,7 @@ export class Year {
       await expectReplayed(environment.cluster.tested);
       return [];
     } catch (error) {
-      return [messageOf(error)];
+      return [errorMessage(error)];
     } finally {
       await keepPostgresLogs(environment.cluster.tested);
       await environment.cluster.tested.destroy();
@@ -111,7 +112,7 @@ export class Year {
     entry: ScenarioResult,
   ): Promise<Expectation> {
     const { outageMs, result } = await load.outageDuring(async () => {
-      const expectation = await withDeadline(SCENARIO_TIMEOUT_MS, "the scenario to finish", running);
+      const expectation = await within("the scenario to finish", SCENARIO_TIMEOUT_MS, running);
       await load.waitForWrites();
       return expectation;
     });
@@ -138,7 +139,7 @@ export class Year {
       });
     } catch (error) {
       // Continue, to learn whether the failover contradicts the healthy status.
-      entry.failures.push(messageOf(error));
+      entry.failures.push(errorMessage(error));
       return {};
     }
     const { code, warnings } = await cluster.status();
@@ -157,7 +158,7 @@ export class Year {
   ): Promise<void> {
     const leader = await cluster.waitUntilSettled("the cluster to settle after the scenario", { expectedProblem });
     // Run the failover even if the check fails, because it may reveal more.
-    await verify?.("before the failover").catch((error) => entry.failures.push(messageOf(error)));
+    await verify?.("before the failover").catch((error) => entry.failures.push(errorMessage(error)));
     const { fault } = entry;
     const { outageMs, recoveryMs } = await failOver({ cluster, load, fault, leader, expectedProblem });
     entry.failoverMs = outageMs;
@@ -173,7 +174,7 @@ export class Year {
       entry.failures.push(...(await load.discrepancies(leader)));
       return true;
     } catch (error) {
-      entry.failures.push(messageOf(error));
+      entry.failures.push(errorMessage(error));
       return false;
     }
   }
@@ -185,7 +186,7 @@ export class Year {
       await this.baseline.measure(cluster, load, [entry.fault]);
       return true;
     } catch (error) {
-      entry.failures.push(messageOf(error));
+      entry.failures.push(errorMessage(error));
       return false;
     }
   }

@@ -31,7 +31,8 @@ import { openClientAccess } from "../../../src/postgres/server/client_access.js"
 import { clientAccessOptions } from "../../../src/postgres/server/client_access_options.js";
 import { Instance as Postgres } from "../../../src/postgres/server/instance.js";
 import { type FactsRow, ROLE_FACTS } from "../../../src/postgres/sql/roles.js";
-import { binaries, Instance, SUPERUSER, until } from "../server_harness/instance.js";
+import { until } from "../harness/waiting.js";
+import { binaries, Instance, SUPERUSER } from "../server_harness/instance.js";
 
 const MIGRATION_DATABASE = "quorate_move";
 

@@ -16,7 +16,7 @@ import type { SafeStartOptions } from "../../../src/postgres/server/start_option
 import { Session } from "../../../src/postgres/session/session.js";
 import { removeSocketDir, socketDirFor } from "../../../src/postgres/session/socket_dir.js";
 import { clusterBinaries } from "../harness/binaries.js";
-import { waitFor } from "../harness/waiting.js";
+import { until } from "../harness/waiting.js";
 import { copyOfInitdb } from "./initdb_template.js";
 
 export const testUser = await chooseOsUser({});
@@ -167,13 +167,4 @@ export class Instance {
     await removeSocketDir(this);
     await rm(this.root, { recursive: true, force: true });
   }
-}
-
-/** Polls until the condition holds. @throws on timeout. */
-export async function until(
-  what: string,
-  condition: () => Promise<boolean> | boolean,
-  deadlineMs = 60_000,
-): Promise<void> {
-  await waitFor(what, deadlineMs, condition);
 }

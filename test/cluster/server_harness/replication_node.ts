@@ -17,7 +17,7 @@ import { finalPosition, type PostgresControl, revoke } from "../../../src/postgr
 import { slotName } from "../../../src/postgres/replication/slots.js";
 import type { LoadedNames } from "../../../src/postgres/replication/sync_names.js";
 import { Session } from "../../../src/postgres/session/session.js";
-import { waitForValue } from "../harness/waiting.js";
+import { until } from "../harness/waiting.js";
 
 export const SUPERUSER = "postgres";
 export const REPLICATION_PASSWORD = "repl-secret";
@@ -42,17 +42,6 @@ const SETTINGS: Readonly<Record<string, string>> = {
   autovacuum: "off",
   fsync: "off",
 };
-
-export async function until<T>(
-  what: string,
-  probe: () => Promise<T | undefined | false>,
-  deadlineMs = DEADLINE_MS,
-): Promise<T> {
-  return waitForValue(what, deadlineMs, async () => {
-    const value = await probe();
-    return value === undefined || value === false ? null : { value };
-  }).then(({ value }) => value);
-}
 
 /** The parts of its cluster that a node needs. */
 export interface NodeEnvironment {

@@ -6,7 +6,8 @@ import { createPostgresControl } from "../../../src/postgres/replication/local_c
 import { readRulesets } from "../../../src/postgres/rulesets/ruleset_table.js";
 import { Instance as Postgres } from "../../../src/postgres/server/instance.js";
 import { Session } from "../../../src/postgres/session/session.js";
-import { binaries, Instance, SUPERUSER, until } from "../server_harness/instance.js";
+import { until } from "../harness/waiting.js";
+import { binaries, Instance, SUPERUSER } from "../server_harness/instance.js";
 
 /** More than `max_connections`. */
 const TOO_MANY_CLIENTS = 130;

@@ -3,7 +3,6 @@ import { randomUUID } from "node:crypto";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { setTimeout as delay } from "node:timers/promises";
 import { promisify } from "node:util";
 import { type ContainerRuntimeClient, DockerComposeEnvironment, getContainerRuntimeClient, Wait } from "testcontainers";
 import type * as z from "zod";
@@ -11,6 +10,7 @@ import { historyShape } from "../../../src/json_output/inspection_schemas.js";
 import { statusShape } from "../../../src/json_output/schemas.js";
 import { freePorts } from "../../../src/local_cluster/free_ports.js";
 import type { NodePlan } from "../../../src/local_cluster/plan.js";
+import { waitForValue } from "../../cluster/harness/waiting.js";
 import { CURRENT_IMAGE, ROOT } from "./images.js";
 
 type Status = z.output<typeof statusShape>;
@@ -142,21 +142,18 @@ export class ContainerCluster {
   /**
    * Waits until any node reports an established leader and a matching status. A disconnected node sees no other node.
    */
-  async until(what: string, predicate: (status: Status) => boolean): Promise<{ readonly leader: string }> {
-    const deadline = performance.now() + HEALTHY_MS;
-    for (;;) {
-      const observed: Status[] = [];
+  until(what: string, predicate: (status: Status) => boolean): Promise<{ readonly leader: string }> {
+    let observed: Status[] = [];
+    const probe = async () => {
+      observed = [];
       for await (const status of this.#statuses()) {
         const { leader, established, blocked = null } = status;
         if (leader !== null && established && blocked === null && predicate(status)) return { leader };
         observed.push(status);
       }
-      if (performance.now() > deadline)
-        throw new Error(
-          `timed out after ${HEALTHY_MS / 1000} s waiting for ${what}: ${JSON.stringify(observed, null, 1)}`,
-        );
-      await delay(EVERY_MS);
-    }
+      return null;
+    };
+    return waitForValue(() => `${what}: ${JSON.stringify(observed, null, 1)}`, HEALTHY_MS, probe, EVERY_MS);
   }
 
   /** Yields the status from each running node that can report one. */

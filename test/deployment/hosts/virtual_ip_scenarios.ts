@@ -1,7 +1,8 @@
 /** A virtual IP address on the nodes: first in front of HAProxy, then of the poolers. The clients run on this machine. */
 import assert from "node:assert/strict";
 import pg from "pg";
-import { deadlineAfter, pollUntil, withTimeout } from "../../../src/platform/polling.js";
+import { deadlineAfter, withTimeout } from "../../../src/platform/polling.js";
+import { waitFor } from "../../cluster/harness/waiting.js";
 import type { HostCluster } from "./cluster.js";
 import { PASSWORD } from "./controller.js";
 import type { Host } from "./engine.js";
@@ -13,9 +14,7 @@ const INSERT = "insert into orders values (1)";
 
 const addressOf = ({ engine }: HostCluster) => `${engine.prefix}.100`;
 
-async function eventually(what: string, condition: () => Promise<boolean>): Promise<void> {
-  assert.ok(await pollUntil(deadlineAfter(WAIT_MS), 100, condition), `timed out waiting for ${what}`);
-}
+const eventually = (what: string, condition: () => Promise<boolean>) => waitFor(what, WAIT_MS, condition, 100);
 
 async function withClient<T>(cluster: HostCluster, port: number, use: (client: pg.Client) => Promise<T>): Promise<T> {
   const login = { host: addressOf(cluster), port, user: "shop", password: PASSWORD, database: "shop" };

@@ -9,6 +9,7 @@ import type { PeerAddress } from "../../../src/grpc/peer_link.js";
 import type { Transport, TransportOptions } from "../../../src/grpc/transport.js";
 import { createTransport } from "../../../src/grpc/transport.js";
 import { freePorts } from "../../../src/local_cluster/free_ports.js";
+import { waitFor } from "../../cluster/harness/waiting.js";
 
 /** The transports in this file are real, listen on loopback, and record everything they receive. */
 
@@ -114,11 +115,7 @@ export async function freePort(): Promise<number> {
 /** Waits for a condition and returns the elapsed time in ms. Throws on timeout. */
 export async function until(what: string, condition: () => boolean, deadlineMs = 15_000): Promise<number> {
   const startedMs = performance.now();
-  while (!condition()) {
-    if (performance.now() - startedMs > deadlineMs)
-      throw new Error(`timed out after ${deadlineMs} ms waiting for ${what}`);
-    await new Promise((resolve) => setTimeout(resolve, 2));
-  }
+  await waitFor(what, deadlineMs, condition, 2);
   return performance.now() - startedMs;
 }
 

@@ -4,9 +4,10 @@ import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { UnmanagedInspector } from "../../../../src/features/adoption/service/inspector.js";
 import { readAdoptionPlan } from "../../../../src/features/adoption/service/plan.js";
+import { until } from "../../harness/waiting.js";
 import { adoptionOptionsOf } from "../../server_harness/adoption_options.js";
 import { Cluster } from "../../server_harness/replication_cluster.js";
-import { type Node, SUPERUSER, until } from "../../server_harness/replication_node.js";
+import { type Node, SUPERUSER } from "../../server_harness/replication_node.js";
 
 describe("inspection before an adoption", () => {
   let cluster: Cluster;

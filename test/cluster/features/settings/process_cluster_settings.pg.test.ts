@@ -14,7 +14,8 @@ import { findReattachablePostmaster } from "../../../../src/postgres/server/post
 import { type SafeStartOptions, serverPaths } from "../../../../src/postgres/server/start_options.js";
 import { buildStartOptions } from "../../../../src/sidecar/node/start_options.js";
 import { document, withBlocks } from "../../../unit/config/shared_block.js";
-import { binaries, Instance, testUser, until } from "../../server_harness/instance.js";
+import { until } from "../../harness/waiting.js";
+import { binaries, Instance, testUser } from "../../server_harness/instance.js";
 import { NO_RESTORES } from "../../server_harness/no_restores.js";
 import { fixedPasswords } from "../../server_harness/passwords.js";
 

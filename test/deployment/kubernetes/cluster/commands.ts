@@ -1,6 +1,6 @@
 /** Runs `kubectl`, `helm` and the fault commands, and reverts their effects even if the run is interrupted. */
 import { execFile, spawnSync } from "node:child_process";
-import { setTimeout as sleep } from "node:timers/promises";
+import { waitForValue } from "../../../cluster/harness/waiting.js";
 
 export type Command = readonly [program: string, ...args: string[]];
 
@@ -36,15 +36,16 @@ export async function run(command: Command, input?: string): Promise<string> {
 
 /** Repeats a check until it no longer throws. At the deadline, reports its last error. */
 export async function eventually<T>(what: string, check: () => Promise<T>): Promise<T> {
-  const deadline = Date.now() + DEADLINE_S * 1000;
-  for (;;) {
+  let lastError = "";
+  const probe = async () => {
     try {
-      return await check();
+      return { value: await check() };
     } catch (error) {
-      if (Date.now() > deadline) throw new Error(`timed out waiting for ${what}: ${(error as Error).message}`);
+      lastError = (error as Error).message;
+      return null;
     }
-    await sleep(POLL_MS);
-  }
+  };
+  return (await waitForValue(() => `${what}: ${lastError}`, DEADLINE_S * 1000, probe, POLL_MS)).value;
 }
 
 /** The commands that revert what is in effect, oldest first. True for one that the others depend on. */

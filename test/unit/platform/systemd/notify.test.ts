@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { isJournal } from "../../../../src/platform/systemd/journal.js";
 import { ServiceManager, SystemdWatchdog } from "../../../../src/platform/systemd/notify.js";
+import { waitFor } from "../../../cluster/harness/waiting.js";
 import { tempDir } from "../../../support/temp_dir.js";
 import { NotifySocket } from "./notify_socket.js";
 
@@ -18,13 +19,7 @@ function createManager(path: string, env: Record<string, string> = {}, binary?: 
   return { manager, warnings };
 }
 
-async function until(condition: () => boolean): Promise<void> {
-  const deadline = performance.now() + 10_000;
-  while (!condition()) {
-    if (performance.now() > deadline) throw new Error("timed out after 10 s");
-    await new Promise((resolve) => setTimeout(resolve, 5));
-  }
-}
+const until = (what: string, condition: () => boolean) => waitFor(what, 10_000, condition, 5);
 
 describe("systemd notifications", () => {
   test("sends READY and STOPPING, with a single-line status", async () => {
@@ -75,10 +70,10 @@ describe("systemd watchdog", () => {
     await socket.until("three keepalives", () => keepalives() >= 3);
     expect(warnings).toEqual([]);
     responsive = false;
-    await until(() => warnings.length >= 2);
+    await until("two warnings", () => warnings.length >= 2);
     // A keepalive that was already sent may still arrive.
     const received = keepalives();
-    await until(() => warnings.length >= 6);
+    await until("six warnings", () => warnings.length >= 6);
     expect(keepalives() - received).toBeLessThanOrEqual(1);
     responsive = true;
     await socket.until("keepalives to resume", () => keepalives() >= received + 2);
@@ -122,7 +117,7 @@ describe("systemd watchdog", () => {
     };
     const watchdog = new SystemdWatchdog(manager, progress, () => undefined);
     watchdog.start();
-    await until(() => calls >= 2);
+    await until("two checks", () => calls >= 2);
     watchdog.stop();
     const callsAtStop = calls;
     // Wait for three intervals of a second watchdog that has the same interval and starts later.
@@ -133,7 +128,7 @@ describe("systemd watchdog", () => {
       () => undefined,
     );
     other.start();
-    await until(() => others >= 3);
+    await until("three checks of the second watchdog", () => others >= 3);
     other.stop();
     expect(calls).toBe(callsAtStop);
   });

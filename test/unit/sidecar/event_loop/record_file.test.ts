@@ -5,6 +5,7 @@ import type { Event } from "../../../../src/core/messages/events.js";
 import type { State } from "../../../../src/core/state/state.js";
 import { step } from "../../../../src/core/step.js";
 import { RecordFile } from "../../../../src/sidecar/event_loop/record_file.js";
+import { waitFor } from "../../../cluster/harness/waiting.js";
 import { replayFiles } from "../../../simulation/replay/replay.js";
 import { tempDir } from "../../../support/temp_dir.js";
 import { freshState, recruit } from "./scripted_ports.js";
@@ -24,9 +25,7 @@ function open(initial: State, bytesMax?: number): Promise<RecordFile> {
   return RecordFile.open({ path, initial, warn, ...(bytesMax === undefined ? {} : { bytesMax }) });
 }
 
-async function until(condition: () => unknown): Promise<void> {
-  while (!(await condition())) await new Promise((done) => setTimeout(done, 5));
-}
+const until = (what: string, condition: () => boolean | Promise<boolean>) => waitFor(what, 60_000, condition, 5);
 
 /** Runs steps like a loop whose state file writes complete immediately. */
 function run(record: RecordFile, before: State, events: readonly Event[]): State {
@@ -89,9 +88,10 @@ describe("a record file", () => {
     let term = 2n;
     const more = () => {
       state = run(record, state, [recruit(term++), { kind: "tick" }]);
+      return false;
     };
-    await until(async () => (await full(`${path}.1`)) || more());
-    await until(async () => (await full(path)) || more());
+    await until("the rotation", async () => (await full(`${path}.1`)) || more());
+    await until("the new file to fill", async () => (await full(path)) || more());
     await record.close();
     const report = await replayFiles([`${path}.1`, path]);
     expect(report).toMatchObject({ files: 2, runs: 2, cut: 0, problems: [] });
@@ -114,7 +114,7 @@ describe("a record file", () => {
     // A directory at the rotation target makes the rename fail.
     await mkdir(`${path}.1`);
     const state = run(record, freshState(), [{ kind: "tick" }]);
-    await until(() => warnings.length > 0);
+    await until("a warning", () => warnings.length > 0);
     run(record, state, [{ kind: "tick" }]);
     await record.close();
     expect(warnings).toEqual([expect.stringContaining(path)]);

@@ -4,6 +4,7 @@ import { afterEach, describe, expect, test, vi } from "vitest";
 import type { HttpResponse, Request } from "../../../../src/sidecar/http/connection.js";
 import { RequestScheduler } from "../../../../src/sidecar/http/scheduling.js";
 import { type HttpLimits, HttpServer } from "../../../../src/sidecar/http/server.js";
+import { waitFor, within } from "../../../cluster/harness/waiting.js";
 
 const HOST = "127.0.0.1";
 const DEADLINE_MS = 5000;
@@ -56,29 +57,13 @@ function client(port: number): { socket: Socket; text: () => string; closed: Pro
   return { socket, text: () => text, closed };
 }
 
-async function until(what: string, condition: () => boolean): Promise<void> {
-  const deadline = performance.now() + DEADLINE_MS;
-  while (!condition()) {
-    if (performance.now() > deadline) throw new Error(`timed out after ${DEADLINE_MS} ms waiting for ${what}`);
-    await new Promise((resolve) => setTimeout(resolve, 5));
-  }
-}
-
-function within<T>(what: string, promise: Promise<T>): Promise<T> {
-  return new Promise((resolve, reject) => {
-    const timer = setTimeout(
-      () => reject(new Error(`timed out after ${DEADLINE_MS} ms waiting for ${what}`)),
-      DEADLINE_MS,
-    );
-    promise.then(resolve, reject).finally(() => clearTimeout(timer));
-  });
-}
+const until = (what: string, condition: () => boolean) => waitFor(what, DEADLINE_MS, condition, 5);
 
 /** Sends a check like HAProxy's `option httpchk METHOD /path`, and returns the status line, which HAProxy evaluates. */
 async function check(port: number, line: string): Promise<string> {
   const { socket, text, closed } = client(port);
   socket.write(`${line} HTTP/1.0\r\n\r\n`);
-  await within("the response to a health check", closed);
+  await within("the response to a health check", DEADLINE_MS, closed);
   return text().split("\r\n")[0] ?? "";
 }
 
@@ -125,8 +110,8 @@ describe("the HTTP server", () => {
     slow.socket.write("GET / HTTP/1.1\r\nHost: x\r\n");
     const drip = setInterval(() => slow.socket.write("X-A: b\r\n"), 10);
     open.push({ close: () => clearInterval(drip) });
-    await within("the client that sends nothing to be disconnected", mute.closed);
-    await within("the slow client to be disconnected", slow.closed);
+    await within("the client that sends nothing to be disconnected", DEADLINE_MS, mute.closed);
+    await within("the slow client to be disconnected", DEADLINE_MS, slow.closed);
     expect(slow.text()).not.toContain("200 OK");
   });
 
@@ -134,11 +119,11 @@ describe("the HTTP server", () => {
     const { port } = await started(undefined, { ...QUICK, requestsPerConnection: 2 });
     const idle = client(port);
     idle.socket.write("GET / HTTP/1.1\r\nHost: x\r\n\r\n");
-    await within("the idle connection to close", idle.closed);
+    await within("the idle connection to close", DEADLINE_MS, idle.closed);
     expect(idle.text()).toContain("200 OK");
     const busy = client(port);
     for (let i = 0; i < 5; i++) busy.socket.write("GET / HTTP/1.1\r\nHost: x\r\n\r\n");
-    await within("the busy connection to close", busy.closed);
+    await within("the busy connection to close", DEADLINE_MS, busy.closed);
     expect(busy.text().match(/200 OK/g)).toHaveLength(2);
   });
 
@@ -162,7 +147,7 @@ describe("the HTTP server", () => {
       await until("a response", () => text().includes("200 OK"));
     }
     expect(await check(port, "OPTIONS /primary")).toBe("HTTP/1.1 200 OK");
-    await within("the least recently served connection to close", second.closed);
+    await within("the least recently served connection to close", DEADLINE_MS, second.closed);
     expect([first.socket.destroyed, third.socket.destroyed]).toEqual([false, false]);
   });
 
@@ -202,7 +187,7 @@ describe("the HTTP server", () => {
     });
     const { socket, closed } = client(port);
     socket.write("GET / HTTP/1.1\r\n\r\n".repeat(3000));
-    await within("the request limit", closed);
+    await within("the request limit", DEADLINE_MS, closed);
     expect(ahead).toHaveLength(100);
     expect(Math.min(...ahead)).toBe(1);
     expect(Math.max(...ahead)).toBeLessThanOrEqual(15);
@@ -222,7 +207,7 @@ describe("the HTTP server", () => {
     const { port } = await started(undefined, { requestMs: 60_000 });
     const { socket, text, closed } = client(port);
     socket.write(input);
-    await within("the end of the connection", closed);
+    await within("the end of the connection", DEADLINE_MS, closed);
     expect([...text().matchAll(/HTTP\/1\.1 (\d+)/g)].map(([, status]) => Number(status))).toEqual(statuses);
   });
 
@@ -247,11 +232,11 @@ describe("the HTTP server", () => {
     const { port } = await started();
     const half = client(port);
     half.socket.end("GET / HTTP/1.1\r\nHost: x\r\n\r\n");
-    await within("the half-closed connection to close", half.closed);
+    await within("the half-closed connection to close", DEADLINE_MS, half.closed);
     expect(half.text()).toContain('{"a":1}');
     const smuggler = client(port);
     smuggler.socket.write("GET / HTTP/1.1\r\nContent-Length: 18\r\n\r\nGET / HTTP/1.1\r\n\r\n");
-    await within("the connection with a request body to close", smuggler.closed);
+    await within("the connection with a request body to close", DEADLINE_MS, smuggler.closed);
     expect(smuggler.text().match(/200 OK/g)).toHaveLength(1);
   });
 
@@ -261,7 +246,7 @@ describe("the HTTP server", () => {
     huge.socket.write(`GET / HTTP/1.1\r\nHost: x\r\nX: ${"a".repeat(20_000)}\r\n\r\n`);
     const junk = client(port);
     junk.socket.write("\u0016\u0003\u0001 no http\r\n\r\n");
-    await within("both", Promise.all([huge.closed, junk.closed]));
+    await within("both", DEADLINE_MS, Promise.all([huge.closed, junk.closed]));
     expect(huge.text()).toMatch(/^HTTP\/1\.1 431 Request Header Fields Too Large\r\n.*\r\n\r\n[^\r]*8192[^\r]*\n$/s);
     expect(junk.text()).toMatch(/^HTTP\/1\.1 400 Bad Request\r\n/);
     expect(await check(port, "HEAD /")).toBe("HTTP/1.1 200 OK");
