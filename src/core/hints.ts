@@ -24,9 +24,23 @@ export const RECLONE_HINT =
   "if another node is the leader, run quorate reinit for this node; otherwise keep the data, and see " +
   "docs/operations/disaster-recovery.md";
 
-/** Joins messages into one, with all facts first and their hints last. */
+/**
+ * Some released formats have one string for a reason and its hints: `why_not` and the faults from which it is built, and
+ * the `message` of a backup failure. Older sidecars send and store nothing else. This is their only decoder.
+ */
+function decode(message: string): readonly string[] {
+  return message.replace(/\.$/, "").split(/\.? Hint: /);
+}
+
+/** Only for a message from another process or from a file. An error has the fields `reason` and `hint`. */
+export function decodeMessage(message: string): { readonly reason: string; readonly hint: string | undefined } {
+  const [reason = "", ...hints] = decode(message);
+  return { reason, hint: hints.length === 0 ? undefined : hints.join(". Hint: ") };
+}
+
+/** Joins texts in the format of `why_not` into one, with all facts first and their hints last. */
 export function joinMessages(messages: readonly (string | null | undefined)[]): string {
-  const parts = messages.flatMap((message) => (message ? [message.replace(/\.$/, "").split(/\.? Hint: /)] : []));
+  const parts = messages.flatMap((message) => (message ? [decode(message)] : []));
   const facts = parts.map(([fact]) => fact).join("; ");
   return [facts, ...new Set(parts.flatMap(([, ...hints]) => hints))].join(". Hint: ");
 }

@@ -2,6 +2,7 @@ import { randomBytes } from "node:crypto";
 import { constants } from "node:fs";
 import { open, rename, rm } from "node:fs/promises";
 import { dirname } from "node:path";
+import { HintedError } from "./errors.js";
 import type { OsUser } from "./os_user.js";
 
 /** Makes file creations, renames and deletions in the directory durable. */
@@ -52,7 +53,8 @@ export async function writeFileDurably({ path, content, user, sync = "directory"
     await Promise.all([rename(temporary, path), handle.close()]);
   } catch (cause) {
     await rm(temporary, { force: true });
-    throw new Error(`could not write file ${path}. Hint: check the free disk space and the owner of the directory.`, {
+    throw new HintedError(`could not write file ${path}`, {
+      hint: "check the free disk space and the owner of the directory",
       cause,
     });
   }

@@ -40,14 +40,14 @@ export async function chooseOsUser(options: ChooseOsUserOptions): Promise<OsUser
     if (user === null)
       throw new CodedError(
         "unknown_os_user",
-        `could not run PostgreSQL as OS user ${requestedName}: the user does not exist. Hint: create the user or ` +
-          "specify another one.",
+        `could not run PostgreSQL as OS user ${requestedName}: the user does not exist`,
+        { hint: "create the user or specify another one" },
       );
     if (user.uid === 0)
       throw new CodedError(
         "os_user_is_root",
-        `could not run PostgreSQL as OS user ${requestedName}: PostgreSQL cannot run as root. Hint: specify an ` +
-          "unprivileged user.",
+        `could not run PostgreSQL as OS user ${requestedName}: PostgreSQL cannot run as root`,
+        { hint: "specify an unprivileged user" },
       );
     return user;
   }

@@ -393,9 +393,9 @@ function inspectionDenied({ pid, uid, dataDir, cause }: Hidden): Error {
         `stop it or restart it with an absolute path after -D, or with group ${process.getegid?.()}`;
   return new CodedError(
     "process_not_inspectable",
-    `could not inspect process ${pid} (group ${maybeOwnerOf(pid, uid)?.gid}, command line ${commandLine}), which may be ` +
-      `a PostgreSQL process for ${dataDir}: permission denied. Hint: ${hint}.`,
-    { cause },
+    `could not inspect process ${pid} (group ${maybeOwnerOf(pid, uid)?.gid}, command line ${commandLine}), which ` +
+      `may be a PostgreSQL process for ${dataDir}: permission denied`,
+    { hint, cause },
   );
 }
 

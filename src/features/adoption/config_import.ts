@@ -108,11 +108,8 @@ async function requireValid(text: string, isComplete: boolean): Promise<void> {
   const lines = problems.map(({ path, message }) => `  ${path}: ${message}`);
   throw new CodedError(
     "invalid_config",
-    [
-      "could not import: the resulting configuration is invalid.",
-      ...lines,
-      "Hint: correct the arguments, or a copy of the Patroni file.",
-    ].join("\n"),
+    ["could not import: the resulting configuration is invalid.", ...lines].join("\n"),
+    { hint: "correct the arguments, or a copy of the Patroni file", hintOnOwnLine: true },
   );
 }
 

@@ -111,11 +111,9 @@ export class KubernetesApi {
       );
     const accountDir = env.QUORATE_SERVICE_ACCOUNT_DIR || SERVICE_ACCOUNT_DIR;
     const namespace = await readFile(join(accountDir, "namespace"), "utf8").catch((error: unknown) => {
-      throw new CodedError(
-        "no_service_account",
-        `could not read the pod's service account: ${errorMessage(error)}. Hint: set automountServiceAccountToken: ` +
-          "true in the pod's specification.",
-      );
+      throw new CodedError("no_service_account", `could not read the pod's service account: ${errorMessage(error)}`, {
+        hint: "set automountServiceAccountToken: true in the pod's specification",
+      });
     });
     return new KubernetesApi({ host, port: Number(env.KUBERNETES_SERVICE_PORT || 443) }, accountDir, namespace.trim());
   }

@@ -174,6 +174,8 @@ export interface Progress {
   readonly since: string;
   /** Why a cutover or rollback is no longer possible. */
   readonly broken: string | null;
+  /** Replaces the usual hint for `broken`. The JSON output has both in that key. */
+  readonly brokenHint?: string;
   readonly databases: readonly DatabaseProgress[];
   /** While it creates the subscriptions, `databases` is empty. */
   readonly start_running: boolean;

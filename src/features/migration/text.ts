@@ -189,7 +189,7 @@ function detailsOf(progress: Progress): readonly string[] {
           `at the average write rate, the retained WAL covers a subscriber outage of ${shortest > 2 * DAY_S ? `${Math.floor(shortest / DAY_S)} days` : formatDuration(shortest * 1000)}`,
         ];
   return [
-    ...(broken === null ? [] : [`broken: ${broken}${broken.includes(". Hint: ") ? "" : `. Hint: ${remedy}`}`]),
+    ...(broken === null ? [] : [`broken: ${broken}. Hint: ${progress.brokenHint ?? remedy}`]),
     ...changes,
     ...stalled,
     ...failures(progress),

@@ -63,7 +63,7 @@ function refuseUnsupportedVersion(error: unknown): Refusal {
   const next = `use PostgreSQL ${SUPPORTED_MAJORS}`;
   if (error instanceof InvalidBinDir)
     return { code: error.code, text: error.problem, next, key: ["postgres", "bin_dir"] };
-  return { code: error.code, text: error.message.replace(/\. Hint: .*/, ""), next, key: ["postgres"] };
+  return { code: error.code, text: error.reason, next, key: ["postgres"] };
 }
 
 /** Skips a section that is already in use: an outage of the repository must not block a change of other keys. */
@@ -77,10 +77,8 @@ export async function checkBackupTools(
   const inUse = repositorySections(running);
   for (const [index, { path, config, access }] of repositorySections(node).entries()) {
     if (config === undefined || isDeepStrictEqual(config, inUse[index]?.config)) continue;
-    for (const { key, code, message } of await checkHost(config, { user, major, access })) {
-      const [text = message, next = "check the installation of the tool"] = message
-        .replace(/\.$/, "")
-        .split(". Hint: ");
+    for (const { key, code, reason: text, hint } of await checkHost(config, { user, major, access })) {
+      const next = hint ?? "check the installation of the tool";
       refusals.push({ code, text, next, key: [...path, ...key] });
     }
   }

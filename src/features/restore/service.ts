@@ -37,10 +37,9 @@ function sourceOf({ node, environment }: DataNodeContext, kind: RestorePlan["sou
   } = repositoriesOf(node, environment.user, environment.programs.binaries.major);
   const repository = { backup: own, "backup.second": second, restore_from: restoreFrom }[kind];
   if (repository !== undefined) return { kind, repository };
-  throw new CodedError(
-    "backup_not_configured",
-    `${node.id} has no repository to restore from. Hint: add the section ${kind} to the configuration, and reload it.`,
-  );
+  throw new CodedError("backup_not_configured", `${node.id} has no repository to restore from`, {
+    hint: `add the section ${kind} to the configuration, and reload it`,
+  });
 }
 
 interface Dependencies {
@@ -168,7 +167,7 @@ function leaderOf(
       dryRun ? currentPoint(session) : flushArchive(session, signal),
     );
     if (core.read(ledTermOf) === view.history.timeline) return point;
-    throw new CodedError("leader_changed", "the leader changed during the request. Hint: repeat the command.");
+    throw new CodedError("leader_changed", "the leader changed during the request", { hint: "repeat the command" });
   };
   const { backup } = backups.status();
   const rangesOf = (newest?: RecoverableJson | null) => (newest == null ? [] : [...(newest.earlier ?? []), newest]);

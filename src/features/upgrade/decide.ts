@@ -19,10 +19,9 @@ export function requireTestedPair(from: number, to: number): void {
   const targets = TESTED_PAIRS.filter(([old]) => old === from).map(([, target]) => target);
   if (targets.includes(to)) return;
   const choice = targets.length === 0 ? "" : `choose ${targets.join(" or ")}, or `;
-  throw new CodedError(
-    "upgrade_unsupported",
-    `an upgrade in place from PostgreSQL ${from} to ${to} is not supported. Hint: ${choice}use quorate migrate.`,
-  );
+  throw new CodedError("upgrade_unsupported", `an upgrade in place from PostgreSQL ${from} to ${to} is not supported`, {
+    hint: `${choice}use quorate migrate`,
+  });
 }
 
 /** Returns the members, and with them all other nodes that follow this leader. @throws unless all of them stream. */
@@ -30,14 +29,17 @@ export function upgradingNodes(state: State) {
   const { leading, peers, stopping } = state.volatile;
   const { self } = state.config;
   if (leading?.stage !== "established" || stopping)
-    throw new CodedError("not_leader", `${self} is not the leader. Hint: check quorate status, then retry.`);
+    throw new CodedError("not_leader", `${self} is not the leader`, { hint: "check quorate status, then retry" });
   if (state.durable.pause.paused)
-    throw new CodedError("paused", "elections are paused, and an upgrade ends with one. Hint: run quorate resume.");
+    throw new CodedError("paused", "elections are paused, and an upgrade ends with one", {
+      hint: "run quorate resume",
+    });
   const [other] = activeAdminRequests(state);
   if (other !== undefined || leading.change !== null)
     throw new CodedError(
       "change_under_way",
-      `another operation is in progress: ${other?.description ?? "a membership change"}. Hint: retry when it has ended.`,
+      `another operation is in progress: ${other?.description ?? "a membership change"}`,
+      { hint: "retry when it has ended" },
     );
   const members = leading.ruleset.members.map(({ id }) => id);
   const followers = Object.values(peers).filter((peer) => isFresh(state, peer) && peer.status.streaming);
@@ -46,21 +48,20 @@ export function upgradingNodes(state: State) {
   if (missing.length > 0)
     throw new CodedError(
       "not_streaming",
-      `every member must stream from the leader, but not all do: ${missing.join(", ")}. Hint: check quorate status.`,
+      `every member must stream from the leader, but not all do: ${missing.join(", ")}`,
+      { hint: "check quorate status" },
     );
   return { term: Number(leading.term), members, nodes };
 }
 
 export function slotsWouldBeLost(slots: readonly string[]): CodedError {
-  return new CodedError(
-    "slots_would_be_lost",
-    `the upgrade would lose the position of: ${slots.join(", ")}. Hint: add --drop-slots, and resynchronize them afterwards.`,
-  );
+  return new CodedError("slots_would_be_lost", `the upgrade would lose the position of: ${slots.join(", ")}`, {
+    hint: "add --drop-slots, and resynchronize them afterwards",
+  });
 }
 
 export function sidecarsTooOld(nodes: readonly string[]): CodedError {
-  return new CodedError(
-    "old_sidecar",
-    `a major upgrade needs Quorate 0.6.0 or later on every node. Hint: upgrade Quorate on ${nodes.join(", ")}.`,
-  );
+  return new CodedError("old_sidecar", "a major upgrade needs Quorate 0.6.0 or later on every node", {
+    hint: `upgrade Quorate on ${nodes.join(", ")}`,
+  });
 }

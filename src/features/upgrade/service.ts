@@ -136,7 +136,7 @@ export class UpgradeService implements Service {
   private begin(request: Extract<UpgradeRequest, { kind: "rehearse" | "start" }>): Job {
     const { context, local, peers, last, runningJob } = this;
     if (inKubernetes() || local === null)
-      throw new CodedError("upgrade_unsupported", "this node cannot upgrade in place. Hint: use quorate migrate.");
+      throw new CodedError("upgrade_unsupported", "this node cannot upgrade in place", { hint: "use quorate migrate" });
     const isRehearsal = request.kind === "rehearse";
     if (runningJob !== null && isRehearsal && last?.to === request.to) return runningJob;
     if (runningJob !== null) throw new CodedError("upgrade_under_way", `${runningJob.options.description} is running.`);
@@ -165,7 +165,7 @@ export class UpgradeService implements Service {
   private rehearsed(id: string): RehearsalReport {
     const { job, report } = this.last ?? {};
     if (job?.id === id && report != null && performance.now() - (job.endedMs ?? 0) < REHEARSAL_VALID_MS) return report;
-    throw new CodedError("rehearsal_outdated", "the rehearsal is no longer current. Hint: repeat the command.");
+    throw new CodedError("rehearsal_outdated", "the rehearsal is no longer current", { hint: "repeat the command" });
   }
 
   private removeScratch(): void {

@@ -64,7 +64,7 @@ export function refuseIfReplaced(
   members: readonly NodeIdentity[],
 ): void {
   if (isRemovedInRepository(backups, members))
-    throw new RepositoryError("archive_forked", `backups are stopped: ${REPLACED}. Hint: ${REPLACED_LEADER.next}.`);
+    throw new RepositoryError("archive_forked", `backups are stopped: ${REPLACED}`, { hint: REPLACED_LEADER.next });
 }
 
 export function archiveForkProblems(evidence: ArchiveEvidence): readonly Problem[] {

@@ -1,6 +1,6 @@
 /** Checks that this host has what a repository's configuration needs. It changes nothing. */
 
-import { errorMessage } from "../../platform/errors.js";
+import { errorParts, type Hinted } from "../../platform/errors.js";
 import type { OsUser } from "../../platform/os_user.js";
 import { abortAfter } from "../../platform/polling.js";
 import { checkBackrest } from "./pgbackrest/cli.js";
@@ -10,11 +10,10 @@ import type { RepositoryConfig } from "./settings.js";
 import { readSecret } from "./tool_files.js";
 import { runTool } from "./tool_process.js";
 
-export interface HostProblem {
+export interface HostProblem extends Hinted {
   /** Within the section. */
   readonly key: readonly string[];
   readonly code: string;
-  readonly message: string;
 }
 
 interface Host {
@@ -34,10 +33,9 @@ export async function checkHost(config: RepositoryConfig, host: Host): Promise<r
   const test = async (path: string, flags: readonly string[], requirement: string) => {
     const args = flags.flatMap((flag) => ["-a", flag, path]).slice(1);
     if ((await runTool({ program: "test", args, user: host.user, signal })).status === 0) return;
-    throw new RepositoryError(
-      "backup_path_unusable",
-      `user ${host.user.name} cannot use ${path}. Hint: ${requirement}.`,
-    );
+    throw new RepositoryError("backup_path_unusable", `user ${host.user.name} cannot use ${path}`, {
+      hint: requirement,
+    });
   };
   const readable = (path: string) => test(path, ["-r"], "the file must exist and be readable");
   // pgBackRest would create a missing directory, on the local disk if the shared one is not mounted.
@@ -74,7 +72,7 @@ export async function checkHost(config: RepositoryConfig, host: Host): Promise<r
     await check(value).catch((error: unknown) => {
       if (error === signal.reason) return;
       const code = error instanceof RepositoryError ? error.code : "backup_tool_failed";
-      problems.push({ key: key === "" ? [] : key.split("."), code, message: errorMessage(error) });
+      problems.push({ key: key === "" ? [] : key.split("."), code, ...errorParts(error) });
     });
   }
   return problems;

@@ -113,8 +113,12 @@ export function withOwnershipCheck(repository: Repository, claimant: Claimant): 
       await rm(confirmation, { force: true });
       throw new RepositoryError(
         "repository_not_owned",
-        `${describeRepository(repository.config)} ${other}, and is left unchanged. Hint: set backup to an unused ` +
-          "stanza or repository. To make a copy of that cluster, name its repository in restore_from.",
+        `${describeRepository(repository.config)} ${other}, and is left unchanged`,
+        {
+          hint:
+            "set backup to an unused stanza or repository. To make a copy of that cluster, name its repository in " +
+            "restore_from",
+        },
       );
     }
     await makePrivateDirectory(dirname(confirmation), user);

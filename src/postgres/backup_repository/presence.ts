@@ -35,11 +35,11 @@ export function withPresenceCheck(repository: Repository, node: Node): Repositor
     const isPresent = contents?.systemIdentifier != null;
     if (isPresent && !wasPresent) await recordPresence(config, node);
     if (isPresent || !wasPresent) return contents;
-    throw new RepositoryError(
-      "backup_repository_missing",
-      `${describeRepository(config)} has disappeared. Hint: mount or reconnect its storage. Only if the backups are ` +
-        "lost for good, run quorate backup now --new-repository.",
-    );
+    throw new RepositoryError("backup_repository_missing", `${describeRepository(config)} has disappeared`, {
+      hint:
+        "mount or reconnect its storage. Only if the backups are lost for good, run quorate backup now " +
+        "--new-repository",
+    });
   };
   const timelines: Repository["timelines"] = async (signal) => {
     const listed = await repository.timelines(signal);

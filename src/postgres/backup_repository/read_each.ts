@@ -1,5 +1,5 @@
 /** Reads all repositories of a cluster, of which one may be down. */
-import { CodedError, errorMessage } from "../../platform/errors.js";
+import { CodedError, errorParts } from "../../platform/errors.js";
 import type { ArchivedTimelines } from "./repository.js";
 import type { RepositoryConfig } from "./settings.js";
 
@@ -72,15 +72,19 @@ export function aboutRepository({ config }: Configured, text: string): string {
 
 /** Without the error's hint. */
 export function describeFailed({ repository, error }: Failed<Configured>): string {
-  return aboutRepository(repository, errorMessage(error).replace(/\.( Hint: .*)?$/s, ""));
+  return aboutRepository(repository, errorParts(error).reason);
 }
 
 /** For a cluster without a leader, in which only the repositories show how far its history went. */
 export function unknownHistoryError(failed: Failed<Configured>): CodedError {
   return new CodedError(
     "backup_repository_unreachable",
-    `could not read a repository that may have newer WAL: ${describeFailed(failed)}. Hint: make it reachable. If it is ` +
-      "lost for good, create it again as an empty directory or bucket, or remove it from the configuration.",
+    `could not read a repository that may have newer WAL: ${describeFailed(failed)}`,
+    {
+      hint:
+        "make it reachable. If it is lost for good, create it again as an empty directory or bucket, or remove it " +
+        "from the configuration",
+    },
   );
 }
 

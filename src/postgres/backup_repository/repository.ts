@@ -3,7 +3,7 @@
  * promotion or commit may wait for one. An aborted call rejects with the signal's reason after the tool has ended.
  */
 import type { Position, Term } from "../../core/wal/position.js";
-import { CodedError } from "../../platform/errors.js";
+import { CodedError, type HintOptions } from "../../platform/errors.js";
 import type { OsUser } from "../../platform/os_user.js";
 import type { BackupConfig, RepositoryConfig } from "./settings.js";
 
@@ -183,7 +183,7 @@ export type RepositoryErrorCode =
 export class RepositoryError extends CodedError {
   declare readonly code: RepositoryErrorCode;
 
-  constructor(code: RepositoryErrorCode, message: string, options?: ErrorOptions) {
-    super(code, message, options);
+  constructor(code: RepositoryErrorCode, reason: string, options?: HintOptions) {
+    super(code, reason, options);
   }
 }

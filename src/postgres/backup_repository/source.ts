@@ -27,10 +27,9 @@ export async function chooseSource(node: Repositories, signal: AbortSignal): Pro
     if (!hasBackups) return { repositories: [node.restoreFrom], isCopy: true };
   }
   if (own.length > 0) return { repositories: own, isCopy: false };
-  throw new CodedError(
-    "backup_not_configured",
-    "no backup repository is configured. Hint: add the section backup or restore_from, and reload the configuration.",
-  );
+  throw new CodedError("backup_not_configured", "no backup repository is configured", {
+    hint: "add the section backup or restore_from, and reload the configuration",
+  });
 }
 
 /** The backups of all readable repositories, ending with the one whose annotations are the most current. */

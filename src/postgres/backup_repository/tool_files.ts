@@ -13,8 +13,8 @@ export async function readSecret(path: string): Promise<string> {
   const refuse = (detail: string) =>
     new RepositoryError(
       "backup_secret_unreadable",
-      `could not read a secret of the backup repository from ${path}: ${detail}. Hint: the file must contain only ` +
-        "the secret, on one line, and be readable by the sidecar's user.",
+      `could not read a secret of the backup repository from ${path}: ${detail}`,
+      { hint: "the file must contain only the secret, on one line, and be readable by the sidecar's user" },
     );
   const text = await readFile(path, "utf8").catch((error: unknown) => {
     throw refuse(errorMessage(error));

@@ -57,9 +57,8 @@ async function run(call: ToolCall, onOutput?: () => void): Promise<ToolResult> {
     if (!hasCode(cause, "ENOENT", "EACCES")) throw cause;
     throw new RepositoryError(
       "backup_tool_missing",
-      `could not run ${program}: no executable with this name is in the PATH of user ${user.name}. Hint: install ` +
-        `${program} wherever PostgreSQL runs.`,
-      { cause },
+      `could not run ${program}: no executable with this name is in the PATH of user ${user.name}`,
+      { hint: `install ${program} wherever PostgreSQL runs`, cause },
     );
   });
   return { status: result.code ?? result.signal ?? "unknown", stdout: result.stdoutBytes, stderr: result.stderr };

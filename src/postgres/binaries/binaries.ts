@@ -73,12 +73,13 @@ export async function findBinaries(options: FindBinariesOptions = {}): Promise<B
       unsupported ||= examined.unsupported === true;
     }
   }
-  const detail = problems.length === 0 ? "" : ` Checked: ${problems.join("; ")}.`;
+  const detail = problems.length === 0 ? "" : `. Checked: ${problems.join("; ")}`;
   throw new NoBinaries(
     "postgres_not_installed",
     `could not find PostgreSQL ${major ?? SUPPORTED_MAJORS} on the PATH, in the distribution's ` +
-      `directories or in the npm packages.${detail} Hint: ${installationHint(major)}`,
+      `directories or in the npm packages${detail}`,
     unsupported && major === null,
+    installationHint(major),
   );
 }
 
@@ -88,11 +89,11 @@ function installationHint(major: number | null): string {
   if (imageMajor === undefined || major === null || imageMajor === String(major))
     return (
       "install PostgreSQL, or set postgres.bin_dir. In a checkout, npm ci also installs PostgreSQL unless optional " +
-      "packages are omitted."
+      "packages are omitted"
     );
   return (
     `this image contains PostgreSQL ${imageMajor}. Rebuild it with --build-arg POSTGRES=${major}, on the Debian ` +
-    "release (BASE) that created the data."
+    "release (BASE) that created the data"
   );
 }
 
@@ -202,10 +203,11 @@ export class NoBinaries extends CodedError {
   /** @param unsupported the cause is a major version that Quorate does not support, not a missing installation. */
   constructor(
     code: string,
-    message: string,
+    reason: string,
     readonly unsupported: boolean,
+    hint?: string,
   ) {
-    super(code, message);
+    super(code, reason, { hint });
   }
 }
 

@@ -63,7 +63,7 @@ export async function selectBinariesFor(
   const { dataDir, upgraded, ...searchOptions } = options;
   if (major !== null && !isSupported(major)) {
     const hint = major < MAJOR_MIN ? "upgrade PostgreSQL first" : "upgrade Quorate";
-    throw new NoBinaries("postgres_not_installed", `${unsupportedText(dataDir, major)}. Hint: ${hint}.`, true);
+    throw new NoBinaries("postgres_not_installed", unsupportedText(dataDir, major), true, hint);
   }
   if (upgraded != null && major !== null) {
     const binaries = await findBinaries({ ...searchOptions, configured: upgraded, major }).catch((error: unknown) => {

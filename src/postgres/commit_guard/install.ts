@@ -41,7 +41,7 @@ export async function installCommitGuard(entryPoint: string, binDir: string | nu
     const built = await buildCommitGuard(join(dirname(entryPoint), "../commit_guard"), binaries, work);
     const path = await modulePath(binaries);
     await access(dirname(path), constants.W_OK).catch((error: unknown) => {
-      throw new CodedError("not_writable", `${errorMessage(error)}. Hint: run the command as the directory's owner.`);
+      throw new CodedError("not_writable", errorMessage(error), { hint: "run the command as the directory's owner" });
     });
     // The temporary directory may be mounted with noexec.
     const candidate = `${path}.${process.pid}`;
@@ -79,11 +79,12 @@ export async function buildCommitGuard(
     await access(join(await pgConfig(binaries, "--includedir-server"), "postgres.h"));
     await programOutput("make", ["-s", `PG_CONFIG=${join(binDir, "pg_config")}`, ...variables], { cwd: dir });
   } catch (error) {
-    throw new CodedError(
-      "build_failed",
-      `${errorMessage(error).trim()}\nHint: install gcc, make and postgresql-server-dev-${major} (Debian, Ubuntu), or ` +
-        `gcc, make, redhat-rpm-config and postgresql${major}-devel (RHEL).`,
-    );
+    throw new CodedError("build_failed", errorMessage(error).trim(), {
+      hint:
+        `install gcc, make and postgresql-server-dev-${major} (Debian, Ubuntu), or ` +
+        `gcc, make, redhat-rpm-config and postgresql${major}-devel (RHEL)`,
+      hintOnOwnLine: true,
+    });
   }
   return join(dir, `${MODULE_NAME}.so`);
 }

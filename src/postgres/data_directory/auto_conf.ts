@@ -129,10 +129,9 @@ export function parseAutoConf(text: string): Record<string, string> {
 
 function quote(name: string, value: string): string {
   if (/[\n\r\0]/.test(value))
-    throw new CodedError(
-      "multiline_value",
-      `the value of ${name} in ${FILE} must be a single line. Hint: remove the line break.`,
-    );
+    throw new CodedError("multiline_value", `the value of ${name} in ${FILE} must be a single line`, {
+      hint: "remove the line break",
+    });
   return `'${value.replaceAll("\\", "\\\\").replaceAll("'", "''")}'`;
 }
 

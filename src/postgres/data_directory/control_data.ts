@@ -89,8 +89,8 @@ export async function readControlData(dataDir: string): Promise<ControlData> {
   for (let attempt = 1; ; attempt++) {
     const bytes = await readFile(path).catch((cause: unknown) => {
       if (!hasCode(cause, "ENOENT")) throw cause;
-      const hint = `Hint: check that the disk is mounted. For a node that has lost this file: ${RECLONE_HINT}.`;
-      throw new CodedError("ENOENT", `could not read ${path}: the file does not exist. ${hint}`, { cause });
+      const hint = `check that the disk is mounted. For a node that has lost this file: ${RECLONE_HINT}`;
+      throw new CodedError("ENOENT", `could not read ${path}: the file does not exist`, { hint, cause });
     });
     try {
       return parseControlData(bytes);
@@ -125,16 +125,16 @@ export function parseControlData(bytes: Buffer): ControlData {
   const version = bytes.length >= 12 ? bytes.readUInt32LE(OFFSET.controlVersion) : 0;
   const traits = VERSIONS.find(({ control }) => control.version === version);
   if (traits === undefined || bytes.length < traits.control.crc + 4) {
-    throw new CodedError(
-      "unsupported_control_version",
-      `unsupported pg_control version ${version}. Hint: use a data directory of a released PostgreSQL ${SUPPORTED_MAJORS}.`,
-    );
+    throw new CodedError("unsupported_control_version", `unsupported pg_control version ${version}`, {
+      hint: `use a data directory of a released PostgreSQL ${SUPPORTED_MAJORS}`,
+    });
   }
   const layout = traits.control;
   if (crc32c(bytes.subarray(0, layout.crc)) !== bytes.readUInt32LE(layout.crc)) {
     throw new CodedError(
       "control_checksum_mismatch",
-      `incorrect checksum in pg_control: the data directory is damaged. Hint: ${RECLONE_HINT}.`,
+      "incorrect checksum in pg_control: the data directory is damaged",
+      { hint: RECLONE_HINT },
     );
   }
   const state = STATES[bytes.readUInt32LE(OFFSET.state)];

@@ -32,8 +32,8 @@ export async function hasDataOrIsEmpty(dataDir: string): Promise<boolean> {
   if (!present && entries.length > 0) {
     throw new CodedError(
       "not_a_data_directory",
-      `${dataDir} is not empty and is not a PostgreSQL data directory (contains ` +
-        `${entries.slice(0, 3).join(", ")}). Hint: change data_dir, or move these files away.`,
+      `${dataDir} is not empty and is not a PostgreSQL data directory (contains ${entries.slice(0, 3).join(", ")})`,
+      { hint: "change data_dir, or move these files away" },
     );
   }
   return present;
@@ -50,11 +50,10 @@ export async function realDataDir(path: string): Promise<string> {
   try {
     return await realpath(path);
   } catch (cause) {
-    throw new CodedError(
-      "dangling_link",
-      `${path} is a symbolic link to ${target}, which does not exist. Hint: mount its disk, or remove the link.`,
-      { cause },
-    );
+    throw new CodedError("dangling_link", `${path} is a symbolic link to ${target}, which does not exist`, {
+      hint: "mount its disk, or remove the link",
+      cause,
+    });
   }
 }
 

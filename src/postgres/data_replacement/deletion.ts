@@ -19,7 +19,7 @@ const WITNESS_ENTRIES = ["wal", "wal.new", "wal.old"];
 /** @throws CodedError with the rule's refusal. */
 export function requireDeletable(deletion: Deletion): void {
   const refusal = whyKeep(deletion);
-  if (refusal !== null) throw new CodedError(refusal.code, `${refusal.reason}. Hint: ${refusal.nextStep}.`);
+  if (refusal !== null) throw new CodedError(refusal.code, refusal.reason, { hint: refusal.nextStep });
 }
 
 /**

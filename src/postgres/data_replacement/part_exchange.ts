@@ -97,15 +97,14 @@ export async function checkNoForeignData(dataDir: string, { link, path }: Extern
   if (names.includes(oldPart))
     throw new CodedError(
       "old_data_exists",
-      `${join(path, oldPart)} already exists and may be the only copy of its data. Hint: move it away or delete ` +
-        "it.",
+      `${join(path, oldPart)} already exists and may be the only copy of its data`,
+      { hint: "move it away or delete it" },
     );
   const linked = (await listExternalDirs(dataDir)).some((part) => part.path === path);
   if (!linked && names.some((name) => isContent(link, name)))
-    throw new CodedError(
-      "tablespace_in_use",
-      `another node has written to ${path} since the clone began. Hint: give each node its own directory.`,
-    );
+    throw new CodedError("tablespace_in_use", `another node has written to ${path} since the clone began`, {
+      hint: "give each node its own directory",
+    });
 }
 
 /** Safe to repeat after a crash at any step: the existing subdirectories determine the next step. */

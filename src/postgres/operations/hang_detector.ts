@@ -81,8 +81,8 @@ export class HangDetector {
     this.hangs.set(kind, (this.hangs.get(kind) ?? 0) + 1);
     return new CodedError(
       "operation_hung",
-      `PostgreSQL made no progress for ${Math.round(limitMs / 1000)} s and is restarted. Hint: check the disk and ` +
-        "the server log.",
+      `PostgreSQL made no progress for ${Math.round(limitMs / 1000)} s and is restarted`,
+      { hint: "check the disk and the server log" },
     );
   }
 

@@ -46,10 +46,9 @@ export async function endRun(dir: string, postmaster?: ProcessId): Promise<void>
   const running = postmaster ?? (await findPostmaster(dir)) ?? undefined;
   const isKnown = postmaster !== undefined || running === undefined;
   if (!isKnown && (await readStartParameters(dir)).get("cluster_name") !== PRIVATE_CLUSTER_NAME)
-    throw new CodedError(
-      "postgres_running",
-      `PostgreSQL is running on ${dir} with PID ${running?.pid}. Hint: stop it first.`,
-    );
+    throw new CodedError("postgres_running", `PostgreSQL is running on ${dir} with PID ${running?.pid}`, {
+      hint: "stop it first",
+    });
   // SIGQUIT also ends a restore_command, which SIGKILL would leave running.
   await fence({ dataDir: dir, postmaster: running, graceMs: 2_000 });
   await releaseSharedMemory(dir);
@@ -64,8 +63,8 @@ export async function prepareRuns(options: PrivateServerOptions): Promise<void> 
   if (major !== binaries.major)
     throw new CodedError(
       "major_version_mismatch",
-      `${dir} contains data of PostgreSQL ${major}, but ${binaries.binDir} contains PostgreSQL ${binaries.version}. ` +
-        "Hint: set postgres.bin_dir.",
+      `${dir} contains data of PostgreSQL ${major}, but ${binaries.binDir} contains PostgreSQL ${binaries.version}`,
+      { hint: "set postgres.bin_dir" },
     );
   await killPrivateServer(dir);
   const { runDir, logFile, hbaFile, emptyFile } = privatePaths(options);

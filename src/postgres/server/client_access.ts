@@ -48,11 +48,9 @@ export const REJECT_ALL: readonly string[] = [
  */
 function quoteRole(name: string): string {
   if (!/^[A-Za-z_][A-Za-z0-9_$-]*$/.test(name))
-    throw new CodedError(
-      "invalid_role_name",
-      `could not use role name ${JSON.stringify(name)} in pg_hba.conf. Hint: use only letters, digits and ` +
-        "underscores.",
-    );
+    throw new CodedError("invalid_role_name", `could not use role name ${JSON.stringify(name)} in pg_hba.conf`, {
+      hint: "use only letters, digits and underscores",
+    });
   return `"${name}"`;
 }
 

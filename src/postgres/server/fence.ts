@@ -146,7 +146,8 @@ export async function sweepOrphans(options: FenceOptions): Promise<FenceReport> 
   if (postmaster !== null) {
     throw new CodedError(
       "postgres_running",
-      `PostgreSQL is already running on ${options.dataDir} with PID ${postmaster.pid}. Hint: stop it first.`,
+      `PostgreSQL is already running on ${options.dataDir} with PID ${postmaster.pid}`,
+      { hint: "stop it first" },
     );
   }
   const report = await fence(options);

@@ -72,8 +72,8 @@ async function refuseUnlessEmpty(dataDir: string): Promise<void> {
   if (entries.length > 0) {
     throw new CodedError(
       "data_dir_not_empty",
-      `could not run initdb: ${dataDir} is not empty (${entries.slice(0, 3).join(", ")}). Hint: move these files ` +
-        "elsewhere; Quorate does not overwrite them.",
+      `could not run initdb: ${dataDir} is not empty (${entries.slice(0, 3).join(", ")})`,
+      { hint: "move these files elsewhere; Quorate does not overwrite them" },
     );
   }
 }

@@ -22,7 +22,7 @@ export async function ensurePassfile(
   { replicationPassword }: Pick<Credentials, "replicationPassword">,
 ): Promise<string> {
   if (/[\n\r\0]/.test(replicationPassword))
-    throw new CodedError("multiline_value", "the replication password contains a line break. Hint: remove it.");
+    throw new CodedError("multiline_value", "the replication password contains a line break", { hint: "remove it" });
   const [path, content] = [passfilePath(start), passfileLine(replicationPassword)];
   // libpq ignores a file with group or world access. A missing or unreadable one is replaced too.
   const isCorrect = await Promise.all([readIfExists(path), stat(path)]).then(

@@ -87,10 +87,9 @@ export async function safeStart(options: SafeStartOptions): Promise<Started> {
   await checkVersion(dataDir, options.binaries);
   await checkWalBlockSize(dataDir);
   if (options.receive === undefined && (await isRewindIncomplete(dataDir)))
-    throw new CodedError(
-      "rewind_incomplete",
-      `could not start PostgreSQL: a rewind of ${dataDir} was interrupted. Hint: ${RECLONE_HINT}.`,
-    );
+    throw new CodedError("rewind_incomplete", `could not start PostgreSQL: a rewind of ${dataDir} was interrupted`, {
+      hint: RECLONE_HINT,
+    });
   const inaccessible = await findInaccessibleDirectory(options.user, dataDir);
   if (inaccessible !== null)
     throw new Error(
@@ -178,19 +177,17 @@ function undiagnosed(): null {
 /** Runs before the directory is modified, and gives a clearer error than PostgreSQL. */
 async function checkVersion(dataDir: string, binaries: Binaries): Promise<void> {
   const text = await readFile(join(dataDir, "PG_VERSION"), "utf8").catch((cause: unknown) => {
-    throw new CodedError(
-      "not_a_data_directory",
-      `${dataDir} is not a PostgreSQL data directory. Hint: initialize or clone it first.`,
-      {
-        cause,
-      },
-    );
+    throw new CodedError("not_a_data_directory", `${dataDir} is not a PostgreSQL data directory`, {
+      hint: "initialize or clone it first",
+      cause,
+    });
   });
   if (Number(text) === binaries.major) return;
   throw new CodedError(
     "major_version_mismatch",
     `data directory ${dataDir} was initialized by PostgreSQL ${text.trim()}, but ${binaries.binDir} contains ` +
-      `PostgreSQL ${binaries.version}. Hint: set postgres.bin_dir.`,
+      `PostgreSQL ${binaries.version}`,
+    { hint: "set postgres.bin_dir" },
   );
 }
 
@@ -200,8 +197,8 @@ async function checkWalBlockSize(dataDir: string): Promise<void> {
   if (control === null || control.walBlockBytes === PAGE_BYTES) return;
   throw new CodedError(
     "unsupported_wal_block_size",
-    `unsupported wal_block_size: ${dataDir} has ${control.walBlockBytes}, but Quorate requires ${PAGE_BYTES}. Hint: ` +
-      "migrate the data to a PostgreSQL that was built without --with-wal-blocksize.",
+    `unsupported wal_block_size: ${dataDir} has ${control.walBlockBytes}, but Quorate requires ${PAGE_BYTES}`,
+    { hint: "migrate the data to a PostgreSQL that was built without --with-wal-blocksize" },
   );
 }
 

@@ -89,8 +89,8 @@ async function makeLink(address: string, dir: string, user: OsUser): Promise<voi
       throw new CodedError(
         "socket_link_not_owned",
         `could not set up the PostgreSQL socket: ${address} is owned by another user, but must be a symbolic link ` +
-          `to ${dir} owned by ${user.name}. ` +
-          "Hint: remove it.",
+          `to ${dir} owned by ${user.name}`,
+        { hint: "remove it" },
       );
     if (info.isSymbolicLink() && (await readlink(address)) === dir) return;
     // An older sidecar kept the socket itself there. It is not in use, since PostgreSQL is about to be started.
@@ -148,7 +148,8 @@ export async function checkSocketDir(path: string, user: OsUser): Promise<void> 
 function notPrivateError(path: string, user: OsUser): Error {
   return new CodedError(
     "socket_directory_not_private",
-    `socket directory ${path} must be a directory owned by user ${user.name} with mode 0700. Hint: remove it.`,
+    `socket directory ${path} must be a directory owned by user ${user.name} with mode 0700`,
+    { hint: "remove it" },
   );
 }
 

@@ -37,7 +37,7 @@ async function measure(path: string, extra?: ExtraReserve): Promise<Disk> {
 }
 
 function shortage(detail: string): CodedError {
-  return new CodedError("disk_full", `not enough disk space for the restore: ${detail}. Hint: enlarge the disk.`);
+  return new CodedError("disk_full", `not enough disk space for the restore: ${detail}`, { hint: "enlarge the disk" });
 }
 
 /**

@@ -21,5 +21,7 @@ export async function callPeer<Request, Response>(
   signal.throwIfAborted();
   if (reply.ok) return rpc.response.parse(JSON.parse(reply.result), { jitless: true });
   if (reply.unimplemented !== true) throw new CodedError("no_response", `request to ${id} failed: ${reply.reason}`);
-  throw new CodedError("old_sidecar", `the sidecar of ${id} does not support ${rpc.command}. Hint: upgrade Quorate.`);
+  throw new CodedError("old_sidecar", `the sidecar of ${id} does not support ${rpc.command}`, {
+    hint: "upgrade Quorate",
+  });
 }

@@ -1,7 +1,9 @@
 /** What `quorate status` reports about backups. */
 
+import { decodeMessage } from "../../../core/hints.js";
 import type { Problem } from "../../../core/messages/postgres_facts.js";
 import type { ProblemCode } from "../../../core/messages/status_codes.js";
+import type { Hinted } from "../../../platform/errors.js";
 import { formatDuration } from "../../../platform/format.js";
 import type { Gap } from "../../../postgres/backup_repository/continuity.js";
 import type { BaseBackup } from "../../../postgres/backup_repository/repository.js";
@@ -9,38 +11,40 @@ import type { RepoNumber } from "../../../postgres/backup_repository/settings.js
 import type { DueBackup } from "../decide.js";
 import { isoTime } from "./summary.js";
 
-/** A hint that is part of the message takes precedence. */
-function problem(code: ProblemCode, message: string, next: string): Problem {
-  const [text = message, hint = next] = message.split(" Hint: ");
-  return { code, text: text.replace(/\.$/, ""), next: hint.replace(/\.$/, "") };
+/** The failure's own hint takes precedence. */
+function problem(code: ProblemCode, { reason, hint }: Hinted, next: string): Problem {
+  return { code, text: reason, next: hint ?? next };
 }
 
-interface Failure {
-  readonly code: string;
-  readonly message: string;
-}
-
-export function unreachableProblem({ code, message }: Failure): Problem {
+export function unreachableProblem({ code, reason, hint }: Hinted & { readonly code: string }): Problem {
   if (["repository_not_owned", "backup_repository_missing", "backup_setup_unsupported"].includes(code))
-    return failureProblem({ code, message });
-  const next = "check that this node can reach the repository, as it must after a failover and for a restore";
-  return problem("backup_repository_unreachable", `could not read the backup repository: ${message}`, next);
+    return describeFailure(code, { reason, hint });
+  return {
+    code: "backup_repository_unreachable",
+    text: `could not read the backup repository: ${reason}`,
+    next: hint ?? "check that this node can reach the repository, as it must after a failover and for a restore",
+  };
 }
 
-export function failureProblem({ code, message }: Failure): Problem {
+/** Takes a failure in the format in which it is stored, and sent to the followers. */
+export function failureProblem({ code, message }: { readonly code: string; readonly message: string }): Problem {
+  return describeFailure(code, decodeMessage(message));
+}
+
+function describeFailure(code: string, failure: Hinted): Problem {
   switch (code) {
     case "backup_repository_mismatch":
     case "repository_not_owned":
     case "backup_repository_missing":
     case "backup_setup_unsupported":
     case "archive_forked":
-      return problem(code, message, "set backup.stanza to an unused name; the existing backups are left unchanged");
+      return problem(code, failure, "set backup.stanza to an unused name; the existing backups are left unchanged");
     case "backup_expire_failed":
-      return problem(code, message, "check that the repository permits deletion; the next backup tries again");
+      return problem(code, failure, "check that the repository permits deletion; the next backup tries again");
     default:
       return problem(
         "backup_failed",
-        `the last backup failed: ${message}`,
+        { reason: `the last backup failed: ${failure.reason}`, hint: failure.hint },
         "fix the cause, then run quorate backup now; a scheduled backup is retried automatically",
       );
   }
@@ -64,14 +68,18 @@ export function overdueProblem(due: DueBackup, graceMs: number, isRunning: boole
 }
 
 export function verificationProblem(message: string): Problem {
-  return problem("backup_verification_failed", message, "run quorate backup now --type full, and verify that backup");
+  return problem(
+    "backup_verification_failed",
+    decodeMessage(message),
+    "run quorate backup now --type full, and verify that backup",
+  );
 }
 
 export function testOverdueProblem(passedMs: number | undefined, delay: string | null): Problem {
   const since = passedMs === undefined ? "yet" : `since ${isoTime(passedMs)}`;
   return problem(
     "backup_verification_overdue",
-    `no test restore has passed ${since}${delay === null ? "" : `: ${delay}`}`,
+    decodeMessage(`no test restore has passed ${since}${delay === null ? "" : `: ${delay}`}`),
     "fix the cause, then run quorate backup verify",
   );
 }
@@ -86,11 +94,11 @@ export function notSharedProblem(label: string): Problem {
 
 export function damageProblem({ label, failedVerification }: BaseBackup): Problem {
   if (failedVerification)
-    return problem(
-      "backup_damaged",
-      `backup ${label} counts as damaged after a failed verification. No backup expires meanwhile`,
-      "run quorate backup now --type full, and verify that backup",
-    );
+    return {
+      code: "backup_damaged",
+      text: `backup ${label} counts as damaged after a failed verification. No backup expires meanwhile`,
+      next: "run quorate backup now --type full, and verify that backup",
+    };
   return {
     code: "backup_damaged",
     text: `backup ${label} is damaged: the node that took it has pages with invalid checksums. No backup expires meanwhile`,

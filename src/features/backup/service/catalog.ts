@@ -1,6 +1,6 @@
 /** The last known contents of the repository. Status and metrics read only this, and never wait for the repository. */
 
-import { errorMessage } from "../../../platform/errors.js";
+import { errorParts, type Hinted } from "../../../platform/errors.js";
 import type { ReadOnlyRepository, RepositoryContents } from "../../../postgres/backup_repository/repository.js";
 import { codeOf } from "../../../sidecar/node/jobs.js";
 
@@ -8,7 +8,7 @@ export class Catalog {
   /** Null until the repository has been read. `contents` is null if it has no stanza. */
   known: { readonly contents: RepositoryContents | null; readonly atMs: number } | null = null;
   /** The consecutive failures since the last success. */
-  failure: { readonly count: number; readonly code: string; readonly message: string } | null = null;
+  failure: (Hinted & { readonly count: number; readonly code: string }) | null = null;
   /** When a listing last ended in a later segment than the one before, on the monotonic clock. */
   archiveGrewMs: number | null = null;
   private started = 0;
@@ -35,7 +35,7 @@ export class Catalog {
         this.failure = {
           count: (this.failure?.count ?? 0) + 1,
           code: codeOf(error, "backup_tool_failed"),
-          message: errorMessage(error),
+          ...errorParts(error),
         };
       throw error;
     }

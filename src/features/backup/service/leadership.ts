@@ -6,7 +6,7 @@ import type { Blocked } from "../../../core/messages/nodes.js";
 import { whyKeep } from "../../../core/retention/rule.js";
 import type { Term } from "../../../core/wal/position.js";
 import type { BackupRequest } from "../../../json_output/backup.js";
-import { CodedError, errorMessage, hasCode } from "../../../platform/errors.js";
+import { CodedError, errorMessage, hasCode, wrapError } from "../../../platform/errors.js";
 import type { Logger } from "../../../platform/telemetry/log.js";
 import type { Gap } from "../../../postgres/backup_repository/continuity.js";
 import { refuseIfReplaced } from "../../../postgres/backup_repository/forks.js";
@@ -140,8 +140,8 @@ export class BackupLeadership {
 
   /** Aborts the running backup. Resolves when the tool has exited. */
   async end(why: string): Promise<void> {
-    const hint = "Hint: a scheduled backup is taken again automatically; repeat quorate backup now.";
-    const reason = new CodedError("backup_aborted", `backup aborted: ${why}. ${hint}`);
+    const hint = "a scheduled backup is taken again automatically; repeat quorate backup now";
+    const reason = new CodedError("backup_aborted", `backup aborted: ${why}`, { hint });
     this.ended.abort(reason);
     for (const { job } of this.requests.splice(0)) job.fail(reason, reason.code);
     await this.work;
@@ -323,7 +323,8 @@ export class BackupLeadership {
       if (this.needsRestart)
         throw new CodedError(
           "backup_needs_restart",
-          "could not take a backup: archive_mode is off until PostgreSQL restarts. Hint: run quorate restart --all --pending.",
+          "could not take a backup: archive_mode is off until PostgreSQL restarts",
+          { hint: "run quorate restart --all --pending" },
         );
       await sleep(QUORUM_POLL_MS, undefined, { signal });
     }
@@ -367,10 +368,11 @@ export class BackupLeadership {
     if (backup.isDamaged === true) {
       const { code, text, next } = damageProblem(backup);
       logger.warn({ mark: "backup_damaged", label }, text);
-      throw new CodedError(code, `${text}. The log of ${self} names the files. Hint: ${next}.`);
+      throw new CodedError(code, `${text}. The log of ${self} names the files`, { hint: next });
     }
     const kept = startsHistory ? null : await this.expire(job);
-    if (kept !== null) logger.warn({ mark: "backups_kept", code: kept.code, nodes: kept.missing }, describeKept(kept));
+    if (kept !== null)
+      logger.warn({ mark: "backups_kept", code: kept.code, nodes: kept.missing }, keptError(kept).message);
   }
 
   /** A replaced leader could take the running backup of the other side for an incomplete one. */
@@ -387,7 +389,7 @@ export class BackupLeadership {
     const [newest] = usable(this.situation());
     if (newest !== undefined) await this.awaitQuorum(job, newest);
     const kept = await this.expire(job);
-    if (kept !== null) throw new CodedError("backups_kept", describeKept(kept));
+    if (kept !== null) throw keptError(kept);
     if (this.failure?.code === "backup_expire_failed") this.failure = null;
     this.options.failures.onExpired();
     // There may be space for the WAL and for a failed backup now.
@@ -420,8 +422,7 @@ export class BackupLeadership {
     const listed = this.allBackups();
     await repository.expire(this.ended.signal).catch((cause: unknown) => {
       const completed = job.backup === null ? "" : `backup ${job.backup.label} completed, but `;
-      const message = `${completed}expired backups could not be removed: ${errorMessage(cause)}`;
-      throw new CodedError("backup_expire_failed", message, { cause });
+      throw wrapError("backup_expire_failed", `${completed}expired backups could not be removed: `, cause);
     });
     const left = new Set(backupsOfAllVersions(await catalog.refresh(this.ended.signal)).map(({ label }) => label));
     const labels = listed.map(({ label }) => label).filter((label) => !left.has(label));
@@ -431,6 +432,6 @@ export class BackupLeadership {
   }
 }
 
-function describeKept({ reason, nextStep }: Blocked<string>): string {
-  return `no backup was expired: ${reason}. Hint: ${nextStep}.`;
+function keptError({ reason, nextStep }: Blocked<string>): CodedError {
+  return new CodedError("backups_kept", `no backup was expired: ${reason}`, { hint: nextStep });
 }

@@ -6,7 +6,7 @@ import type { Problem } from "../../../core/messages/postgres_facts.js";
 import type { History } from "../../../core/wal/history.js";
 import { type Lsn, maxLsn, minLsn } from "../../../core/wal/lsn.js";
 import type { BackupListJson, BackupStatusJson } from "../../../json_output/backup.js";
-import { errorMessage, hasCode } from "../../../platform/errors.js";
+import { errorParts, type Hinted, hasCode } from "../../../platform/errors.js";
 import { ArchiveContinuity, type Gap } from "../../../postgres/backup_repository/continuity.js";
 import type { Repository, RepositoryContents } from "../../../postgres/backup_repository/repository.js";
 import { repositoryId } from "../../../postgres/backup_repository/settings.js";
@@ -48,7 +48,7 @@ export class RepositoryMonitor {
   private segmentBytes: bigint | null = null;
   private readonly continuity: ArchiveContinuity;
   private check: Check | null = null;
-  private checkFailures: string[] = [];
+  private checkFailures: Hinted[] = [];
   private checking: Promise<unknown> = Promise.resolve();
   private lastSegment: { readonly end: Lsn; readonly writtenMs: number } | null = null;
   private missingLabel: string | null = null;
@@ -129,7 +129,7 @@ export class RepositoryMonitor {
     this.checking = checked.then(
       () => this.checkFailures.splice(0),
       (error: unknown) => {
-        this.checkFailures = [errorMessage(error), ...this.checkFailures].slice(0, FAILURES_REPORTED);
+        this.checkFailures = [errorParts(error), ...this.checkFailures].slice(0, FAILURES_REPORTED);
       },
     );
     await checked;
@@ -211,8 +211,8 @@ export class RepositoryMonitor {
   problems(): Problem[] {
     const { failure } = this.catalog;
     if (failure !== null && failure.count >= FAILURES_REPORTED) return [unreachableProblem(failure)];
-    const message = this.checkFailures[FAILURES_REPORTED - 1];
-    if (message !== undefined) return [unreachableProblem({ code: "backup_tool_failed", message })];
+    const failed = this.checkFailures[FAILURES_REPORTED - 1];
+    if (failed !== undefined) return [unreachableProblem({ code: "backup_tool_failed", ...failed })];
     return this.missingLabel === null ? [] : [notSharedProblem(this.missingLabel)];
   }
 

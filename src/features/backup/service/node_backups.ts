@@ -161,7 +161,7 @@ export class NodeBackups {
     else {
       this.updateLeadership();
       if (this.leadership === null)
-        throw new CodedError("no_leader", "could not start the job: the leader has changed. Hint: try again.");
+        throw new CodedError("no_leader", "could not start the job: the leader has changed", { hint: "try again" });
       this.leadership.request({ ...request, job, cause });
     }
     if (isScheduled)

@@ -41,7 +41,7 @@ export class ScratchDirectory {
     if (names === null) return;
     // A crash can leave the marker's temporary file.
     if (names.length > 0 && !names.some((name) => name.startsWith(MARKER)))
-      throw new CodedError("scratch_directory_in_use", `${root} was not created by Quorate. Hint: rename it.`);
+      throw new CodedError("scratch_directory_in_use", `${root} was not created by Quorate`, { hint: "rename it" });
     if (await exists(this.dataDir)) await killPrivateServer(this.dataDir);
     for (const name of [...names.filter((each) => each !== MARKER), MARKER])
       await rm(join(root, name), { recursive: true, force: true });

@@ -2,8 +2,9 @@
 
 import { randomBytes } from "node:crypto";
 import { nextRunMs } from "../../../config/cron.js";
+import { decodeMessage } from "../../../core/hints.js";
 import type { BackupRequest, BackupResponse, JobJson } from "../../../json_output/backup.js";
-import { CodedError, errorMessage, hasCode } from "../../../platform/errors.js";
+import { CodedError, errorMessage, errorParts, hasCode } from "../../../platform/errors.js";
 import type { Logger } from "../../../platform/telemetry/log.js";
 import type { BackupConfig } from "../../../postgres/backup_repository/settings.js";
 import { codeOf } from "../../../sidecar/node/jobs.js";
@@ -91,7 +92,7 @@ export class TestSchedule {
         return;
       } catch (error) {
         if (hasCode(error, "verification_running")) throw error;
-        reasons.push(errorMessage(error).replace(/\.? Hint: .*/s, ""));
+        reasons.push(errorParts(error).reason);
       }
     }
     throw new CodedError("no_test_node", reasons.join("; ") || "no standby is streaming");
@@ -146,7 +147,10 @@ export class TestSchedule {
 
   private async request(node: string, request: BackupRequest): Promise<JobJson> {
     const response = await this.options.send(node, request);
-    if (response.kind === "refused") throw new CodedError(response.code, response.message);
+    if (response.kind === "refused") {
+      const { reason, hint } = decodeMessage(response.message);
+      throw new CodedError(response.code, reason, { hint });
+    }
     if (response.kind !== "job") throw new CodedError("invalid_response", `unrecognized response format from ${node}`);
     return response.job;
   }

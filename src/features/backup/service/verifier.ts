@@ -2,7 +2,7 @@
 
 import type { Problem } from "../../../core/messages/postgres_facts.js";
 import type { History } from "../../../core/wal/history.js";
-import { CodedError, errorMessage } from "../../../platform/errors.js";
+import { CodedError, wrapError } from "../../../platform/errors.js";
 import { withTimeout } from "../../../platform/polling.js";
 import type { Logger } from "../../../platform/telemetry/log.js";
 import type { BaseBackup } from "../../../postgres/backup_repository/repository.js";
@@ -110,11 +110,11 @@ export class Verifier {
     if (backup !== undefined)
       return { backup, history: situation.history, systemIdentifier: situation.systemIdentifier };
     if (label === null)
-      throw new CodedError("no_backup", "the current history has no backup. Hint: run quorate backup now.");
-    const hint = "Hint: run quorate backup list.";
+      throw new CodedError("no_backup", "the current history has no backup", { hint: "run quorate backup now" });
+    const hint = "run quorate backup list";
     throw situation.backups.some((each) => each.label === label)
-      ? new CodedError("backup_not_in_history", `backup ${label} is not part of the current history. ${hint}`)
-      : new CodedError("backup_not_found", `the repository has no backup ${label}. ${hint}`);
+      ? new CodedError("backup_not_in_history", `backup ${label} is not part of the current history`, { hint })
+      : new CodedError("backup_not_found", `the repository has no backup ${label}`, { hint });
   }
 
   private async run(verification: Verification): Promise<void> {
@@ -149,13 +149,14 @@ export class Verifier {
     );
     if (signal.aborted) return signal.reason;
     if (monitor.situation()?.backups.some((each) => each.label === label) === false)
-      return new CodedError("backup_expired", `backup ${label} expired during the verification. Hint: run it again.`);
-    const detail = errorMessage(cause);
+      return new CodedError("backup_expired", `backup ${label} expired during the verification`, {
+        hint: "run it again",
+      });
     if (!isReadable || !job.checks.some(({ result }) => result === "failed"))
-      return new CodedError(codeOf(cause, "verification_incomplete"), `could not verify backup ${label}: ${detail}`);
-    const message = `backup ${label} failed its verification: ${detail}`;
-    this.options.failures.verification = { label, message, atMs: Date.now() };
-    return new CodedError("backup_verification_failed", message);
+      return wrapError(codeOf(cause, "verification_incomplete"), `could not verify backup ${label}: `, cause);
+    const error = wrapError("backup_verification_failed", `backup ${label} failed its verification: `, cause);
+    this.options.failures.verification = { label, message: error.message, atMs: Date.now() };
+    return error;
   }
 
   private remove(): Promise<void> {

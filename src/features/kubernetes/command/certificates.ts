@@ -61,8 +61,8 @@ export async function ensureAuthority(
     throw new CodedError(
       "ca_mismatch",
       `could not issue certificates: the CA in Secret "${name}" did not sign the certificates in these Secrets: ` +
-        `${untrusted.map(([secret]) => secret).join(", ")}. Hint: restore the CA that signed them, or delete them so ` +
-        "that they are issued again.",
+        `${untrusted.map(([secret]) => secret).join(", ")}`,
+      { hint: "restore the CA that signed them, or delete them so that they are issued again" },
     );
   const result = { name, action, notAfterMs: Date.parse(signer.validTo) };
   return { result, trusted, signer: { cert: signer.toString(), key } };
@@ -72,25 +72,27 @@ function missingAuthority(name: string, certificates: readonly string[]): CodedE
   return new CodedError(
     "ca_missing",
     `could not issue certificates: the CA's Secret "${name}" does not exist, but these Secrets have certificates: ` +
-      `${certificates.join(", ")}. Hint: restore "${name}". To replace the CA instead, delete those Secrets, run ` +
-      "this command again, and restart all pods of the cluster together.",
+      `${certificates.join(", ")}`,
+    {
+      hint:
+        `restore "${name}". To replace the CA instead, delete those Secrets, run this command again, and restart ` +
+        "all pods of the cluster together",
+    },
   );
 }
 
 async function findSigner(name: string, authorities: readonly X509Certificate[], key: string, nowMs: number) {
-  const invalid = (detail: string) =>
-    new CodedError("ca_invalid", `could not use the CA in Secret "${name}": ${detail}`);
+  const invalid = (detail: string, hint: string) =>
+    new CodedError("ca_invalid", `could not use the CA in Secret "${name}": ${detail}`, { hint });
   const signer = authorities.find((each) => each.ca && hasKey(each, key));
   if (signer === undefined)
-    throw invalid("ca.crt has no CA certificate that matches ca.key. Hint: restore the Secret from a backup.");
+    throw invalid("ca.crt has no CA certificate that matches ca.key", "restore the Secret from a backup");
   if (!(await canIssue(key)))
-    throw invalid(
-      "ca.key is not an ECDSA P-256 key in PKCS #8 format. Hint: replace the CA with one that has such a key.",
-    );
+    throw invalid("ca.key is not an ECDSA P-256 key in PKCS #8 format", "replace the CA with one that has such a key");
   if (Date.parse(signer.validTo) <= nowMs)
     throw invalid(
-      `it expired on ${signer.validTo}. Hint: delete this Secret and those of the certificates, and run this command ` +
-        "again.",
+      `it expired on ${signer.validTo}`,
+      "delete this Secret and those of the certificates, and run this command again",
     );
   return signer;
 }

@@ -55,7 +55,7 @@ function requireOneLine(name: string, password: string): string {
   if (!/[\r\n\0]/.test(password)) return password;
   throw new CodedError(
     "password_invalid",
-    `could not use the password in Secret "${name}": it contains a line break or a null byte. Hint: store it without ` +
-      "a final newline.",
+    `could not use the password in Secret "${name}": it contains a line break or a null byte`,
+    { hint: "store it without a final newline" },
   );
 }

@@ -73,8 +73,12 @@ export class SecretStore {
       throw new CodedError(
         "secret_not_owned",
         `could not set ${changes.map(([key]) => key).join(", ")} in Secret "${name}": it was not created by ` +
-          `Quorate for cluster ${this.cluster}. Hint: use another name, or allow changes with \`kubectl label ` +
-          `--overwrite -n ${this.api.namespace} secret ${name} ${ownLabels.map((label) => label.join("=")).join(" ")}\`.`,
+          `Quorate for cluster ${this.cluster}`,
+        {
+          hint:
+            `use another name, or allow changes with \`kubectl label --overwrite -n ${this.api.namespace} secret ` +
+            `${name} ${ownLabels.map((label) => label.join("=")).join(" ")}\``,
+        },
       );
     const patch = { metadata: { resourceVersion }, data: encode(changes) };
     return { action: "updated", values: valuesOf(await this.api.mergePatch("secrets", name, patch)) };
@@ -101,8 +105,8 @@ function isTransient({ status }: ApiError): boolean {
 }
 
 function apiFailure({ status, message }: ApiError): CodedError {
-  const hint = status === 403 ? ". Hint: grant the service account get, create and patch on this Secret." : "";
-  return new CodedError("kubernetes_api_failed", `${message}${hint}`);
+  const hint = status === 403 ? "grant the service account get, create and patch on this Secret" : undefined;
+  return new CodedError("kubernetes_api_failed", message, { hint });
 }
 
 function valuesOf({ data }: ApiObject): StringMap {

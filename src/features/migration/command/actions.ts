@@ -113,6 +113,9 @@ export const runStart: Action = async (invocation) => {
 
 const errorsIn = (progress: Progress | null) => progress?.databases.reduce((sum, { errors }) => sum + errors, 0) ?? 0;
 
+const progressJson = ({ brokenHint, ...progress }: Progress) =>
+  brokenHint === undefined ? progress : { ...progress, broken: `${progress.broken}. Hint: ${brokenHint}` };
+
 const isCatchingUp = (progress: Progress) =>
   progress.phase === "copying" || (progress.serves !== null && !hasLowLag(progress));
 
@@ -136,7 +139,7 @@ export const runStatus: Action = async (invocation) => {
     }
     context.exitWith(progress === null || progress.broken !== null || fails || stalled ? EXIT.failed : EXIT.done);
     const verifiedAt = progress === null || progress.databases.length === 0 ? null : await migration.lastVerified(to);
-    const move = progress === null ? null : { ...progress, verified_at: verifiedAt };
+    const move = progress === null ? null : { ...progressJson(progress), verified_at: verifiedAt };
     const json = { schema: "quorate.move_status/1", move };
     printResult(context, options, json, () => progressText(progress, verifiedAt));
     return;

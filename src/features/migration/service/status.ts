@@ -75,7 +75,7 @@ export async function migrationProgress(source: Endpoint, target: Endpoint): Pro
     phase: serves === null ? "undecided" : serves === "new" ? "moved" : copying ? "copying" : "following",
     serves,
     since: (serves === "new" ? targetState : sourceState).since,
-    broken: await brokenReason(publisher, subscriber, subscriberState, databases),
+    ...(await brokenReason(publisher, subscriber, subscriberState, databases)),
     databases,
     ...running,
   };
@@ -86,17 +86,31 @@ async function brokenReason(
   subscriber: Endpoint,
   { leader, access }: MigrationState,
   databases: readonly DatabaseProgress[],
-): Promise<string | null> {
-  if (leader === null) return `${subscriber.name} is not subscribed yet. Hint: ${howToFinish(subscriber, access)}`;
-  if (leader === NO_LEADER) return `${subscriber.name} receives no changes`;
+): Promise<Pick<Progress, "broken" | "brokenHint">> {
+  if (leader === null)
+    return { broken: `${subscriber.name} is not subscribed yet`, brokenHint: howToFinish(subscriber, access) };
+  if (leader === NO_LEADER) return { broken: `${subscriber.name} receives no changes` };
   const lost = databases.filter(({ bytes_behind: behind }) => behind === null).map(({ name }) => name);
   if (lost.length > 0)
-    return (
-      `the WAL that ${subscriber.name} needs for ${lost.join(", ")} has been removed: the serving cluster had a ` +
-      "failover, or the subscriber was down for too long"
-    );
-  const change = await leaderChangeSince(subscriber, leader).catch(connectionErrorMessage);
-  return change ?? (await publisherFailover(publisher, subscriber))?.message ?? null;
+    return {
+      broken:
+        `the WAL that ${subscriber.name} needs for ${lost.join(", ")} has been removed: the serving cluster had a ` +
+        "failover, or the subscriber was down for too long",
+    };
+  try {
+    const change = await leaderChangeSince(subscriber, leader);
+    if (change !== null) return { broken: change };
+  } catch (error) {
+    return brokenBy(error);
+  }
+  const failover = await publisherFailover(publisher, subscriber);
+  return failover === null ? { broken: null } : brokenBy(failover);
+}
+
+function brokenBy(error: unknown): Pick<Progress, "broken" | "brokenHint"> {
+  return error instanceof MigrationRefused
+    ? { broken: error.reason, brokenHint: error.next }
+    : { broken: connectionErrorMessage(error) };
 }
 
 const RELATIONS = `

@@ -3,6 +3,7 @@ import { type AdminContext, type Cluster, stderrLines } from "../../../admin_cli
 import { CommandFailed, EXIT } from "../../../admin_client/errors.js";
 import { fetchAllStatuses } from "../../../admin_client/sidecars/status_query.js";
 import { abortableSleep, progressPrinter } from "../../../admin_client/waiting.js";
+import { decodeMessage } from "../../../core/hints.js";
 import type { RepositoryStatusJson } from "../../../json_output/backup.js";
 import { deadlineAfter } from "../../../platform/polling.js";
 
@@ -41,7 +42,7 @@ export async function awaitFirstBackup(context: AdminContext, cluster: Cluster, 
     if (running != null) idle = deadlineAfter(IDLE_MS);
     print(`taking a full backup${running?.percent == null ? "" : `, ${running.percent}%`}`, "backup");
   }
-  const detail = failure === undefined ? "" : `: ${failure.replace(/\.( Hint: .*)?$/s, "")}`;
+  const detail = failure === undefined ? "" : `: ${decodeMessage(failure).reason}`;
   throw new CommandFailed(
     signal.aborted ? EXIT.interrupted : EXIT.failed,
     signal.aborted ? "interrupted" : "backup_failed",

@@ -93,10 +93,9 @@ export class Coordinator {
     const { context, peers, file } = this.parts;
     const { term, members, nodes, dataNodes, checks } = await this.checkNodes();
     if (nodes.join() !== report.nodes.join())
-      throw new CodedError(
-        "rehearsal_outdated",
-        "the nodes have changed since the rehearsal. Hint: repeat the command.",
-      );
+      throw new CodedError("rehearsal_outdated", "the nodes have changed since the rehearsal", {
+        hint: "repeat the command",
+      });
     this.enter("prepare");
     const build = await this.prepare();
     const lostSlots = allLostSlots(build.inventory.lostSlots, checks);

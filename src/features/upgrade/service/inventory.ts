@@ -89,7 +89,8 @@ export async function readInventory(instance: Instance): Promise<Inventory> {
   if (prepared !== undefined)
     throw new CodedError(
       "prepared_transactions",
-      `pg_upgrade cannot keep the prepared transaction ${JSON.stringify(prepared.gid)}. Hint: commit it or roll it back.`,
+      `pg_upgrade cannot keep the prepared transaction ${JSON.stringify(prepared.gid)}`,
+      { hint: "commit it or roll it back" },
     );
   const server = await readServerFacts(instance);
   const databases: Inventory["databases"][number][] = [];

@@ -49,8 +49,7 @@ export function dataNodeSteps({ node, core }: NodeContext, local: DataNode): Loc
     async check(to, signal) {
       // The old package is removed afterwards, also from a delayed observer.
       const [registered] = await findRegistrationProblems(dataDir);
-      if (registered !== undefined)
-        throw new CodedError(registered.code, `${registered.text}. Hint: ${registered.next}.`);
+      if (registered !== undefined) throw new CodedError(registered.code, registered.text, { hint: registered.next });
       const binaries = await findTargetBinaries(node, start, to);
       const role = applyDelayMsOf(core.loop.state) > 0 ? "delayed" : "data";
       if (role === "data") await checkUpgradeHost(node, start, binaries, signal);

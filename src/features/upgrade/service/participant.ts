@@ -128,10 +128,9 @@ export class Participant {
       return lsn > target;
     };
     if (!(await pollUntil(deadline, REPLAY_POLL_MS, hasReplayed, signal)))
-      throw new CodedError(
-        "replay_stalled",
-        `replay has stopped before ${formatLsn(target)}. Hint: check quorate status, and end long queries on this node.`,
-      );
+      throw new CodedError("replay_stalled", `replay has stopped before ${formatLsn(target)}`, {
+        hint: "check quorate status, and end long queries on this node",
+      });
   }
 
   private async receive(offset: number, bytes: Buffer): Promise<void> {

@@ -66,5 +66,5 @@ export async function awaitArchiver(start: SafeStartOptions, signal: AbortSignal
   };
   await pollUntil(deadline, POLL_MS, isOver, signal);
   if (left > 0)
-    throw new CodedError("archive_failing", `could not archive ${left} WAL files. Hint: check quorate status.`);
+    throw new CodedError("archive_failing", `could not archive ${left} WAL files`, { hint: "check quorate status" });
 }

@@ -34,7 +34,7 @@ export class UpgradeRecordFile {
 
   requireIdle(): void {
     if (this.isInProgress)
-      throw new CodedError("upgrade_under_way", "another upgrade is in progress. Hint: check quorate status.");
+      throw new CodedError("upgrade_under_way", "another upgrade is in progress", { hint: "check quorate status" });
   }
 
   require(id: string): UpgradeRecord {

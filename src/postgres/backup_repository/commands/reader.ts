@@ -204,6 +204,7 @@ function tablespacesError(label: string): RepositoryError {
   return new RepositoryError(
     "restore_has_tablespaces",
     `could not restore backup ${label}: it has tablespaces, which commands.restore would write to their original ` +
-      "locations. Hint: restore it manually, and use tool: pgbackrest for a cluster with tablespaces.",
+      "locations",
+    { hint: "restore it manually, and use tool: pgbackrest for a cluster with tablespaces" },
   );
 }

@@ -140,9 +140,10 @@ export class BackrestCli {
   }
 
   private failure(code: RepositoryErrorCode, command: string, detail: string, hint?: string): RepositoryError {
-    const text =
-      detail.replace(/\s+/g, " ").slice(0, DETAIL_CHARS_MAX) + (hint === undefined ? "" : `. Hint: ${hint}.`);
-    return new RepositoryError(code, `pgbackrest ${command} failed for ${describeRepository(this.config)}: ${text}`);
+    const text = detail.replace(/\s+/g, " ").slice(0, DETAIL_CHARS_MAX);
+    return new RepositoryError(code, `pgbackrest ${command} failed for ${describeRepository(this.config)}: ${text}`, {
+      hint,
+    });
   }
 }
 
@@ -165,8 +166,7 @@ export async function checkBackrest(major: number, user: OsUser, signal: AbortSi
   const { backrestRelease, backrestPatch } = traitsOf(major);
   if (release > backrestRelease || (release === backrestRelease && patch >= backrestPatch)) return release;
   const needed = backrestPatch === 0 ? backrestRelease : `${backrestRelease}.${backrestPatch}`;
-  throw new RepositoryError(
-    "backup_tool_too_old",
-    `pgBackRest ${version} does not support PostgreSQL ${major}. Hint: install pgBackRest 2.${needed} or later.`,
-  );
+  throw new RepositoryError("backup_tool_too_old", `pgBackRest ${version} does not support PostgreSQL ${major}`, {
+    hint: `install pgBackRest 2.${needed} or later`,
+  });
 }

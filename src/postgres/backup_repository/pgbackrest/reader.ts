@@ -53,12 +53,14 @@ export class BackrestReader implements ReadOnlyRepository {
     const { repository, stanza } = this.config;
     // pgBackRest would create the directory on the local disk.
     if (repository.kind === "path" && !("repo1-host" in this.config.options) && !(await exists(repository.path)))
-      throw new RepositoryError("backup_path_unusable", `${repository.path} does not exist. Hint: mount or create it.`);
+      throw new RepositoryError("backup_path_unusable", `${repository.path} does not exist`, {
+        hint: "mount or create it",
+      });
     if ((await this.backupDirectories(signal)).length === 0) return null;
     throw new RepositoryError(
       "backup_repository_missing",
-      `${describeRepository(this.config)} has backups, but no backup.info. Hint: recover backup/${stanza}/backup.info, ` +
-        "or set backup to an unused stanza.",
+      `${describeRepository(this.config)} has backups, but no backup.info`,
+      { hint: `recover backup/${stanza}/backup.info, or set backup to an unused stanza` },
     );
   }
 

@@ -18,9 +18,13 @@ export function configDirectory({ repository }: RepositoryConfig): string | null
 export function severalRepositories(others: readonly string[]): RepositoryError {
   return new RepositoryError(
     "backup_setup_unsupported",
-    `the pgBackRest configuration has further repositories: Quorate neither backs up to ${others.join(" and ")} nor ` +
-      "restores from there. Hint: for a file with repo1 and repo2, name it in backup.second.config_file too. In " +
-      "options, use the prefix repo1 for either repository. A third one is not supported.",
+    `the pgBackRest configuration has further repositories: Quorate neither backs up to ${others.join(" and ")} ` +
+      "nor restores from there",
+    {
+      hint:
+        "for a file with repo1 and repo2, name it in backup.second.config_file too. In options, use the prefix " +
+        "repo1 for either repository. A third one is not supported",
+    },
   );
 }
 
@@ -32,7 +36,7 @@ export async function checkSetup(config: RepositoryConfig, release: number): Pro
   const refuse = (pattern: RegExp, hint: string) => {
     const name = names.find((each) => pattern.test(each));
     if (name === undefined) return;
-    throw new RepositoryError("backup_setup_unsupported", `pgBackRest option ${name} is not supported. Hint: ${hint}.`);
+    throw new RepositoryError("backup_setup_unsupported", `pgBackRest option ${name} is not supported`, { hint });
   };
   refuse(/^(pg|db)1?-host$/, "remove it, because the leader backs up its local server");
   if (release < REMOTE_BACKUP_RELEASE) refuse(/^(repo\d*|backup)-host$/, REPOSITORY_HOST_HINT);
@@ -66,9 +70,8 @@ export async function readUserFiles(
   if (only === undefined) return text;
   // pgBackRest would use its default directory on the local disk.
   if (!optionNamesIn(text, config.stanza).some((name) => name.startsWith(`repo${only}-`)))
-    throw new RepositoryError(
-      "backup_setup_unsupported",
-      `${path} does not define repo${only}. Hint: add it, or give backup.second a location of its own.`,
-    );
+    throw new RepositoryError("backup_setup_unsupported", `${path} does not define repo${only}`, {
+      hint: "add it, or give backup.second a location of its own",
+    });
   return text.replace(only === 1 ? /^[ \t]*repo2-.*/gm : /^[ \t]*repo1?-.*/gm, "");
 }

@@ -2,6 +2,7 @@ import { fileURLToPath } from "node:url";
 import ts from "typescript";
 import { describe, expect, test } from "vitest";
 import { findDestructiveAdvice } from "../../../../tools/lint/destructive_advice.js";
+import { findHintsInText } from "../../../../tools/lint/hint_fields.js";
 import { findHostAdvice } from "../../../../tools/lint/host_advice.js";
 import { sourcesBelow } from "../../../../tools/lint/sources.js";
 import { findSqlAdvice } from "../../../../tools/lint/sql_advice.js";
@@ -29,6 +30,11 @@ describe("coding conventions", () => {
   // Use `repairHint`, `reinitHint` or `RECLONE_HINT`: see src/core/hints.ts.
   test("no hint advises deleting data without a check", () => {
     expect(findDestructiveAdvice(sources)).toEqual([]);
+  }, 60_000);
+
+  // Write `new CodedError(code, reason, { hint })`, and read it with `errorParts`: see src/platform/errors.ts.
+  test("a hint is a field, and is not parsed out of a message", () => {
+    expect(findHintsInText(sources)).toEqual([]);
   }, 60_000);
 
   test("every hint with SQL uses src/core/sql_hint.ts", () => {

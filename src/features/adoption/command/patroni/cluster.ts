@@ -80,7 +80,7 @@ export async function importCluster(request: ImportRequest): Promise<ImportedClu
   ];
   const twice = nodes.find(({ id }, i) => nodes.findIndex((node) => node.id === id) < i);
   if (twice !== undefined)
-    throw new CodedError("duplicate_node_id", `duplicate node name ${twice.id}. Hint: specify each node once.`);
+    throw new CodedError("duplicate_node_id", `duplicate node name ${twice.id}`, { hint: "specify each node once" });
 
   const members = nodes.filter(({ own }) => !own.has(pathKey("observer"))).length;
   const warnings: Warning[] = [];

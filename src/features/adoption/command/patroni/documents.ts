@@ -19,7 +19,7 @@ export interface PatroniDocument {
 }
 
 export function invalidInput(origin: string, detail: string, hint: string): CodedError {
-  return new CodedError("invalid_patroni_config", `could not import ${origin}: ${detail}. Hint: ${hint}.`);
+  return new CodedError("invalid_patroni_config", `could not import ${origin}: ${detail}`, { hint });
 }
 
 export function isTree(value: Value | undefined): value is Tree {

@@ -71,10 +71,9 @@ export async function reportNode(context: NodeContext, readWal: () => Promise<Lo
 
 export async function readOwnPiece(node: NodeConfig, wal: LocalWal, number: bigint, offset: number): Promise<Buffer> {
   if (node.tls === null && !(isLoopback(node.host) && process.platform === "linux"))
-    throw new CodedError(
-      "not_authenticated",
-      "WAL is not sent to a node that cannot be authenticated. Hint: enable TLS.",
-    );
+    throw new CodedError("not_authenticated", "WAL is not sent to a node that cannot be authenticated", {
+      hint: "enable TLS",
+    });
   const segment = await openSegment(wal, number);
   if (segment === null) return Buffer.alloc(0);
   const { handle } = segment;

@@ -100,10 +100,9 @@ export class LastCopyService {
 
   private refuseIfOpening(): void {
     if (this.progress().kind === "working")
-      throw new CodedError(
-        "in_progress",
-        "the recovery is already in progress. Hint: quorate status shows its progress.",
-      );
+      throw new CodedError("in_progress", "the recovery is already in progress", {
+        hint: "quorate status shows its progress",
+      });
   }
 
   private async plan(request: Request<"plan">): Promise<LastCopyResponse> {
@@ -133,12 +132,14 @@ export class LastCopyService {
     const { planning } = this;
     this.refuseIfOpening();
     if (planning?.request.plan !== id || !planning.request.verifies)
-      throw new CodedError("plan_outdated", "the sidecar no longer has the confirmed plan. Hint: repeat the command.");
+      throw new CodedError("plan_outdated", "the sidecar no longer has the confirmed plan", {
+        hint: "repeat the command",
+      });
     this.planning = null;
     const plan = await planning.plan;
     // The prompt may have been open for a long time.
     const obstacle = plan.json.obstacle ?? findObstacle(core.loop.state);
-    if (obstacle !== null) throw new CodedError(obstacle.code, `${obstacle.reason}. Hint: ${obstacle.next_step}.`);
+    if (obstacle !== null) throw new CodedError(obstacle.code, obstacle.reason, { hint: obstacle.next_step });
     const incarnation = this.chooseIncarnation();
     await markRecoveryPending(environment, incarnation);
     confirmed = { plan, incarnation, cause };

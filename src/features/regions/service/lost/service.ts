@@ -66,7 +66,7 @@ export class LostService {
 
   /** Resolves once a save has stopped writing files. */
   async close(): Promise<void> {
-    this.closed.abort(new CodedError("stopping", "the sidecar is stopping. Hint: repeat the command."));
+    this.closed.abort(new CodedError("stopping", "the sidecar is stopping", { hint: "repeat the command" }));
     await this.saving?.job.ended;
   }
 
@@ -191,10 +191,9 @@ export class LostService {
     if (this.state.durable.incarnation !== incarnation)
       throw new CodedError("data_replaced", "the node has rejoined, and its former data has been replaced");
     if (this.state.durable.forceRemoved !== true)
-      throw new CodedError(
-        "not_notified",
-        "no member has notified the node of its removal yet. Hint: restore its network connection to the members.",
-      );
+      throw new CodedError("not_notified", "no member has notified the node of its removal yet", {
+        hint: "restore its network connection to the members",
+      });
     while (!isSettled(this.state) && !isDown(this.state.volatile.postgres)) {
       const { fault } = this.state.volatile.postgres;
       progress(`waiting for PostgreSQL to start as a standby${fault === null ? "" : `: ${fault}`}`);
@@ -219,7 +218,8 @@ export class LostService {
         if (stall.hasPassed())
           throw new CodedError(
             "replay_stalled",
-            `WAL replay has stopped at ${formatLsn(replayed)}, before ${formatLsn(end)}. Hint: check the server log.`,
+            `WAL replay has stopped at ${formatLsn(replayed)}, before ${formatLsn(end)}`,
+            { hint: "check the server log" },
           );
         progress(`replaying, ${formatBytes(Number(end - replayed))} of WAL remaining`);
         await delay(WAIT_POLL_MS);
@@ -231,10 +231,9 @@ export class LostService {
     const { node } = this.parts;
     const path = join(this.root, incarnation, FILES[file]);
     if (file === "rows" && node.tls === null && !(isLoopback(node.host) && process.platform === "linux"))
-      throw new CodedError(
-        "not_authenticated",
-        `rows are not sent to a client that cannot be authenticated. Hint: enable TLS, or read ${path} on the node.`,
-      );
+      throw new CodedError("not_authenticated", "rows are not sent to a client that cannot be authenticated", {
+        hint: `enable TLS, or read ${path} on the node`,
+      });
     const handle = await open(path, "r");
     try {
       const { buffer, bytesRead } = await handle.read(Buffer.alloc(READ_BYTES), 0, READ_BYTES, offset);

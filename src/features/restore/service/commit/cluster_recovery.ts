@@ -7,7 +7,7 @@ import { documentOf } from "../../../../config/cluster_settings.js";
 import { type RecoveredSettings, type RecoveryNote, recoverSettings } from "../../../../config/recovered_settings.js";
 import { type StoredVersion, storedVersionOf } from "../../../../config/stored_configuration.js";
 import type { Term } from "../../../../core/wal/position.js";
-import { CodedError, errorMessage } from "../../../../platform/errors.js";
+import { CodedError, errorParts } from "../../../../platform/errors.js";
 import { formatDuration } from "../../../../platform/format.js";
 import { Periodic } from "../../../../platform/periodic.js";
 import { readCopyId } from "../../../../postgres/backup_repository/ownership.js";
@@ -75,9 +75,7 @@ export class ClusterRecovery {
         ? { notes: this.copyNotes(), refusal: await this.checkRefresh(copy) }
         : { notes: [], refusal: null };
     } catch (error) {
-      const [reason = "", nextStep = "fix the cause, then retry"] = errorMessage(error)
-        .replace(/\.$/, "")
-        .split(". Hint: ");
+      const { reason, hint: nextStep = "fix the cause, then retry" } = errorParts(error);
       return {
         notes: [],
         refusal: { code: error instanceof CodedError ? error.code : "source_not_ready", reason, nextStep },
@@ -132,7 +130,8 @@ export class ClusterRecovery {
     const section = isForeign ? "restore_from" : "backup";
     throw new CodedError(
       "backup_not_configured",
-      `the restored copy was prepared from the section ${section}, which has been removed. Hint: add it again.`,
+      `the restored copy was prepared from the section ${section}, which has been removed`,
+      { hint: "add it again" },
     );
   }
 

@@ -107,9 +107,8 @@ export class PreviousDataManager {
     } catch (cause) {
       throw new CodedError(
         "previous_wal_not_archived",
-        `could not archive the last WAL of ${dir}: ${errorMessage(cause)}. Hint: fix that and retry, or delete the ` +
-          "directory manually to lose its last transactions.",
-        { cause },
+        `could not archive the last WAL of ${dir}: ${errorMessage(cause)}`,
+        { hint: "fix that and retry, or delete the directory manually to lose its last transactions", cause },
       );
     }
   }

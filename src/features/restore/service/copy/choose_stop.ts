@@ -55,9 +55,9 @@ export async function chooseStop(search: StopSearch): Promise<ChosenStop> {
   if (drop !== undefined)
     throw new CodedError(
       "target_within_drop",
-      `could not restore to ${describeTarget(plan.request.target)}: ${drop.statement} in transaction ${drop.xid} took ` +
-        `effect at LSN ${formatLsn(drop.lsn)}, before later commits that this target includes. Hint: to stop before ` +
-        `the drop and those commits, use --to-lsn ${formatLsn(drop.lsn)} --before.`,
+      `could not restore to ${describeTarget(plan.request.target)}: ${drop.statement} in transaction ${drop.xid} ` +
+        `took effect at LSN ${formatLsn(drop.lsn)}, before later commits that this target includes`,
+      { hint: `to stop before the drop and those commits, use --to-lsn ${formatLsn(drop.lsn)} --before` },
     );
   const avoided = open.firstAvoidable(backup.stop.lsn);
   return {

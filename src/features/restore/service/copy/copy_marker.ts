@@ -63,11 +63,9 @@ export class CopyStore {
       this.marker = await readIntactJsonFile(path, MARKER);
     } catch (error) {
       this.marker = null;
-      throw new CodedError(
-        "restore_marker_damaged",
-        `${errorMessage(error)}. ` +
-          `Hint: remove this file and the directory ${this.dataDir}.restored.*, then repeat the command.`,
-      );
+      throw new CodedError("restore_marker_damaged", errorMessage(error), {
+        hint: `remove this file and the directory ${this.dataDir}.restored.*, then repeat the command`,
+      });
     }
   }
 
@@ -85,7 +83,8 @@ export class CopyStore {
     if (await exists(swapMarkerPath(dataDir)))
       throw new CodedError(
         "restored_copy_in_use",
-        `could not remove the restored copy: a swap of ${dataDir} is unfinished. Hint: restart the sidecar.`,
+        `could not remove the restored copy: a swap of ${dataDir} is unfinished`,
+        { hint: "restart the sidecar" },
       );
     const dir = copyDirOf(dataDir, marker);
     // A full disk must not prevent the removal. Without pg_control, the copy does not count as complete either.

@@ -12,7 +12,7 @@ import {
   type RestorePlan,
   type RestoreRequest,
 } from "../../../../json_output/restored_copy.js";
-import { CodedError } from "../../../../platform/errors.js";
+import { CodedError, errorParts } from "../../../../platform/errors.js";
 import { formatMicros } from "../../../../platform/format.js";
 import { usableBackups } from "../../../../postgres/backup_repository/choose_backup.js";
 import type {
@@ -59,9 +59,9 @@ export async function planRestore(options: PlanOptions): Promise<RestorePlan> {
   return planFrom(contents, options).catch((error: unknown) => {
     const older = contents?.beforeUpgrade?.at(-1);
     if (older === undefined || !(error instanceof CodedError) || !NOT_COVERED.includes(error.code)) throw error;
-    const [reason] = error.message.split(" Hint: ");
-    const detail = `The backups up to ${older.label} are from an older major version of PostgreSQL.`;
-    throw new CodedError(error.code, `${reason} ${detail} Hint: ${OLDER_VERSION_HINT}`, { cause: error });
+    const { reason } = errorParts(error);
+    const detail = `The backups up to ${older.label} are from an older major version of PostgreSQL`;
+    throw new CodedError(error.code, `${reason}. ${detail}`, { hint: OLDER_VERSION_HINT, cause: error });
   });
 }
 
@@ -74,8 +74,9 @@ async function planFrom(contents: RepositoryContents | null, options: PlanOption
   if (own !== null && (contents.systemIdentifier ?? own.systemIdentifier) !== own.systemIdentifier)
     throw new CodedError(
       "backup_repository_mismatch",
-      `could not restore: the repository belongs to system ${contents.systemIdentifier}, but this cluster is system ` +
-        `${own.systemIdentifier}. Hint: check backup.stanza.`,
+      `could not restore: the repository belongs to system ${contents.systemIdentifier}, but this cluster is ` +
+        `system ${own.systemIdentifier}`,
+      { hint: "check backup.stanza" },
     );
   const leader = own !== null && [null, Number(own.history.timeline)].includes(request.timeline) ? own : null;
   const { history, branch } =
@@ -87,10 +88,9 @@ async function planFrom(contents: RepositoryContents | null, options: PlanOption
   checkNotAfter(request.target, { from, point, branch });
   const problem = point?.problem ?? null;
   if (problem !== null && request.target.kind === "latest")
-    throw new CodedError(
-      "archive_behind",
-      `could not restore to the end of the WAL: ${problem}. Hint: run quorate status, or specify an earlier target.`,
-    );
+    throw new CodedError("archive_behind", `could not restore to the end of the WAL: ${problem}`, {
+      hint: "run quorate status, or specify an earlier target",
+    });
   const atMs = request.target.kind === "time" ? Date.parse(request.target.time) : Number.NaN;
   const restores = request.target.kind === "time" && request.timeline === null ? await leader?.restores?.() : undefined;
   const warnings = discardedCommitsWarning(restores ?? [], atMs);
@@ -116,12 +116,13 @@ async function planFrom(contents: RepositoryContents | null, options: PlanOption
 /** A copy that is refreshed by a script would otherwise get the same old data every time. */
 function checkUpgraded({ upgradedTo }: RepositoryContents, { leader, request }: PlanOptions): RestorePlan["warnings"] {
   if (upgradedTo === undefined) return [];
-  const message =
+  const reason =
     `the repository's cluster was upgraded to PostgreSQL ${upgradedTo}, so this node can restore no commit since that ` +
-    `upgrade. Hint: for those commits, restore on empty nodes with PostgreSQL ${upgradedTo}`;
+    "upgrade";
+  const hint = `for those commits, restore on empty nodes with PostgreSQL ${upgradedTo}`;
   if (leader !== null && request.target.kind === "latest")
-    throw new CodedError("major_version_mismatch", `could not restore to the end of the WAL: ${message}.`);
-  return [{ code: "ends_at_upgrade", message }];
+    throw new CodedError("major_version_mismatch", `could not restore to the end of the WAL: ${reason}`, { hint });
+  return [{ code: "ends_at_upgrade", message: `${reason}. Hint: ${hint}` }];
 }
 
 /** A second attempt with a later time would otherwise return the same data as the first, without any sign of why. */
@@ -162,8 +163,8 @@ async function readArchivedHistory(repository: ReadOnlyRepository, timeline: Ter
   if (file?.kind === "history") return file.history;
   throw new CodedError(
     "timeline_not_found",
-    `could not restore: the archive has no valid history file of timeline ${timeline}. Hint: choose another ` +
-      "timeline with --timeline.",
+    `could not restore: the archive has no valid history file of timeline ${timeline}`,
+    { hint: "choose another timeline with --timeline" },
   );
 }
 
@@ -177,13 +178,14 @@ export function candidateBackups(
   const usable = usableBackups(backups, history, branch === null ? { kind: "latest" } : { kind: "lsn", lsn: branch });
   const chosen = usable.filter((backup) => label === null || backup.label === label);
   if (chosen.length > 0) return chosen;
-  const hint = "Hint: run quorate backup list";
+  const hint = "run quorate backup list";
   if (label !== null && !backups.some((backup) => backup.label === label))
-    throw new CodedError("backup_not_found", `could not restore: the repository has no backup ${label}. ${hint}.`);
+    throw new CodedError("backup_not_found", `could not restore: the repository has no backup ${label}`, { hint });
   throw new CodedError(
     "no_backup",
     `could not restore: ${label === null ? "no backup is" : `backup ${label} is not`} in the history of timeline ` +
-      `${history.timeline}. ${hint}, and select an abandoned branch with --timeline.`,
+      `${history.timeline}`,
+    { hint: `${hint}, and select an abandoned branch with --timeline` },
   );
 }
 
@@ -223,7 +225,7 @@ function checkNotAfter(target: RecoveryTarget, { from, point, branch }: Range): 
   throw new CodedError(
     "target_in_future",
     `could not restore to ${describeTarget(target)}: it is in the future. The recoverable range is from ${from} to ` +
-      `at most ${formatMicros(now)}${end === null ? "" : ` (LSN ${formatLsn(end)})`}. Hint: check the time zone, or ` +
-      "use --to latest.",
+      `at most ${formatMicros(now)}${end === null ? "" : ` (LSN ${formatLsn(end)})`}`,
+    { hint: "check the time zone, or use --to latest" },
   );
 }

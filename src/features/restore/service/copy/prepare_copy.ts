@@ -95,7 +95,8 @@ export async function prepareCopy(job: Preparation): Promise<CopyMarker & { read
     throw new CodedError(
       "target_not_reached",
       `could not restore to ${describeTarget(plan.request.target)}: it is after LSN ${plan.branch_lsn}, where a ` +
-        "timeline without archived WAL begins. Hint: use --to latest.",
+        "timeline without archived WAL begins",
+      { hint: "use --to latest" },
     );
   if (plan.source === "restore_from") await markAsCopy(dir, plan.id, job.host.user);
   return { ...marker, reached: { ...reached, warnings: warningsOf(marker, reached, backups) } };
@@ -260,8 +261,8 @@ async function notReached(job: Preparation, wal: WalSource, dir: string, backups
       `or damaged. The recoverable range is from ${plan.recoverable_from} to LSN ${formatLsn(end)}` +
       (last === null ? "" : `, with the last commit at ${last.time} (transaction ${last.xid})`) +
       (later === undefined ? "" : `, and again from ${timeOf(later.stoppedAtMs)}`) +
-      (later?.isDamaged === true ? ` with --backup ${later.label}, which is damaged` : "") +
-      ". Hint: choose a target in this range.",
+      (later?.isDamaged === true ? ` with --backup ${later.label}, which is damaged` : ""),
+    { hint: "choose a target in this range" },
   );
 }
 
@@ -290,8 +291,8 @@ export async function startCopy(
   await server.kill();
   throw new CodedError(
     "restored_copy_changed",
-    `the restored copy in ${dir} ends at LSN ${formatLsn(lsn)} instead of ${marker.reached.lsn}. Hint: discard it, ` +
-      "and restore again.",
+    `the restored copy in ${dir} ends at LSN ${formatLsn(lsn)} instead of ${marker.reached.lsn}`,
+    { hint: "discard it, and restore again" },
   );
 }
 

@@ -48,7 +48,7 @@ const REMOVED_PARAMETERS = [
 export async function restoreBackup(options: RestoreBackupOptions): Promise<void> {
   const { repository, label, dir, user, nodeDataDir, signal, onProgress } = options;
   if (await exists(dir))
-    throw new CodedError("foreign_directory", `could not restore into ${dir}: it exists. Hint: move it away.`);
+    throw new CodedError("foreign_directory", `could not restore into ${dir}: it exists`, { hint: "move it away" });
   const tablespacesDir = newTablespacesDir(dir);
   const subdirectory = `${RESTORED_SUBDIR_PREFIX}${tablespacesDir.slice(-12)}`;
   const own = nodeDataDir === null ? [] : await listExternalDirs(nodeDataDir);
@@ -110,7 +110,8 @@ async function checkLinks(dir: string, expected: readonly ExternalDir[]): Promis
     throw new CodedError(
       "foreign_link",
       `could not use the restored backup: ${foreign.link} is a symbolic link to ${foreign.path}, which another ` +
-        "server may use. Hint: make the backup tool restore links as ordinary files and directories.",
+        "server may use",
+      { hint: "make the backup tool restore links as ordinary files and directories" },
     );
 }
 

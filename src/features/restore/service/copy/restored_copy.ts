@@ -250,7 +250,9 @@ export class RestoredCopy {
 
   private checkNotTaken(): void {
     if (this.isTaken)
-      throw new CodedError("restored_copy_in_use", "the restored copy is being committed. Hint: run quorate status.");
+      throw new CodedError("restored_copy_in_use", "the restored copy is being committed", {
+        hint: "run quorate status",
+      });
   }
 
   private async checkCanPrepare(plan: RestorePlan): Promise<void> {
@@ -259,15 +261,16 @@ export class RestoredCopy {
     if (this.preparation?.error === null)
       throw new CodedError(
         "restore_running",
-        `a restore to ${describeTarget(this.preparation.plan.request.target)} is running. Hint: wait for it, or run ` +
-          "quorate restore --discard.",
+        `a restore to ${describeTarget(this.preparation.plan.request.target)} is running`,
+        { hint: "wait for it, or run quorate restore --discard" },
       );
     this.options.source(plan.source);
     if (plan.major !== null && plan.major !== binaries.major)
       throw new CodedError(
         "major_version_mismatch",
         `the backup is from PostgreSQL ${plan.major}, but ${binaries.binDir} contains PostgreSQL ` +
-          `${binaries.version}. Hint: set postgres.bin_dir.`,
+          `${binaries.version}`,
+        { hint: "set postgres.bin_dir" },
       );
     if (!(await hasData(dataDir))) return;
     // An existing copy is continued or removed first.
@@ -367,14 +370,15 @@ function notReadable(): CodedError {
   return new CodedError(
     "restored_copy_not_readable",
     "could not connect to the restored copy: hot standby cannot begin while a transaction with more than 64 " +
-      "subtransactions is open. The copy can still be committed. Hint: to inspect one, choose a target before or " +
-      "well after that transaction.",
+      "subtransactions is open. The copy can still be committed",
+    { hint: "to inspect one, choose a target before or well after that transaction" },
   );
 }
 
 function notReady(): CodedError {
   return new CodedError(
     "restored_copy_not_ready",
-    "this node has no complete restored copy, or another one than was requested. Hint: run quorate restore --status.",
+    "this node has no complete restored copy, or another one than was requested",
+    { hint: "run quorate restore --status" },
   );
 }

@@ -62,8 +62,9 @@ async function databasesToUnversion({ binDir, version }: Binaries, { databases }
   if (storing === undefined) return versioned.map(({ name }) => name);
   throw new CodedError(
     "target_release_too_old",
-    `database ${JSON.stringify(storing.name)} stores composite values with column versions, which PostgreSQL ${version} ` +
-      "does not support. Hint: install its latest minor release.",
+    `database ${JSON.stringify(storing.name)} stores composite values with column versions, which PostgreSQL ` +
+      `${version} does not support`,
+    { hint: "install its latest minor release" },
   );
 }
 

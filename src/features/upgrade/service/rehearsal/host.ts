@@ -25,20 +25,19 @@ const NEW_PROGRAMS = [...OLD_PROGRAMS, "pg_upgrade", "pg_dump", "pg_dumpall", "p
 
 /** Returns the binaries that the sidecar selects for data of this version. */
 export async function findTargetBinaries({ postgres }: NodeConfig, start: SafeStartOptions, major: number) {
-  const hint = `Hint: install PostgreSQL ${major} with its client programs. If postgres.bin_dir is set, or the packages are not the distribution's, also set postgres.upgrade_bin_dir and run quorate reload --all.`;
+  const hint = `install PostgreSQL ${major} with its client programs. If postgres.bin_dir is set, or the packages are not the distribution's, also set postgres.upgrade_bin_dir and run quorate reload --all`;
   const configured = postgres.upgrade_bin_dir ?? postgres.bin_dir;
   const sources = ["distribution", "path"] as const;
   const binaries = await findBinaries({ configured, user: start.user, major, sources }).catch((cause: unknown) => {
     const detail = cause instanceof InvalidBinDir ? `: ${cause.detail}` : "";
-    throw new CodedError("postgres_not_installed", `could not find PostgreSQL ${major}${detail}. ${hint}`, { cause });
+    throw new CodedError("postgres_not_installed", `could not find PostgreSQL ${major}${detail}`, { hint, cause });
   });
   const old = OLD_PROGRAMS.map((name) => join(start.binaries.binDir, name));
   for (const path of [...old, ...NEW_PROGRAMS.map((name) => join(binaries.binDir, name))])
     if (!(await isExecutable(path)))
-      throw new CodedError(
-        "postgres_not_installed",
-        `could not find ${path}. Hint: install all programs of PostgreSQL.`,
-      );
+      throw new CodedError("postgres_not_installed", `could not find ${path}`, {
+        hint: "install all programs of PostgreSQL",
+      });
   return binaries;
 }
 
@@ -52,7 +51,7 @@ export async function checkUpgradeHost(
   for (const repository of [start.repository, start.second]) {
     const host = { user: start.user, major: binaries.major, access: "write" } as const;
     const [problem] = repository === undefined ? [] : await checkHost(repository.config, host);
-    if (problem !== undefined) throw new CodedError(problem.code, problem.message);
+    if (problem !== undefined) throw new CodedError(problem.code, problem.reason, { hint: problem.hint });
   }
   const mode = await guardMode(node.postgres.commit_guard, start.dataDir);
   if (mode === false) return;
@@ -62,13 +61,13 @@ export async function checkUpgradeHost(
   if (typeof verdict === "string") return;
   // A node that has no usable module now loses no protection.
   if (mode === "auto" && typeof (await verifier.verify(start)) !== "string") return;
-  throw new CodedError(verdict.code, `${verdict.text}. Hint: ${verdict.next}, or set postgres.commit_guard: false.`);
+  throw new CodedError(verdict.code, verdict.text, { hint: `${verdict.next}, or set postgres.commit_guard: false` });
 }
 
 /** The swap follows the decision, so whatever could prevent it must be found here. */
 export async function checkLayout(dataDir: string): Promise<void> {
   const refuse = (reason: string, hint = "use quorate migrate") => {
-    throw new CodedError("layout_unsupported", `${reason}. Hint: ${hint}.`);
+    throw new CodedError("layout_unsupported", reason, { hint });
   };
   if (await isMountPoint(dataDir)) refuse(`${dataDir} is a mount point`, "mount the disk on the parent directory");
   await access(dirname(dataDir), constants.W_OK).catch((error: unknown) =>

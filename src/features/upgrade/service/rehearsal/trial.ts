@@ -72,8 +72,8 @@ async function trySettings(start: SafeStartOptions): Promise<void> {
   const reasons = refusals.map(({ key, detail, text }) => `${["postgres", ...key].join(".")}: ${detail ?? text}`);
   throw new CodedError(
     "setting_refused",
-    `PostgreSQL ${start.binaries.major} rejects the configuration: ${reasons.join("; ")}. Hint: install what is ` +
-      "missing, or remove these settings.",
+    `PostgreSQL ${start.binaries.major} rejects the configuration: ${reasons.join("; ")}`,
+    { hint: "install what is missing, or remove these settings" },
   );
 }
 
@@ -107,16 +107,16 @@ async function startTrialServer(
 async function tryDatabase(session: SqlRunner, database: string, before: readonly CollationVersion[]): Promise<void> {
   for (const { probin } of await session.query<{ probin: string }>(LIBRARIES))
     await session.query(`load ${escapeLiteral(probin)}`).catch((cause: unknown) => {
-      const hint = "Hint: install the extension for the new version.";
-      throw new CodedError("library_missing", `database ${database} needs a library: ${errorMessage(cause)}. ${hint}`);
+      const hint = "install the extension for the new version";
+      throw new CodedError("library_missing", `database ${database} needs a library: ${errorMessage(cause)}`, { hint });
     });
   for (const { oid } of await session.query<{ oid: number }>(DICTIONARIES))
     await session.query(USE_DICTIONARY, [oid]).catch((cause: unknown) => {
       if (hasCode(cause, INTERNAL_ERROR)) return;
       throw new CodedError(
         "dictionary_missing",
-        `could not use a text search dictionary of database ${database}: ${errorMessage(cause)}. Hint: copy its ` +
-          "files to the directory tsearch_data of the new version.",
+        `could not use a text search dictionary of database ${database}: ${errorMessage(cause)}`,
+        { hint: "copy its files to the directory tsearch_data of the new version" },
       );
     });
   for (const { name, version } of await session.query<CollationVersion>(COLLATION_VERSIONS)) {
@@ -125,7 +125,8 @@ async function tryDatabase(session: SqlRunner, database: string, before: readonl
       throw new CodedError(
         "collation_mismatch",
         `collation ${JSON.stringify(name)} of database ${database} would change from version ${old} to ${version}, ` +
-          "which can corrupt indexes. Hint: install a build with the same collation library, or use quorate migrate.",
+          "which can corrupt indexes",
+        { hint: "install a build with the same collation library, or use quorate migrate" },
       );
   }
 }
