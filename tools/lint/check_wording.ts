@@ -3,7 +3,8 @@ import { sourcesBelow } from "./sources.js";
 import { wordingAssertions } from "./wording.js";
 
 const prefixes = process.argv.length > 2 ? process.argv.slice(2) : ["test/"];
-const violations = wordingAssertions(sourcesBelow("src"), ["test", "tools"].flatMap(sourcesBelow)).filter(({ path }) =>
+const tests = [...sourcesBelow("test"), ...sourcesBelow("tools")];
+const violations = wordingAssertions(sourcesBelow("src"), tests).filter(({ path }) =>
   prefixes.some((prefix) => path.startsWith(prefix)),
 );
 for (const { path, line, phrase } of violations)

@@ -9,11 +9,11 @@ export interface Source {
 
 const ROOT = fileURLToPath(new URL("../../", import.meta.url));
 
-/** Returns the TypeScript files under `dir`, excluding generated code. A missing directory has none. */
-export function sourcesBelow(dir: string): readonly Source[] {
+/** Returns the files of one language under `dir`, excluding generated code. A missing directory has none. */
+export function sourcesBelow(dir: string, suffix = ".ts"): readonly Source[] {
   if (!existsSync(`${ROOT}${dir}`)) return [];
   return readdirSync(`${ROOT}${dir}`, { recursive: true, encoding: "utf8" })
     .map((name) => `${dir}/${name.replaceAll("\\", "/")}`)
-    .filter((path) => path.endsWith(".ts") && !path.startsWith("src/grpc/gen/"))
+    .filter((path) => path.endsWith(suffix) && !path.startsWith("src/grpc/gen/"))
     .map((path) => ({ path, text: readFileSync(`${ROOT}${path}`, "utf8") }));
 }

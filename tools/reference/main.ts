@@ -15,12 +15,13 @@ import { statusCodeFiles } from "./status_codes.js";
 const ROOT = new URL("../../", import.meta.url);
 
 const sources = sourcesBelow("src");
+const scripts = sourcesBelow("src", ".sh");
 const schema = annotatedSchema();
 const files = {
   "docs/reference/configuration.md": configurationPage(configurationKeys(schema)),
   "docs/reference/quorate.schema.json": `${JSON.stringify(jsonSchema(schema), null, 2)}\n`,
   "docs/reference/metrics.md": await metricsPage(sources),
-  "docs/reference/log-events.md": logEventsPage(logEvents(sources), LOG_EVENT_MEANINGS),
+  "docs/reference/log-events.md": logEventsPage(logEvents([...sources, ...scripts]), LOG_EVENT_MEANINGS),
   "docs/reference/parameters-set.md": parametersPage(parametersSet(), PARAMETER_REASONS),
   "docs/reference/cli.md": cliPage(readCommandTree()),
   ...statusCodeFiles(),

@@ -27,7 +27,7 @@ runs:
           gcc make libc6-dev postgresql-server-dev-{15,18} "postgresql-server-dev-$MAJOR" postgresql-15-cron postgresql-15-hll \
           pgbouncer haproxy pgbackrest patroni python3-etcd etcd-server tcpdump nftables \
           prometheus pyflakes3 rumur spin ruby golang-go golang-github-jackc-pgx-v4-dev default-jdk-headless libhikaricp-java \
-          libpostgresql-jdbc-java python3-psycopg
+          libpostgresql-jdbc-java python3-psycopg shellcheck
         # docker-compose.yml needs its port.
         sudo systemctl stop pgbouncer
         echo "QUORATE_TEST_POSTGRES=/usr/lib/postgresql/$MAJOR/bin" >> "$GITHUB_ENV"
