@@ -53,6 +53,9 @@ const RESTART_DELAY_MS = 5_000;
 
 const EXIT_TIMEOUT_MS = 100;
 const EXPIRED_REASON = "it expired because the sidecar did not renew it in time";
+const UNSUPPORTED =
+  "could not start the fencing watchdog: it requires Linux with /proc. PostgreSQL keeps running if this sidecar " +
+  "dies or hangs.";
 
 /** The values last sent to the watchdog. */
 interface SentState extends Omit<WatchdogUpdate, "allowanceMs"> {
@@ -91,7 +94,11 @@ export class FencingWatchdog {
    * @param renewal the initial deadline and restart record.
    */
   static async start(options: FencingWatchdogOptions, renewal: WatchdogUpdate): Promise<FencingWatchdog> {
-    const watchdog = new FencingWatchdog(options, HAS_PROC ? await bootId() : "", renewal);
+    if (!HAS_PROC) {
+      options.warn(UNSUPPORTED, undefined);
+      return new FencingWatchdog(options, "", renewal);
+    }
+    const watchdog = new FencingWatchdog(options, await bootId(), renewal);
     const before = await readWatchdogPids(options.stateDir);
     await watchdog.spawnProcess(before);
     for (const earlier of before) signal(earlier, "SIGKILL");
@@ -110,7 +117,7 @@ export class FencingWatchdog {
     if (this.stopped) return;
     const next = sentState(update, nowMs, this.lastSent.untilMs);
     const isExpired = next.untilMs === 0 && (next.onExpiry === "suspend" || next.onExpiry === "hold");
-    if (this.child === null && update.allowanceMs !== null) this.restart(next, nowMs);
+    if (HAS_PROC && this.child === null && update.allowanceMs !== null) this.restart(next, nowMs);
     else this.sendIfChanged(next);
     if (isExpired && !this.hasSuspended) this.suspend();
     this.hasSuspended = isExpired;
