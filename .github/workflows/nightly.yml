@@ -95,3 +95,24 @@ jobs:
       - run: kind create cluster --config test/deployment/kubernetes/cluster/kind.yaml --wait 5m
       - run: kind load docker-image --name quorate "$QUORATE_TEST_KUBERNETES_IMAGE" "$QUORATE_TEST_KUBERNETES_RELEASED_IMAGE"
       - run: npm run -s test:kubernetes
+
+  # The demo needs /proc. The quick start must get as far as reporting that, and must leave nothing behind.
+  macos:
+    name: Demo on macOS
+    runs-on: macos-15
+    timeout-minutes: 15
+    steps:
+      - uses: actions/checkout@v6
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 24
+          cache: npm
+      - run: npm ci --no-audit --no-fund
+      - name: The demo reports that the platform is not supported
+        run: |
+          status=0
+          npm run -s demo -- --dir "$RUNNER_TEMP/demo" -o json 2>error.log || status=$?
+          cat error.log
+          test "$status" = 1
+          grep -q unsupported_platform error.log
+          test ! -e "$RUNNER_TEMP/demo"

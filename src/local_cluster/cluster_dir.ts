@@ -1,6 +1,7 @@
 import { chmod, mkdir, mkdtemp, readdir, readFile, realpath, rm, stat, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
+import { readEntry } from "./proc_files.js";
 import { LocalClusterError } from "./waiting.js";
 
 /** The files of a local cluster. Paths have symbolic links resolved, so that they match those in /proc. */
@@ -28,6 +29,12 @@ export function clusterPathsAt(dir: string): ClusterPaths {
 
 /** Creates the cluster directory: `requestedDir`, which must be empty or not exist, or else a temporary one. */
 export async function createClusterDir(requestedDir: string | undefined): Promise<ClusterPaths> {
+  if (readEntry(process.pid) === null)
+    throw new LocalClusterError(
+      "could not create a local cluster: it requires Linux with /proc to find and stop its processes. Hint: use a " +
+        "Linux container or virtual machine, or start a cluster with Docker Compose (docs/installation/docker.md).",
+      "unsupported_platform",
+    );
   const dir = await realpath(requestedDir === undefined ? await createTempDir() : await createEmptyDir(requestedDir));
   const paths = clusterPathsAt(dir);
   try {
