@@ -11,6 +11,9 @@ env:
   RELEASE_REGISTRY: ${{ vars.RELEASE_REGISTRY }}
 
 jobs:
+  gate:
+    uses: ./.github/workflows/gate.yml
+
   build:
     runs-on: ubuntu-24.04
     timeout-minutes: 60
@@ -82,7 +85,7 @@ jobs:
 
   # Of the dependencies, only tsx and the option parser run with write access to the registry.
   publish:
-    needs: [build, demo, images]
+    needs: [gate, build, demo, images]
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     environment: release
