@@ -1,0 +1,13 @@
+import { writeFileSync } from "node:fs";
+
+/**
+ * Sets the name that `top` and `pgrep` show, which is otherwise `node` or `MainThread`. `process.title` would also
+ * overwrite the command line, from which the package scripts determine which installed versions are still in use.
+ */
+export function setProcessName(name: string): void {
+  try {
+    writeFileSync("/proc/self/comm", name);
+  } catch {
+    // /proc is missing or read-only. Nothing depends on the name.
+  }
+}
