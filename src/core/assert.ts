@@ -12,8 +12,3 @@ export class InvariantBroken extends Error {
 export function assert(condition: boolean, message: string | (() => string)): asserts condition {
   if (!condition) throw new InvariantBroken(typeof message === "string" ? message : message());
 }
-
-/** Makes a switch over a union exhaustive: an unhandled member is a compile error. */
-export function unreachable(value: never): never {
-  throw new InvariantBroken(`unreachable: ${String(value)}`);
-}
