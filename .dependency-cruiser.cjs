@@ -210,7 +210,7 @@ const directoryRules = Object.entries(MAY_IMPORT).map(([directory, allowed]) => 
 
 /** These run outside a sidecar, and need neither its adapters nor the command line. */
 const STANDALONE = {
-  feed: ["core/wal/lsn", "postgres/session/(scram_client|database_of_uri)"],
+  feed: ["core/wal/lsn", "postgres/session/(saslprep_client|scram_client|database_of_uri)"],
   migration: [
     "core/lookup",
     "features/feed",
@@ -219,7 +219,14 @@ const STANDALONE = {
     "postgres/session/scram_verifier",
     "postgres/sql/(authentication|migration_state)",
   ],
-  pooler: ["core", "config", "platform", "platform/(telemetry/log|tls)", "grpc/route_client"],
+  pooler: [
+    "core",
+    "config",
+    "platform",
+    "platform/(telemetry/log|tls)",
+    "grpc/route_client",
+    "postgres/session/saslprep_client",
+  ],
 };
 
 const part = (names) => target(`features/[^/]+/(${names})`);

@@ -1,9 +1,10 @@
 /** Opens a feed's connections to one node. */
-import { Client, type ClientConfig } from "pg";
+import type { Client, ClientConfig } from "pg";
 import { hostResolver, ResolvingSocket } from "../../platform/host_resolver.js";
 import { setDatabaseFromUri } from "../../postgres/session/database_of_uri.js";
 import { requireLiveServer, requireResponse } from "../../postgres/session/deadline.js";
 import { destroyClient } from "../../postgres/session/destroy_client.js";
+import { SaslPrepClient } from "../../postgres/session/saslprep_client.js";
 import { ScramClient } from "../../postgres/session/scram_client.js";
 import type { Address, Login } from "./login.js";
 
@@ -79,13 +80,18 @@ export async function openSession({ uri, logins }: Address, slot: string, kind: 
   const all = logins === null ? [] : await logins();
   for (const login of all) {
     try {
-      return await connect(uriWithLogin(uri, login), slot, kind, login.password === null ? Client : ScramClient);
+      return await connect(
+        uriWithLogin(uri, login),
+        slot,
+        kind,
+        login.password === null ? SaslPrepClient : ScramClient,
+      );
     } catch (error) {
       const denied = error instanceof Error && "code" in error && ACCESS_DENIED_CODES.includes(String(error.code));
       if (!denied || login === all.at(-1)) throw error;
     }
   }
-  return connect(uri, slot, kind, Client);
+  return connect(uri, slot, kind, SaslPrepClient);
 }
 
 function uriWithLogin(uri: string, { user, password }: Login): string {

@@ -1,5 +1,6 @@
 import { Client, type ClientConfig } from "pg";
 import { traitsOf } from "../versions.js";
+import { SaslPrepClient } from "./saslprep_client.js";
 
 /**
  * Internals of `pg` that its type declarations omit. It calls a `_handle` method for each message
@@ -29,7 +30,7 @@ export interface ScramClientConfig extends ClientConfig {
 export class ScramRequired extends Error {}
 
 /** A client that authenticates only with SCRAM, which never reveals the password to an impostor at the address. */
-export class ScramClient extends Client {
+export class ScramClient extends SaslPrepClient {
   readonly #requiresBinding: boolean;
   #isServerVerified = false;
 

@@ -1,4 +1,5 @@
 import { createHash, createHmac, pbkdf2Sync, randomBytes } from "node:crypto";
+import { normalizePassword } from "./saslprep.js";
 
 /** PostgreSQL's default (RFC 7677). */
 export const ITERATIONS = 4096;
@@ -12,20 +13,15 @@ const HASH_BYTES = 32;
 /** A verifier with more iterations was not created by the sidecar, and checking it would block the event loop. */
 const ITERATIONS_MAX = 10 * ITERATIONS;
 const VERIFIER = /^SCRAM-SHA-256\$(\d{1,9}):([A-Za-z0-9+/=]+)\$/;
-const PRINTABLE_ASCII = /^[\x20-\x7e]+$/;
-/** Characters that SASLprep maps to a space, and those that it drops (RFC 4013, RFC 3454 C.1.2 and B.1). */
-const SPACES = /[\u00a0\u1680\u2000-\u200b\u202f\u205f\u3000]/g;
-const DROPPED = /\p{Default_Ignorable_Code_Point}/gu;
 
 /**
  * Computes the stored form of a password. The sidecar sends this instead, so that the password appears in no server
  * log.
  */
 export function scramVerifier(password: string, iterations: number, salt: Buffer = randomBytes(SALT_BYTES)): string {
-  const salted = pbkdf2Sync(saslPrep(password), salt, iterations, HASH_BYTES, "sha256");
-  const storedKey = createHash("sha256").update(hmac(salted, "Client Key")).digest("base64");
-  const serverKey = hmac(salted, "Server Key").toString("base64");
-  return `SCRAM-SHA-256$${iterations}:${salt.toString("base64")}$${storedKey}:${serverKey}`;
+  const { storedKey, serverKey } = scramKeys(password, iterations, salt);
+  const keys = `${storedKey.toString("base64")}:${serverKey.toString("base64")}`;
+  return `SCRAM-SHA-256$${iterations}:${salt.toString("base64")}$${keys}`;
 }
 
 /**
@@ -57,10 +53,15 @@ export function passwordCertainlyWrong(verifier: string | null, password: string
   return iterations !== undefined && Number(iterations) <= ITERATIONS_MAX && !passwordMatches(verifier, password);
 }
 
-/** Normalizes the password as libpq does (SASLprep). */
-function saslPrep(password: string): string {
-  if (PRINTABLE_ASCII.test(password)) return password;
-  return password.replace(SPACES, " ").replace(DROPPED, "").normalize("NFKC");
+/** RFC 5802, section 3. */
+export function scramKeys(password: string, iterations: number, salt: Buffer) {
+  const salted = pbkdf2Sync(normalizePassword(password), salt, iterations, HASH_BYTES, "sha256");
+  const clientKey = hmac(salted, "Client Key");
+  return {
+    clientKey,
+    storedKey: createHash("sha256").update(clientKey).digest(),
+    serverKey: hmac(salted, "Server Key"),
+  };
 }
 
 export function hmac(key: Buffer, text: string): Buffer {

@@ -1,6 +1,6 @@
 /** Reads from a PostgreSQL server what the Quorate configuration must preserve so that nothing changes for clients. */
 
-import pg from "pg";
+import type pg from "pg";
 import { commaSeparated, literal, psqlCommand, sql } from "../../../core/sql_hint.js";
 import { errorMessage, hasCode } from "../../../platform/errors.js";
 import { hostResolver, ResolvingSocket } from "../../../platform/host_resolver.js";
@@ -11,6 +11,7 @@ import { setDatabaseFromUri } from "../../../postgres/session/database_of_uri.js
 import { requireLiveServer, requireResponse } from "../../../postgres/session/deadline.js";
 import { destroyClient } from "../../../postgres/session/destroy_client.js";
 import { DATABASE_REFUSED, FALLBACK_DATABASE } from "../../../postgres/session/local_connector.js";
+import { SaslPrepClient } from "../../../postgres/session/saslprep_client.js";
 import { foreignOptions } from "../../../postgres/session/startup_options.js";
 import { planLocalAccess } from "../decide/plan_local_access.js";
 import { readStoppedServerConfig } from "./plan_stopped.js";
@@ -92,7 +93,7 @@ export async function readAdoptionPlan(target: string): Promise<AdoptionPlan> {
 }
 
 function clientFor(config: pg.ClientConfig): pg.Client {
-  const client = new pg.Client({
+  const client = new SaslPrepClient({
     options: foreignOptions(),
     ...config,
     connectionTimeoutMillis: CONNECT_MS,

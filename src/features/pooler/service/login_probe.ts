@@ -3,6 +3,7 @@ import { readFile } from "node:fs/promises";
 import pg from "pg";
 import { errorMessage } from "../../../platform/errors.js";
 import { destroyClient } from "../../../postgres/session/destroy_client.js";
+import { SaslPrepClient } from "../../../postgres/session/saslprep_client.js";
 import type { HostPort } from "../decide/node_view.js";
 import { type DatabaseLine, FALLBACK, optionOf } from "./database_lines.js";
 import { errorFinding, type Finding, warningFinding } from "./finding.js";
@@ -97,7 +98,7 @@ async function runLookup(
   const password = await readPassword(bouncer, user);
   // The password must not go to a server that is verified less strictly than PgBouncer would.
   if (password === null || (configuredMode.startsWith("verify") && tls?.mode !== configuredMode)) return;
-  const client = new pg.Client({
+  const client = new SaslPrepClient({
     host,
     port,
     user,

@@ -28,6 +28,10 @@ describe("SCRAM verifier", () => {
       expect(passwordMatches(stored, "a secret")).toBe(false);
   });
 
+  test("uses a password unchanged if SASLprep rejects it", () => {
+    expect(passwordMatches(scramVerifier("a²₹", ITERATIONS_RANDOM), "a2₹")).toBe(false);
+  });
+
   test("normalizes a non-ASCII password as libpq does", () => {
     expect(passwordMatches(scramVerifier("pa\u0308ss\u00a0wort", ITERATIONS_RANDOM), "p\u00e4ss wort")).toBe(true);
   });
