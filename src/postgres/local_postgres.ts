@@ -273,7 +273,10 @@ export class LocalPostgres implements PostgresPort {
   private async attachOnceResumed(recorded: RecordedInstance, followers: readonly NodeIdentity[]): Promise<void> {
     const closing = this.lifecycle.closing.signal;
     const result = await inspectOnceResumed(recorded, this.options, closing);
-    if (typeof result !== "string") return this.attach(result, followers);
+    if (typeof result !== "string") {
+      this.syncStandbyNames.setVerified(recorded.facts.as.syncStandbyNames);
+      return this.attach(result, followers);
+    }
     if (closing.aborted) return;
     this.emergencyFence();
     this.options.report({ kind: "exited", reason: `could not reattach to the running PostgreSQL server: ${result}` });

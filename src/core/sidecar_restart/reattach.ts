@@ -131,6 +131,9 @@ function resumeAsLeader(ctx: StepContext, server: RunningPostgres, primary: Runn
       history: server.history,
       flushLsn: server.flushLsn,
       decidedMarker: server.flushLsn,
+      // Only a completely applied value is recorded. Otherwise the previous sidecar may have been reverting an external
+      // change, and the empty value makes the leader apply the setting again.
+      syncStandbyNames: recorded?.syncStandbyNames === primary.syncStandbyNames ? primary.syncStandbyNames : "",
       // Otherwise this sidecar would leave no restart record until the standbys have reconnected.
       quorumLsn: recorded?.quorumLsn ?? term.quorumLsn,
       // The previous sidecar admitted every node that is streaming.
@@ -185,9 +188,6 @@ function rebuildLeaderState(
     // A lower bound: the first record follows the start of the timeline, and a quorum has flushed it.
     firstRecord: timelineStart,
     quorumLsn: timelineStart,
-    // Empty, so that the leader applies the setting again. The previous sidecar may have been reverting an external
-    // change.
-    syncStandbyNames: "",
   };
 }
 
