@@ -62,7 +62,7 @@ test.for([
   await mkdir(join(directory, "conf.d"));
   await writeFile(join(directory, "conf.d", "more.conf"), text);
   expect(await checkHost(backup, { user, major: 15, access: "write" })).toMatchObject(
-    named === null ? [] : [{ code: "backup_setup_unsupported", message: expect.stringContaining(named) }],
+    named === null ? [] : [{ code: "backup_setup_unsupported", reason: expect.stringContaining(named) }],
   );
 });
 
