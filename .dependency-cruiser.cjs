@@ -210,7 +210,7 @@ const directoryRules = Object.entries(MAY_IMPORT).map(([directory, allowed]) => 
 
 /** These run outside a sidecar, and need neither its adapters nor the command line. */
 const STANDALONE = {
-  feed: ["core/wal/lsn", "postgres/session/(saslprep_client|scram_client|database_of_uri)"],
+  feed: ["core/wal/lsn", "postgres/session/(saslprep|saslprep_client|scram_client|database_of_uri)"],
   migration: [
     "core/lookup",
     "features/feed",

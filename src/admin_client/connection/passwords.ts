@@ -138,10 +138,11 @@ export async function warnIfPasswordRejected(
 ): Promise<void> {
   // If PostgreSQL is not running, the password cannot be verified, so do not warn.
   if (await login.acceptsPassword(superuserSocket(node), password).catch(() => true)) return;
+  const otherCause = /\P{ASCII}/u.test(password) ? ", or Quorate 0.5.0 or older hashed it differently from libpq" : "";
   writeLines(
     stderr,
     "warning: PostgreSQL rejects this password: the superuser role was changed with SQL, for example by " +
-      "restoring a dump of another server. Hint: use the new password, or restore this one by running " +
+      `restoring a dump of another server${otherCause}. Hint: use the new password, or restore this one by running ` +
       `${onLeader("quorate password --restore")}.`,
   );
 }

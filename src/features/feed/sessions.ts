@@ -1,9 +1,11 @@
 /** Opens a feed's connections to one node. */
 import type { Client, ClientConfig } from "pg";
+import { hasCode } from "../../platform/errors.js";
 import { hostResolver, ResolvingSocket } from "../../platform/host_resolver.js";
 import { setDatabaseFromUri } from "../../postgres/session/database_of_uri.js";
 import { requireLiveServer, requireResponse } from "../../postgres/session/deadline.js";
 import { destroyClient } from "../../postgres/session/destroy_client.js";
+import { legacyPassword, normalizePassword } from "../../postgres/session/saslprep.js";
 import { SaslPrepClient } from "../../postgres/session/saslprep_client.js";
 import { ScramClient } from "../../postgres/session/scram_client.js";
 import type { Address, Login } from "./login.js";
@@ -115,6 +117,18 @@ async function connect(uri: string, slot: string, kind: Kind, ClientClass: typeo
     ...(kind === "walsender" ? { replication: "database" } : {}),
   };
   const client = new ClientClass(config);
+  try {
+    return await logIn(client, uri);
+  } catch (error) {
+    if (!hasCode(error, WRONG_PASSWORD) || typeof client.password !== "string") throw error;
+    // The role may still have a verifier that version 0.5.0 or older computed.
+    const password = legacyPassword(client.password);
+    if (password === "" || password === normalizePassword(client.password)) throw error;
+    return logIn(Object.assign(new ClientClass(config), { password }), uri);
+  }
+}
+
+async function logIn(client: Client, uri: string): Promise<Client> {
   setDatabaseFromUri(client, uri);
   client.on("error", () => undefined);
   try {

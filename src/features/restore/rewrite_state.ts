@@ -31,6 +31,7 @@ import { SETTINGS_CREATE } from "../../postgres/rulesets/settings_table.js";
 import { emitRulesetMessage } from "../../postgres/rulesets/wal_message.js";
 import { SIDECAR_ROLE } from "../../postgres/session/local_connector.js";
 import { oneRow, type SqlRunner } from "../../postgres/session/runner.js";
+import { legacyPassword } from "../../postgres/session/saslprep.js";
 import { passwordMatches } from "../../postgres/session/scram_verifier.js";
 import { createSidecarRole, type FactsRow, ROLE_FACTS } from "../../postgres/sql/roles.js";
 import { LEADERSHIP_CREATE } from "../../postgres/sql/ruleset_schema.js";
@@ -130,7 +131,8 @@ export async function rewriteRoles(
   };
   if (superuser.name === null) await session.query(createSidecarRole(roles.superuser));
   const keepsPassword =
-    superuserPassword === PASSWORD_NOT_KNOWN || passwordMatches(superuser.verifier, superuserPassword);
+    superuserPassword === PASSWORD_NOT_KNOWN ||
+    [superuserPassword, legacyPassword(superuserPassword)].some((each) => passwordMatches(superuser.verifier, each));
   for (const repair of [
     repairSidecarRole(sidecar),
     repairReplicationRole(replication, expected),

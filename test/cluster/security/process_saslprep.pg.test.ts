@@ -57,6 +57,10 @@ test.each([
   ["a prohibited character", "a²\u200e"],
   ["right-to-left text", "\u05d0²\u05d1"],
   ["text in both directions", "\u05d0²a"],
+  ["text in both directions only after normalization", "\u05d0™\u05d1"],
+  ["a letter that becomes right-to-left", "a\u2135"],
+  ["a right-to-left letter that decomposes", "\u05d0\ufb2a"],
+  ["a character that Unicode 3.2 lacks until it is normalized", "b\u1d43"],
 ])("a password with %s matches PostgreSQL's verifier and logs in", async (_what, password) => {
   expect(passwordMatches(await setPassword(password), password)).toBe(true);
   await logIn(password);
