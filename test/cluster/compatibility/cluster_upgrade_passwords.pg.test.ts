@@ -64,7 +64,8 @@ test("non-ASCII passwords keep working after an upgrade from 0.5.0", await needs
 
   // Like a restore, this resets a superuser password that differs from the stored one.
   await cluster.killNodes(cluster.ids);
-  cluster.start(leader);
+  // The replay check does not model the state file that `--keep` writes.
+  cluster.start(leader, ["--record", cluster.recording("opened")]);
   await untilAdvised(cluster, "quorate force-remove");
   expect(await forceRemove(cluster, `--keep ${leader} --yes`)).toMatchObject({ ok: true });
   await logInWithNodePostgres(cluster, leader);
