@@ -97,7 +97,7 @@ export async function rewind(options: RewindOptions): Promise<void> {
 }
 
 /** The functions that a non-superuser needs on the source: https://www.postgresql.org/docs/current/app-pgrewind.html */
-const REWIND_FUNCTIONS = [
+export const REWIND_FUNCTIONS = [
   "pg_catalog.pg_ls_dir(text, boolean, boolean)",
   "pg_catalog.pg_stat_file(text, boolean)",
   "pg_catalog.pg_read_binary_file(text)",

@@ -10,6 +10,7 @@ import { HOST } from "../../../../src/local_cluster/plan.js";
 import { chownToUser } from "../../../../src/platform/os_user.js";
 import { runProgram } from "../../../../src/platform/run_program.js";
 import type { Binaries } from "../../../../src/postgres/binaries/binaries.js";
+import { REWIND_FUNCTIONS } from "../../../../src/postgres/clone/rewind_job.js";
 import { readControlData } from "../../../../src/postgres/data_directory/control_data.js";
 import { fence } from "../../../../src/postgres/server/fence.js";
 import { firstSkip, skipUnless } from "../../../support/runner/skip.js";
@@ -146,6 +147,11 @@ for (const [from, to] of TESTED_PAIRS) {
     // The leader creates this table in the background, and the reference must have it too.
     const history = "select to_regclass('quorate.leadership_history')";
     await expect.poll(() => cluster.queryValue(before.leader, history), { timeout: 120_000 }).not.toBeNull();
+    // Likewise, it grants these with the first checkpoint that a node requests.
+    await cluster.queryValue(
+      before.leader,
+      `grant execute on function ${REWIND_FUNCTIONS.join()} to quorate_replication`,
+    );
     const reference = await referenceServer(cluster, before.leader, disks.path, pair);
     const clones = countEvents(cluster, "swapped");
 
