@@ -100,6 +100,7 @@ test("nodes share one certificate, and every server presents its replacement wit
   const hasRejected = (id: string) => cluster.log(id).some(({ data }) => data.err === "setting_refused");
   await waitFor("all nodes to reject the key", HEAL_MS, () => cluster.ids.every(hasRejected));
   await untilServed(second);
+  expect(cluster.logEvents("n3", "postgres_tls_reloaded")).toHaveLength(1);
   for (const { dataDir } of cluster.plan.nodes)
     expect(await readFile(join(dataDir, "state/postgres/tls/ssl_cert_file"), "utf8")).toBe(second["tls.crt"]);
 
@@ -118,7 +119,8 @@ test("nodes share one certificate, and every server presents its replacement wit
   await untilServed(fourth);
 
   expect(await untilStatus(0)).toEqual(before);
-  expect(cluster.logEvents("n3", "postgres_tls_reloaded")).toHaveLength(3);
+  // Rejected files are checked repeatedly. If they are replaced during a check, the next check reloads once more.
+  expect(cluster.logEvents("n3", "postgres_tls_reloaded").length).toBeOneOf([3, 4]);
   expect((await run("pause")).code).toBe(0);
 
   const psql = join(binaries.binDir, "psql");
