@@ -10,6 +10,18 @@ import {
 import type { SafeStartOptions } from "../../../../src/postgres/server/start_options.js";
 import { tempDir } from "../../../support/temp_dir.js";
 
+// On the real disk, other processes can free as much space as a test uses.
+const disk = vi.hoisted(() => ({ bfree: 2 ** 30, bsize: 1 }));
+vi.mock("node:fs/promises", async (importOriginal) => ({
+  ...(await importOriginal<typeof import("node:fs/promises")>()),
+  statfs: async () => disk,
+}));
+
+async function addTable(dataDir: string, bytes: number): Promise<void> {
+  await writeFile(join(dataDir, "table"), Buffer.alloc(bytes, 1));
+  disk.bfree -= bytes;
+}
+
 it("sums file sizes under a directory without following symlinks, and stops at the limit", async () => {
   const rootDir = await tempDir();
   await mkdir(join(rootDir, "data/base/1"), { recursive: true });
@@ -38,7 +50,7 @@ it("measures the data size again when free disk space has changed, or after an h
   const [small, huge] = [32 * 2 ** 20, 2 ** 50].map((limitBytes) => new RejoinCheck({ binaries, dataDir }, limitBytes));
   if (small === undefined || huge === undefined) throw new Error("expected two checks");
   expect([await measuredBytes(small, 0), await measuredBytes(huge, 0)]).toEqual([0, 0]);
-  await writeFile(join(dataDir, "table"), Buffer.alloc(4 * 2 ** 20, 1));
+  await addTable(dataDir, 4 * 2 ** 20);
   expect(await measuredBytes(small, 59_000)).toBe(0);
   expect([await measuredBytes(small, 61_000), await measuredBytes(huge, 61_000)]).toEqual([4 * 2 ** 20, 0]);
   expect(await measuredBytes(huge, 3_600_001)).toBe(4 * 2 ** 20);
@@ -92,7 +104,7 @@ it("waits longer after a slow size measurement", async () => {
   };
   tookMs = 1_000;
   expect(await measuredBytes(0)).toBe(0);
-  await writeFile(join(dataDir, "table"), Buffer.alloc(4 * 2 ** 20, 1));
+  await addTable(dataDir, 4 * 2 ** 20);
   expect(await measuredBytes(190_000)).toBe(0);
   expect(await measuredBytes(210_000)).toBe(4 * 2 ** 20);
 });
