@@ -14,7 +14,9 @@ export const HISTORY_FORKED = "history_forked";
 export const COMMITS_DISCARDED = "commits_discarded";
 
 export const FORK_HINT =
-  "keep the data, which may be the only copy of these commits. Run quorate lost-commits to list them, then quorate readmit";
+  "keep the data, which may be the only copy of these commits. If the forced promotion was a rehearsal on a snapshot, " +
+  "readmit nothing, and see docs/operations/disaster-recovery.md. Otherwise run quorate lost-commits to list the " +
+  "commits, then quorate readmit";
 
 export function isForkProblem({ code }: { readonly code?: unknown }): boolean {
   return code === HISTORY_FORKED || code === COMMITS_DISCARDED;
