@@ -7,7 +7,7 @@ import type { CheckRequest, Endpoint, Finding } from "../../schema.js";
 import { firstValue, withSession } from "../session.js";
 import { WAL_RATE_SQL } from "../status.js";
 
-/** A third of the rate in docs/reference/benchmarks.md: the network may be slower, and tables may have more indexes. */
+/** Below the rate that `bench:move` reaches on two cores: the network may be slower, and tables may have more indexes. */
 const COPIED_BYTES_PER_S = 10 * MB;
 
 const SIZE =
