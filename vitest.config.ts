@@ -76,7 +76,7 @@ const PROJECTS: readonly Options[] = [
     setupFiles: ["test/support/runner/extra_ca.ts"],
     maxWorkers: WORKERS_THAT_WAIT,
   },
-  // These compare failover times within one run, so nothing else may run beside them.
+  // These compare failover times or depend on the default timeouts, so nothing else may run beside them.
   { ...withPostgres, name: "alone", include: ["test/**/*.alone.test.ts"], maxWorkers: 1 },
   {
     ...withPostgres,

@@ -1,4 +1,7 @@
-/** Short disturbances with the default timings. `npm run bench:transients` adds dropped packets and both proxies. */
+/**
+ * Short disturbances with the default timings. `npm run bench:transients` adds dropped packets and both proxies.
+ * Beside other clusters, a sidecar can need longer to start than these timings tolerate.
+ */
 import { expect, onTestFinished, test } from "vitest";
 import { coreTimings, DETECT_DEFAULT_MS } from "../../../src/config/derive.js";
 import { connect, disconnect } from "../../../src/local_cluster/client.js";
