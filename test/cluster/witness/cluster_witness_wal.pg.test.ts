@@ -72,9 +72,13 @@ test("a witness and a diverged node report the block, and give-up states the los
   await cluster.queryValue(lost, "create table later as select 'stranded_row'::text");
   await cluster.killNode(lost);
   cluster.start(diverged);
+  // A plan that is made during crash recovery lacks the witness's loss, so the sidecars refuse it.
   await cluster.untilStatus(
-    "the block",
-    ({ blocked }) => blocked?.code === "needs_catch_up" && blocked.stranded?.join() === WITNESS,
+    "the block after crash recovery",
+    ({ blocked, nodes }) =>
+      blocked?.code === "needs_catch_up" &&
+      blocked.stranded?.join() === WITNESS &&
+      nodes.some(({ id, postgres }) => id === diverged && postgres === "running"),
   );
 
   const { stdout } = await quorate(["give-up", lost, "--yes", "-o", "json", "-c", cluster.home.config]);
