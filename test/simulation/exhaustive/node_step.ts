@@ -171,6 +171,9 @@ export class NodeStep {
       case "checkpoint":
       case "discard_old":
         return;
+      // Safety must not depend on it: the promotion may end first. An interrupted one is searched as a crash.
+      case "emergency_fence":
+        return;
       case "clone":
         this.clone = action;
         this.cloneId = id;

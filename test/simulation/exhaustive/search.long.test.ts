@@ -25,6 +25,11 @@ describe("exhaustive search of a small cluster finds no invariant violation", ()
     );
 });
 
+// Only these scenarios leave operations pending, so only they reach the effects that interrupt one.
+it.each(SCENARIOS.filter(({ crashes }) => crashes > 0))("the first states of $name have no violation", (scenario) => {
+  expect(search(scenario, 5_000).violation).toBeNull();
+});
+
 it.each(SMALLEST.slice(0, 1))("a search fails if it is incomplete or reaches no commit", (scenario) => {
   expect(outcomeOf(search(scenario, 10))).toBe("INCOMPLETE");
   expect(outcomeOf(search({ ...scenario, attempts: 0 }))).toBe("VACUOUS");
