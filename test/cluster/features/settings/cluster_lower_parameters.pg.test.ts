@@ -21,12 +21,14 @@ const isShutDown = ({ state }: ControlData) => state === SHUT_DOWN;
 describe("lowering max_connections and related parameters", () => {
   const initial = { max_connections: "200", max_locks_per_transaction: "128", max_prepared_transactions: "5" };
   const shared = sharedCluster({ settings: initial });
-  let configured: Settings = {};
+  /** The cluster is replaced after a failed test, and then has the initial settings again. */
+  const configured = new Map<TestCluster, Settings>();
 
   /** Loads the settings on every node while PostgreSQL keeps running, and returns the leader. */
   async function configure(cluster: TestCluster, settings: Settings): Promise<string> {
-    configured = { ...configured, ...settings };
-    await cluster.configure(configured);
+    const all = { ...configured.get(cluster), ...settings };
+    configured.set(cluster, all);
+    await cluster.configure(all);
     const leader = await cluster.leader();
     for (const id of [...cluster.others(leader), leader]) {
       await cluster.stopSidecar(id);
@@ -46,7 +48,7 @@ describe("lowering max_connections and related parameters", () => {
     const { code, stdout, stderr } = await restart(cluster, "--all");
     expect(code, stderr).toBe(0);
     for (const id of cluster.ids)
-      for (const [name, value] of Object.entries(configured))
+      for (const [name, value] of Object.entries(configured.get(cluster) ?? {}))
         expect(await cluster.queryValue(id, `show ${name}`), `${name} on ${id}`).toBe(value);
     return JSON.parse(stdout) as RestartAllJson;
   }
