@@ -32,6 +32,8 @@ export interface Observations {
  */
 const NOISE: Partial<Record<Sample["resource"], number>> = {
   live_heap_mb: 1,
+  // V8 keeps optimizing rarely called functions for hours.
+  code_mb: 3,
   native_mb: 5,
   descriptors: 2,
   processes: 3,

@@ -15,6 +15,7 @@ export interface Sample {
     | "pid"
     | "memory_mb"
     | "live_heap_mb"
+    | "code_mb"
     | "native_mb"
     | "descriptors"
     | "processes"
@@ -61,10 +62,11 @@ async function sampleProcess(bench: Bench, owner: string, pid: number | null): P
   const status = await readFile(`/proc/${pid}/status`, "latin1");
   const probe = await ifExists(readFile(join(probeDir(bench), String(pid)), "utf8"));
   // A new process may not have run a full collection yet.
-  const used = probe === null ? [] : [JSON.parse(probe) as { heap: number; native: number }];
+  const used = probe === null ? [] : [JSON.parse(probe) as { heap: number; code: number; native: number }];
   return [
-    ...used.flatMap(({ heap, native }): Sample[] => [
+    ...used.flatMap(({ heap, code, native }): Sample[] => [
       { owner, resource: "live_heap_mb", value: heap / MB },
+      { owner, resource: "code_mb", value: code / MB },
       { owner, resource: "native_mb", value: native / MB },
     ]),
     { owner, resource: "pid", value: pid },

@@ -47,6 +47,7 @@ test("steady growth fails the run, and growth that levels off does not", () => {
   expect(failuresOf({}, "descriptors", (index) => 30 + index)).toEqual(["growth"]);
   expect(failuresOf({}, "live_heap_mb", (index) => 30 + index / 2)).toEqual(["growth"]);
   expect(failuresOf({}, "live_heap_mb", (index) => Math.min(36, 30 + index))).toEqual([]);
+  expect(failuresOf({}, "code_mb", (index) => 10 + 2 * index)).toEqual(["growth"]);
 });
 
 test("a sidecar may restart only in the first quarter", () => {
