@@ -24,6 +24,17 @@ export function trackKnownPositions(ctx: StepContext): void {
   const isOnTimeline =
     streaming && receiver?.term === term && flushLsn !== null && flushLsn > (switchPoint(ready.history) ?? LSN_ZERO);
   advance(ctx, term, isOnTimeline ? flushLsn : null, quorumLsn);
+  if (isOnTimeline && quorumLsn !== null) replaceSupersededBound(ctx, ready.history);
+}
+
+/**
+ * After a restore, the first backup switches the WAL segment, so an idle leader's quorum LSN raises no bound. The start of
+ * its timeline is committed too, and replaces a bound that describes this node's former data.
+ */
+function replaceSupersededBound(ctx: StepContext, history: History): void {
+  const { committed } = ctx.postgres.known;
+  if (committed !== null && !contains(history, committed))
+    advance(ctx, history.timeline, null, switchPoint(history) ?? null);
 }
 
 function advance(ctx: StepContext, term: Term, flushLsn: Lsn | null, quorumLsn: Lsn | null): void {
