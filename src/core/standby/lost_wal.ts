@@ -32,9 +32,10 @@ export function trackKnownPositions(ctx: StepContext): void {
  * its timeline is committed too, and replaces a bound that describes this node's former data.
  */
 function replaceSupersededBound(ctx: StepContext, history: History): void {
-  const { committed } = ctx.postgres.known;
-  if (committed !== null && !contains(history, committed))
-    advance(ctx, history.timeline, null, switchPoint(history) ?? null);
+  const { known } = ctx.postgres;
+  const lsn = switchPoint(history);
+  if (lsn === undefined || known.committed === null || contains(history, known.committed)) return;
+  ctx.setPostgres({ known: { ...known, committed: { timeline: history.timeline, lsn } } });
 }
 
 function advance(ctx: StepContext, term: Term, flushLsn: Lsn | null, quorumLsn: Lsn | null): void {
