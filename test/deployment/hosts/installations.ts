@@ -1,7 +1,9 @@
 /** The ways in which the test sets up a cluster. */
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { join } from "node:path";
+import { existsSync, realpathSync } from "node:fs";
+import { delimiter, join } from "node:path";
+import { readElf } from "../../../packaging/elf.js";
 import type { HostCluster } from "./cluster.js";
 import { ANSIBLE_DIR, PASSWORD } from "./controller.js";
 import type { Host } from "./engine.js";
@@ -100,11 +102,21 @@ export async function installSingleNode(cluster: HostCluster): Promise<void> {
   await cluster.createSchema();
 }
 
+/** The builds of conda-forge and Debian need shared libraries that the hosts lack. */
+function selfContainedNode(): string {
+  const inPath = (process.env.PATH ?? "").split(delimiter).map((dir) => join(dir, "node"));
+  const node = [process.execPath, ...inPath].find(
+    (path) => existsSync(path) && !readElf(path).needed.some((name) => name.startsWith("libnode.")),
+  );
+  assert(node, "could not find a Node.js binary that runs without libnode. Hint: add an official build to PATH.");
+  return realpathSync(node);
+}
+
 /** Installs Node.js and npm from this machine, and with them the old release. */
 async function installNpmRelease(host: Host, prefix: string): Promise<void> {
   const modules = execFileSync("npm", ["root", "--global"], { encoding: "utf8" }).trim();
   await host.run(`mkdir -p ${prefix}/lib/node_modules`);
-  await host.upload(process.execPath, `${prefix}/bin/node`);
+  await host.upload(selfContainedNode(), `${prefix}/bin/node`);
   await host.upload(join(modules, "npm"), `${prefix}/lib/node_modules/npm`);
   await host.upload(await packNpmRelease(), "/root/quorate.tgz");
   await host.run(`ln -s ../lib/node_modules/npm/bin/npm-cli.js ${prefix}/bin/npm
