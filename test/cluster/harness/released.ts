@@ -13,7 +13,16 @@ const ROOT = fileURLToPath(new URL("../../../", import.meta.url));
 const BUILDS = join(ROOT, "node_modules", ".cache", "quorate-released");
 
 /** The releases that every later version must interoperate with and upgrade from, oldest first. */
-export const RELEASED = ["a56dacf", "af13072", "ae7a391f", "0ae1c980", "ec86a2eb", "f9681936", "8909ff55"] as const;
+export const RELEASED = [
+  "a56dacf",
+  "af13072",
+  "ae7a391f",
+  "0ae1c980",
+  "ec86a2eb",
+  "f9681936",
+  "8909ff55",
+  "807b19bb",
+] as const;
 export type Released = (typeof RELEASED)[number];
 export const FIRST_RELEASED = RELEASED[0];
 
