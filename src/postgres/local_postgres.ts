@@ -47,6 +47,8 @@ import { Rejoining } from "./operations/rejoining.js";
 import { ReplayBacklog } from "./operations/replay_backlog.js";
 import { SyncStandbyNames } from "./operations/sync_standby_names.js";
 import { UpstreamMonitor } from "./operations/upstream_monitor.js";
+import { ForeignStandbys } from "./replication/foreign_standbys.js";
+import type { LeaderView } from "./replication/observe.js";
 import { LeadershipRecorder, type LocalHistory } from "./rulesets/leadership_recorder.js";
 import { ReplicatedFault } from "./rulesets/replicated_fault.js";
 import { fence } from "./server/fence.js";
@@ -159,8 +161,6 @@ export class LocalPostgres implements PostgresPort {
     lifecycle.on("reachable", (isReachable) => isReachable && takeover.checkNow());
     this.damage = takeover.damage;
     const { setSlotProblems } = takeover;
-    const newLogs = new WitnessRulesetSender(this.serialized, warn);
-    const repeater = new RulesetRepeater(isServing, options.duties);
     this.observer = new Observer(
       instance,
       (observed) => {
@@ -179,12 +179,32 @@ export class LocalPostgres implements PostgresPort {
         isServing,
         setSlotProblems,
       }),
-      (primary, view) =>
-        void Promise.all([newLogs.check(primary.background, view), repeater.check(primary, view.flushLsn)]),
+      this.leaderViewHandler(isServing),
       new StandbyPolls(options.reportProblems, (server) =>
         this.background("fencing", () => lifecycle.fenceIfPromotedOutside(server)),
       ),
     );
+  }
+
+  /** Starts the checks that each observation of the primary may call for. */
+  private leaderViewHandler(isServing: () => boolean): (primary: Instance, view: LeaderView) => void {
+    const { options, lifecycle, leading } = this;
+    const newLogs = new WitnessRulesetSender(this.serialized, options.warn);
+    const repeater = new RulesetRepeater(isServing, options.duties);
+    const foreignStandbys = new ForeignStandbys({
+      ...options,
+      replicationUser: options.start.hba.replicationUser,
+      followers: () => leading.followers,
+      session: () => (lifecycle.maybePrimary ? (lifecycle.instance?.background ?? null) : null),
+      nowMs: () => performance.now(),
+      shutdownSignal: lifecycle.closing.signal,
+    });
+    return (primary, view) =>
+      void Promise.all([
+        foreignStandbys.observe(view),
+        newLogs.check(primary.background, view),
+        repeater.check(primary, view.flushLsn),
+      ]);
   }
 
   private monitorUpstream(): UpstreamMonitor {

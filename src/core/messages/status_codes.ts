@@ -137,6 +137,9 @@ export const STATUS_CODES = {
     could_not_follow: degraded(
       "A replication connection to the named node fails, for example because of a firewall or `pg_hba.conf`",
     ),
+    foreign_standby: degraded(
+      "A [standby outside the cluster](../concepts/guarantees.md#commits) uses the `application_name` of a member",
+    ),
     name_unresolved: degraded("The standby cannot resolve the leader's host name"),
     fetching_wal: degraded("The standby reads WAL from the archive, because the leader no longer has it"),
     action_suspended: degraded("An automatic action is postponed, because the fault returned after the last one"),

@@ -4,6 +4,7 @@ import { LSN_ZERO, type Lsn, maxLsn } from "../../core/wal/lsn.js";
 import { Periodic } from "../../platform/periodic.js";
 import { pidExists } from "../../platform/proc_table.js";
 import { type LeaderView, observeLeader, observeStandby, type StandbyView } from "../replication/observe.js";
+import { usesOwnSlot } from "../replication/slots.js";
 import { StreamingCheck } from "../replication/streaming_check.js";
 import { isBarrier } from "../replication/sync_names.js";
 import { readRulesets, readRulesetsVersion } from "../rulesets/ruleset_table.js";
@@ -239,9 +240,8 @@ function leaderObservation(instance: Instance, view: LeaderView): Observation {
 
 export function sendersOf({ walsenders }: LeaderView): readonly WalSenderInfo[] {
   return walsenders.flatMap((w) => {
-    // A connection without a slot may be a follower's second one, and does not count:
-    // docs/development/postgres.md#trap-17
-    if (w.flushLsn === null || w.slot === null) return [];
+    // `ForeignStandbys` terminates a connection that has a member's name without its slot.
+    if (w.flushLsn === null || !usesOwnSlot(w.applicationName, w.slot)) return [];
     return [{ name: w.applicationName, streaming: w.state === "streaming", flushLsn: w.flushLsn, pid: w.backendPid }];
   });
 }

@@ -3,6 +3,7 @@
  * for a follower that is down: docs/development/postgres.md#replication-slots
  */
 
+import { followerOf } from "../../core/quorum/sync_standby_names.js";
 import type { NodeIdentity } from "../../core/ruleset/members.js";
 import { nameInPostgres } from "../../core/ruleset/node_names.js";
 import type { KeptSlot } from "../../core/status/kept_slots.js";
@@ -39,6 +40,11 @@ export function slotName({ id, incarnation }: NodeIdentity): string {
   return `${SLOT_PREFIX}${nameInPostgres(id)}_${short}`;
 }
 
+/** Whether a connection with this application name uses a slot of the follower that it claims to be. */
+export function usesOwnSlot(applicationName: string, slot: string | null): boolean {
+  return slot?.replace(/[a-z0-9]+$/, "") === `${SLOT_PREFIX}${nameInPostgres(followerOf(applicationName))}_`;
+}
+
 /** Whether `relay_slots.ts` manages the slot. An incarnation is hexadecimal, so no follower's slot matches. */
 export function isRelaySlot(name: string): boolean {
   return /_via\d+$/.test(name);
@@ -60,16 +66,16 @@ export async function ensureSlots(
 }
 
 /**
- * Walsenders that hold a sidecar slot that is not in $1, or use a follower's name (`n2@7`) without a slot. A running
- * clone has a different name (`n2-clone@7`) and is not affected.
+ * Walsenders that hold a sidecar slot that is not in $1, or have no slot and the name (`n2@7`) of a follower in $2. A
+ * running clone has a different name (`n2-clone@7`) and is not affected.
  */
 const UNEXPECTED_WALSENDERS = `
   select r.pid
     from pg_stat_replication r
     left join pg_replication_slots s on s.active_pid = r.pid
    where (s.slot_name like 'quorate\\_%' and s.slot_name <> all ($1::text[]))
-      or (s.slot_name is null and r.state <> 'backup' and r.application_name ~ '^[A-Za-z][A-Za-z0-9_.-]*@[0-9]+r?$'
-          and r.application_name !~ '-clone@')`;
+      or (s.slot_name is null and r.state <> 'backup' and r.application_name ~ '@[0-9]+r?$'
+          and lower(split_part(r.application_name, '@', 1)) = any ($2::text[]))`;
 
 /**
  * Ensures a slot for each given follower, and terminates every other connection that uses a sidecar slot or a
@@ -82,8 +88,9 @@ export async function restrictToFollowers(
   deadlineMs: number,
 ): Promise<void> {
   const expected = liveIncarnations.map(slotName);
+  const ids = liveIncarnations.map(({ id }) => id.toLowerCase());
   const ended = await poll(deadlineAfter(deadlineMs), POLL_MS, async () => {
-    const clients = await session.query<{ pid: number }>(UNEXPECTED_WALSENDERS, [expected]);
+    const clients = await session.query<{ pid: number }>(UNEXPECTED_WALSENDERS, [expected, ids]);
     if (clients.length > 0) await session.query(TERMINATE_BACKENDS, [clients.map(({ pid }) => pid)]);
     const others = (await listMemberSlots(session)).filter(({ slot_name }) => !expected.includes(slot_name));
     // A slot that is still active is dropped in the next round.

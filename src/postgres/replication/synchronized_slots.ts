@@ -9,6 +9,7 @@ import type { SafeStartOptions } from "../server/start_options.js";
 import { oneRow, type SqlRunner } from "../session/runner.js";
 import { traitsOf } from "../versions.js";
 import { observeLeader, type WalsenderRow } from "./observe.js";
+import { usesOwnSlot } from "./slots.js";
 
 const SETTING = "synchronized_standby_slots";
 /** The form to which every policy's `synchronous_standby_names` is compiled. */
@@ -30,7 +31,8 @@ export function slotsToWaitFor(
   const [, need = "", followers = ""] = ANY.exec(names) ?? [];
   const streaming = walsenders
     .filter(({ state, applicationName }) => state === "streaming" && followers.includes(`"${applicationName}"`))
-    .flatMap(({ slot, flushLsn }) => (slot === null ? [] : [{ slot, flushLsn: flushLsn ?? 0n }]))
+    .filter(({ applicationName, slot }) => usesOwnSlot(applicationName, slot))
+    .map(({ slot, flushLsn }) => ({ slot: slot ?? "", flushLsn: flushLsn ?? 0n }))
     .sort(
       (a, b) => Number(listed.includes(b.slot)) - Number(listed.includes(a.slot)) || (a.flushLsn < b.flushLsn ? 1 : -1),
     );

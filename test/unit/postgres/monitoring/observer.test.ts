@@ -18,7 +18,7 @@ function createObserver(pid: number) {
     names: 'ANY 1 ("n2@1")',
     application_name: "n2@1",
     state: "streaming",
-    slot_name: "quorate_n2",
+    slot_name: "quorate_n2_8f3a",
   };
   const query = vi.fn(async () => [row]);
   const report = vi.fn();
