@@ -5,7 +5,7 @@ import type { Credentials } from "../../core/ports.js";
 import { writeFileDurably } from "../../platform/durable_files.js";
 import { CodedError } from "../../platform/errors.js";
 import { readIfExists } from "../../platform/exists.js";
-import { passfileLine } from "../session/conninfo.js";
+import { passfileLine } from "../session/pgpass.js";
 import { makeServerDir, type SafeStartOptions } from "./start_options.js";
 
 /** Outside the data directory, so that no backup or clone contains it. */

@@ -1,7 +1,3 @@
-import { open } from "node:fs/promises";
-import { isAbsolute } from "node:path";
-import { errorMessage } from "../../platform/errors.js";
-
 /**
  * Detects a failed host while a connection is being established; afterwards the walreceiver's own timeout applies.
  * `tcp_user_timeout` is in milliseconds, the other durations in seconds.
@@ -28,15 +24,9 @@ export function conninfo(settings: Readonly<Record<string, string>>): string {
     .join(" ");
 }
 
-/** The line of a password file that applies to every connection. */
-export function passfileLine(password: string): string {
-  return `*:*:*:*:${password.replace(/[\\:]/g, "\\$&")}\n`;
-}
-
 /** Patterns for the password file in a connection string: https://www.postgresql.org/docs/current/libpq-pgpass.html */
 const PASSFILE_IN_URI = /[?&]passfile=([^&]*)/;
 const PASSFILE_KEYWORD = /(?:^|\s)passfile\s*=\s*(?:'((?:[^'\\]|\\.)*)'|(\S+))/;
-const GROUP_OR_WORLD_BITS = 0o077;
 
 /** Returns the `passfile`, or null. @param conninfo a URI or a string such as `host=db1 passfile=/root/pgpass`. */
 export function passwordFileOf(conninfo: string): string | null {
@@ -46,24 +36,4 @@ export function passwordFileOf(conninfo: string): string | null {
   }
   const [, quoted, unquoted] = PASSFILE_KEYWORD.exec(conninfo) ?? [];
   return quoted?.replace(/\\(.)/g, "$1") ?? unquoted ?? null;
-}
-
-/**
- * Returns why libpq, running as this user, would ignore the password file, or null. libpq itself reports little about
- * it.
- */
-export async function checkPasswordFile(path: string): Promise<string | null> {
-  if (!isAbsolute(path)) return "the path must be absolute, because PostgreSQL resolves it from its data directory";
-  try {
-    const file = await open(path, "r");
-    try {
-      const info = await file.stat();
-      if (!info.isFile()) return "not a regular file";
-      return (info.mode & GROUP_OR_WORLD_BITS) === 0 ? null : "the file has group or world access";
-    } finally {
-      await file.close();
-    }
-  } catch (error) {
-    return errorMessage(error);
-  }
 }

@@ -27,7 +27,8 @@ import { watchPreviousWatchdog } from "../../../../postgres/fencing_watchdog/fen
 import { fence } from "../../../../postgres/server/fence.js";
 import { wasStartedHere } from "../../../../postgres/server/postmaster_record.js";
 import type { SafeStartOptions } from "../../../../postgres/server/start_options.js";
-import { checkPasswordFile, passwordFileOf } from "../../../../postgres/session/conninfo.js";
+import { passwordFileOf } from "../../../../postgres/session/conninfo.js";
+import { checkPasswordFile } from "../../../../postgres/session/pgpass.js";
 import { removeSocketDir } from "../../../../postgres/session/socket_dir.js";
 import { configBaselinePath } from "../../../../postgres/validation/config_baseline.js";
 import { dropPrivilegesForNode, resolveUserAndBinaries } from "../../../../sidecar/node/privileges/command.js";

@@ -18,7 +18,8 @@ import { readCloneMarker } from "../../../../postgres/data_replacement/clone_mar
 import { finishSwap, swap } from "../../../../postgres/data_replacement/swap.js";
 import { type PrivateServer, startPrivateServer } from "../../../../postgres/private_server/private_server.js";
 import { readLogPart } from "../../../../postgres/server/collector_log.js";
-import { conninfo, passfileLine, TCP_KEEPALIVES } from "../../../../postgres/session/conninfo.js";
+import { conninfo, TCP_KEEPALIVES } from "../../../../postgres/session/conninfo.js";
+import { passfileLine } from "../../../../postgres/session/pgpass.js";
 import { traitsOf } from "../../../../postgres/versions.js";
 import type { DataNodeContext } from "../../../../sidecar/node/service.js";
 import { type CopyJson, sourceShape } from "../../schema.js";
