@@ -10,8 +10,11 @@ export interface Caller {
   getAuthContext(): { readonly sslPeerCertificate?: { readonly subjectaltname?: string } };
 }
 
-/** Determines what a node's certificate is authorized for. `none` is an observer, or a removed or unknown node. */
-export type Membership = "member" | "witness" | "none";
+/**
+ * Determines what a node's certificate is authorized for. `configured` is a data node in this node's file that is not a
+ * member: an observer, or a new or removed node. `none` is any other node that is not a member.
+ */
+export type Membership = "member" | "witness" | "configured" | "none";
 
 export interface AuthorizerOptions {
   readonly self: NodeId;
@@ -59,9 +62,15 @@ export class Authorizer {
 
   /**
    * Returns an error if the client may not run administrative commands.
-   * @param scope `sidecar` if the request affects only this process, in which case a witness may send it to itself.
+   * @param scope `sidecar` if the request affects only this process, in which case a witness or a configured data node
+   * may send it to itself.
+   * @param admits whether this configured data node may send the request although it is not a member.
    */
-  checkAdmin(call: Caller, scope: "cluster" | "sidecar" = "cluster"): string | undefined {
+  checkAdmin(
+    call: Caller,
+    scope: "cluster" | "sidecar" = "cluster",
+    admits?: (node: NodeId) => boolean,
+  ): string | undefined {
     const { self, cluster, authentication, rejections, membership } = this.options;
     if (authentication !== "by_certificate") return this.checkLocalUser(call);
     const identity = identityOf(namesOf(call), cluster);
@@ -70,7 +79,8 @@ export class Authorizer {
     if (identity.kind === "admin" || identity.kind === "nodes") return undefined;
     if (identity.kind === "pooler") return POOLER_ONLY;
     const role = membership(identity.node);
-    if (role === "member" || (role === "witness" && scope === "sidecar" && identity.node === self)) return undefined;
+    if (role === "member" || (role !== "none" && scope === "sidecar" && identity.node === self)) return undefined;
+    if (role === "configured" && admits?.(identity.node) === true) return undefined;
     const reason =
       role === "witness"
         ? `permission denied: the certificate was issued to ${identity.node}, a witness, which cannot run ` +
@@ -86,7 +96,9 @@ export class Authorizer {
     if (authentication !== "by_certificate") return this.checkLocalUser(call);
     const identity = identityOf(namesOf(call), cluster);
     if (identity === null) return GONE;
-    if (identity.kind !== "node" || membership(identity.node) !== "none") return undefined;
+    if (identity.kind !== "node") return undefined;
+    const role = membership(identity.node);
+    if (role === "member" || role === "witness") return undefined;
     const reason =
       `permission denied: the certificate was issued to ${identity.node}, which is not a member. Hint: ` +
       (inKubernetes()

@@ -177,6 +177,8 @@ export interface JsonHandler {
   readonly method: JsonMethod;
   /** `reader` for a method that changes nothing, which witnesses and observers may call too. */
   readonly scope?: "reader";
+  /** Whether a configured data node that is not a member may send this request. Must not throw. */
+  readonly admits?: (node: string, json: string) => boolean;
   /** A rejection fails the call with the error's message. */
   readonly handle: (json: string) => Promise<string>;
 }

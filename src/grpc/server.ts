@@ -124,9 +124,9 @@ export class PeerServer {
     this.serve(ADMIN_QUERIES.history, this.queryHandler(ADMIN_QUERIES.history, options.history));
     this.serve(ADMIN_QUERIES.configuration, this.queryHandler(ADMIN_QUERIES.configuration, options.configuration));
     this.serve(ADMIN_QUERIES.report, this.queryHandler(ADMIN_QUERIES.report, options.report, "admin_only"));
-    for (const { method, handle, scope } of options.rpcs) {
+    for (const { method, handle, scope, admits } of options.rpcs) {
       const call = jsonCall(method);
-      this.serve(call, this.sidecarHandler(call, handle, scope ?? "cluster"));
+      this.serve(call, this.sidecarHandler(call, handle, scope ?? "cluster", admits));
     }
     this.serve(SIDECAR_CALLS.reload, this.sidecarHandler(SIDECAR_CALLS.reload, options.reload));
     if (options.settings !== undefined) this.serveSettings(options.settings);
@@ -286,14 +286,16 @@ export class PeerServer {
     { request, response }: Pick<Call<Q, A>, "request" | "response">,
     execute: (body: Q) => Promise<A>,
     scope: Scope = "sidecar",
+    admits?: (node: NodeId, body: Q) => boolean,
   ): handleUnaryCall<Buffer, Buffer> {
     return async (call, answer) => {
       const decoded = request.decode(call.request);
       if (!decoded.ok) return answer({ code: status.INVALID_ARGUMENT, details: decoded.reason });
-      const reason = this.checkAdminRequest(call, decoded.value.envelope, scope);
+      const { envelope, body } = decoded.value;
+      const reason = this.checkAdminRequest(call, envelope, scope, admits && ((node) => admits(node, body)));
       if (reason !== undefined) return answer({ code: status.FAILED_PRECONDITION, details: reason });
       try {
-        answer(null, response.encode(this.envelope(), await execute(decoded.value.body)));
+        answer(null, response.encode(this.envelope(), await execute(body)));
       } catch (error) {
         const details = error instanceof Error ? error.message : String(error);
         answer({ code: status.FAILED_PRECONDITION, details });
@@ -302,11 +304,16 @@ export class PeerServer {
   }
 
   /** Returns an error if this node must reject an administrative request from the caller. */
-  private checkAdminRequest(call: Caller, envelope: Envelope, scope: Scope): string | undefined {
+  private checkAdminRequest(
+    call: Caller,
+    envelope: Envelope,
+    scope: Scope,
+    admits?: (node: NodeId) => boolean,
+  ): string | undefined {
     const { identity, self } = this.options;
     const wrongRecipient = envelope.to !== self ? checkRecipient(envelope, self) : undefined;
     const denied = () =>
-      scope === "reader" ? this.authorizer.checkReader(call) : this.authorizer.checkAdmin(call, scope);
+      scope === "reader" ? this.authorizer.checkReader(call) : this.authorizer.checkAdmin(call, scope, admits);
     return checkCompatibility(envelope, identity) ?? wrongRecipient ?? denied();
   }
 

@@ -118,7 +118,7 @@ export function membershipOf(state: State | null, { nodes }: Pick<ClusterConfig,
     rulesets === undefined
       ? membersOf(nodes).filter((node) => node.id === id)
       : rulesets.all.flatMap((ruleset) => memberOf(ruleset, id) ?? []);
-  if (entries.length === 0) return "none";
+  if (entries.length === 0) return nodes.some((node) => node.id === id && !node.witness) ? "configured" : "none";
   return entries.some(({ witness }) => witness === true) ? "witness" : "member";
 }
 

@@ -27,7 +27,11 @@ export function regionsService(
   return {
     start: () => lastCopy.start(),
     rpcs: [
-      handleRpc(LAST_COPY_RPC, (request) => lastCopy.handle(request)),
+      handleRpc(
+        LAST_COPY_RPC,
+        (request) => lastCopy.handle(request),
+        (node, request) => lastCopy.admits(node, request),
+      ),
       handleRpc(LOST_RPC, (request) => lost.handle(request)),
       handleRpc(REJOIN_RPC, (request) => rejoin.handle(request)),
     ],

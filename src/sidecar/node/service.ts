@@ -60,14 +60,27 @@ export interface Service {
   stop?(mode: ShutdownMode): unknown;
 }
 
-/** A request that does not match the schema fails the call, and never reaches `execute`. */
+/**
+ * A request that does not match the schema fails the call, and never reaches `execute`.
+ * @param admits whether a configured data node that is not a member may send this request.
+ */
 export function handleRpc<Request, Response>(
   { method, request }: JsonRpc<Request, Response>,
   execute: (request: Request) => Promise<NoInfer<Response>>,
+  admits?: (node: string, request: Request) => boolean,
 ): JsonHandler {
+  const parse = (json: string) => request.parse(JSON.parse(json), { jitless: true });
   return {
     method,
-    handle: async (json) => JSON.stringify(await execute(request.parse(JSON.parse(json), { jitless: true }))),
+    handle: async (json) => JSON.stringify(await execute(parse(json))),
+    admits: (node, json) => {
+      try {
+        return admits?.(node, parse(json)) === true;
+      } catch {
+        // A malformed request is denied like any other.
+        return false;
+      }
+    },
   };
 }
 

@@ -12,7 +12,7 @@ import { isFresh } from "../../../core/view/peers.js";
 import { conflictingTimeline, contains, type History } from "../../../core/wal/history.js";
 import { parseLsn } from "../../../core/wal/lsn.js";
 import { comparePositions, POSITION_EMPTY, type Position, TERM_NONE } from "../../../core/wal/position.js";
-import type { NodeReport, Obstacle } from "../schema/last_copy.js";
+import type { LastCopyRequest, NodeReport, Obstacle } from "../schema/last_copy.js";
 
 /** Enough members are reachable, but their election has no candidate with all commits. */
 const WITHOUT_CANDIDATE: ReadonlySet<string> = new Set(["needs_catch_up", "commits_missing"]);
@@ -45,6 +45,17 @@ export function findObstacle(state: State): Obstacle | null {
     reason: `${ids.join(" and ")} can elect a leader without data loss`,
     next_step: "quorate status shows what the election waits for",
   };
+}
+
+/**
+ * What a configured data node may request although it is not a member. The last copy can be an observer or a removed
+ * node, and a member that runs the command is removed by it.
+ */
+export function admitsNonMember(state: State, caller: string, request: LastCopyRequest["kind"]): boolean {
+  const { self, observers } = state.config;
+  if (caller === self || request === "inspect" || request === "progress") return true;
+  // An observer streams this WAL anyway. A removed node must not follow a cluster that still works.
+  return request === "read" && (observers.includes(caller) || findObstacle(state) === null);
 }
 
 export interface WalExtent {

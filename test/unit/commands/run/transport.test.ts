@@ -10,7 +10,7 @@ test("membership comes from the configuration file until a ruleset is known", ()
   ] as unknown as ClusterConfig["nodes"];
   expect(["n1", "n2", "n3", "n4"].map((id) => membershipOf(null, { nodes }, id))).toEqual([
     "member",
-    "none",
+    "configured",
     "none",
     "witness",
   ]);

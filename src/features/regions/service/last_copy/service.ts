@@ -9,7 +9,7 @@ import { codeOf, Job } from "../../../../sidecar/node/jobs.js";
 import type { NodeContext } from "../../../../sidecar/node/service.js";
 import { buildStartOptions } from "../../../../sidecar/node/start_options.js";
 import { newIdentity } from "../../../../sidecar/node/state.js";
-import { findObstacle } from "../../decide/last_copy.js";
+import { admitsNonMember, findObstacle } from "../../decide/last_copy.js";
 import type { LastCopyRequest, LastCopyResponse } from "../../schema/last_copy.js";
 import type { LocalWal } from "../lost_wal/local_wal.js";
 import { readOwnPiece, reportNode } from "./node_sources.js";
@@ -62,6 +62,11 @@ export class LastCopyService {
   async close(): Promise<void> {
     const reason = new CodedError("stopping", "the sidecar is stopping");
     await Promise.all([this.planning?.job.abort(reason), this.opening?.abort(reason)]);
+  }
+
+  admits(caller: string, { kind }: LastCopyRequest): boolean {
+    const { state } = this.context.core;
+    return state !== null && admitsNonMember(state, caller, kind);
   }
 
   handle(request: LastCopyRequest): Promise<LastCopyResponse> {
