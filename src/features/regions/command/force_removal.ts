@@ -114,10 +114,15 @@ async function removeAllBut(removal: Removal, id: string): Promise<ForceRemovalJ
     );
     return { ...emptyResult(options), refusal };
   }
-  const outcome = await keepLastCopy(context, cluster, node, {
-    ...options,
-    acceptsInconsistent: options.allowInconsistent === true,
-  });
+  const outcome = await keepLastCopy(
+    context,
+    cluster,
+    { node, report, responses },
+    {
+      ...options,
+      acceptsInconsistent: options.allowInconsistent === true,
+    },
+  );
   if (outcome?.leader == null) return outcome && { ...emptyResult(options), ...outcome };
   const time = outcome.last_copy?.missing_after ?? null;
   const gone = membersOf(cluster.config.nodes).flatMap((each) => (each.id === id ? [] : [each.id]));

@@ -12,7 +12,14 @@ import { type ApprovalOptions, approvePlan } from "../../../cli/operation.js";
 import type { NodeConfig } from "../../../config/cluster_config.js";
 import { operatorCause } from "../../../core/messages/admin_requests.js";
 import { deadlineAfter, poll } from "../../../platform/polling.js";
-import { LAST_COPY_RPC, type LastCopyPlanJson, type LastCopyRequest, type NodeReport } from "../schema/last_copy.js";
+import { findUnreadSource } from "../decide/unread_sources.js";
+import {
+  LAST_COPY_RPC,
+  type LastCopyPlanJson,
+  type LastCopyRequest,
+  type NodeReport,
+  type Obstacle,
+} from "../schema/last_copy.js";
 import type { ForceRemovalJson } from "../schema.js";
 import { formatLastCopyPlan } from "../text/last_copy.js";
 
@@ -89,19 +96,49 @@ export async function compareSources(
   return result.kind === "planned" ? result.plan : null;
 }
 
+/** The node to keep, and what the sidecars responded before the plan. */
+interface Survivor {
+  readonly node: NodeConfig;
+  readonly report: NodeReport;
+  readonly responses: readonly StatusResponse[];
+}
+
+/** The command may reach nodes that the kept node cannot, and a sidecar before 0.7.0 ignores a source that fails. */
+async function findMissedSource(
+  cluster: Cluster,
+  { report: kept, responses }: Survivor,
+  { sources }: LastCopyPlanJson,
+): Promise<Obstacle | null> {
+  const missed = responses.filter(
+    ({ id, status, refused }) =>
+      (status !== null || refused === true) && !sources.some(({ name, use }) => name === id && use !== "unavailable"),
+  );
+  const reports = (await inspectNodes(cluster, missed)).flatMap((each) =>
+    each instanceof CommandFailed ? [] : [each],
+  );
+  const responding = missed.map(({ id, status }) => ({
+    id,
+    report: reports.find(({ node }) => node === id) ?? null,
+    version: status?.nodes.find((node) => node.id === id)?.quorate_version ?? null,
+  }));
+  return findUnreadSource(kept, sources, responding);
+}
+
 /** Returns null if interrupted by Ctrl-C. */
 export async function keepLastCopy(
   context: CliContext,
   cluster: Cluster,
-  node: NodeConfig,
+  survivor: Survivor,
   options: LastCopyOptions & { readonly acceptsInconsistent: boolean },
 ): Promise<LastCopyOutcome | null> {
+  const { node } = survivor;
   const plan = randomUUID();
   const archive_ms = options.skipArchive ? 0 : Math.max(ARCHIVE_MS, options.deadlineMs);
   const planned = await follow(context, cluster, node, { kind: "plan", plan, verifies: true, archive_ms });
   if (planned.kind !== "planned") return null;
-  const last_copy = planned.plan;
-  const { obstacle, inconsistent } = last_copy;
+  const obstacle = planned.plan.obstacle ?? (await findMissedSource(cluster, survivor, planned.plan));
+  const last_copy = { ...planned.plan, obstacle };
+  const { inconsistent } = last_copy;
   const command = `quorate force-remove --keep ${node.id}`;
   if (obstacle !== null)
     return { ok: false, last_copy, refusal: newRefusal(obstacle.code, obstacle.reason, obstacle.next_step) };

@@ -1,6 +1,7 @@
 /** Compares all reachable sources of WAL with this node's data directory. Changes nothing. */
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
+import { NO_RESPONSE } from "../../../../admin_client/sidecars/json_request.js";
 import type { NodeConfig } from "../../../../config/cluster_config.js";
 import { FORCED_PROMOTION_LEAP } from "../../../../core/limits.js";
 import { lookUp } from "../../../../core/lookup.js";
@@ -10,7 +11,7 @@ import { isFormerMember } from "../../../../core/view/adoption.js";
 import { isFresh } from "../../../../core/view/peers.js";
 import { formatLsn, parseLsn } from "../../../../core/wal/lsn.js";
 import { comparePositions, type Position, type Term } from "../../../../core/wal/position.js";
-import { errorMessage } from "../../../../platform/errors.js";
+import { errorMessage, hasCode } from "../../../../platform/errors.js";
 import { watchProgress } from "../../../../platform/progress.js";
 import { aboutRepository, ownRepositories } from "../../../../postgres/backup_repository/read_each.js";
 import type { ReadOnlyRepository } from "../../../../postgres/backup_repository/repository.js";
@@ -21,6 +22,7 @@ import type { SafeStartOptions } from "../../../../postgres/server/start_options
 import type { Job } from "../../../../sidecar/node/jobs.js";
 import type { NodeContext } from "../../../../sidecar/node/service.js";
 import { bestCopy, endOf, relationOf, type WalExtent } from "../../decide/last_copy.js";
+import { findUnreadSource, type RespondingNode } from "../../decide/unread_sources.js";
 import type { LastCopyPlanJson, NodeReport, Obstacle, SourceJson } from "../../schema/last_copy.js";
 import { type ArchivedRange, surveyArchive } from "./archive_sources.js";
 import { compareWithOwn } from "./comparison.js";
@@ -70,7 +72,10 @@ export async function planLastCopy(planning: Planning): Promise<LastCopyPlan> {
     sources,
     missing_after: times.sort().at(-1) ?? null,
     inconsistent: isRewinding ? "pg_rewind has not finished" : isShort ? describeShortWal(own) : null,
-    obstacle: findPlanObstacle(planning, reports) ?? (isShort && !own.hasCheckpoint ? cannotOpen(start, own) : null),
+    obstacle:
+      findPlanObstacle(planning, reports) ??
+      findUnreadSource(self, sources, peers.responding) ??
+      (isShort && !own.hasCheckpoint ? cannotOpen(start, own) : null),
   };
   const local = (await readdir(join(start.dataDir, "pg_wal"))).flatMap((name) => timelineOfHistoryFile(name) ?? []);
   const known = [archives.highest, own.end.timeline, ...local, ...reports.map((each) => BigInt(each.highest_term))];
@@ -141,14 +146,19 @@ function furthest<T extends WalExtent>(extents: readonly T[]): T | null {
   return [...extents].sort((a, b) => comparePositions(b.end, a.end))[0] ?? null;
 }
 
-async function comparePeers({ context, start, self }: Planning, own: OwnWal, archive: WalExtent | null) {
+async function comparePeers({ context, start, self, verifies }: Planning, own: OwnWal, archive: WalExtent | null) {
   const size = BigInt((await readControlData(start.dataDir)).walSegmentBytes);
   const reports: NodeReport[] = [];
+  const connectedStatus = ({ id }: NodeConfig) => {
+    const { state } = context.core.loop;
+    const peer = lookUp(state.volatile.peers, id);
+    return isFresh(state, peer) ? peer.status : null;
+  };
   const compare = async (node: NodeConfig) => {
     const kind = node.witness ? "witness" : "data";
     const failed = (detail: string) => ({ json: unavailable(node.id, kind, detail), ahead: null });
-    const { state } = context.core.loop;
-    if (!isFresh(state, lookUp(state.volatile.peers, node.id))) return failed("unreachable");
+    // A plan that can be executed also tries a node whose first status may not have arrived yet.
+    if (!verifies && connectedStatus(node) === null) return failed("unreachable");
     try {
       const report = await askPeer(context, node, { kind: "inspect" }, "report");
       reports.push(report);
@@ -164,15 +174,23 @@ async function comparePeers({ context, start, self }: Planning, own: OwnWal, arc
       const json: SourceJson = { name: node.id, kind, use, end: wal.end, last_commit: wal.last_commit, detail: null };
       return { json, ahead: isUsable ? extent : null };
     } catch (error) {
-      return failed(errorMessage(error));
+      const isSilent = hasCode(error, NO_RESPONSE) && connectedStatus(node) === null;
+      return failed(isSilent ? "unreachable" : errorMessage(error));
     }
   };
-  const compared = await Promise.all(context.config.nodes.filter(({ id }) => id !== self.node).map(compare));
+  const others = context.config.nodes.filter(({ id }) => id !== self.node);
+  const compared = await Promise.all(others.map(compare));
+  const responding = others.flatMap((node): RespondingNode[] => {
+    const [status, report = null] = [connectedStatus(node), reports.find((each) => each.node === node.id)];
+    return status === null && report === null
+      ? []
+      : [{ id: node.id, report, version: status?.facts.quorateVersion ?? null }];
+  });
   const used = furthest(compared.flatMap(({ ahead }) => ahead ?? []));
   const sources = compared.map(
     ({ json }): SourceJson => (json.name === used?.node.id ? { ...json, use: "used" } : json),
   );
-  return { used, reports, sources };
+  return { used, reports, responding, sources };
 }
 
 function findPlanObstacle({ context, self }: Planning, reports: readonly NodeReport[]): Obstacle | null {
