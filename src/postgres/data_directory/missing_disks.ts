@@ -7,9 +7,10 @@ import { access, constants, mkdir, readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { privileged } from "../../platform/deployment.js";
 import { CodedError, hasCode } from "../../platform/errors.js";
+import { exists, readIfExists } from "../../platform/exists.js";
 import { chownToUser, type OsUser } from "../../platform/os_user.js";
 import { shellQuote } from "../../platform/shell_quote.js";
-import { type ExternalDir, listExternalDirs, WAL_LINK } from "./external_dirs.js";
+import { type ExternalDir, listExternalDirs, tablespaceLink, WAL_LINK } from "./external_dirs.js";
 
 /** PostgreSQL stores a tablespace in a subdirectory named after its version. */
 export function isTablespaceVersionDir(name: string): boolean {
@@ -25,36 +26,73 @@ export function isTablespaceVersionDir(name: string): boolean {
 export async function checkDisksMounted(dataDir: string): Promise<void> {
   // A clone may lack a tablespace that was dropped during the copy. Its first start removes the link.
   if ((await readdir(dataDir)).includes("backup_label")) return;
-  for (const part of await listExternalDirs(dataDir)) {
-    const problem = await checkExternalDir(part);
-    if (problem !== null)
-      throw new CodedError(
-        "disk_missing",
-        `could not start PostgreSQL: ${join(dataDir, part.link)} points to ${part.path}, but ${problem}`,
-      );
+  const missing = await findMissingDisk(dataDir);
+  if (missing !== null)
+    throw new CodedError("disk_missing", `could not start PostgreSQL: ${missing.reason}`, { hint: missing.hint });
+}
+
+interface DirectoryFault {
+  readonly reason: string;
+  readonly hint: string;
+  /** The directory is absent or empty, as opposed to inaccessible. */
+  readonly isAbsent: boolean;
+}
+
+export type MissingDisk = ExternalDir & DirectoryFault;
+
+/** Checks the tablespaces and pg_wal, which may be a mount point itself. */
+export async function findMissingDisk(dataDir: string): Promise<MissingDisk | null> {
+  const parts = [{ link: WAL_LINK, path: join(dataDir, WAL_LINK) }, ...(await listExternalDirs(dataDir))];
+  const byLink = new Map([...parts, ...(await mappedTablespaces(dataDir))].map((part) => [part.link, part]));
+  for (const part of byLink.values()) {
+    const fault = await findFault(part);
+    if (fault === null) continue;
+    const link = join(dataDir, part.link);
+    const expected = link === part.path ? `the WAL should be in ${link}` : `${link} points to ${part.path}`;
+    return { ...part, ...fault, reason: `${expected}, but ${fault.reason}` };
   }
+  return null;
+}
+
+/** The first start of a restored backup replaces its links with those of this file. */
+async function mappedTablespaces(dataDir: string): Promise<ExternalDir[]> {
+  if (!(await exists(join(dataDir, "backup_label")))) return [];
+  const lines = (await readIfExists(join(dataDir, "tablespace_map")))?.matchAll(/^(\d+) ((?:\\.|[^\r\n\\])+)/gms) ?? [];
+  return [...lines].map(([, oid = "", path = ""]) => ({
+    link: tablespaceLink(oid),
+    path: path.replace(/\\(.)/gs, "$1"),
+  }));
 }
 
 /** Returns null if the directory is present and writable. */
-export async function checkExternalDir({ link, path }: ExternalDir): Promise<string | null> {
+export async function checkExternalDir(part: ExternalDir): Promise<string | null> {
+  const fault = await findFault(part);
+  return fault && `${fault.reason}. Hint: ${fault.hint}.`;
+}
+
+async function findFault({ link, path }: ExternalDir): Promise<DirectoryFault | null> {
   let names: readonly string[];
   try {
     names = await readdir(path);
     await access(path, constants.W_OK);
   } catch (error) {
-    if (hasCode(error, "ENOENT")) return "that directory does not exist. Hint: mount its disk.";
+    if (hasCode(error, "ENOENT"))
+      return { reason: "that directory does not exist", hint: "mount its disk", isAbsent: true };
     if (hasCode(error, "EROFS"))
-      return "that file system is read-only. Hint: check the disk for errors, then remount it.";
-    return (
-      `the PostgreSQL user cannot read and write that directory (${error}). Hint: mount its disk, or correct the ` +
-      "owner."
-    );
+      return {
+        reason: "that file system is read-only",
+        hint: "check the disk for errors, then remount it",
+        isAbsent: false,
+      };
+    const reason = `the PostgreSQL user cannot read and write that directory (${error})`;
+    return { reason, hint: "mount its disk, or correct the owner", isAbsent: false };
   }
-  const hasContents =
-    link === WAL_LINK ? names.some((name) => /^[0-9A-F]{24}/.test(name)) : names.some(isTablespaceVersionDir);
-  return hasContents
-    ? null
-    : "that directory is empty. Hint: mount its disk, or remove the link if the tablespace was dropped.";
+  // A backup without WAL still has archive_status.
+  const isWal = (name: string) => /^([0-9A-F]{24}|archive_status$)/.test(name);
+  if (names.some(link === WAL_LINK ? isWal : isTablespaceVersionDir)) return null;
+  const hint =
+    link === WAL_LINK ? "mount its disk" : "mount its disk, or remove the link if the tablespace was dropped";
+  return { reason: "that directory is empty", hint, isAbsent: true };
 }
 
 /** The fatal error of a standby that replays CREATE TABLESPACE for a directory that does not exist locally. */

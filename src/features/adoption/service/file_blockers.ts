@@ -4,9 +4,11 @@ import { open, readdir } from "node:fs/promises";
 import { join } from "node:path";
 import type { AdoptionBlocker } from "../../../core/messages/unmanaged.js";
 import { hasCode } from "../../../platform/errors.js";
+import { listDirectory } from "../../../platform/exists.js";
 import { readAutoConf } from "../../../postgres/data_directory/auto_conf.js";
 import type { ControlData } from "../../../postgres/data_directory/control_data.js";
 import { isRewindIncomplete } from "../../../postgres/data_directory/data_dir.js";
+import { findMissingDisk } from "../../../postgres/data_directory/missing_disks.js";
 import { PAGE_BYTES } from "../../../postgres/data_directory/wal_records.js";
 import { archiveCommandOf } from "../../../postgres/server/archiving.js";
 import { NO_SYNC_STANDBY } from "../../../postgres/server/settings.js";
@@ -31,6 +33,8 @@ export async function findFileBlockers(
       "the data directory contains backup_label: a backup is in progress, or a restored backup was never started",
       "wait for the backup to finish, or start the restored backup once without Quorate",
     );
+  const missing = has("backup_label") ? null : await findMissingDisk(dataDir);
+  if (missing !== null) addBlocker("disk_missing", missing.reason, missing.hint);
   if (has("recovery.signal"))
     addBlocker("restoring", "the server is in archive recovery", "wait until recovery has finished, then try again");
   if (await isRewindIncomplete(dataDir))
@@ -87,7 +91,7 @@ const WAL_FILE_NAME = /^([0-9A-F]{8})(\.history|[0-9A-F]{16}(\.partial)?)$/;
 
 /** Returns the highest timeline in any file name in `pg_wal`. The first leader's timeline must be higher. */
 export async function highestTimeline(dataDir: string): Promise<bigint> {
-  const names = await readdir(join(dataDir, "pg_wal"));
+  const names = await listDirectory(join(dataDir, "pg_wal"));
   const timelines = names.flatMap((name) => WAL_FILE_NAME.exec(name)?.[1] ?? []).map((digits) => BigInt(`0x${digits}`));
   return timelines.reduce((highest, timeline) => (timeline > highest ? timeline : highest), 0n);
 }

@@ -12,6 +12,7 @@ import { formatMicros } from "../../../../platform/format.js";
 import { deadlineAfter } from "../../../../platform/polling.js";
 import { readControlData } from "../../../../postgres/data_directory/control_data.js";
 import { hasData, isRewindIncomplete } from "../../../../postgres/data_directory/data_dir.js";
+import { findMissingDisk } from "../../../../postgres/data_directory/missing_disks.js";
 import { checkpointDamage, recoveryRangeDamage } from "../../../../postgres/data_directory/wal_damage.js";
 import type { NodeContext } from "../../../../sidecar/node/service.js";
 import { findObstacle } from "../../decide/last_copy.js";
@@ -44,6 +45,7 @@ export async function reportNode(context: NodeContext, readWal: () => Promise<Lo
     control === null ||
     (walDamage !== null && walDamage.promoted === undefined) ||
     (await isRewindIncomplete(dataDir)) ||
+    (await findMissingDisk(dataDir)) !== null ||
     ((await checkpointDamage(dataDir)) ?? (await recoveryRangeDamage(dataDir))) !== null;
   const promises = Object.values(volatile.peers).map(({ status }) => status?.promise);
   const terms = [durable.promise.term, known.committed?.timeline, wal?.end.timeline, ...promises];

@@ -10,7 +10,7 @@ import type { NodeIdentity } from "../../../../core/ruleset/ruleset.js";
 import { isFormerMember } from "../../../../core/view/adoption.js";
 import { isFresh } from "../../../../core/view/peers.js";
 import { formatLsn, parseLsn } from "../../../../core/wal/lsn.js";
-import { comparePositions, type Position, type Term } from "../../../../core/wal/position.js";
+import { comparePositions, type Position, TERM_NONE, type Term } from "../../../../core/wal/position.js";
 import { errorMessage, hasCode } from "../../../../platform/errors.js";
 import { watchProgress } from "../../../../platform/progress.js";
 import { aboutRepository, ownRepositories } from "../../../../postgres/backup_repository/read_each.js";
@@ -26,6 +26,7 @@ import { findUnreadSource, type RespondingNode } from "../../decide/unread_sourc
 import type { LastCopyPlanJson, NodeReport, Obstacle, SourceJson } from "../../schema/last_copy.js";
 import { type ArchivedRange, surveyArchive } from "./archive_sources.js";
 import { compareWithOwn } from "./comparison.js";
+import { findDiskObstacle } from "./disks.js";
 import { askPeer, lastCommitOf, readPeerSegment } from "./node_sources.js";
 import { describeShortWal, type OwnWal, readOwnWal } from "./own_wal.js";
 
@@ -53,6 +54,8 @@ interface Planning {
 
 export async function planLastCopy(planning: Planning): Promise<LastCopyPlan> {
   const { context, start, self, job, verifies } = planning;
+  const missingDisk = await findDiskObstacle(start);
+  if (missingDisk !== null) return refusedPlan(self, self.obstacle ?? missingDisk);
   job.progress(`reading the WAL of ${self.node}`);
   const own = await readOwnWal(start.dataDir, verifies);
   job.progress("reading the WAL archive (--skip-archive omits it)");
@@ -84,6 +87,19 @@ export async function planLastCopy(planning: Planning): Promise<LastCopyPlan> {
   const term = known.reduce((a, b) => (a > b ? a : b)) + 1n + (leaps ? FORCED_PROMOTION_LEAP : 0n);
   const knownMembers = reports.flatMap(({ members }) => members);
   return { json, term, archive: archives.used, peer: peers.used, knownMembers };
+}
+
+function refusedPlan({ node, wal }: NodeReport, obstacle: Obstacle): LastCopyPlan {
+  const own = {
+    name: node,
+    kind: "data",
+    use: "kept",
+    end: wal?.end ?? null,
+    last_commit: wal?.last_commit ?? null,
+    detail: null,
+  } as const;
+  const json = { node, sources: [own], missing_after: null, inconsistent: null, obstacle };
+  return { json, term: TERM_NONE, archive: null, peer: null, knownMembers: [] };
 }
 
 const positionJson = ({ timeline, lsn }: Position) => ({ timeline: Number(timeline), lsn: formatLsn(lsn) });

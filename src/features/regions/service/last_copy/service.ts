@@ -12,6 +12,7 @@ import { newIdentity } from "../../../../sidecar/node/state.js";
 import { admitsNonMember, findObstacle } from "../../decide/last_copy.js";
 import type { LastCopyRequest, LastCopyResponse } from "../../schema/last_copy.js";
 import type { LocalWal } from "../lost_wal/local_wal.js";
+import { findDiskObstacle } from "./disks.js";
 import { readOwnPiece, reportNode } from "./node_sources.js";
 import { type Opening, openLastCopy } from "./open.js";
 import { type LastCopyPlan, planLastCopy } from "./plan.js";
@@ -143,7 +144,8 @@ export class LastCopyService {
     this.planning = null;
     const plan = await planning.plan;
     // The prompt may have been open for a long time.
-    const obstacle = plan.json.obstacle ?? findObstacle(core.loop.state);
+    const obstacle =
+      plan.json.obstacle ?? findObstacle(core.loop.state) ?? (await findDiskObstacle(this.startOptions()));
     if (obstacle !== null) throw new CodedError(obstacle.code, obstacle.reason, { hint: obstacle.next_step });
     const incarnation = this.chooseIncarnation();
     await markRecoveryPending(environment, incarnation);
