@@ -1,5 +1,6 @@
 import { afterEach, beforeAll, expect, onTestFinished, test } from "vitest";
 import type { Pooler } from "../../../src/core/messages/poolers.js";
+import { LAST_COPY_RPC } from "../../../src/features/regions/schema/last_copy.js";
 import { fetchReport, fetchStatus } from "../../../src/grpc/admin_client.js";
 import { ADMIN_CALLS, jsonCall, SIDECAR_CALLS, sendAdminRequest } from "../../../src/grpc/admin_request_client.js";
 import type { Membership } from "../../../src/grpc/authorizer.js";
@@ -8,6 +9,7 @@ import { WIRE_LIMITS } from "../../../src/grpc/wire/limits.js";
 import type { CertificatePair } from "../../../src/platform/tls/authority.js";
 import type { Identity } from "../../../src/platform/tls/identity.js";
 import type { TlsMaterial } from "../../../src/platform/tls/material.js";
+import { handleRpc } from "../../../src/sidecar/node/service.js";
 import { fakeSidecar as deskOnly } from "../features/pooler/service/fake_sidecar.js";
 import { ADMIN, authority, material, node, source } from "./certificates.js";
 import { address, closeAll, createPeer, freePort, HOST, sampleStatus, until } from "./test_peers.js";
@@ -42,7 +44,7 @@ async function register(
 
 async function sidecar(id: string, peers: readonly ReturnType<typeof address>[] = []) {
   const port = await freePort();
-  const roles: Record<string, Membership> = { n1: "member", n2: "member", w: "witness" };
+  const roles: Record<string, Membership> = { n1: "member", n2: "member", n3: "configured", w: "witness" };
   const observed = { poolers: [] as readonly Pooler[] };
   const peer = createPeer({
     id,
@@ -51,7 +53,14 @@ async function sidecar(id: string, peers: readonly ReturnType<typeof address>[] 
     tls: source(await certificate(node(id))),
     membership: (each) => roles[each] ?? "none",
     report: async () => "{}",
-    rpcs: (["backup", "restoredCopy"] as const).map((method) => ({ method, handle: async () => "{}" })),
+    rpcs: [
+      ...(["backup", "restoredCopy"] as const).map((method) => ({ method, handle: async () => "{}" })),
+      handleRpc(
+        LAST_COPY_RPC,
+        async () => ({ kind: "idle" as const }),
+        (_, { kind }) => kind === "inspect",
+      ),
+    ],
     settings: {
       read: async () => ({ versions: [] }),
       validate: async () => ({ node: id, refusals: [], needsRestart: [], overridden: [], lockedOut: [] }),
@@ -109,6 +118,26 @@ test.each([
     await sendAdminRequest(to, jsonCall("restoredCopy"), "{}"),
   ];
   expect(replies.map(({ ok }) => ok)).toEqual([reads, changes, changes, changes, changes]);
+});
+
+test.each([
+  ["a member", node("n2"), [true, true, false]],
+  ["a configured data node", node("n3"), [true, false, false]],
+  ["an unknown node", node("n9"), [false, false, false]],
+  ["a witness", node("w"), [false, false, false]],
+  ["a pooler", POOLER, [false, false, false]],
+])("access of %s to a method that admits some requests of other nodes", async (_, identity, expected) => {
+  const to = await (await sidecar("n1")).target(identity);
+  const requests = ['{"kind":"inspect"}', '{"kind":"progress"}', "{"];
+  const replies = await Promise.all(requests.map((json) => sendAdminRequest(to, jsonCall("lastCopy"), json)));
+  expect(replies.map(({ ok }) => ok)).toEqual(expected);
+});
+
+test("a configured data node that is not a member reads only its own log, and cannot pause itself", async () => {
+  const [n1, n3] = [await sidecar("n1"), await sidecar("n3")];
+  expect(await fetchReport(await n3.target(node("n3")))).toMatchObject({ ok: true });
+  expect(await fetchReport(await n1.target(node("n3")))).toMatchObject({ ok: false });
+  expect(await sendAdminRequest(await n3.target(node("n3")), ADMIN_CALLS.setPause, true)).toMatchObject({ ok: false });
 });
 
 test("only poolers, members and administrators can register as a pooler", async () => {

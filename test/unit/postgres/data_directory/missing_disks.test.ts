@@ -5,6 +5,7 @@ import { chooseOsUser } from "../../../../src/platform/os_user.js";
 import {
   checkDisksMounted,
   createMissingTablespaceDir,
+  findMissingDisk,
 } from "../../../../src/postgres/data_directory/missing_disks.js";
 import { readLastRunLog } from "../../../../src/postgres/server/log_files.js";
 import { tempDir } from "../../../support/temp_dir.js";
@@ -41,6 +42,29 @@ describe("disk check before startup", () => {
     // The first start of a clone removes the symlinks of tablespaces that were dropped during the backup.
     await writeFile(join(dataDir, "backup_label"), "");
     await checkDisksMounted(dataDir);
+  });
+
+  it("rejects a pg_wal that is missing or an empty mount point, unless it has archive_status", async () => {
+    const wal = join(dataDir, "pg_wal");
+    await rm(wal);
+    expect(await findMissingDisk(dataDir)).toMatchObject({ path: wal, isAbsent: true });
+    await mkdir(join(wal, "lost+found"), { recursive: true });
+    expect(await findMissingDisk(dataDir)).toMatchObject({ path: wal, isAbsent: true });
+    await mkdir(join(wal, "archive_status"));
+    expect(await findMissingDisk(dataDir)).toBeNull();
+  });
+
+  it("finds the tablespaces of a restored backup in its tablespace_map", async () => {
+    const path = join(rootDir, "back\\slash");
+    await writeFile(
+      join(dataDir, "tablespace_map"),
+      `16384 ${join(rootDir, "fast")}\n16385 ${path.replace("\\", "\\\\")}\n`,
+    );
+    expect(await findMissingDisk(dataDir)).toBeNull();
+    await writeFile(join(dataDir, "backup_label"), "");
+    expect(await findMissingDisk(dataDir)).toMatchObject({ link: "pg_tblspc/16385", path });
+    await mkdir(join(path, "PG_15_202209061"), { recursive: true });
+    expect(await findMissingDisk(dataDir)).toBeNull();
   });
 });
 
