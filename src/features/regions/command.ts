@@ -132,12 +132,12 @@ Examples:
   quorate readmit                            add all reachable force-removed nodes again
   quorate readmit a1 --discard-old-data      delete the old data of a1, during or after its return
 
-Run this on any host after quorate force-remove, once the removed nodes are running and can reach the leader. Each node saves
-its lost commits, keeps its old data directory, and is cloned. The nodes then become members, and the policy that the
-forced removal replaced is restored. The leader does not change. If the command is interrupted, run it again.
+Run this after quorate force-remove, once the removed nodes are running and can reach the leader. With TLS, run it on a
+remaining member or as an administrator. Each node saves its lost commits, keeps its old data directory, and is cloned.
+The nodes then become members, and the policy that the forced removal replaced is restored. The leader does not change.
+If the command is interrupted, run it again.
 
-A fork also stops a node that was joining the removed nodes. Name that node, and run the command on its host, whose
-configuration file lists it.
+A fork also stops a node that was joining the removed nodes. Name that node, and use a configuration file that lists it.
 
 Exit codes: 0 success, 1 incomplete (see the message), 3 no sidecar responded, 4 refused with no changes.`;
 
