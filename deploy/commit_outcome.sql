@@ -32,6 +32,17 @@ BEGIN
     RAISE read_only_sql_transaction USING MESSAGE = 'could not use quorate_commits: this server is a standby',
       HINT = 'Connect to the primary.';
   END IF;
+  -- Otherwise the first error would come during an incident. A restore with --no-owner changes the owner.
+  IF NOT EXISTS (
+      SELECT FROM pg_proc
+       WHERE oid = to_regprocedure('quorate_commits.outcome(text, interval)') AND prosecdef
+         AND pg_has_role(proowner, 'pg_read_all_stats', 'USAGE')
+         AND has_function_privilege(proowner, 'pg_read_binary_file(text)', 'EXECUTE')
+         AND has_function_privilege(proowner, 'pg_read_binary_file(text, bigint, bigint, boolean)', 'EXECUTE')) THEN
+    RAISE object_not_in_prerequisite_state
+      USING MESSAGE = 'could not use quorate_commits: outcome() is missing, or its owner is not a superuser',
+        HINT = 'As a superuser, run DROP SCHEMA quorate_commits CASCADE and install commit_outcome.sql again.';
+  END IF;
   RETURN concat_ws(':',
     (SELECT concat(system_identifier, '.', oid) FROM pg_control_system(), pg_database WHERE datname = current_database()),
     ('x' || left(pg_walfile_name(pg_current_wal_flush_lsn()), 8))::bit(32)::bigint,
@@ -114,7 +125,11 @@ BEGIN
     PERFORM pg_stat_clear_snapshot();
     IF (SELECT count(DISTINCT application_name) FROM pg_stat_replication
          WHERE state = 'streaming' AND sync_priority > 0 AND flush_lsn >= target
-           AND strpos(names, format('"%s"', application_name)) > 0) >= needed THEN
+           AND strpos(names, format('"%s"', application_name)) > 0
+           -- Any standby can use a member's name. Only a single member acknowledges without a slot.
+           AND (application_name LIKE '%/own@%'
+                OR pid IN (SELECT active_pid FROM pg_replication_slots WHERE starts_with(slot_name, 'quorate_')))
+       ) >= needed THEN
       RETURN true;
     END IF;
     PERFORM pg_sleep(least(0.1, 0.005 + extract(epoch FROM clock_timestamp() - started) / 2));

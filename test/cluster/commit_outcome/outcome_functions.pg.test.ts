@@ -88,6 +88,16 @@ test("the caller's objects and settings have no effect, and the caller gains no 
     await expect(client.query(sql)).rejects.toMatchObject({ code: "42501" });
 });
 
+test("taking a token fails if outcome() would, until the functions are installed again", async () => {
+  const { cluster, leader, admin } = await begin();
+  // As after pg_restore --no-owner.
+  await admin.query("alter function quorate_commits.outcome owner to app");
+  await expect(pay(await session(cluster, leader))).rejects.toMatchObject({ code: "55000" });
+  await admin.query(`drop schema quorate_commits cascade; ${SCRIPT}`);
+  const client = await session(cluster, leader);
+  expect(await finalOutcome(client, await pay(client))).toBe("committed");
+});
+
 test("an idle server answers while an open transaction has unflushed WAL", async () => {
   const { client, admin } = await begin();
   await client.query("begin isolation level repeatable read read only; select");
