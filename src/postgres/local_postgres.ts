@@ -172,6 +172,7 @@ export class LocalPostgres implements PostgresPort {
       createMaintenance({
         ...options,
         lifetime: lifecycle,
+        serialized: this.serialized,
         limits: this.limits,
         leading,
         leaderships,

@@ -8,12 +8,14 @@ import { maintainSlots, restrictToFollowers } from "../replication/slots.js";
 import type { LeadershipRecorder } from "../rulesets/leadership_recorder.js";
 import { readNewest } from "../rulesets/ruleset_table.js";
 import type { Instance } from "../server/instance.js";
+import { CheckpointPacer } from "./checkpoint_pacer.js";
 import { Consumers } from "./consumers.js";
 import { DiskMonitor } from "./disk_monitor.js";
 import { HostMonitor } from "./host_monitor.js";
 import type { LimitsMonitor } from "./limits_monitor.js";
 import { MigrationMonitor } from "./migration_monitor.js";
 import type { Maintenance } from "./observer.js";
+import type { Serializer } from "./settings_monitor.js";
 import { StatisticsRefresher } from "./statistics_refresher.js";
 import { UnloggedTableMonitor } from "./unlogged_table_monitor.js";
 
@@ -32,6 +34,7 @@ interface MaintenanceOptions extends LocalPostgresOptions {
   };
   /** Whether client access is open and not about to close. */
   readonly isServing: () => boolean;
+  readonly serialized: Serializer;
   readonly limits: LimitsMonitor;
   readonly leaderships: LeadershipRecorder;
   readonly setSlotProblems: (problems: readonly Problem[] | null) => void;
@@ -51,6 +54,12 @@ export function createMaintenance(options: MaintenanceOptions): Maintenance {
   const analyzer = new StatisticsRefresher({
     ...options,
     isServing: (instance) => lifetime.instance === instance && options.isServing(),
+  });
+  const pacer = new CheckpointPacer({
+    ...options,
+    servedTerm: (instance) =>
+      lifetime.instance === instance && options.isServing() ? (leading.leads?.timeline ?? null) : null,
+    shutdownSignal: lifetime.closing.signal,
   });
   const consumers = new Consumers({
     ...options,
@@ -74,6 +83,7 @@ export function createMaintenance(options: MaintenanceOptions): Maintenance {
   const checks: Maintenance["checks"] = async (instance, role) => {
     const isCurrent = () => runsAs(instance, role);
     measureDataSize();
+    pacer.check(instance);
     await duty.disks.run(() => disks.check());
     await duty.host.run(() => host.check(instance, role));
     // The ruleset table is in that database.

@@ -7,12 +7,15 @@ import { join, resolve } from "node:path";
 import { readIfExists } from "../../platform/exists.js";
 import type { OsUser } from "../../platform/os_user.js";
 import { readControlData } from "../data_directory/control_data.js";
+import { archiveCommandOf } from "./archiving.js";
 import { generatedText, writeGeneratedFile } from "./generated_file.js";
 import { LOG_FILE_DEFAULTS } from "./log_settings.js";
 import { commandLine, fileSettings } from "./settings.js";
 import { minimumsAfterCrash, primaryMinimums } from "./standby_minimums.js";
 import { identFilePath, needsIdentFile, type SafeStartOptions, serverPaths } from "./start_options.js";
 import { retentionSettings, WAL_BUDGET_FILE } from "./wal_budget.js";
+
+const CHECKPOINT_PACE_FILE = "checkpoint_pace.conf";
 
 export interface SettingsFileOptions extends Pick<SafeStartOptions, "commitGuard" | "slotWalKeepKb"> {
   readonly dataDir: string;
@@ -32,6 +35,11 @@ export function settingsFilePath(stateDir: string): string {
 
 export function walBudgetPath(stateDir: string): string {
   return join(resolve(stateDir), "postgres", WAL_BUDGET_FILE);
+}
+
+/** Next to the generated postgresql.conf. It is empty, except during the first checkpoint after a promotion. */
+export function checkpointPacePath(stateDir: string): string {
+  return join(resolve(stateDir), "postgres", CHECKPOINT_PACE_FILE);
 }
 
 /**
@@ -60,6 +68,10 @@ export async function writeSettingsFile(
   const retention = Object.entries(retentionSettings(options.slotWalKeepKb)).map(
     ([name, value]) => `${name} = ${quoted(value)}`,
   );
+  const included = [
+    WAL_BUDGET_FILE,
+    ...(archiveCommandOf(options.userSettings) === null ? [] : [CHECKPOINT_PACE_FILE]),
+  ];
   const content = settingsText(
     options.dataDirConfLines ?? [`include_if_exists = ${quoted(dataDirConf)}`],
     {
@@ -67,7 +79,7 @@ export async function writeSettingsFile(
       ...(options.commitGuard && { shared_preload_libraries: options.commitGuard.libraries }),
     },
     onCommandLine,
-    [...retention, `include_if_exists = ${quoted(WAL_BUDGET_FILE)}`],
+    [...retention, ...included.map((file) => `include_if_exists = ${quoted(file)}`)],
   );
   const before = await readIfExists(path);
   if (before === content) return false;

@@ -98,6 +98,30 @@ describe("archiving with pgBackRest", NEEDS_BACKREST, () => {
       await backrest.stopRestored(dir);
     }
   });
+
+  test("a backup succeeds after a switchover, long before a spread checkpoint would end", async (context) => {
+    const cluster = await dedicatedCluster(context);
+    const backrest = await Backrest.create(backrestBinary ?? "", join(cluster.home.dir, "pgbackrest"));
+    // PostgreSQL pauses for 0.1 s after each page, so 3,000 pages outlast the test's deadline.
+    await cluster.configure({ archive_command: backrest.archiveCommand, checkpoint_timeout: "1h" });
+    await backrest.configure(cluster);
+    cluster.startAll();
+    await cluster.untilStatus("all nodes to stream", isHealthy);
+    await backrest.runCommand(await cluster.untilLeader(), "stanza-create");
+    const pages = "create table pages with (fillfactor = 10) as select repeat('x', 500) from generate_series(1, 3000)";
+    await cluster.queryValue(await cluster.leader(), pages);
+    expect((await quorate(["switchover", "-c", cluster.home.config])).code).toBe(0);
+    const { leader, term } = await cluster.untilHealthy();
+    const state =
+      "select timeline_id || ' ' || current_setting('checkpoint_completion_target') from pg_control_checkpoint()";
+    await waitFor(
+      "the first checkpoint",
+      HEAL_MS,
+      async () => (await cluster.queryValue(leader, state)) === `${term} 0.9`,
+    );
+    await backrest.runCommand(leader, "backup", "--type=full", "--start-fast");
+    expect(await cluster.untilHealthy()).toMatchObject({ leader, term });
+  });
 });
 
 /**
