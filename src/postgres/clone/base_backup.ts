@@ -31,6 +31,7 @@ import { isRequiredPath } from "./backup_notices.js";
 import type { BackupProgress, BackupSource, ChildMessage, StartBackup } from "./base_backup_protocol.js";
 import { copySource, DATA_CORRUPTED, SOURCE_UNREADABLE } from "./copy_source.js";
 import { NETWORK_STALLED, SOURCE_STALLED } from "./sender_watch.js";
+import { SLOT_LIMIT_EXCEEDED } from "./slot_limit.js";
 
 export interface BaseBackupOptions {
   readonly source: BackupSource;
@@ -288,10 +289,11 @@ function watchChild(child: ChildProcess, options: BaseBackupOptions): Promise<Ba
 
 function toCloneFailed(...args: Parameters<typeof describeFailure>): CloneFailed {
   const [last, , , { signal }] = args;
-  const isFull = last?.kind === "failed" && last.code === "ENOSPC";
-  const code = signal?.aborted ? "clone_cancelled" : isFull ? "disk_full" : undefined;
+  const failure = last?.kind === "failed" ? last.code : null;
+  const known = failure === "ENOSPC" ? "disk_full" : failure === SLOT_LIMIT_EXCEEDED ? failure : undefined;
+  const code = signal?.aborted ? "clone_cancelled" : known;
   const error = new CloneFailed(describeFailure(...args), {}, code);
-  error.sourceIsCorrupt = last?.kind === "failed" && last.code === DATA_CORRUPTED;
+  error.sourceIsCorrupt = failure === DATA_CORRUPTED;
   return error;
 }
 
@@ -328,11 +330,10 @@ function describeFailure(
     return `could not clone from ${host}:${port}: ${last.reason}. Hint: check the source's disk and server log, and the network.`;
   if (last.code === "ENOSPC")
     return `not enough disk space to clone from ${host}:${port} ${last.reason}. Hint: free disk space, then try again.`;
-  if (last.code === "57P01")
+  if (last.code === SLOT_LIMIT_EXCEEDED)
     return (
-      `could not clone from ${host}:${port}: the source terminated the connection. Either a user terminated the ` +
-      "session, or the WAL written during the clone exceeded rejoin.keep_wal. Hint: increase rejoin.keep_wal or " +
-      "rejoin.max_rate."
+      `could not clone from ${host}:${port}: ${last.reason}. Hint: increase rejoin.keep_wal, and the source's free disk ` +
+      "space if that lowers the limit. Or make the clone faster, for example with rejoin.max_rate."
     );
   if (last.reason.startsWith("getaddrinfo "))
     return `could not clone from ${host}:${port}: could not resolve the host name (${last.reason}). Hint: ${DNS_HINT}.`;

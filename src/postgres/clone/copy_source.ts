@@ -1,6 +1,7 @@
 import { dirname } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import type { Client } from "pg";
+import type { Lsn } from "../../core/wal/lsn.js";
 import { checkDiskSpace } from "../../platform/disk_space.js";
 import { errorMessage, hasCode } from "../../platform/errors.js";
 import { watchProgress } from "../../platform/progress.js";
@@ -17,7 +18,8 @@ import { type CloneLocation, createCloneLocations } from "./clone_locations.js";
 import { CloneRefused } from "./clone_refused.js";
 import { syncAll } from "./clone_writer.js";
 import { readSenderState, terminateSender } from "./sender_state.js";
-import { NETWORK_STALLED, SenderWatch } from "./sender_watch.js";
+import { NETWORK_STALLED, SenderWatch, SOURCE_STALLED } from "./sender_watch.js";
+import { checkSlotLimit, readSlotStart } from "./slot_limit.js";
 
 const PROGRESS_INTERVAL_MS = 100;
 /** The SQLSTATE of a base backup in which the server found corrupt pages. It is raised after all data has been sent. */
@@ -49,15 +51,13 @@ async function copyOnce(
   send: (message: ChildMessage) => void,
   signal?: AbortSignal,
 ): Promise<CopyResult> {
-  const { source, applicationName, connectTimeoutMs } = start;
-  const login = { ...source, applicationName, connectTimeoutMs, options: backupOptions() };
   let client: Client | null = null;
   const stop = () => void client?.end().catch(() => undefined);
   signal?.addEventListener("abort", stop, { once: true });
   try {
-    ({ client } = await connectRemote(source, (target) => replicationClient({ ...login, ...target })));
+    ({ client } = await connectSource(start));
     signal?.throwIfAborted();
-    return { kind: "done", ends: formatBackupRange(await copy(client, start, send)) };
+    return { kind: "done", ends: formatBackupRange(await copy(client, start, send, signal)) };
   } catch (error) {
     const code = error instanceof Error && "code" in error ? String(error.code) : null;
     return { kind: "failed", code, reason: errorMessage(error) };
@@ -67,9 +67,36 @@ async function copyOnce(
   }
 }
 
-async function copy(client: Client, start: StartBackup, send: (message: ChildMessage) => void): Promise<BackupRange> {
+function connectSource({ source, applicationName, connectTimeoutMs }: StartBackup): Promise<{ client: Client }> {
+  const login = { ...source, applicationName, connectTimeoutMs, options: backupOptions() };
+  return connectRemote(source, (target) => replicationClient({ ...login, ...target }));
+}
+
+/** The source closed the connection, terminated the session, or has removed a WAL segment. */
+function isInterruption(error: unknown): boolean {
+  const isClosed = errorMessage(error).startsWith("Connection terminated");
+  return isClosed || hasCode(error, "ECONNRESET", "57P01", "58P01", SOURCE_STALLED);
+}
+
+/** Returns the error to report. If the source cannot be asked, the lost connection is the best explanation. */
+async function explainInterruption(cause: unknown, start: StartBackup, slotStart: Lsn): Promise<unknown> {
+  try {
+    const { client } = await connectSource(start);
+    return (await checkSlotLimit(client, slotStart).finally(() => client.end())) ?? cause;
+  } catch {
+    return cause;
+  }
+}
+
+async function copy(
+  client: Client,
+  start: StartBackup,
+  send: (message: ChildMessage) => void,
+  signal?: AbortSignal,
+): Promise<BackupRange> {
   await checkVersion(client, start.major);
-  await acquireCloneSlot(client, start.turns, () => send({ kind: "waiting_for_turn" }));
+  const slot = await acquireCloneSlot(client, start.turns, () => send({ kind: "waiting_for_turn" }));
+  const slotStart = await readSlotStart(client, slot);
   send({ kind: "waiting_for_checkpoint" });
   let lastReportMs = 0;
   const report = (message: ChildMessage) => {
@@ -112,6 +139,7 @@ async function copy(client: Client, start: StartBackup, send: (message: ChildMes
     if (hasCode(cause, NETWORK_STALLED)) await Promise.allSettled([terminateSender(client, start)]);
     if (hasCode(cause, INSUFFICIENT_PRIVILEGE))
       throw Object.assign(new Error(errorMessage(cause), { cause }), { code: SOURCE_UNREADABLE });
+    if (isInterruption(cause) && signal?.aborted !== true) throw await explainInterruption(cause, start, slotStart);
     if (!hasCode(cause, DATA_CORRUPTED)) throw cause;
     throw Object.assign(new Error(notices.corruptFiles(), { cause }), { code: DATA_CORRUPTED });
   });
@@ -178,9 +206,9 @@ const CREATE_SLOT_MS = 60_000;
  * that WAL exceeds the slot limit, PostgreSQL terminates the connection and the clone fails early.
  * https://www.postgresql.org/docs/current/protocol-replication.html
  */
-async function acquireCloneSlot(client: Client, slots: readonly string[], onWaiting: () => void): Promise<void> {
+async function acquireCloneSlot(client: Client, slots: readonly string[], onWaiting: () => void): Promise<string> {
   for (let notified = false; ; notified = true) {
-    for (const slot of slots) if (await tryCreateSlot(client, slot)) return;
+    for (const slot of slots) if (await tryCreateSlot(client, slot)) return slot;
     if (!notified) onWaiting();
     await delay(SLOT_RETRY_INTERVAL_MS);
   }

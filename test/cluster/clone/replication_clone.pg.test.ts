@@ -18,7 +18,7 @@ import {
   symlink,
   writeFile,
 } from "node:fs/promises";
-import { type AddressInfo, connect, createServer } from "node:net";
+import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -29,6 +29,7 @@ import {
   discardClone,
 } from "../../../src/postgres/clone/base_backup.js";
 import type { BackupProgress } from "../../../src/postgres/clone/base_backup_protocol.js";
+import { writeAutoConf } from "../../../src/postgres/data_directory/auto_conf.js";
 import {
   cloneMarkerPath,
   markIncomplete,
@@ -341,6 +342,47 @@ describe("clone", () => {
     await expect(baseBackup(request)).rejects.toThrow(CloneFailed);
     expect(ended).toBe(true);
     await expectNothingLeft(request.dir);
+  });
+
+  it("reports the limit of retained WAL, also if the source only closes the connection", async () => {
+    const sockets: Socket[] = [];
+    const proxy = createServer((client) => {
+      const server = connect(leader.port, "127.0.0.1");
+      for (const socket of [client, server]) sockets.push(socket.on("error", () => undefined));
+      client.pipe(server).pipe(client);
+    });
+    await new Promise<void>((listening) => proxy.listen(0, "127.0.0.1", listening));
+    const { source } = await options();
+    const interrupted = async (segments: number) => {
+      let hasData = false;
+      const request = await options({
+        source: { ...source, port: (proxy.address() as AddressInfo).port },
+        maxRateKbPerS: 32,
+        onProgress: ({ receivedBytes }) => {
+          hasData ||= receivedBytes > 0;
+        },
+      });
+      const failure = baseBackup(request).catch((error: unknown) => error);
+      await until("the first data", () => hasData);
+      for (let i = 0; i < segments; i++)
+        await leader.session.query("select pg_logical_emit_message(false, 'test', ''), pg_switch_wal()");
+      for (const socket of sockets.splice(0)) socket.destroy();
+      return failure;
+    };
+    await writeAutoConf(leader.dataDir, { max_slot_wal_keep_size: "64MB" }, cluster.user);
+    await leader.session.query("select pg_reload_conf()");
+    try {
+      const [{ segment = 0 } = {}] = await leader.session.query<{ segment: number }>(
+        "select setting::int / 1048576 as segment from pg_settings where name = 'wal_segment_size'",
+      );
+      await leader.session.query("checkpoint");
+      expect(await interrupted(0)).toMatchObject({ code: "clone_failed" });
+      expect(await interrupted(64 / segment + 1)).toMatchObject({ code: "keep_wal_exceeded" });
+    } finally {
+      proxy.close();
+      await writeAutoConf(leader.dataDir, { max_slot_wal_keep_size: null }, cluster.user);
+      await leader.session.query("select pg_reload_conf()");
+    }
   });
 
   it("names the network if the source sends and nothing arrives", { tags: ["wording"] }, async () => {
