@@ -40,6 +40,18 @@ export async function checkNotRestored(dataDir: string): Promise<void> {
 }
 
 /**
+ * pg_resetwal discards WAL and raises the LSN, so the node's position would claim commits that it lacks. It records
+ * `wal_level = minimal`, with which no standby starts. @throws {DamagedWal}
+ */
+export async function checkNotReset(dataDir: string): Promise<void> {
+  // The start reports an unreadable file.
+  const control = await readControlData(dataDir).catch(() => null);
+  if (control?.walLevelMinimal !== true) return;
+  const detail = "pg_resetwal has run on the data directory, or a server with wal_level = minimal";
+  throw new DamagedWal(detail, new Error(`PostgreSQL was not started: ${detail}`));
+}
+
+/**
  * Checks the checkpoint record, which recovery reads first. Returns a description of the damage, or null if the record
  * is valid.
  */

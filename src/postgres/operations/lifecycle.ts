@@ -7,7 +7,7 @@ import { grantRewindPrivileges } from "../clone/rewind_job.js";
 import { readControlData } from "../data_directory/control_data.js";
 import { checkNotPromoted, PROMOTED_OUTSIDE } from "../data_directory/foreign_promotion.js";
 import { readPostmasterPid } from "../data_directory/postmaster_pid.js";
-import { checkNotRestored } from "../data_directory/wal_damage.js";
+import { checkNotReset, checkNotRestored } from "../data_directory/wal_damage.js";
 import { finishSwap } from "../data_replacement/swap.js";
 import type { LocalPostgresOptions } from "../local_options.js";
 import { startHealthProbes } from "../monitoring/health_probes.js";
@@ -122,6 +122,7 @@ export class ServerLifecycle extends EventEmitter<{ gone: [string]; over: []; re
     await finishSwap(dataDir, user);
     await this.options.selectBinaries?.(readDataMajorVersion(dataDir));
     await checkNotRestored(dataDir);
+    await checkNotReset(dataDir);
     await checkNotPromoted(dataDir, this.options.promotionRecord?.() ?? null);
   }
 

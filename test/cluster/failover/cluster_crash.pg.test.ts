@@ -1,6 +1,10 @@
+import { existsSync } from "node:fs";
 import { readdir, rm, stat, truncate } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, test } from "vitest";
+import { chooseOsUser } from "../../../src/platform/os_user.js";
+import { programOutput } from "../../../src/platform/run_program.js";
+import { clusterBinaries } from "../harness/binaries.js";
 import { HEAL_MS } from "../harness/cluster.js";
 import { quorate } from "../harness/command.js";
 import { expectExplained, expectHistory } from "../harness/diagnostics.js";
@@ -117,6 +121,25 @@ describe("a process or node is killed under load", () => {
     });
     expect(cluster.logEvents(victim, "wal_damaged")).toHaveLength(1);
     expect((await stat(join(`${pgdata}.damaged`, "pg_wal", segments.toSorted().at(-1) ?? ""))).size).toBe(0);
+    await rm(`${pgdata}.damaged`, { recursive: true });
+  });
+
+  test("leader's node, with pg_resetwal afterwards: never votes with that data, and reclones", async (context) => {
+    const resetWal = join((await clusterBinaries()).binDir, "pg_resetwal");
+    context.skip(!existsSync(resetWal), "pg_resetwal is not installed");
+    const cluster = shared();
+    const load = await loadOn(cluster);
+    const victim = await cluster.leader();
+    const diagnosed = cluster.logEvents(victim, "wal_damaged").length;
+    await cluster.killNode(victim);
+    const pgdata = join(cluster.node(victim).dataDir, "pgdata");
+    await rm(join(pgdata, "postmaster.pid"));
+    await programOutput(resetWal, ["-f", pgdata], { user: await chooseOsUser({}), cwd: pgdata });
+    cluster.start(victim);
+    await cluster.untilLeader([victim]);
+    await load.stopAndVerify();
+    await cluster.untilHealthy();
+    context.expect(cluster.logEvents(victim, "wal_damaged")).toHaveLength(diagnosed + 1);
     await rm(`${pgdata}.damaged`, { recursive: true });
   });
 
