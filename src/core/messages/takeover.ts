@@ -39,6 +39,8 @@ export interface TakeoverFinding extends Problem {
   readonly subject: string;
   /** The hint if all nodes have the finding. With it, the finding then remains a problem instead of a warning. */
   readonly nextIfShared?: string;
+  /** No session can open one of the databases. */
+  readonly blocksDatabase?: boolean | undefined;
 }
 
 /** What the adapter has found on this node alone. */
@@ -61,7 +63,7 @@ export const NOT_ASSESSED: Assessment = Object.freeze({ findings: [], collations
 /** The most findings of one code, and the most collations, in an assessment. */
 export const SUBJECTS_MAX = 16;
 
-export interface TakeoverRisk extends Pick<TakeoverFinding, "subject"> {
+export interface TakeoverRisk extends Pick<TakeoverFinding, "subject" | "blocksDatabase"> {
   readonly code: TakeoverFinding["code"] | TakeoverCode;
   /** No other member is known to be free of the risk, so the choice of the leader makes no difference. */
   readonly isShared?: boolean | undefined;
@@ -103,9 +105,9 @@ export function risksOfSuccessor(successor: Reported | null | undefined, leader:
   return ownRisks(successor).filter((risk) => needsConsent(risk) && !isOnLeader(risk));
 }
 
-/** Index searches on this node can miss rows, and those on another member cannot. */
-export function returnsWrongRows(status: Reported): boolean {
-  return ownRisks(status).some((risk) => effectOf(risk) === "corruption");
+/** This node's index searches can miss rows, or it cannot open a database, and another member has no such fault. */
+export function isUnfitForReads(status: Reported): boolean {
+  return ownRisks(status).some((risk) => effectOf(risk) === "corruption" || risk.blocksDatabase === true);
 }
 
 /** The node streams, but commits that needed it would wait until it has caught up. */

@@ -49,7 +49,12 @@ export function compareTakeover(ctx: StepContext): void {
       (isHarmful(finding) && !otherAssessments(ctx).some((other) => isFreeOf(other, finding))),
   }));
   const risks = [
-    ...findings.map(({ code, subject, isShared }) => ({ code, subject, ...(isShared ? { isShared } : {}) })),
+    ...findings.map(({ code, subject, isShared, blocksDatabase }) => ({
+      code,
+      subject,
+      ...(isShared ? { isShared } : {}),
+      ...(blocksDatabase ? { blocksDatabase } : {}),
+    })),
     ...(isOlder(ctx.postgres.settings?.version, leaderVersion)
       ? [{ code: "older_minor_version" as const, subject: "" }]
       : []),

@@ -1,5 +1,5 @@
 import type { MigrationStatus } from "../messages/postgres_facts.js";
-import { returnsWrongRows } from "../messages/takeover.js";
+import { isUnfitForReads } from "../messages/takeover.js";
 import { hasOwnEligibility } from "../ruleset/home.js";
 import { hasNoLoadBalanceLabel, memberOf } from "../ruleset/ruleset.js";
 import type { State } from "../state/state.js";
@@ -105,7 +105,7 @@ export function routeDuringMigration(route: Route, migration: MigrationStatus | 
 
 function acceptsReaders(state: State): boolean {
   const { self, initial } = state.config;
-  if (applyDelayMsOf(state) > 0 || returnsWrongRows(takeoverOf(state, self))) return false;
+  if (applyDelayMsOf(state) > 0 || isUnfitForReads(takeoverOf(state, self))) return false;
   return !isInMaintenance(state) && !hasNoLoadBalanceLabel(initial.nodes.find(({ id }) => id === self)?.labels);
 }
 

@@ -82,7 +82,12 @@ const clientPaths = message<ClientPaths, pb.ClientPaths>({
 
 const takeover = message<Takeover, pb.Takeover>({
   risks: firstOf(
-    message<TakeoverRisk, pb.TakeoverRisk>({ code: statusCode(name), subject: text, isShared: trueOrAbsent }),
+    message<TakeoverRisk, pb.TakeoverRisk>({
+      code: statusCode(name),
+      subject: text,
+      isShared: trueOrAbsent,
+      blocksDatabase: trueOrAbsent,
+    }),
     WIRE_LIMITS.takeoverSubjects,
   ),
   collations: firstOf(text, WIRE_LIMITS.takeoverSubjects),

@@ -108,7 +108,7 @@ function unreadable(self: string, { oid, name, fault }: HostFacts["databases"][n
   if (fault === undefined) return [];
   const text = `could not read database "${name}" on this node: ${fault}`;
   const next = `check the PostgreSQL log and the storage of ${self}, and whether other nodes can read the database`;
-  return [{ code: "database_unreadable", subject: oid, text, next }];
+  return [{ code: "database_unreadable", subject: oid, text, next, blocksDatabase: true }];
 }
 
 function collationMismatch(self: string, collation: UsedCollation): TakeoverFinding {
@@ -138,7 +138,8 @@ function unusable(self: string, database: string, needs: DatabaseNeeds | undefin
         : `install the package of the extension on ${self}`,
   });
   if (needs === undefined) return [];
-  if (needs.kind !== "read") return [finding(needs.kind, needs.error, `database "${database}"`, needs.error)];
+  if (needs.kind !== "read")
+    return [{ ...finding(needs.kind, needs.error, `database "${database}"`, needs.error), blocksDatabase: true }];
   return needs.collations.flatMap((each) =>
     "error" in each
       ? [finding("locale_missing", each.locale, `collation "${each.name}" of database "${database}"`, each.error)]

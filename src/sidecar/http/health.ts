@@ -4,7 +4,7 @@
  */
 
 import { lookUp } from "../../core/lookup.js";
-import { isHarmful, ownRisks, returnsWrongRows } from "../../core/messages/takeover.js";
+import { isHarmful, isUnfitForReads, ownRisks } from "../../core/messages/takeover.js";
 import { hasNoLoadBalanceLabel } from "../../core/ruleset/ruleset.js";
 import { parseLsn } from "../../core/wal/lsn.js";
 import type { LocalNodeView, View } from "./view.js";
@@ -19,7 +19,7 @@ export function servesWrites(local: LocalNodeView): boolean {
 
 /** Whether read-only clients may be routed to this node, regardless of its lag. */
 export function servesReads(local: LocalNodeView): boolean {
-  return local.standby && local.alive && local.clientAccessOpen && !returnsWrongRows(local.status);
+  return local.standby && local.alive && local.clientAccessOpen && !isUnfitForReads(local.status);
 }
 
 /** Whether this node's acknowledgements count toward the quorum. */

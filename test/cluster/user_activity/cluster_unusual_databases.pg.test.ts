@@ -63,8 +63,12 @@ test("a database that only one standby cannot read makes that standby unfit", as
   await rename(file, `${file}.moved`);
   const { nodes } = await untilCodes([standby], "database_unreadable");
   expect(nodes.filter(({ takeover }) => takeover?.state === "unfit").map(({ id }) => id)).toEqual([standby]);
+  const servesReads = (id: string) => passesCheck(cluster, id, "/replica");
+  const readers = cluster.others(await cluster.untilLeader());
+  expect(await Promise.all(readers.map(servesReads))).toEqual(readers.map((id) => id !== standby));
   await rename(`${file}.moved`, file);
   await untilCodes([], "database_unreadable");
+  expect(await servesReads(standby)).toBe(true);
 });
 
 test("the sidecars' logins do not pile up behind a locked catalog", NEEDS_PSQL, async () => {

@@ -572,6 +572,7 @@ export const nodeStatus: fc.Arbitrary<NodeStatus> = fc.oneof(
       risks: [
         { code: "library_missing" as const, subject: "$libdir/vector", isShared: true },
         { code: "replay_paused" as const, subject: "" },
+        { code: "database_unreadable" as const, subject: "16384", blocksDatabase: true },
       ],
       collations: ["libc en_US.UTF-8 2.36"],
       isComplete: status.voter,

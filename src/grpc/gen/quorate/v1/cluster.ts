@@ -475,6 +475,7 @@ export interface TakeoverRisk {
   code: string;
   subject: string;
   isShared: boolean;
+  blocksDatabase: boolean;
 }
 
 export interface WitnessLog {
@@ -4818,7 +4819,7 @@ export const Takeover: MessageFns<Takeover> = {
 };
 
 function createBaseTakeoverRisk(): TakeoverRisk {
-  return { code: "", subject: "", isShared: false };
+  return { code: "", subject: "", isShared: false, blocksDatabase: false };
 }
 
 export const TakeoverRisk: MessageFns<TakeoverRisk> = {
@@ -4831,6 +4832,9 @@ export const TakeoverRisk: MessageFns<TakeoverRisk> = {
     }
     if (message.isShared !== false) {
       writer.uint32(24).bool(message.isShared);
+    }
+    if (message.blocksDatabase !== false) {
+      writer.uint32(32).bool(message.blocksDatabase);
     }
     return writer;
   },
@@ -4870,6 +4874,14 @@ export const TakeoverRisk: MessageFns<TakeoverRisk> = {
             }
 
             message.isShared = reader.bool();
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.blocksDatabase = reader.bool();
             continue;
           }
         }
