@@ -210,13 +210,13 @@ const directoryRules = Object.entries(MAY_IMPORT).map(([directory, allowed]) => 
 
 /** These run outside a sidecar, and need neither its adapters nor the command line. */
 const STANDALONE = {
-  feed: ["core/wal/lsn", "postgres/session/(saslprep|saslprep_client|scram_client|database_of_uri)"],
+  feed: ["core/wal/lsn", "postgres/session/(conninfo|saslprep|scram_client|user_connection|user_parameters)"],
   migration: [
     "core/lookup",
     "features/feed",
     "platform",
     "postgres/roles/login_check",
-    "postgres/session/scram_verifier",
+    "postgres/session/(conninfo|scram_verifier|user_parameters)",
     "postgres/sql/(authentication|migration_state)",
   ],
   pooler: [

@@ -1,6 +1,8 @@
 /** Passwords and libpq settings of commands that log in to PostgreSQL on the user's behalf. */
 
 import { writeLines } from "../../admin_client/context.js";
+import { CommandFailed, EXIT } from "../../admin_client/errors.js";
+import { errorMessage } from "../../platform/errors.js";
 import { redactText } from "../../platform/telemetry/redact.js";
 import type { CliContext } from "../context.js";
 
@@ -19,7 +21,15 @@ export function warnAboutPassword({ stderr }: CliContext, option: string, value:
   );
 }
 
-/** Restores the PG* variables that `main.ts` removed, because `pg` reads the password and other settings from them. */
-export function restoreClientSettings({ originalEnv }: CliContext, names = /^PG/): void {
+/** Unlike `invalidOption`, it does not repeat the value, which may contain a password. */
+export function invalidConninfo(option: string, cause: unknown): CommandFailed {
+  return new CommandFailed(EXIT.usage, "invalid_argument", `invalid ${option}: ${errorMessage(cause)}`);
+}
+
+/** The variables that cannot redirect a URI that already names the servers, as a cluster's does. */
+export const LOGIN_VARIABLES = /^PG(?!(HOST|HOSTADDR|PORT|SERVICE|TARGETSESSIONATTRS)$)/;
+
+/** Restores the PG* variables that `main.ts` removed, for connections that read them from the process. */
+export function restoreClientSettings({ originalEnv }: CliContext, names: RegExp): void {
   for (const [name, value] of Object.entries(originalEnv)) if (names.test(name)) process.env[name] = value;
 }

@@ -2,7 +2,7 @@ import type { Command } from "commander";
 import { CONFIG_OPTION_HELP, requireNode } from "../../admin_client/configuration/lookup.js";
 import { CommandFailed, EXIT, errorCodeOf } from "../../admin_client/errors.js";
 import { DEFAULT_REASON } from "../../admin_client/sidecars/requests.js";
-import { PASSFILE_LINE, restoreClientSettings, warnAboutPassword } from "../../cli/arguments/client_login.js";
+import { invalidConninfo, PASSFILE_LINE, warnAboutPassword } from "../../cli/arguments/client_login.js";
 import {
   addCommonOptions,
   addOutputOption,
@@ -14,6 +14,7 @@ import { requireDuration } from "../../cli/arguments/values.js";
 import type { CliContext } from "../../cli/context.js";
 import { printText, reportOutcome, runOperation } from "../../cli/operation.js";
 import { printResult } from "../../cli/output/render.js";
+import { ConninfoError, isConninfo, parseConninfo, splitServers } from "../../postgres/session/conninfo.js";
 import { fetchSilences } from "../silences/command.js";
 import { renderSilences } from "../silences/text.js";
 import { adopt } from "./command/adopt.js";
@@ -120,10 +121,10 @@ export function registerAdopt(program: Command, context: CliContext): void {
 /** Generates a configuration, and therefore needs neither a configuration nor a sidecar. */
 async function plan(context: CliContext, source: string, { output, patroni = [] }: AdoptOptions): Promise<void> {
   warnAboutPassword(context, "--plan", source, PASSFILE_HINT);
-  restoreClientSettings(context, /^PGPASS(WORD|FILE)$/);
   // Given a data directory, a root process then switches permanently to its owner.
   const { planAdoption } = await import("./command/plan_adoption.js");
-  const config = await planAdoption(source, patroni).catch((error: Error) => {
+  const config = await planAdoption(source, patroni, context.originalEnv).catch((error: Error) => {
+    if (error instanceof ConninfoError) throw invalidConninfo("--plan", error);
     throw new CommandFailed(EXIT.failed, errorCodeOf(error, "inspection_failed"), error.message);
   });
   printResult(context, { output }, { schema: "quorate.adopt_plan/1", config }, () => config.trimEnd());
@@ -214,13 +215,18 @@ export function registerLeave(leave = leaveCluster) {
   };
 }
 
-/** Rejects `--standby n2`, where the node name would be parsed as the connection string. */
+/** PostgreSQL would accept a malformed `primary_conninfo`, and never stream. */
 function requireConninfo({ standby }: LeaveOptions): void {
-  if (standby === undefined || standby === true || /^\s*(\w+\s*=|postgres(ql)?:\/\/)/.test(standby)) return;
-  throw new CommandFailed(
-    EXIT.usage,
-    "invalid_argument",
-    `invalid --standby ${standby}: expected a connection string such as 'host=10.0.0.1 user=standby'. Hint: put ` +
-      "a node name before --standby.",
-  );
+  if (standby === undefined || standby === true) return;
+  try {
+    // In `--standby n2`, the node name is taken for the connection string.
+    if (!isConninfo(standby))
+      throw new ConninfoError(
+        "expected a connection string such as 'host=10.0.0.1 user=standby'",
+        "put a node name before --standby",
+      );
+    splitServers(parseConninfo(standby));
+  } catch (error) {
+    throw invalidConninfo("--standby", error);
+  }
 }

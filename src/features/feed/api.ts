@@ -4,7 +4,7 @@ export interface FeedOptions {
   /**
    * A connection URI that lists all nodes, as printed by `quorate uri`:
    * `postgresql://role@10.0.0.1:5432,10.0.0.2:5432/shop`. The role needs the REPLICATION attribute. The password is
-   * read from the URI, PGPASSWORD or ~/.pgpass.
+   * read from the URI, PGPASSWORD or ~/.pgpass. libpq's keyword/value form, parameters and PG* variables apply too.
    */
   readonly uri: string;
   /** The publication or publications to stream changes from. */

@@ -5,7 +5,7 @@ import { CONFIG_OPTION_HELP } from "../../admin_client/configuration/lookup.js";
 import { clientUri, requireClusterUri } from "../../admin_client/connection/client_uri.js";
 import { localReplicationPassword, localSuperuserPassword } from "../../admin_client/connection/passwords.js";
 import { CommandFailed, EXIT } from "../../admin_client/errors.js";
-import { restoreClientSettings, warnAboutPassword } from "../../cli/arguments/client_login.js";
+import { LOGIN_VARIABLES, restoreClientSettings, warnAboutPassword } from "../../cli/arguments/client_login.js";
 import { requireConfig } from "../../cli/arguments/options.js";
 import type { CliContext, RegisterCommand } from "../../cli/context.js";
 import { processTerminal, type StopReason, type Terminal } from "../../cli/output/terminal.js";
@@ -69,7 +69,7 @@ export function registerFeed(given: Pick<FeedProcess, "abandonReader"> & Partial
       .addOption(
         new Option(
           "--uri <address>",
-          "connect with this URI, as printed by quorate uri, instead of reading the configuration",
+          "use this connection string, as printed by quorate uri, instead of reading the configuration",
         ).conflicts(["user", "database"]),
       )
       .option("--slot <name>", "consumer name, under which PostgreSQL stores the position (default: the publication)")
@@ -109,7 +109,7 @@ interface Connection {
 }
 
 async function resolveConnection(context: CliContext, options: FeedCommandOptions): Promise<Connection> {
-  restoreClientSettings(context);
+  restoreClientSettings(context, options.uri === undefined ? LOGIN_VARIABLES : /^PG/);
   if (options.uri !== undefined) {
     warnAboutPassword(context, "--uri", options.uri, "set PGPASSWORD, or use ~/.pgpass (mode 600)");
     return { uri: options.uri, logins: null };

@@ -1,18 +1,23 @@
 /** Opens a feed's connections to one node. */
-import type { Client, ClientConfig } from "pg";
-import { hasCode } from "../../platform/errors.js";
-import { hostResolver, ResolvingSocket } from "../../platform/host_resolver.js";
-import { setDatabaseFromUri } from "../../postgres/session/database_of_uri.js";
+import type { Client } from "pg";
+import { errorMessage, hasCode } from "../../platform/errors.js";
+import {
+  type Conninfo,
+  conninfoUri,
+  joinOptions,
+  parseConninfo,
+  serverName,
+  splitServers,
+  without,
+} from "../../postgres/session/conninfo.js";
 import { requireLiveServer, requireResponse } from "../../postgres/session/deadline.js";
 import { destroyClient } from "../../postgres/session/destroy_client.js";
 import { legacyPassword, normalizePassword } from "../../postgres/session/saslprep.js";
-import { SaslPrepClient } from "../../postgres/session/saslprep_client.js";
-import { ScramClient } from "../../postgres/session/scram_client.js";
-import type { Address, Login } from "./login.js";
+import { AUTH_METHODS, type AuthMethod, SCRAM_METHODS } from "../../postgres/session/scram_client.js";
+import { connectAsUser, PASSWORD_MISSING, passwordFor } from "../../postgres/session/user_connection.js";
+import { PRIMARY_ONLY, restrict, userParameters } from "../../postgres/session/user_parameters.js";
+import type { Address } from "./login.js";
 
-const CONNECT_TIMEOUT_MS = 5_000;
-/** Detects a host that has rebooted during a statement. The default of Linux is two hours. */
-const KEEPALIVE_IDLE_MS = 60_000;
 /** SQLSTATE invalid_password. */
 export const WRONG_PASSWORD = "28P01";
 /** No pg_hba.conf entry for the role; wrong password or unknown role; no CONNECT or REPLICATION privilege. */
@@ -46,102 +51,76 @@ export const DISABLE_TRANSACTION_TIMEOUT = `
   select pg_catalog.set_config('transaction_timeout', '0', false)
    where pg_catalog.current_setting('transaction_timeout', true) is not null`;
 
-const URI = /^(postgres(?:ql)?:\/\/)([^@/?]*@)?([^/?]*)([^?]*)(?:\?(.*))?$/;
+/** The parameters of a connection string to a cluster, with those of the environment. @throws ConninfoError */
+export function clusterParameters(text: string, env = process.env): Conninfo {
+  // Sessions are recognized by the application name that the caller gives them.
+  const parameters = userParameters(text, { ...env, PGAPPNAME: undefined });
+  restrict(parameters, PRIMARY_ONLY);
+  return parameters;
+}
 
-/** Splits a multi-host connection URI into one URI per host. @throws TypeError if it is malformed. */
-export function addressesOf(uri: string, settings: readonly string[] = SETTINGS): readonly string[] {
-  const [, scheme, login = "", hosts = "", database = "", query = ""] = URI.exec(uri) ?? [];
-  if (scheme === undefined)
-    throw new TypeError("invalid connection URI: expected postgresql://role@host:5432/database");
-  const parameters = new URLSearchParams(query);
-  parameters.delete("target_session_attrs");
-  const options = [parameters.get("options") ?? "", ...settings.map((setting) => `-c ${setting}`)];
-  parameters.set("options", options.join(" ").trim());
-  // `URLSearchParams` encodes a space as +, which is valid only in form data.
-  const queryString = parameters.toString().replaceAll("+", "%20");
-  return hosts.split(",").map((host) => `${scheme}${login}${host}${database}?${queryString}`);
+/** Splits a connection string into one URI per host. @throws ConninfoError */
+export function addressesOf(text: string, settings: readonly string[] = SETTINGS): readonly string[] {
+  const parameters = without(clusterParameters(text), "target_session_attrs");
+  const options = joinOptions(parameters.options, ...settings.map((setting) => `-c ${setting}`));
+  return splitServers({ ...parameters, options }).map(conninfoUri);
 }
 
 /** Replaces the database in a connection URI. */
-export function uriWithDatabase(uri: string, database: string): string {
-  return uri.replace(URI, (_, scheme, login: string | undefined, hosts, __, query: string | undefined) => {
-    const queryString = query === undefined ? "" : `?${query}`;
-    return `${scheme}${login ?? ""}${hosts}/${encodeURIComponent(database)}${queryString}`;
-  });
+export function uriWithDatabase(uri: string, dbname: string): string {
+  return conninfoUri({ ...parseConninfo(uri, "lenient"), dbname });
 }
 
 /** The host and port of an address, for messages. */
 export function hostPortOf(address: string): string {
-  return URI.exec(address)?.[3] ?? "";
+  return serverName(parseConninfo(address));
 }
 
 type Kind = "sql" | "walsender";
 
-/** The caller must close the client. If the connection fails later, its queries reject. */
+/**
+ * The caller must close the client. If the connection fails later, its queries reject.
+ * @param address with a URI from `addressesOf`.
+ */
 export async function openSession({ uri, logins }: Address, slot: string, kind: Kind): Promise<Client> {
+  const replication = kind === "walsender" ? "database" : "off";
+  const server = { application_name: slot, ...parseConninfo(uri), replication };
   const all = logins === null ? [] : await logins();
   for (const login of all) {
+    const { user, password } = login;
+    const named = user === null ? server : { ...server, user };
     try {
-      return await connect(
-        uriWithLogin(uri, login),
-        slot,
-        kind,
-        login.password === null ? SaslPrepClient : ScramClient,
-      );
+      return await (password === null ? connect(named, AUTH_METHODS) : connect({ ...named, password }, SCRAM_METHODS));
     } catch (error) {
-      const denied = error instanceof Error && "code" in error && ACCESS_DENIED_CODES.includes(String(error.code));
-      if (!denied || login === all.at(-1)) throw error;
+      if (!hasCode(error, ...ACCESS_DENIED_CODES) || login === all.at(-1)) throw error;
     }
   }
-  return connect(uri, slot, kind, SaslPrepClient);
+  return connect(server, AUTH_METHODS);
 }
 
-function uriWithLogin(uri: string, { user, password }: Login): string {
-  const secret = password === null ? "" : `:${encodeURIComponent(password)}`;
-  return uri.replace(URI, (_, scheme, login: string | undefined, hosts, database, query) => {
-    const name = user === null ? (login ?? "").replace(/(:.*)?@$/, "") : encodeURIComponent(user);
-    return `${scheme}${name}${secret}@${hosts}${database}?${query}`;
-  });
-}
-
-async function connect(uri: string, slot: string, kind: Kind, ClientClass: typeof Client): Promise<Client> {
-  // `pg` puts `replication` into the startup packet, although its type declarations lack it.
-  const config: ClientConfig & { replication?: string } = {
-    connectionString: uri,
-    application_name: slot,
-    connectionTimeoutMillis: CONNECT_TIMEOUT_MS,
-    stream: () => new ResolvingSocket(),
-    keepAlive: true,
-    keepAliveInitialDelayMillis: KEEPALIVE_IDLE_MS,
-    types: { getTypeParser: () => asText },
-    ...(kind === "walsender" ? { replication: "database" } : {}),
-  };
-  const client = new ClientClass(config);
+async function connect(server: Conninfo, authMethods: readonly AuthMethod[]): Promise<Client> {
   try {
-    return await logIn(client, uri);
+    return await logIn(server, authMethods);
   } catch (error) {
-    if (!hasCode(error, WRONG_PASSWORD) || typeof client.password !== "string") throw error;
+    if (hasCode(error, PASSWORD_MISSING)) throw Object.assign(new Error(errorMessage(error)), { code: WRONG_PASSWORD });
+    if (!hasCode(error, WRONG_PASSWORD)) throw error;
+    const used = await passwordFor(server, process.env);
+    if (!("password" in used)) throw error;
     // The role may still have a verifier that version 0.5.0 or older computed.
-    const password = legacyPassword(client.password);
-    if (password === "" || password === normalizePassword(client.password)) throw error;
-    return logIn(Object.assign(new ClientClass(config), { password }), uri);
+    const password = legacyPassword(used.password);
+    if (password === "" || password === normalizePassword(used.password)) throw error;
+    return logIn({ ...server, password }, authMethods);
   }
 }
 
-async function logIn(client: Client, uri: string): Promise<Client> {
-  setDatabaseFromUri(client, uri);
-  client.on("error", () => undefined);
+async function logIn(server: Conninfo, authMethods: readonly AuthMethod[]): Promise<Client> {
+  const client = await connectAsUser(server, { env: process.env, authMethods, types: { getTypeParser: () => asText } });
   try {
-    await hostResolver.prepare(client.host);
-    await client.connect();
     await requireResponse(client, client.query(DISABLE_TRANSACTION_TIMEOUT));
     requireLiveServer(client);
     return client;
   } catch (error) {
     destroyClient(client);
-    // The error from `pg` describes a SCRAM protocol step instead of the cause.
-    if (error instanceof Error && /client password must be a/.test(error.message))
-      throw Object.assign(new Error("PostgreSQL requires a password, but none was supplied"), { code: WRONG_PASSWORD });
     throw error;
   }
 }

@@ -1,6 +1,6 @@
 import { type Command, Option } from "commander";
 import { CommandFailed, EXIT, errorCodeOf } from "../../admin_client/errors.js";
-import { restoreClientSettings, warnAboutPassword } from "../../cli/arguments/client_login.js";
+import { LOGIN_VARIABLES, restoreClientSettings, warnAboutPassword } from "../../cli/arguments/client_login.js";
 import { addCommonOptions } from "../../cli/arguments/options.js";
 import { collect } from "../../cli/arguments/values.js";
 import type { CliContext } from "../../cli/context.js";
@@ -8,6 +8,7 @@ import { runCheck, runCutover, runFinish, runSourceLost, runStart, runStatus } f
 import { type Action, type MigrationCommandOptions, reportingWaits } from "./command/invocation.js";
 import { runVerify } from "./command/verify.js";
 import { MigrationRefused } from "./service/error.js";
+import { sourceAddress } from "./service/source_address.js";
 
 const EXAMPLES = `
 Examples:
@@ -35,17 +36,21 @@ export function registerMigration(program: Command, context: CliContext): void {
     const command = migrationCommand.command(name).description(text);
     command.argument("[source]", "connection string of the source (default: the one given to migrate start)");
     return addCommonOptions(command, "node whose certificate to use").action(
-      async (address: string | undefined, options: MigrationCommandOptions) => {
-        restoreClientSettings(context);
-        if (address !== undefined)
+      async (source: string | undefined, options: MigrationCommandOptions) => {
+        restoreClientSettings(context, LOGIN_VARIABLES);
+        if (source !== undefined)
           warnAboutPassword(
             context,
             "the source connection string",
-            address,
+            source,
             "set PGPASSWORD, or use ~/.pgpass (mode 600)",
           );
-        const invocation = { context, options, address };
-        await reportingWaits(`quorate migrate ${name}`, invocation, action).catch(fail);
+        try {
+          const address = source === undefined ? undefined : sourceAddress(source, context.originalEnv);
+          await reportingWaits(`quorate migrate ${name}`, { context, options, address }, action);
+        } catch (error) {
+          fail(error);
+        }
       },
     );
   };

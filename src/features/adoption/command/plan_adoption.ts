@@ -4,8 +4,9 @@ import { isLoopback } from "../../../config/hosts.js";
 import { CLUSTER_NAME } from "../../../config/schema.js";
 import { CodedError } from "../../../platform/errors.js";
 import { redactText } from "../../../platform/telemetry/redact.js";
+import { isConninfo } from "../../../postgres/session/conninfo.js";
 import { dropPrivilegesToOwner } from "../../../sidecar/node/privileges/command.js";
-import { type AdoptionPlan, isConnection, readAdoptionPlan } from "../service/plan.js";
+import { type AdoptionPlan, readAdoptionPlan } from "../service/plan.js";
 import { configDocument, type ImportedCluster } from "./patroni/cluster.js";
 import { readLocalConfig } from "./patroni/documents.js";
 import { findLocalConfig, importManaged, withServerValues } from "./patroni/running.js";
@@ -16,16 +17,20 @@ import { findLocalConfig, importManaged, withServerValues } from "./patroni/runn
  * @param patroniFiles the Patroni configuration of this server, and those of other nodes.
  * @throws with the reason and a hint.
  */
-export async function planAdoption(target: string, patroniFiles: readonly string[] = []): Promise<string> {
+export async function planAdoption(
+  target: string,
+  patroniFiles: readonly string[] = [],
+  env = process.env,
+): Promise<string> {
   const cwd = process.cwd();
   const given = await Promise.all(patroniFiles.map(async (path) => ({ ...(await readLocalConfig(path)), cwd })));
-  if (!isConnection(target)) await dropPrivilegesToOwner(target);
-  const plan = await readAdoptionPlan(target);
+  if (!isConninfo(target)) await dropPrivilegesToOwner(target);
+  const plan = await readAdoptionPlan(target, env);
   const server = { ...plan.patroni, cluster: plan.cluster, port: plan.port, host: hostOf(plan, hostname()) };
   if (given.length > 0) return formatAdoptionConfig(plan, hostname(), await importManaged(server, given));
   if (server.dynamic === null || server.cluster === "") return formatAdoptionConfig(plan, hostname());
   try {
-    const found = isConnection(target) ? null : await findLocalConfig(target);
+    const found = isConninfo(target) ? null : await findLocalConfig(target);
     return formatAdoptionConfig(plan, hostname(), await importManaged(server, found === null ? [] : [found]));
   } catch (error) {
     if (!(error instanceof CodedError)) throw error;

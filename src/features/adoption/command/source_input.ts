@@ -2,57 +2,89 @@
 
 import { readFile } from "node:fs/promises";
 import { CommandFailed, EXIT } from "../../../admin_client/errors.js";
+import { invalidConninfo } from "../../../cli/arguments/client_login.js";
 import { errorMessage } from "../../../platform/errors.js";
+import {
+  type Conninfo,
+  ConninfoError,
+  QUOTING_HINT,
+  splitServers,
+  TCP_KEEPALIVES,
+} from "../../../postgres/session/conninfo.js";
+import { passwordIn } from "../../../postgres/session/pgpass.js";
+import { SCRAM_METHODS } from "../../../postgres/session/scram_client.js";
+import {
+  authMethodsOf,
+  PRIMARY_ONLY,
+  type Restrictions,
+  readParameterFile,
+  restrict,
+  userParameters,
+} from "../../../postgres/session/user_parameters.js";
+import { readRootCertificates } from "../../../postgres/session/user_tls.js";
 import { type FinalCheckpoint, type Source, sourceShape } from "../schema.js";
 
-const URI = /^postgres(?:ql)?:\/\/(?:([^:@/]*)(?::([^@/]*))?@)?([^@/?]+)(?:\/[^?@]*)?(?:\?(.*))?$/;
-const SERVER = /^(?:\[([0-9a-f:.]+)\]|([\w.-]+))(?::(\d{1,5}))?$/i;
+/** The sidecars connect, and receive only a `Source`. Any other parameter is refused, unless they meet it anyway. */
+const IN_SOURCE = ["host", "port", "dbname", "user", "password", "passfile", "sslmode", "sslrootcert", "require_auth"];
+const MET: Restrictions = {
+  ...PRIMARY_ONLY,
+  ...Object.fromEntries(Object.entries(TCP_KEEPALIVES).map(([key, value]) => [key, [value]])),
+  sslmode: sourceShape.shape.sslmode.options,
+  sslnegotiation: ["postgres"],
+  channel_binding: ["disable", "prefer"],
+  gssencmode: ["disable", "prefer"],
+  load_balance_hosts: ["disable", "random"],
+};
+/** They tune the sessions of the user's own clients, and protect nothing. */
+const SESSION_VARIABLES = {
+  PGOPTIONS: undefined,
+  PGAPPNAME: undefined,
+  PGCONNECT_TIMEOUT: undefined,
+  PGDATABASE: undefined,
+};
 
-export async function readSource(uri: string, env: NodeJS.ProcessEnv): Promise<Source> {
+export async function readSource(text: string, env: NodeJS.ProcessEnv): Promise<Source> {
   try {
-    const [, name, secret, hosts = "", query] = URI.exec(uri) ?? [];
-    const servers = [...new Set(hosts.split(","))].map((text) => {
-      const [, ip, host = ip, port = "5432"] = SERVER.exec(text) ?? [];
-      if (host === undefined) throw new Error("expected postgres://USER@HOST:PORT,HOST:PORT");
-      return { host, port: Number(port) };
-    });
-    const parameters = Object.fromEntries(new URLSearchParams(query));
-    const {
-      sslmode: mode = env.PGSSLMODE ?? "prefer",
-      sslrootcert = env.PGSSLROOTCERT,
-      passfile = env.PGPASSFILE,
-      ...others
-    } = parameters;
-    if (Object.keys(others).length > 0) throw new Error("the only parameters are passfile, sslmode and sslrootcert");
-    const sslmode = sourceShape.shape.sslmode.safeParse(mode).data;
-    if (sslmode === undefined)
-      throw new Error(`sslmode must be one of ${sourceShape.shape.sslmode.options.join(", ")}`);
-    if ((sslmode === "verify-ca") !== (sslrootcert !== undefined))
-      throw new Error("sslmode=verify-ca and sslrootcert require each other");
-    const user = decodeURIComponent(name || "postgres");
-    const given = secret === undefined ? env.PGPASSWORD : decodeURIComponent(secret);
-    const password = given ?? (passfile === undefined ? null : await readPassword(passfile, { servers, user }));
-    return {
-      servers,
-      user,
-      password,
-      sslmode,
-      ca: sslrootcert === undefined ? null : await readFile(sslrootcert, "utf8"),
-    };
+    const parameters = userParameters(text, { ...env, ...SESSION_VARIABLES });
+    const others = Object.keys(parameters).filter((key) => !IN_SOURCE.includes(key));
+    restrict(parameters, { ...Object.fromEntries(others.map((key) => [key, []])), ...MET });
+    if (!SCRAM_METHODS.every((method) => authMethodsOf(parameters).includes(method)))
+      throw new ConninfoError(
+        `require_auth (PGREQUIREAUTH) must allow ${SCRAM_METHODS.join(" and ")}, as the sidecars do`,
+      );
+    // The whole cluster is copied, so the database is unused.
+    if (parameters.dbname?.includes("@")) throw new ConninfoError("the database name contains @", QUOTING_HINT);
+    const [servers, user] = [serversOf(parameters), parameters.user || "postgres"];
+    const passfile = parameters.passfile || env.PGPASSFILE;
+    const given = parameters.password ?? env.PGPASSWORD;
+    const password = given || (passfile ? readPassword(passfile, { servers, user }) : null);
+    return { servers, user, password, ...tlsOf(parameters) };
   } catch (error) {
-    throw new CommandFailed(EXIT.usage, "invalid_argument", `invalid --from: ${errorMessage(error)}`);
+    throw invalidConninfo("--from", error);
   }
 }
 
-/** https://www.postgresql.org/docs/current/libpq-pgpass.html */
-async function readPassword(path: string, { servers, user }: Pick<Source, "servers" | "user">): Promise<string> {
-  for (const line of (await readFile(path, "utf8")).split(/\r?\n/)) {
-    const fields = (line.match(/(?:\\.|[^:\\])+/g) ?? []).map((field) => field.replace(/\\(.)/g, "$1"));
-    const matches = (values: string[]) => values.every((value, i) => fields[i] === "*" || fields[i] === value);
-    if (fields[4] !== undefined && servers.some(({ host, port }) => matches([host, String(port), "postgres", user])))
-      return fields[4];
-  }
-  throw new Error(`${path} has no line for role ${user} on these servers`);
+function serversOf(parameters: Conninfo): Source["servers"] {
+  const all = splitServers(parameters).map(({ host = "", port = "5432" }) => {
+    if (/^[\w.:-]+$/.test(host)) return { host, port: Number(port) };
+    throw new ConninfoError("expected the host names or IP addresses, as in postgres://USER@HOST:PORT,HOST:PORT");
+  });
+  return [...new Map(all.map((server) => [`${server.host} ${server.port}`, server])).values()];
+}
+
+function tlsOf({ sslmode = "prefer", sslrootcert }: Conninfo): Pick<Source, "sslmode" | "ca"> {
+  // As in libpq, `require` verifies the certificate if there is a root certificate.
+  const mode = sourceShape.shape.sslmode.parse(sslmode === "require" && sslrootcert ? "verify-ca" : sslmode);
+  if ((mode === "verify-ca") !== Boolean(sslrootcert))
+    throw new ConninfoError("sslmode=verify-ca and sslrootcert (PGSSLROOTCERT) require each other");
+  return { sslmode: mode, ca: sslrootcert ? readRootCertificates(sslrootcert) : null };
+}
+
+function readPassword(path: string, { servers, user }: Pick<Source, "servers" | "user">): string {
+  const keys = servers.map(({ host, port }) => ({ host, port: String(port), dbname: "postgres", user }));
+  const password = passwordIn(readParameterFile("passfile", path), keys);
+  if (password === null) throw new ConninfoError(`${path} has no line for role ${user} on these servers`);
+  return password;
 }
 
 /** After a crash, the latest checkpoint can be that of an earlier shutdown, so the state is part of the evidence. */

@@ -2,18 +2,26 @@
 
 import type pg from "pg";
 import { commaSeparated, literal, psqlCommand, sql } from "../../../core/sql_hint.js";
-import { errorMessage, hasCode } from "../../../platform/errors.js";
-import { hostResolver, ResolvingSocket } from "../../../platform/host_resolver.js";
+import { connectionErrorMessage, hasCode } from "../../../platform/errors.js";
 import { findPostmaster, readPostmasterPid } from "../../../postgres/data_directory/postmaster_pid.js";
 import { checkSetting, isRaised, rejectionReason } from "../../../postgres/managed_settings.js";
-import { passwordFileOf } from "../../../postgres/session/conninfo.js";
-import { setDatabaseFromUri } from "../../../postgres/session/database_of_uri.js";
-import { requireLiveServer, requireResponse } from "../../../postgres/session/deadline.js";
+import {
+  type Conninfo,
+  ConninfoError,
+  isConninfo,
+  isUri,
+  joinOptions,
+  serverName,
+  splitServers,
+} from "../../../postgres/session/conninfo.js";
+import { requireResponse } from "../../../postgres/session/deadline.js";
 import { destroyClient } from "../../../postgres/session/destroy_client.js";
-import { DATABASE_REFUSED, FALLBACK_DATABASE } from "../../../postgres/session/local_connector.js";
-import { SaslPrepClient } from "../../../postgres/session/saslprep_client.js";
+import { ScramRequired } from "../../../postgres/session/scram_client.js";
 import { foreignOptions } from "../../../postgres/session/startup_options.js";
+import { PASSWORD_MISSING, TLS_FAILED, TLS_REQUIRED } from "../../../postgres/session/user_connection.js";
+import { userParameters } from "../../../postgres/session/user_parameters.js";
 import { planLocalAccess } from "../decide/plan_local_access.js";
+import { connectToFirst, WRONG_SERVER } from "./plan_connection.js";
 import { readStoppedServerConfig } from "./plan_stopped.js";
 import { PLAN_FACTS, PLAN_SETTINGS, type PlanFactsRow, type PlanSettingRow } from "./sql.js";
 
@@ -38,7 +46,6 @@ export interface AdoptionPlan {
   readonly notes: readonly string[];
 }
 
-const CONNECT_MS = 5_000;
 /** Parameters that appear elsewhere in the plan, or have no meaning once the sidecar starts PostgreSQL. */
 const OMITTED_PARAMETERS: ReadonlySet<string> = new Set([
   ...["data_directory", "config_file", "hba_file", "external_pid_file", "port", "cluster_name"],
@@ -58,51 +65,33 @@ const RESET_ROLE = `
 const TOO_LOW_REASON = "too low for the followers and the sidecar; the default is sufficient";
 
 /** @param target a data directory, a connection URI, or a connection string such as `host=db1 user=postgres`. */
-export async function readAdoptionPlan(target: string): Promise<AdoptionPlan> {
-  if (!isConnection(target) && (await findPostmaster(target)) === null) {
+export async function readAdoptionPlan(target: string, env = process.env): Promise<AdoptionPlan> {
+  if (!isConninfo(target) && (await findPostmaster(target)) === null) {
     const { facts, rows, notes } = await readStoppedServerConfig(target);
     const plan = buildAdoptionPlan(facts, rows);
     return { ...plan, notes: [...notes, ...plan.notes] };
   }
-  const passwordFile = isConnection(target) ? passwordFileOf(target) : null;
-  // `pg` accepts a password file only through this variable.
-  if (passwordFile !== null) process.env.PGPASSFILE = passwordFile;
-  const config = await clientConfigFor(target);
-  let client = clientFor(config);
+  const servers = (await serversOf(target, env)).map((server) => ({
+    ...server,
+    options: joinOptions(server.options, foreignOptions()),
+  }));
   try {
-    await hostResolver.prepare(client.host);
-    await client.connect().catch(async (error: unknown) => {
-      if (!hasCode(error, ...DATABASE_REFUSED)) throw error;
-      client = clientFor({ ...config, database: FALLBACK_DATABASE });
-      await client.connect();
-    });
-    requireLiveServer(client);
-    await requireResponse(client, client.query(RESET_ROLE));
-    const [facts] = (await client.query<PlanFactsRow>(PLAN_FACTS)).rows;
-    const { rows } = await requireResponse(client, client.query<PlanSettingRow>(PLAN_SETTINGS));
-    if (facts === undefined) throw new Error("the query returned no row");
-    return { ...buildAdoptionPlan(facts, rows), host: client.host.startsWith("/") ? null : client.host };
+    const { client, server } = await connectToFirst(servers, env);
+    const host = server.host ?? server.hostaddr ?? "localhost";
+    const plan = await inspect(client).finally(() => destroyClient(client));
+    return { ...plan, host: host.startsWith("/") ? null : host };
   } catch (cause) {
-    throw new Error(
-      `could not inspect ${isConnection(target) ? `${client.host}:${client.port}` : target}: ${describeFailure(cause)}`,
-      { cause },
-    );
-  } finally {
-    destroyClient(client);
+    const name = isConninfo(target) ? servers.map((server) => serverName({ port: "5432", ...server })).join() : target;
+    throw new Error(`could not inspect ${name}: ${describeFailure(cause)}`, { cause });
   }
 }
 
-function clientFor(config: pg.ClientConfig): pg.Client {
-  const client = new SaslPrepClient({
-    options: foreignOptions(),
-    ...config,
-    connectionTimeoutMillis: CONNECT_MS,
-    stream: () => new ResolvingSocket(),
-  });
-  if (config.connectionString !== undefined) setDatabaseFromUri(client, config.connectionString);
-  // Connection errors also fail the query, which reports them.
-  client.on("error", () => undefined);
-  return client;
+async function inspect(client: pg.Client): Promise<AdoptionPlan> {
+  await requireResponse(client, client.query(RESET_ROLE));
+  const [facts] = (await client.query<PlanFactsRow>(PLAN_FACTS)).rows;
+  const { rows } = await requireResponse(client, client.query<PlanSettingRow>(PLAN_SETTINGS));
+  if (facts === undefined) throw new Error("the query returned no row");
+  return buildAdoptionPlan(facts, rows);
 }
 
 export function buildAdoptionPlan(facts: PlanFactsRow, rows: readonly PlanSettingRow[]): AdoptionPlan {
@@ -163,43 +152,28 @@ function dropCommand(slots: readonly string[]): string {
 }
 
 function describeFailure(cause: unknown): string {
-  const message = errorMessage(cause);
-  // The error of `pg` when the server requests a password and none is available.
-  if (/client password must be a string/.test(message))
+  const message = connectionErrorMessage(cause);
+  const causes = cause instanceof AggregateError ? cause.errors : [cause];
+  const any = (...codes: readonly string[]) => causes.some((each) => hasCode(each, ...codes));
+  if (any(PASSWORD_MISSING))
     return (
-      "the server requires a password. Hint: specify a password file (passfile=FILE, mode 600), or run this " +
-      "command as the PostgreSQL OS user (sudo -u postgres) and specify the data directory."
+      `${message}. Hint: specify a password file (passfile=FILE, mode 600), or run this command as the PostgreSQL ` +
+      "OS user (sudo -u postgres) and specify the data directory."
     );
-  if (hasCode(cause, "ECONNREFUSED", "ENOENT"))
+  if (causes.some((each) => each instanceof ScramRequired || each instanceof ConninfoError)) return message;
+  if (any(TLS_FAILED, TLS_REQUIRED)) return `${message}. Hint: check the host, sslmode and sslrootcert.`;
+  if (any(WRONG_SERVER)) return `${message}. Hint: check the hosts and target_session_attrs.`;
+  if (any("ECONNREFUSED", "ENOENT"))
     return `${message}. Hint: check the host and port, and that PostgreSQL is running.`;
   return `${message}. Hint: run this command as the PostgreSQL OS user (sudo -u postgres), or connect as a superuser.`;
 }
 
-export function isConnection(target: string): boolean {
-  return /^(postgres(ql)?:\/\/|\w+=)/.test(target);
-}
-
-async function clientConfigFor(target: string): Promise<pg.ClientConfig> {
-  if (/^postgres(ql)?:\/\//.test(target)) return { connectionString: target };
-  if (/^\w+=/.test(target)) return parseConnectionString(target);
+async function serversOf(target: string, env: NodeJS.ProcessEnv): Promise<readonly Conninfo[]> {
+  const superuser = { user: "postgres", dbname: "postgres" };
+  // Only the keyword/value form has these defaults.
+  if (isConninfo(target)) return splitServers({ ...(isUri(target) ? {} : superuser), ...userParameters(target, env) });
   const running = await readPostmasterPid(target);
   if (running?.socketDir == null || running.port === null)
     throw new Error(`the server running in ${target} has no Unix socket. Hint: specify a connection string instead.`);
-  return { host: running.socketDir, port: running.port, user: "postgres", database: "postgres" };
-}
-
-/** https://www.postgresql.org/docs/current/libpq-connect.html#LIBPQ-CONNSTRING-KEYWORD-VALUE */
-function parseConnectionString(target: string): pg.ClientConfig {
-  const keywords = new Map(
-    [...target.matchAll(/(\w+)=('[^']*'|\S*)/g)].map(([, key = "", value = ""]) => [key, value]),
-  );
-  const get = (key: string) => keywords.get(key)?.replace(/^'(.*)'$/, "$1");
-  const [host, user, password, port] = [get("host"), get("user"), get("password"), get("port")];
-  return {
-    user: user ?? "postgres",
-    database: get("dbname") ?? "postgres",
-    ...(host === undefined ? {} : { host }),
-    ...(port === undefined ? {} : { port: Number(port) }),
-    ...(password === undefined ? {} : { password }),
-  };
+  return [{ host: running.socketDir, port: String(running.port), ...superuser }];
 }

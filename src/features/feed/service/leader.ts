@@ -1,8 +1,9 @@
 /** The leader and two connections to it: one for streaming, one for durability probes and health checks. */
 
 import type { Client } from "pg";
-import { connectionErrorMessage } from "../../../platform/errors.js";
+import { connectionErrorMessage, errorParts } from "../../../platform/errors.js";
 import { Periodic } from "../../../platform/periodic.js";
+import { INVALID_CONNINFO } from "../../../postgres/session/conninfo.js";
 import { requireResponse } from "../../../postgres/session/deadline.js";
 import { destroyClient } from "../../../postgres/session/destroy_client.js";
 import { FeedError } from "../decide/feed_error.js";
@@ -30,6 +31,7 @@ export interface ClusterIdentity {
 /** Hints for permanent errors, by SQLSTATE. */
 const PERMANENT_ERROR_HINTS: ReadonlyMap<string, string> = new Map([
   [WRONG_PASSWORD, "check the role name and its password in PGPASSWORD, ~/.pgpass or the connection URI"],
+  [INVALID_CONNINFO, "check the files that the connection string and the PG* variables name"],
   ["3D000", "specify an existing database"],
   ["42501", "grant the role the REPLICATION attribute and the CONNECT privilege on the database"],
 ]);
@@ -70,7 +72,7 @@ export async function findLeader(
     if (permanent !== undefined)
       throw new FeedError(
         "refused",
-        `${connectionErrorMessage(permanent)}. Hint: ${PERMANENT_ERROR_HINTS.get(codeOf(permanent))}.`,
+        `${errorParts(permanent).reason}. Hint: ${errorParts(permanent).hint ?? PERMANENT_ERROR_HINTS.get(codeOf(permanent))}.`,
       );
     throw new Error(text);
   }

@@ -3,10 +3,18 @@
 import type { Client } from "pg";
 import { connectionErrorMessage, hasCode } from "../../../platform/errors.js";
 import { withTimeout } from "../../../platform/polling.js";
+import { type Conninfo, joinServers, serverName, splitServers } from "../../../postgres/session/conninfo.js";
 import { requireResponse } from "../../../postgres/session/deadline.js";
 import { destroyClient } from "../../../postgres/session/destroy_client.js";
 import { MIGRATION_DATABASE, MIGRATION_TRUST } from "../../../postgres/sql/migration_state.js";
-import { addressesOf, firstRow, hostPortOf, openSession, uriWithDatabase } from "../../feed/sessions.js";
+import {
+  addressesOf,
+  clusterParameters,
+  firstRow,
+  hostPortOf,
+  openSession,
+  uriWithDatabase,
+} from "../../feed/sessions.js";
 import type { Endpoint } from "../schema.js";
 import { MigrationRefused } from "./error.js";
 import { releaseSession, type Session, takeIdleSession } from "./session_reuse.js";
@@ -18,9 +26,6 @@ export const STATE_DATABASE = MIGRATION_DATABASE;
 const APPLICATION_NAME = "quorate_move";
 
 const REJECTED_BY_HBA = "28000";
-
-const ADDRESS = /^postgres(ql)?:\/\/([^@/?]*@)?[^@/?]+(\/[^/?]*)?(\?.*)?$/;
-const HOSTS = /^(\w+:\/\/(?:[^@/?]*@)?)([^@/?]+)/;
 
 /** The host that was the primary last time is tried first, which spares the standbys. */
 const lastPrimary = new Map<string, string>();
@@ -67,12 +72,6 @@ async function findPrimary(
   kind: SessionKind,
   protocol: Protocol,
 ): Promise<{ readonly client: Client; readonly role: string | null }> {
-  if (!ADDRESS.test(uri))
-    throw new MigrationRefused(
-      `could not parse the address of ${name}`,
-      "write it as postgresql://postgres@10.0.0.1:5432/",
-      "invalid_address",
-    );
   const addresses = addressesOf(uriWithDatabase(uri, database), startupSettings(kind));
   let hasPrimary = false;
   const attempt = async (address: string) => {
@@ -98,20 +97,19 @@ async function findPrimary(
     const each = reasons.map((reason, i) => `${hostPortOf(addresses[i] ?? "")}: ${connectionErrorMessage(reason)}`);
     throw new MigrationRefused(
       `could not connect to database ${database} on ${name}: ${each.join("; ")}`,
-      "check the address, the role and its password (PGPASSWORD or ~/.pgpass)",
+      "check the address and its TLS parameters, the role, and its password (PGPASSWORD or ~/.pgpass)",
       "connection_failed",
     );
   }
 }
 
 /**
- * Moves the last known primary to the front of the host list. libpq tries the hosts in order: it waits for one that is
- * unreachable, and stops at one that rejects clients.
+ * Returns the parameters of the URI and the environment, with the last known primary as the first host. libpq tries the
+ * hosts in order: it waits for one that is unreachable, and stops at one that rejects clients.
  */
-export function withPrimaryFirst(uri: string): string {
-  const isPrimary = (host: string) => Number(host === lastPrimary.get(uri));
-  const reorder = (hosts: string) => hosts.split(",").sort((a, b) => isPrimary(b) - isPrimary(a));
-  return uri.replace(HOSTS, (_, before: string, hosts: string) => `${before}${reorder(hosts).join(",")}`);
+export function withPrimaryFirst(uri: string): Conninfo {
+  const isPrimary = (server: Conninfo) => Number(serverName(server) === lastPrimary.get(uri));
+  return joinServers([...splitServers(clusterParameters(uri))].sort((a, b) => isPrimary(b) - isPrimary(a)));
 }
 
 /**

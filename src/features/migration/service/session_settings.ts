@@ -79,7 +79,7 @@ const asOptions = (settings: Settings) =>
 /** For the startup packet, where they override ALTER ROLE and ALTER DATABASE. */
 export const startupSettings = (kind: SessionKind): readonly string[] => assignments(SESSIONS[kind]);
 
-/** PGOPTIONS of the client programs. pg_dump and pg_restore turn `transaction_timeout` off themselves. */
+/** `options` of the client programs. pg_dump and pg_restore turn `transaction_timeout` off themselves. */
 export const CLIENT_BINARY_OPTIONS = asOptions({
   ...NO_TIMEOUTS,
   ...WRITABLE,

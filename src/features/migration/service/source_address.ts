@@ -5,6 +5,15 @@
  */
 import { createCipheriv, createDecipheriv, randomBytes, scryptSync } from "node:crypto";
 import { type Client, escapeLiteral } from "pg";
+import {
+  ConninfoError,
+  conninfoUri,
+  parseConninfo,
+  splitServers,
+  without,
+} from "../../../postgres/session/conninfo.js";
+import { restrict } from "../../../postgres/session/user_parameters.js";
+import { clusterParameters } from "../../feed/sessions.js";
 import type { Endpoint } from "../schema.js";
 import { MigrationRefused } from "./error.js";
 import { firstValue, passwordOf, rowsOf, STATE_DATABASE, withSession } from "./session.js";
@@ -12,22 +21,36 @@ import { type MigrationState, readState } from "./state.js";
 
 const CIPHER = "aes-256-gcm";
 const KEY_BYTES = 32;
-const LOGIN = /^(\w+:\/\/)(?:([^:@/]*)(?::([^@/]*))?@)?/;
 
-/** The same address with another role and password. A query parameter would override either. */
+/**
+ * Converts the operator's connection string to a URI that includes the parameters of the service file and the
+ * environment, so that they also apply to the subscriptions and to later commands. @throws MigrationRefused
+ */
+export function sourceAddress(text: string, env: NodeJS.ProcessEnv): string {
+  try {
+    // PGOPTIONS applies to this command only.
+    const parameters = clusterParameters(text, { ...env, PGOPTIONS: undefined });
+    // It would be stored as plain text.
+    restrict(parameters, { sslpassword: [] });
+    if (splitServers(parameters).every(({ host, hostaddr }) => (host ?? hostaddr) !== undefined))
+      return conninfoUri(parameters);
+    throw new ConninfoError("the host is missing", "write it as postgresql://postgres@10.0.0.1:5432/");
+  } catch (error) {
+    if (!(error instanceof ConninfoError)) throw error;
+    const hint = error.hint ?? "correct the connection string";
+    throw new MigrationRefused(`invalid address of the source: ${error.reason}`, hint, "invalid_address");
+  }
+}
+
+/** The same address with another role and password. */
 export function withLogin(uri: string, user: string, password: string | null): string {
-  const [address = "", ...query] = uri.split("?");
-  const kept = query
-    .join("%3F")
-    .split("&")
-    .filter((parameter) => parameter !== "" && !/^(user|password)=/.test(parameter));
-  const login = encodeURIComponent(user) + (password === null ? "" : `:${encodeURIComponent(password)}`);
-  return address.replace(LOGIN, (_, scheme) => `${scheme}${login}@`) + (kept.length === 0 ? "" : `?${kept.join("&")}`);
+  const parameters = { ...without(parseConninfo(uri, "lenient"), "password"), user };
+  return conninfoUri(password === null ? parameters : { ...parameters, password });
 }
 
 export function loginIn(uri: string): { readonly user: string; readonly password: string | null } {
-  const [, , user = "", password] = LOGIN.exec(uri) ?? [];
-  return { user: decodeURIComponent(user), password: password === undefined ? null : decodeURIComponent(password) };
+  const { user = "", password } = parseConninfo(uri, "lenient");
+  return { user, password: password || null };
 }
 
 /** The address is authenticated too: whoever changes it must not receive the password. */

@@ -6,6 +6,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { escapeLiteral } from "pg";
 import { deadlineAfter } from "../../../platform/polling.js";
+import { conninfoUri, parseConninfo } from "../../../postgres/session/conninfo.js";
 import type { Endpoint } from "../schema.js";
 import { storePassword, USE_PASSWORD_FILE } from "./replication/password_file.js";
 import { type Link, preparePublisher } from "./replication/publisher.js";
@@ -13,7 +14,7 @@ import { slotOf } from "./replication/subscription.js";
 import { OWNER_CANNOT_APPLY } from "./replication/table_owners.js";
 import { upgradeDdlApply } from "./schema/ddl_apply.js";
 import { firstValue, isSuperuser, STATE_DATABASE, withSession } from "./session.js";
-import { loginIn, recordedSourceAddress, requireSameMigration, withLogin } from "./source_address.js";
+import { loginIn, recordedSourceAddress, requireSameMigration } from "./source_address.js";
 import { type MigratedDatabase, readState } from "./state.js";
 
 const OUTDATED = "select 1 from pg_subscription where subname = any($1) and strpos(subconninfo, 'row_security') = 0";
@@ -37,7 +38,7 @@ async function hidePassword(target: Endpoint, database: MigratedDatabase): Promi
   await storePassword(target, user, password);
   await withSession(target, database.name, async (client) => {
     const worker = await firstValue(client, WORKER, [name]);
-    const connection = escapeLiteral(`${withLogin(uri, user, null)}&${USE_PASSWORD_FILE}`);
+    const connection = escapeLiteral(conninfoUri({ ...parseConninfo(uri, "lenient"), ...USE_PASSWORD_FILE }));
     await client.query(`alter subscription ${name} connection ${connection}`);
     // The worker restarts, which the command must not report as a failure.
     const deadline = deadlineAfter(RESTART_MS);

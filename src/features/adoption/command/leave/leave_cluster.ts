@@ -27,7 +27,7 @@ import { watchPreviousWatchdog } from "../../../../postgres/fencing_watchdog/fen
 import { fence } from "../../../../postgres/server/fence.js";
 import { wasStartedHere } from "../../../../postgres/server/postmaster_record.js";
 import type { SafeStartOptions } from "../../../../postgres/server/start_options.js";
-import { passwordFileOf } from "../../../../postgres/session/conninfo.js";
+import { parseConninfo } from "../../../../postgres/session/conninfo.js";
 import { checkPasswordFile } from "../../../../postgres/session/pgpass.js";
 import { removeSocketDir } from "../../../../postgres/session/socket_dir.js";
 import { configBaselinePath } from "../../../../postgres/validation/config_baseline.js";
@@ -141,7 +141,7 @@ async function convertToStandalone(
         `PostgreSQL is running in ${dataDir} (PID ${running})`,
         "stop PostgreSQL, then run the command again",
       );
-    const file = as.kind === "standby" && as.conninfo !== null ? passwordFileOf(as.conninfo) : null;
+    const file = as.kind === "standby" && as.conninfo !== null ? parseConninfo(as.conninfo).passfile || null : null;
     const passwordFileProblem = file === null ? null : await checkPasswordFile(file);
     if (passwordFileProblem !== null)
       return refuse(

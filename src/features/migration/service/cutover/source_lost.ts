@@ -4,6 +4,7 @@
  * docs/operations/online-migration.md#if-the-source-is-lost
  */
 import { type Client, DatabaseError } from "pg";
+import { ConninfoError } from "../../../../postgres/session/conninfo.js";
 import { destroyClient } from "../../../../postgres/session/destroy_client.js";
 import { addressesOf, hostPortOf, openSession, uriWithDatabase } from "../../../feed/sessions.js";
 import type { Endpoint, PossibleLoss, SourceLostRequest } from "../../schema.js";
@@ -72,7 +73,11 @@ async function requireSourceDown(source: Endpoint, target: Endpoint, { databases
         destroyClient(client);
         return [hostPortOf(uri)];
       },
-      (error: unknown) => (isUnreachable(error) ? [] : [hostPortOf(uri)]),
+      (error: unknown) => {
+        // The server was not contacted.
+        if (error instanceof ConninfoError) throw error;
+        return isUnreachable(error) ? [] : [hostPortOf(uri)];
+      },
     ),
   );
   const answering = (await Promise.all(probes)).flat();

@@ -3,7 +3,7 @@
 import { randomBytes } from "node:crypto";
 import { type Client, escapeLiteral } from "pg";
 import { connectionErrorMessage, hasCode } from "../../../../platform/errors.js";
-import { addressesOf, hostPortOf, uriWithDatabase } from "../../../feed/sessions.js";
+import { conninfoUri, parseConninfo, serverName, splitServers } from "../../../../postgres/session/conninfo.js";
 import type { Endpoint } from "../../schema.js";
 import { firstValue, withSession } from "../session.js";
 import type { Problem } from "./problem.js";
@@ -51,9 +51,14 @@ function connectionError(subscriber: Endpoint, publisher: Endpoint, database: st
     if ((await firstValue(client, "show is_superuser")) !== "on") return null;
     await client.query("set lc_messages = 'C'; set statement_timeout = '5s'; set session_replication_role = replica");
     const errors: string[] = [];
-    for (const address of addressesOf(publisher.uri).map(hostPortOf)) {
+    for (const server of splitServers(parseConninfo(publisher.uri, "lenient"))) {
+      const address = serverName(server);
+      const { hostaddr, host = "", port = "" } = server;
       try {
-        await connectOnce(client, uriWithDatabase(`postgresql://quorate_move@${address}/`, database));
+        await connectOnce(
+          client,
+          conninfoUri({ user: "quorate_move", host: hostaddr ?? host, port, dbname: database }),
+        );
         return null;
       } catch (error) {
         if (hasCode(error, QUERY_CANCELED)) errors.push(`${address} does not respond`);

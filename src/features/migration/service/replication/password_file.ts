@@ -15,10 +15,10 @@ import { UNLOGGED } from "../session_settings.js";
 export const PASSWORD_FILE = "quorate_move.pgpass";
 
 /**
- * Parameters of a connection URI. Without the empty password, a PGPASSWORD in the server's environment would take
+ * Connection parameters. Without the empty password, a PGPASSWORD in the server's environment would take
  * precedence.
  */
-export const USE_PASSWORD_FILE = `passfile=${PASSWORD_FILE}&password=`;
+export const USE_PASSWORD_FILE = { passfile: PASSWORD_FILE, password: "" };
 
 /** libpq ignores a password file that others can read, and SQL can create a private file only through a shell. */
 const WRITE = `umask 077 && cat > ${PASSWORD_FILE}.new && sync ${PASSWORD_FILE}.new && mv ${PASSWORD_FILE}.new ${PASSWORD_FILE}`;

@@ -4,13 +4,13 @@ import { randomBytes } from "node:crypto";
 import { escapeLiteral } from "pg";
 import { connectionErrorMessage, hasCode } from "../../../../platform/errors.js";
 import { deadlineAfter, pollUntil } from "../../../../platform/polling.js";
+import { conninfoUri, joinOptions, parseConninfo, without } from "../../../../postgres/session/conninfo.js";
 import { traitsOf } from "../../../../postgres/versions.js";
 import { uriWithDatabase } from "../../../feed/sessions.js";
 import type { Endpoint } from "../../schema.js";
 import { MigrationRefused } from "../error.js";
 import { isSuperuser, majorOf, passwordOf, rejectingHosts, STATE_DATABASE, withSession } from "../session.js";
 import { walsenderOptions } from "../session_settings.js";
-import { withLogin } from "../source_address.js";
 import { readState } from "../state.js";
 import {
   createApplyRole,
@@ -104,13 +104,10 @@ async function replicationRoleBlocker(source: Endpoint): Promise<string | null> 
 }
 
 function connectionString({ uri }: Endpoint, user: string, major: number): string {
-  const [address = "", query] = withLogin(uri, user, null).split("?");
-  const parameters = new URLSearchParams(query);
+  const parameters = without(parseConninfo(uri, "lenient"), "passfile", "password");
+  const options = joinOptions(parameters.options, walsenderOptions(major));
   // Not `read-write`: a database may be read-only by default.
-  parameters.set("target_session_attrs", "primary");
-  parameters.set("options", `${parameters.get("options") ?? ""} ${walsenderOptions(major)}`.trim());
-  parameters.delete("passfile");
-  return `${address}?${parameters.toString().replaceAll("+", "%20")}&${USE_PASSWORD_FILE}`;
+  return conninfoUri({ ...parameters, user, target_session_attrs: "primary", options, ...USE_PASSWORD_FILE });
 }
 
 /**
@@ -160,7 +157,7 @@ function attemptLogin({ subscriber, databases }: Link, uri: string): Promise<str
 function loginFailed({ publisher, subscriber }: Link, error: string): MigrationRefused {
   return new MigrationRefused(
     `could not log in to ${publisher.name} from ${subscriber.name}: ${error}`,
-    `make the address reachable from the servers of ${subscriber.name}, and admit role ${REPLICATION_ROLE} in pg_hba.conf`,
+    `make the address reachable from the servers of ${subscriber.name}, copy the TLS files that it names to them, and admit role ${REPLICATION_ROLE} in pg_hba.conf`,
     "subscriber_login_failed",
   );
 }

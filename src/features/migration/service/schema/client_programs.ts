@@ -2,6 +2,7 @@
 import { existsSync, readdirSync, realpathSync } from "node:fs";
 import { basename, delimiter, join } from "node:path";
 import { programOutput, runProgram } from "../../../../platform/run_program.js";
+import { type Conninfo, conninfoUri, joinOptions, without } from "../../../../postgres/session/conninfo.js";
 import { MigrationRefused } from "../error.js";
 import { CLIENT_BINARY_OPTIONS } from "../session_settings.js";
 
@@ -9,21 +10,11 @@ const DISTRIBUTION = "/usr/lib/postgresql";
 const CLIENT_BINARIES = ["pg_dump", "pg_dumpall"] as const;
 
 export interface Login {
-  readonly uri: string;
+  readonly parameters: Conninfo;
   /** Null: none is needed, or ~/.pgpass has it. */
   readonly password: string | null;
   /** The role to run as. Without it, ALTER DATABASE SET role would choose one. */
   readonly role: string;
-}
-
-/** Every local user can read the arguments of a process, so passwords travel in its environment only. */
-export function withoutPassword(uri: string): string {
-  const [, base = "", query = ""] = /^([^?]*)\??(.*)$/s.exec(uri) ?? [];
-  const kept = query.split("&").filter((pair) => {
-    const [name] = new URLSearchParams(pair).keys();
-    return name !== undefined && name !== "password" && name !== "sslpassword";
-  });
-  return base.replace(/^(\w+:\/\/[^:@/]*):[^/]*@/, "$1@") + (kept.length === 0 ? "" : `?${kept.join("&")}`);
 }
 
 /**
@@ -68,13 +59,16 @@ interface DumpRequest {
 
 /** @returns the program's output. @throws MigrationRefused unless it exits with 0. */
 export async function dump({ directory, binary, args, from }: DumpRequest): Promise<Buffer> {
+  // Every local user can read the arguments of a process, so passwords travel in its environment only.
+  const parameters = without(from.parameters, "password", "sslpassword");
+  const options = joinOptions(parameters.options, CLIENT_BINARY_OPTIONS);
   const all = [
     ...args,
     "--encoding=UTF8",
     "--no-password",
     `--role=${from.role}`,
     "--dbname",
-    withoutPassword(from.uri),
+    conninfoUri({ ...parameters, options }),
   ];
   const { failure, stdoutBytes, stderr } = await runProgram(join(directory, binary), all, { env: environment(from) });
   if (failure === null) return stdoutBytes;
@@ -93,7 +87,6 @@ function environment({ password }: Login): NodeJS.ProcessEnv {
     HOME,
     LANG,
     PGAPPNAME: "quorate_move",
-    PGOPTIONS: CLIENT_BINARY_OPTIONS,
     LC_MESSAGES: "C",
     PGCLIENTENCODING: "UTF8",
   };

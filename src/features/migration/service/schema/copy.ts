@@ -1,7 +1,6 @@
 /** Copies databases and their schemas to the target cluster. */
 
 import { type Client, escapeIdentifier } from "pg";
-import { uriWithDatabase } from "../../../feed/sessions.js";
 import type { Endpoint } from "../../schema.js";
 import { EVENT_TRIGGERS } from "../replication/publication.js";
 import { majorOf } from "../replication/subscription.js";
@@ -37,15 +36,13 @@ export async function schemaCopyOf(
 }
 
 /** Unless the address sets them. By default, libpq waits two hours for a failed host. */
-const TIMEOUTS = ["connect_timeout=30", "keepalives_idle=60", "keepalives_interval=5"];
+const TIMEOUTS = { connect_timeout: "30", keepalives_idle: "60", keepalives_interval: "5" };
 
 /** How pg_dump logs in to the server of this session. */
 async function loginOf(client: Client, uri: string): Promise<Login> {
-  const timeouts = TIMEOUTS.filter((parameter) => !uri.includes(parameter.replace(/\d+$/, "")));
   // A standby may not have the latest schema yet.
-  const parameters = [...timeouts, "target_session_attrs=primary"].join("&");
-  const primary = `${withPrimaryFirst(uri)}${uri.includes("?") ? "&" : "?"}${parameters}`;
-  return { uri: primary, password: passwordOf(client), role: (await firstValue(client, "select current_user")) ?? "" };
+  const parameters = { ...TIMEOUTS, ...withPrimaryFirst(uri), target_session_attrs: "primary" };
+  return { parameters, password: passwordOf(client), role: (await firstValue(client, "select current_user")) ?? "" };
 }
 
 const SCHEMA_ONLY = [
@@ -60,7 +57,7 @@ export async function dumpSchema(
   database: string,
   more: readonly string[] = [],
 ): Promise<Dump> {
-  const from = { ...login, uri: uriWithDatabase(login.uri, database) };
+  const from = { ...login, parameters: { ...login.parameters, dbname: database } };
   const archive = readArchive(await dump({ directory, binary: "pg_dump", args: [...SCHEMA_ONLY, ...more], from }));
   const own: readonly string[] = [...Object.values(EVENT_TRIGGERS), WRITE_TRIGGER];
   const isOwn = ({ type, name }: ArchiveEntry) =>

@@ -31,11 +31,41 @@ test("takes the password from the environment or from the matching line of a fil
 });
 
 test.each([
-  "host=old1 password=s3cret",
-  "postgres://u:s3cret@x@old1",
+  ["host=old1 password='s3 cret' target_session_attrs=primary gssencmode=disable", "s3 cret"],
+  ["postgres://old1?password=s3+cret", "s3+cret"],
+  ["postgres://postgres:s3@cret@old1", "s3@cret"],
+])("reads %s", async (text, password) => {
+  const source = { servers: [{ host: "old1", port: 5432 }], user: "postgres", password, sslmode: "prefer", ca: null };
+  expect(await readSource(text, { PGOPTIONS: "-c work_mem=1MB" })).toEqual(source);
+});
+
+test("a root certificate is always verified", async () => {
+  const ca = "-----BEGIN CERTIFICATE-----";
+  const file = await fileWith(ca);
+  for (const mode of ["", "sslmode=require", "sslmode=verify-ca"])
+    expect(await readSource(`host=old1 sslrootcert=${file} ${mode}`, {})).toMatchObject({ sslmode: "verify-ca", ca });
+});
+
+test.each([
+  "PGCHANNELBINDING=require",
+  "PGREQUIREAUTH=scram-sha-256",
+  "PGSSLCRL=/a",
+  "PGSSLCERT=/a",
+  "PGHOSTADDR=::1",
+  "PGGSSENCMODE=require",
+])("refuses %s, which the sidecars would not receive", async (assignment) => {
+  const [name = "", value] = assignment.split("=");
+  const refusal = { code: "invalid_argument", message: expect.stringContaining(name) };
+  await expect(readSource("postgres://old1", { [name]: value })).rejects.toMatchObject(refusal);
+});
+
+test.each([
+  "password=s3cret",
+  "host=old1 password=my s3cret",
+  "host=old1 password=s3cret connect_timeout=1",
   "postgres://u:1/s3cret@old1",
-  "postgres://u:s3cret%@old1",
-  "postgres://old1?password=s3cret",
+  "postgres://u:s3cret/1@old1",
+  "postgres://u:s3cret%ff@old1",
   "postgres://u:s3cret@old1?sslmode=verify-full",
   "postgres://u:s3cret@old1?sslmode=verify-ca",
 ])("rejects %s without repeating the password", async (uri) => {

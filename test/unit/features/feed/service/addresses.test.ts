@@ -20,5 +20,5 @@ test("the user's options are kept, and those of the stream follow and override t
 });
 
 test("an invalid URI is rejected without being printed, because it may contain a password", () => {
-  expect(() => addressesOf("host=db password=secret")).toThrow(/^(?!.*secret).*postgresql:\/\//);
+  expect(() => addressesOf("db password=secret")).toThrow(/^(?!.*secret).*postgresql:\/\//);
 });
