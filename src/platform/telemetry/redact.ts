@@ -2,8 +2,14 @@
 const SECRET_KEY = /^(.*[_-])?(password|passwd|secret|passphrase|pgpassword)$|password$/i;
 /** Matches a connection URI up to the user name, followed by the password. */
 const URI_PASSWORD = /([a-z0-9+.-]:\/\/[^:/]*:).+/i;
-/** Match the password in a libpq connection string and in an SQL statement. */
-const CONNINFO_PASSWORD = /(\b(?:ssl)?password\s*=\s*)('(?:[^'\\]|\\.)*'|\S+)/gi;
+/** The rest of a password with an unencoded `@`. */
+const URI_PASSWORD_REST = /:\[hidden\](?:@[^\s@/?]*)+@/g;
+/**
+ * Match the password in a libpq connection string and in an SQL statement. Within an SQL literal or a configuration
+ * file, the quotes and backslashes of a connection string are doubled.
+ */
+const CONNINFO_PASSWORD =
+  /(\b(?:(?:ssl)?password|oauth_client_secret|scram_(?:client|server)_key)\s*=\s*)(''(?:[^'\\]|\\+(?:''|[^'\\]))*\\*''|'(?:[^'\\]|\\.)*'|(?:\\\s|\S)+)/gis;
 const SQL_PASSWORD = /(\bpassword\s+)('(?:[^']|'')*')/gi;
 
 export const HIDDEN = "[hidden]";
@@ -18,6 +24,7 @@ export function redactText(text: string): string {
     .replace(/[^\s@]+/g, (part, begin: number) =>
       text[begin + part.length] === "@" ? part.replace(URI_PASSWORD, `$1${HIDDEN}`) : part,
     )
+    .replace(URI_PASSWORD_REST, `:${HIDDEN}@`)
     .replace(CONNINFO_PASSWORD, `$1${HIDDEN}`)
     .replace(SQL_PASSWORD, `$1${HIDDEN}`);
 }
