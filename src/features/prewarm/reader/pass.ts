@@ -3,7 +3,7 @@ import { closeSync, constants, openSync } from "node:fs";
 import { errorMessage, hasCode } from "../../../platform/errors.js";
 import type { PassOptions, Progress } from "./messages.js";
 import { CHUNK_BLOCKS, chunkCount, type HotFile, indexAt, maskAt, without } from "./page_list.js";
-import { countBits, countBlocks, planReads, runsOf, withGaps } from "./plan.js";
+import { countBits, countBlocks, longestGap, planReads, runsOf, withGaps } from "./plan.js";
 import type { ThrottledReader } from "./throttle.js";
 
 /** Up to 128 samples per GB, which detect an eviction of 2% nine times out of ten. */
@@ -18,7 +18,6 @@ interface Task {
 
 export class Pass {
   private readonly tasks: readonly Task[];
-  private readonly mergesGaps: boolean;
   private readonly hotBlocks: number;
   private readonly plannedBlocks: number;
   private missingBlocks: number;
@@ -28,14 +27,13 @@ export class Pass {
     private readonly options: PassOptions,
     private readonly reader: Pick<ThrottledReader, "read" | "diskBytes">,
   ) {
-    const { files, mergesGaps } = planReads(current, options.memoryBytes / options.blockBytes);
+    const files = planReads(current, options.memoryBytes / options.blockBytes);
     const before = planReads(previous, options.previousMemoryBytes / options.blockBytes);
-    const byPath = new Map(before.files.map((file) => [file.path, file]));
+    const byPath = new Map(before.map((file) => [file.path, file]));
     this.tasks = files.map((file) => {
       const known = byPath.get(file.path);
       return { file, known, added: known === undefined ? file : without(file, known) };
     });
-    this.mergesGaps = mergesGaps;
     this.hotBlocks = countBlocks(current);
     this.plannedBlocks = countBlocks(files);
     this.missingBlocks = countBlocks(this.tasks.map(({ added }) => added));
@@ -61,8 +59,10 @@ export class Pass {
       missing.push(isEvicted ? file : added);
     }
     this.missingBlocks = countBlocks(missing);
+    const gap = longestGap(missing, this.options.memoryBytes / this.options.blockBytes - this.plannedBlocks);
     for (const file of missing.filter((each) => chunkCount(each) > 0))
-      if ((await withFile(file, (fd) => this.readAll(fd, file))) === null) this.missingBlocks -= countBlocks([file]);
+      if ((await withFile(file, (fd) => this.readAll(fd, file, gap))) === null)
+        this.missingBlocks -= countBlocks([file]);
   }
 
   private async isEvicted(fd: number, file: HotFile): Promise<boolean> {
@@ -78,11 +78,10 @@ export class Pass {
   }
 
   /** Reads backward. Ascending reads would start the kernel's readahead, which fills the cache with cold pages. */
-  private async readAll(fd: number, file: HotFile): Promise<void> {
+  private async readAll(fd: number, file: HotFile, gap: number): Promise<void> {
     for (let i = chunkCount(file) - 1; i >= 0; i--) {
       const mask = maskAt(file, i);
-      for (const { first, count } of runsOf(this.mergesGaps ? withGaps(mask) : mask))
-        await this.read(fd, indexAt(file, i), first, count);
+      for (const { first, count } of runsOf(withGaps(mask, gap))) await this.read(fd, indexAt(file, i), first, count);
       this.missingBlocks -= countBits(mask);
     }
   }

@@ -3,11 +3,8 @@ import { chunkCount, firstChunks, type HotFile, maskAt } from "./page_list.js";
 
 /** On a cloud volume with 3,000 IOPS and 125 MB/s, a request costs as much as five blocks. */
 const GAP_BLOCKS = 4;
-
-export interface Plan {
-  readonly files: readonly HotFile[];
-  readonly mergesGaps: boolean;
-}
+/** The blocks in gaps are cold, and displace other pages from the cache. */
+const GAP_SHARE_MAX = 0.5;
 
 export function countBits(mask: number): number {
   let count = 0;
@@ -15,11 +12,11 @@ export function countBits(mask: number): number {
   return count;
 }
 
-/** Adds the blocks of each short gap between two hot ones. */
-export function withGaps(mask: number): number {
+/** Adds the blocks of each gap of up to `gap` blocks between two hot ones. */
+export function withGaps(mask: number, gap: number): number {
   let merged = mask;
-  for (let below = 1; below <= GAP_BLOCKS; below++)
-    for (let above = 1; below + above <= GAP_BLOCKS + 1; above++) merged |= (mask << below) & (mask >>> above);
+  for (let below = 1; below <= gap; below++)
+    for (let above = 1; below + above <= gap + 1; above++) merged |= (mask << below) & (mask >>> above);
   return merged;
 }
 
@@ -36,22 +33,33 @@ export function runsOf(mask: number): { readonly first: number; readonly count: 
   return runs;
 }
 
-export function countBlocks(files: readonly HotFile[], mergesGaps = false): number {
+export function countBlocks(files: readonly HotFile[], gap = 0): number {
   let blocks = 0;
   for (const file of files)
-    for (let i = 0; i < chunkCount(file); i++)
-      blocks += countBits(mergesGaps ? withGaps(maskAt(file, i)) : maskAt(file, i));
+    for (let i = 0; i < chunkCount(file); i++) blocks += countBits(withGaps(maskAt(file, i), gap));
   return blocks;
 }
 
-/** Gaps occupy memory too, so they are left out first, and then the end of the list. */
-export function planReads(listed: readonly HotFile[], budgetBlocks: number): Plan {
-  if (countBlocks(listed, true) <= budgetBlocks) return { files: listed, mergesGaps: true };
+/** Leaves out the end of a list that exceeds the budget. */
+export function planReads(listed: readonly HotFile[], budgetBlocks: number): readonly HotFile[] {
   let left = budgetBlocks;
   for (const [n, file] of listed.entries())
     for (let i = 0; i < chunkCount(file); i++) {
       left -= countBits(maskAt(file, i));
-      if (left < 0) return { files: [...listed.slice(0, n), firstChunks(file, i)], mergesGaps: false };
+      if (left < 0) return [...listed.slice(0, n), firstChunks(file, i)];
     }
-  return { files: listed, mergesGaps: false };
+  return listed;
+}
+
+/**
+ * The longest gap that reads may include. The allowance follows from the pages that this pass reads, not from the whole
+ * list, so the limit also holds for the sum of all passes.
+ * @param spareBlocks the memory budget that the hot pages leave.
+ */
+export function longestGap(missing: readonly HotFile[], spareBlocks: number): number {
+  const hotBlocks = countBlocks(missing);
+  const limit = hotBlocks + Math.min(hotBlocks * GAP_SHARE_MAX, spareBlocks);
+  let gap = 0;
+  while (gap < GAP_BLOCKS && countBlocks(missing, gap + 1) <= limit) gap++;
+  return gap;
 }

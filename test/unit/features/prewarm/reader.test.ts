@@ -51,17 +51,18 @@ test.each([line("1663 .. 100 0 0", 1), line("1663 5 PG_VERSION 0 0", 1), line("1
   (text) => expect(() => parseList([text], LAYOUT)).toThrow(),
 );
 
-test("reads cover the hot blocks and the gaps of up to four", () => {
-  const masks = fc.array(fc.nat(31), { maxLength: 20 }).map((bits) => bits.reduce((mask, n) => mask | (1 << n), 0));
+const masks = fc.array(fc.nat(31), { maxLength: 20 }).map((bits) => bits.reduce((mask, n) => mask | (1 << n), 0));
+
+test.each([0, 1, 2, 3, 4])("reads cover the hot blocks and the gaps of up to %i", (gap) => {
   const matchesOracle = (mask: number) => {
     const runs = [
       ...(mask >>> 0)
         .toString(2)
         .padStart(32, "0")
-        .matchAll(/1(0{0,4}1)*/g),
+        .matchAll(new RegExp(`1(0{0,${gap}}1)*`, "g")),
     ];
     const expected = runs.map(({ index, 0: { length } }) => ({ first: 32 - index - length, count: length }));
-    expect(runsOf(withGaps(mask))).toEqual(expected);
+    expect(runsOf(withGaps(mask, gap))).toEqual(expected);
   };
   fc.assert(fc.property(masks, matchesOracle), { examples: [[-1]] });
 });
@@ -69,11 +70,47 @@ test("reads cover the hot blocks and the gaps of up to four", () => {
 test.each([
   [6, ["32+3", "0+3"], 4],
   [5, ["34+1", "32+1", "2+1", "0+1"], 4],
-  [3, ["2+1", "0+1"], 2],
+  [3, ["0+3"], 2],
+  [2, ["2+1", "0+1"], 2],
   [0, [], 0],
 ])("with memory for %i blocks, reads %j", async (memoryBytes, reads, cachedBytes) => {
   const options = { isCached: false, memoryBytes };
   expect(await run(line(TABLE, 0b101, 0b101), options)).toMatchObject({ reads, hotBytes: 4, cachedBytes });
+});
+
+const blocksOf = (reads: readonly string[]) =>
+  reads.flatMap((read) => {
+    const [first = 0, count = 0] = read.split("+").map(Number);
+    return Array.from({ length: count }, (_, i) => first + i);
+  });
+
+test("reads no gaps if every fifth page is hot, although they would fit in memory", async () => {
+  const { reads, cachedBytes } = await run(line(TABLE, 0x42108421, 0x42108421));
+  expect([blocksOf(reads).length, cachedBytes]).toEqual([14, 14]);
+});
+
+test("passes with a changing list read every hot page, and at most half as many others", async () => {
+  // Most of each list stays, so that a limit that followed from the whole list would be exceeded.
+  const lists = fc.array(fc.array(masks, { minLength: 1, maxLength: 3 }), { minLength: 1, maxLength: 5 });
+  const staysWithinLimit = async (changing: number[][]) => {
+    const read = new Set<number>();
+    let [previous, previousHot, newlyHot]: [string, number[], number] = ["", [], 0];
+    for (const list of changing.map((each) => [...each, 0, 0, 0].slice(0, 3).concat(-1, -1, -1))) {
+      const hot = list.flatMap((mask, i) => [...Array(32).keys()].flatMap((n) => (mask & (1 << n) ? i * 32 + n : [])));
+      const current = line(TABLE, ...list);
+      const { reads, cachedBytes } = await run(current, { previous, isCached: true });
+      for (const block of blocksOf(reads)) read.add(block);
+      const added = hot.filter((block) => !previousHot.includes(block));
+      newlyHot += added.length;
+      expect([hot.filter((block) => !read.has(block)), cachedBytes]).toEqual([[], hot.length]);
+      expect(new Set(blocksOf(reads).filter((block) => !previousHot.includes(block))).size).toBeLessThanOrEqual(
+        1.5 * added.length,
+      );
+      expect(read.size).toBeLessThanOrEqual(1.5 * newlyHot);
+      [previous, previousHot] = [current, hot];
+    }
+  };
+  await fc.assert(fc.asyncProperty(lists, staysWithinLimit), { numRuns: 40 });
 });
 
 test("a later pass reads a sample and the new pages, and all pages after an eviction", async () => {
