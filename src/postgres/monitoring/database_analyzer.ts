@@ -5,6 +5,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { DatabaseError } from "pg";
 import { errorMessage } from "../../platform/errors.js";
+import { MB } from "../../platform/format.js";
 import { withTimeout } from "../../platform/polling.js";
 import { identify, signal } from "../../platform/proc_table.js";
 import type { Instance } from "../server/instance.js";
@@ -33,16 +34,25 @@ const pageMissCost = (interruptions: number) => Math.max(2, Math.floor(100 / 2 *
 const IS_STALE = `
   coalesce(greatest(pg_stat_get_last_analyze_time(oid), pg_stat_get_last_autoanalyze_time(oid)) < $1, true)`;
 
-/** The tables that autovacuum could analyze. A promotion empties unlogged ones. */
+/** The first attempt at a larger table may take over a second. */
+const SMALL_TABLE_BYTES = 8 * MB;
+export const TABLE_SIZES = ["small", "large"] as const;
+type TableSize = (typeof TABLE_SIZES)[number];
+
+/**
+ * The tables that autovacuum could analyze, smallest first. A promotion empties unlogged ones. `relpages` is zero until
+ * a table is first vacuumed or analyzed, and `pg_relation_size` would wait for a lock. The first segment suffices,
+ * because the sample of a larger table is no larger.
+ */
 const TABLES = `
-  select oid::text from pg_class
+  select oid::text, coalesce((pg_stat_file(pg_relation_filepath(oid), true)).size, 0)::float8 as bytes from pg_class
    where relkind in ('r', 'm') and relpersistence = 'p' and ${IS_STALE}
      and oid not in ('pg_statistic'::regclass, 'pg_statistic_ext_data'::regclass)
      and oid is distinct from to_regclass('quorate.ruleset_history')
      and current_setting('autovacuum')::boolean and current_setting('track_counts')::boolean
      and coalesce((select option_value::boolean from pg_options_to_table(reloptions)
                     where option_name = 'autovacuum_enabled'), true)
-   order by relpages desc`;
+   order by bytes`;
 
 /** Small tables waste little space, and the planner assumes ten pages for one that was never analyzed. */
 const NAME_IF_DUE = `
@@ -73,8 +83,8 @@ export interface DatabaseAnalyzerOptions {
 export class DatabaseAnalyzer {
   analyzed = 0;
   failed = 0;
-  /** The OIDs of the tables that are left, in order. Null until they have been listed. */
-  private remaining: Set<string> | null = null;
+  /** The tables that are left, by OID and in order. Null until they have been listed. */
+  private remaining: Map<string, TableSize> | null = null;
   /** How often the analysis of a table was interrupted, by OID. */
   private readonly interruptions = new Map<string, number>();
   private tableStartedMs = 0;
@@ -86,29 +96,38 @@ export class DatabaseAnalyzer {
     return this.remaining?.size === 0;
   }
 
-  /** Tries each remaining table once, or until the session has to yield. */
-  async run(database: string): Promise<void> {
-    if (this.isComplete) return;
+  /** Tries each remaining table of this size once, or until the session has to yield. The small ones come first. */
+  async run(database: string, size: TableSize): Promise<void> {
+    if (this.remaining === null ? size !== "small" : this.remainingOf(size).length === 0) return;
     const work = async (session: Session) => {
       this.interruption = null;
       this.tableStartedMs = performance.now();
       void this.watch(session);
-      await this.analyzeTables(session).catch((error: unknown) => {
+      await this.analyzeTables(session, size).catch((error: unknown) => {
         if (this.interruption === null) throw error;
       });
     };
     await this.options.instance.withSession(work, { ...OPTIONAL_WORK, database, synchronousCommit: "local" });
   }
 
-  private async analyzeTables(session: Session): Promise<void> {
+  private remainingOf(size: TableSize): readonly string[] {
+    return [...(this.remaining ?? [])].flatMap(([oid, each]) => (each === size ? oid : []));
+  }
+
+  private async analyzeTables(session: Session, size: TableSize): Promise<void> {
     const { promotedAt, mayRun } = this.options;
-    this.remaining ??= new Set((await session.query<{ oid: string }>(TABLES, [promotedAt])).map(({ oid }) => oid));
     await session.query(SETTINGS);
-    for (const oid of [...this.remaining]) {
+    this.remaining ??= new Map(
+      (await session.query<{ oid: string; bytes: number }>(TABLES, [promotedAt])).map(({ oid, bytes }) => [
+        oid,
+        bytes <= SMALL_TABLE_BYTES ? "small" : "large",
+      ]),
+    );
+    for (const oid of this.remainingOf(size)) {
       if (!mayRun() || this.interruption !== null) return;
       // A table that keeps being interrupted must not hold up the others.
       this.remaining.delete(oid);
-      this.remaining.add(oid);
+      this.remaining.set(oid, size);
       this.tableStartedMs = performance.now();
       if (await this.analyzeTable(session, oid)) this.remaining.delete(oid);
     }

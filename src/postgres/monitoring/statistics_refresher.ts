@@ -7,7 +7,7 @@ import { historyFileName } from "../data_directory/history_file.js";
 import type { LocalPostgresOptions } from "../local_options.js";
 import type { Instance } from "../server/instance.js";
 import { DATABASES, type DatabaseRow } from "../sql/databases.js";
-import { DatabaseAnalyzer } from "./database_analyzer.js";
+import { DatabaseAnalyzer, TABLE_SIZES } from "./database_analyzer.js";
 
 /** Clients reconnect and standbys rejoin first. The pause doubles after each pass that leaves work. */
 const FIRST_PAUSE_MS = 10_000;
@@ -64,16 +64,21 @@ export class StatisticsRefresher {
     // The promotion wrote this file, so a restarted sidecar resumes without any state of its own.
     const { mtime: promotedAt } = await stat(join(instance.start.dataDir, "pg_wal", historyFileName(term)));
     const mayRun = () => this.options.isServing(instance);
-    let isComplete = true;
-    for (const { oid, name } of await instance.background.query<DatabaseRow>(DATABASES)) {
-      if (!mayRun()) return false;
+    const listed = (await instance.background.query<DatabaseRow>(DATABASES)).map(({ oid, name }) => {
       const database =
         databases.get(oid) ?? new DatabaseAnalyzer({ instance, oid, promotedAt, mayRun, warn: this.options.warn });
       databases.set(oid, database);
-      await database.run(name).catch((error: unknown) => this.failed(job, `database ${JSON.stringify(name)}`, error));
-      isComplete &&= database.isComplete;
-    }
-    return isComplete;
+      return { database, name };
+    });
+    // Small tables bloat fastest, and must not wait for the large ones of another database.
+    for (const size of TABLE_SIZES)
+      for (const { database, name } of listed) {
+        if (!mayRun()) return false;
+        await database
+          .run(name, size)
+          .catch((error: unknown) => this.failed(job, `database ${JSON.stringify(name)}`, error));
+      }
+    return listed.every(({ database }) => database.isComplete);
   }
 
   private failed({ instance }: Job, subject: string, error: unknown): false {
