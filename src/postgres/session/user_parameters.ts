@@ -1,6 +1,6 @@
 /**
  * Completes a user's connection string from the service file and the environment, as libpq does, and refuses what
- * `connectAsUser` cannot honor. docs/development/postgres.md#connection-strings
+ * `connectAsUser` cannot honor. docs/reference/connection-strings.md
  */
 import { existsSync, readFileSync } from "node:fs";
 import { isIP } from "node:net";
