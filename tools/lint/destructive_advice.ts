@@ -23,8 +23,8 @@ const CHECKED: ReadonlySet<string> = new Set([
   // The deletion rule has passed.
   "src/admin_client/node/reinit.ts",
   "src/commands/reinit.ts",
-  // A clone has replaced the kept directories.
-  "src/postgres/data_replacement/monitor.ts",
+  // The node does not use the kept directories, and each hint names what to check first.
+  "src/postgres/data_replacement/kept_data.ts",
   // Every data node reports an empty volume.
   "src/features/kubernetes/service/bootstrap_record.ts",
   // A new leader is established.

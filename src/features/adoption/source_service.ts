@@ -11,6 +11,7 @@ import { CodedError, errorMessage } from "../../platform/errors.js";
 import { Periodic } from "../../platform/periodic.js";
 import { type Deadline, deadlineAfter, pollUntil } from "../../platform/polling.js";
 import { hasData } from "../../postgres/data_directory/data_dir.js";
+import { keptPath } from "../../postgres/data_replacement/kept_data.js";
 import { setDataAside } from "../../postgres/data_replacement/set_aside.js";
 import { killPrivateServer } from "../../postgres/private_server/launch.js";
 import { codeOf } from "../../sidecar/node/jobs.js";
@@ -261,7 +262,7 @@ export class SourceService implements Service {
     await releaseWal();
     if (this.copy.record.sealed) await this.unseal(this.copy.record);
     const time = String(Date.now());
-    const kept = (await hasData(dataDir)) ? `${dataDir}.kept-${time}` : null;
+    const kept = (await hasData(dataDir)) ? keptPath(dataDir, "unused", time) : null;
     if (kept !== null) {
       await killPrivateServer(dataDir);
       await setDataAside(dataDir, time, user, kept);

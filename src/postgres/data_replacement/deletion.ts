@@ -7,6 +7,7 @@ import { whyKeep } from "../../core/retention/rule.js";
 import { syncDirectory } from "../../platform/durable_files.js";
 import { CodedError } from "../../platform/errors.js";
 import { exists } from "../../platform/exists.js";
+import { keptPath } from "./kept_data.js";
 import { discardOldExternalDirs } from "./part_exchange.js";
 import { isNonEmpty, renameDurably } from "./swap.js";
 
@@ -56,7 +57,7 @@ async function listNodeData(nodeDir: string, isWitness: boolean): Promise<string
 
 /** Moves what `deleteNodeData` would delete to a new directory, in the same order, and returns that directory. */
 export async function keepNodeData(nodeDir: string, isWitness: boolean): Promise<string> {
-  const keptDir = join(nodeDir, `before_reinit_${Date.now()}`);
+  const keptDir = keptPath(nodeDir, "before_reinit", Date.now());
   await mkdir(keptDir, { mode: 0o700 });
   await syncDirectory(nodeDir);
   for (const path of await listNodeData(nodeDir, isWitness)) {

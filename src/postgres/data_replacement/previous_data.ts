@@ -13,7 +13,7 @@ import { exists } from "../../platform/exists.js";
 import { readJsonFile, writeJsonFile } from "../../platform/json_file.js";
 import type { OsUser } from "../../platform/os_user.js";
 import { deleteDirectory, finishDeletion, REMOVING } from "./deletion.js";
-import { listSuffixes } from "./kept_data.js";
+import { keptPath, listSuffixes } from "./kept_data.js";
 import { PREVIOUS_SUBDIR_PREFIX } from "./part_exchange.js";
 
 export interface PreviousData {
@@ -49,7 +49,7 @@ const MARKER = z.object({
   archived: z.boolean(),
 });
 
-const prefixOf = (dataDir: string) => `${dataDir}.previous.`;
+const prefixOf = (dataDir: string) => keptPath(dataDir, "previous");
 const markerPath = (dir: string) => `${dir}.json`;
 
 /** Newest first. */

@@ -7,7 +7,7 @@ import { chownToUser, type OsUser } from "../../platform/os_user.js";
 import { clearRewindMarker, hasData } from "../data_directory/data_dir.js";
 import { isInside, linkTarget, listExternalDirs, WAL_LINK } from "../data_directory/external_dirs.js";
 import { isTablespacesDir } from "./clone_marker.js";
-import { forceRemovedDirOf } from "./kept_data.js";
+import { forceRemovedDirOf, keptPath } from "./kept_data.js";
 import { moveAside, PREVIOUS_SUBDIR_PREFIX } from "./part_exchange.js";
 import { discardOld, moveDataAside, redirectInnerLinks, renameDurably } from "./swap.js";
 
@@ -17,7 +17,7 @@ export async function clearForBootstrap(dataDir: string, wasBootstrappedHere: bo
     await rm(dataDir, { recursive: true, force: true });
     return null;
   }
-  const kept = `${dataDir}.kept-${Date.now()}`;
+  const kept = keptPath(dataDir, "unused", Date.now());
   await renameDurably(dataDir, kept);
   return kept;
 }

@@ -30,7 +30,7 @@ async function succeed(cluster: TestCluster, ...args: string[]): Promise<unknown
   return JSON.parse(stdout);
 }
 
-// Follows postgres/data_replacement/monitor.ts: readmit
+// Follows postgres/data_replacement/kept_data.ts: readmit
 // Follows core/view/membership.ts: readmit
 test("a force-removed node keeps the lost commits, whether or not it was notified", LONG, async (context) => {
   const cluster = await dedicatedCluster(context, await TestCluster.bootstrap());
