@@ -111,7 +111,9 @@ export const STATUS_CODES = {
     stale_data_kept: warning(
       "`pgdata.discarded.stale-TERM` still exists after a [rebuild from a backup](../concepts/witness.md#recovery-from-a-backup)",
     ),
-    old_data_kept: warning("A readmitted node still has its data from before the forced removal"),
+    old_data_kept: warning(
+      "A node still has the data that `readmit`, `reinit`, `force-remove`, `adopt --cancel` or a bootstrap set aside",
+    ),
     previous_data_kept: warning("The data that a restore replaced still exists"),
     // Any role can cause it, and it may be intended.
     durability_waived: warning(

@@ -1,3 +1,4 @@
+import { dirname } from "node:path";
 import type { OpId } from "../../core/messages/postgres.js";
 import type { WalDamage } from "../../core/messages/postgres_facts.js";
 import { exists } from "../../platform/exists.js";
@@ -64,7 +65,8 @@ export class Rejoining {
       { localCopies: (history) => restores.sources.localCopies(history), ...options },
       this.paths.cloneDir,
     );
-    this.keptData = new KeptDataMonitor(options, dataDir, lifecycle.closing.signal);
+    const nodeDir = dirname(options.start.stateDir);
+    this.keptData = new KeptDataMonitor({ ...options, nodeDir }, dataDir, lifecycle.closing.signal);
     // A server that awaits adoption is not inspected at startup.
     void this.keptData.check();
   }

@@ -58,7 +58,7 @@ describe("hints about backups", await needsRepository("directory"), () => {
     await followHint(cluster, prepared.stdout, "quorate restore --commit", "--yes");
     await expectEverywhere(cluster, "table kept", "1");
 
-    // Follows features/restore/service/commit/previous_data_manager.ts: restore
+    // Follows postgres/data_replacement/kept_data.ts: restore
     await followHint(
       cluster,
       await untilHint(cluster, "previous_data_kept"),

@@ -13,6 +13,7 @@ import { removeRecoverySettings } from "../../../../postgres/clone/history_files
 import { clearRewindMarker } from "../../../../postgres/data_directory/data_dir.js";
 import { clearRecoveryMarker } from "../../../../postgres/data_directory/restored_backup.js";
 import { hex } from "../../../../postgres/data_directory/segment_name.js";
+import { keptPath } from "../../../../postgres/data_replacement/kept_data.js";
 import { killPrivateServer } from "../../../../postgres/private_server/launch.js";
 import { lastForeignRow, removeUpTo } from "../../../../postgres/rulesets/foreign_rows.js";
 import { insertRow, localTransaction, lockTable, readRulesets } from "../../../../postgres/rulesets/ruleset_table.js";
@@ -40,7 +41,7 @@ export async function openLastCopy(opening: Opening): Promise<void> {
   job.progress("stopping PostgreSQL");
   await fence({ dataDir, graceMs: FENCE_GRACE_MS });
   await killPrivateServer(dataDir);
-  const keptDir = await mkdtemp(join(context.node.data_dir, `before_term_${term}.`));
+  const keptDir = await mkdtemp(keptPath(context.node.data_dir, "before_last_copy", `${term}.`));
   await syncDirectory(context.node.data_dir);
   const recovery = { ...opening, keptDir };
   job.progress("verifying the WAL");

@@ -10,6 +10,7 @@ import { abortAfter, deadlineAfter, pollUntil } from "../../../../platform/polli
 import { directorySize } from "../../../../postgres/clone/rejoin_check.js";
 import { listExternalDirs } from "../../../../postgres/data_directory/external_dirs.js";
 import { requireDeletable } from "../../../../postgres/data_replacement/deletion.js";
+import { KEPT } from "../../../../postgres/data_replacement/kept_data.js";
 import {
   finishRemovals,
   listPreviousData,
@@ -154,13 +155,8 @@ export class PreviousDataManager {
       const bytes = this.sizeOf(previous);
       return bytes === null ? previous.dir : `${previous.dir} (${formatBytes(bytes)})`;
     });
-    return {
-      code: "previous_data_kept",
-      text: `the data that quorate restore replaced is kept in ${directories.join(" and ")}`,
-      next:
-        "when quorate restore --undo is no longer needed, run quorate restore --remove-previous; until then, no " +
-        "backups expire",
-    };
+    const { code, subject, hint } = KEPT.previous;
+    return { code, text: `${subject} is kept in ${directories.join(" and ")}`, next: hint() };
   }
 
   private startArchiving(previous: PreviousData): void {
