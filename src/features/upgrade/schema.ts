@@ -134,7 +134,13 @@ const response = z.discriminatedUnion("kind", [
     format: z.record(z.string(), z.number()).optional(),
     lost_slots: z.array(z.string()).optional(),
   }),
-  z.object({ kind: z.literal("tried"), stage_ms: z.number(), outdated_extensions: z.array(extension) }),
+  z.object({
+    kind: z.literal("tried"),
+    stage_ms: z.number(),
+    outdated_extensions: z.array(extension),
+    /** Since 0.7.0. */
+    warnings: z.array(z.string()).optional(),
+  }),
   z.object({ kind: z.literal("voted"), vote }),
 ]);
 export type UpgradeResponse = z.infer<typeof response>;

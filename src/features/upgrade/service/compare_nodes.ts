@@ -51,6 +51,13 @@ export function requireEqualExtensions(trials: readonly From<"tried">[]): void {
     }
 }
 
+export function warningsOfNodes(trials: readonly From<"tried">[]): string[] {
+  return [...new Set(trials.flatMap(({ warnings = [] }) => warnings))].map((text) => {
+    const nodes = trials.filter(({ warnings }) => warnings?.includes(text)).map(({ node }) => node);
+    return `${nodes.join(", ")}: ${text}`;
+  });
+}
+
 export function uncheckedNodes(state: State, ids: readonly string[]): string[] {
   return ids.filter((id) => takeoverOf(state, id).takeover?.isComplete !== true);
 }

@@ -11,7 +11,14 @@ import type { LocalRequests } from "../../../sidecar/node/local_requests.js";
 import type { NodeContext } from "../../../sidecar/node/service.js";
 import { requireTestedPair, sidecarsTooOld, slotsWouldBeLost, upgradingNodes } from "../decide.js";
 import type { RehearsalReport, UpgradePlan, UpgradeRequest, UpgradeResponse } from "../schema.js";
-import { allLostSlots, requireAlike, requireEqualExtensions, requireFit, uncheckedNodes } from "./compare_nodes.js";
+import {
+  allLostSlots,
+  requireAlike,
+  requireEqualExtensions,
+  requireFit,
+  uncheckedNodes,
+  warningsOfNodes,
+} from "./compare_nodes.js";
 import { type Build, buildBundle, prepareBuild } from "./files/build.js";
 import { printable } from "./files/programs.js";
 import { removeScratch, scratchPaths } from "./files/scratch.js";
@@ -83,7 +90,7 @@ export class Coordinator {
       lost_slots: allLostSlots(inventory.lostSlots, checks),
       unlogged_tables: inventory.databases.reduce((sum, { unlogged_tables }) => sum + unlogged_tables, 0),
       outdated_extensions: trials[0]?.outdated_extensions ?? [],
-      warnings: [...warnings, ...sharedFaults].map(printable),
+      warnings: [...warnings, ...sharedFaults, ...warningsOfNodes(trials)].map(printable),
       indexes_to_rebuild: await this.locally(() => findAffectedIndexes(runningInstance(local), build, warnings)),
     };
   }

@@ -62,8 +62,7 @@ export function dataNodeSteps({ node, core }: NodeContext, local: DataNode): Loc
       await stageDirectory({ dataDir, major: start.binaries.major, checkpoint: null, signal });
       const stage_ms = performance.now() - startedMs;
       const binaries = await findTargetBinaries(node, start, to);
-      const outdated_extensions = await tryStaged(runningInstance(local), start, binaries, signal);
-      return { kind: "tried", stage_ms, outdated_extensions };
+      return { kind: "tried", stage_ms, ...(await tryStaged(runningInstance(local), start, binaries, signal)) };
     },
     async replayLsn() {
       const sql = "select pg_last_wal_replay_lsn()::text as lsn";

@@ -6,7 +6,8 @@ import { callJsonRpc } from "../../../../src/admin_client/sidecars/json_request.
 import { loadConfig } from "../../../../src/config/load.js";
 import { UPGRADE_RPC, UPGRADE_STATE_RPC } from "../../../../src/features/upgrade/schema.js";
 import { renderUpgrade } from "../../../../src/features/upgrade/text.js";
-import { withLastAsWitness } from "../../../../src/local_cluster/plan.js";
+import { connect, disconnect } from "../../../../src/local_cluster/client.js";
+import { HOST, withLastAsWitness } from "../../../../src/local_cluster/plan.js";
 import { programOutput } from "../../../../src/platform/run_program.js";
 import { firstSkip, skipUnless } from "../../../support/runner/skip.js";
 import { HEAL_MS } from "../../harness/cluster.js";
@@ -66,6 +67,30 @@ test(
     expect(json, stderr).toMatchObject({ outcome: "rehearsed", plan: { warnings: [], indexes_to_rebuild: [] } });
   },
 );
+
+/** PostgreSQL 17 has removed the extension old_snapshot. */
+const NEEDS_REMOVED_LIBRARY = firstSkip(
+  NEEDS_PAIR,
+  skipUnless(PAIR.old.major < 17 && PAIR.next.major >= 17, "an upgrade from before PostgreSQL 17 is needed"),
+);
+
+test("files that only the old version has are refused or reported", NEEDS_REMOVED_LIBRARY, async (context) => {
+  const cluster = await oldCluster(context, { nodes: 1 });
+  cluster.startAll();
+  const sql = async (text: string) => cluster.queryValue(await cluster.leader(), text);
+  await sql(`create role app login; alter role app in database postgres set session_preload_libraries = 'old_snapshot';
+    create role works; alter role works set session_preload_libraries = 'auto_explain';
+    alter role works set timezone = 'Europe/Vienna';
+    create role broken; alter role broken set local_preload_libraries = 'absent', '$libdir/old_snapshot';
+    create extension tsm_system_rows; update pg_extension set extname = 'retired' where extname = 'tsm_system_rows'`);
+  const refusal = await expectRefused(cluster, "library_missing");
+  // Follows features/upgrade/service/rehearsal/named_files.ts: psql
+  expect(await paste(cluster, /quorate psql.*'/.exec(refusal)?.[0] ?? "false")).toMatchObject({ code: 0 });
+  const { plan } = await expectUpgraded(cluster);
+  expect(plan.warnings).toContainEqual(expect.stringContaining('"retired"'));
+  const client = await connect({ host: HOST, port: cluster.node("n1").pgPort, user: "app" }, HEAL_MS);
+  disconnect(client);
+});
 
 test("17 to 18 names the indexes to rebuild and a standby's slot, and starts with 12 subscriptions", {
   ...NEEDS_17,

@@ -1,8 +1,7 @@
 /** Tries the rehearsed catalogs with this host's settings, libraries and collations. */
 import { rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { escapeLiteral } from "pg";
-import { CodedError, errorMessage, hasCode } from "../../../../platform/errors.js";
+import { CodedError } from "../../../../platform/errors.js";
 import { deadlineAfter, pollUntil } from "../../../../platform/polling.js";
 import type { Binaries } from "../../../../postgres/binaries/binaries.js";
 import { PID_FILE, readPostmasterPid } from "../../../../postgres/data_directory/postmaster_pid.js";
@@ -20,6 +19,7 @@ import type { OutdatedExtension } from "../../schema.js";
 import { configureTemporary } from "../files/programs.js";
 import { scratchPaths } from "../files/scratch.js";
 import { inDatabase, readServerFacts, type ServerFacts } from "../inventory.js";
+import { checkOptionalFiles, tryDatabaseFiles, tryPreloads } from "./named_files.js";
 
 const POLL_MS = 20;
 const CONNECT_TIMEOUT_MS = 60_000;
@@ -32,12 +32,6 @@ const COLLATION_VERSIONS = `
   select oid::regcollation::text, pg_collation_actual_version(oid) from pg_collation
    where collprovider <> 'd' and oid in (select unnest(indcollation::oid[]) from pg_index
                                          union select unnest(partcollation::oid[]) from pg_partitioned_table)`;
-const LIBRARIES = "select distinct probin from pg_proc where oid >= 16384 and probin is not null";
-/** The files of a dictionary belong to one installation of PostgreSQL, and are read at its first use. */
-const DICTIONARIES = "select oid from pg_ts_dict where oid >= 16384";
-const USE_DICTIONARY = "select ts_lexize($1::oid::regdictionary, 'a')";
-/** A thesaurus reads its file, and then rejects a direct call with this error. */
-const INTERNAL_ERROR = "XX000";
 const OUTDATED_EXTENSIONS = `
   select current_database() as database, name, installed_version as version, default_version as available
     from pg_available_extensions where installed_version <> default_version order by name`;
@@ -50,18 +44,23 @@ export async function tryStaged(live: Instance, start: SafeStartOptions, binarie
   const server = await readServerFacts(live);
   const open = await startTrialServer({ ...start, binaries }, server, signal);
   const outdated: OutdatedExtension[] = [];
+  const warnings: string[] = [];
   for (const database of server.databaseNames) {
     signal.throwIfAborted();
     const before = await inDatabase(live, database, (session) => session.query<CollationVersion>(COLLATION_VERSIONS));
     const session = await open(database);
     try {
-      await tryDatabase(session, JSON.stringify(database), before);
+      warnings.push(...(await tryDatabaseFiles(session, JSON.stringify(database))));
+      await compareCollations(session, JSON.stringify(database), before);
+      if (database === server.databaseNames[0]) warnings.push(...(await checkOptionalFiles(live, session)));
       outdated.push(...(await session.query<OutdatedExtension>(OUTDATED_EXTENSIONS)));
     } finally {
       await session.close();
     }
   }
-  return outdated;
+  const usable = (database: string | null) => server.databaseNames.find((name) => name === database) ?? "template1";
+  await tryPreloads(live, (database) => open(usable(database)));
+  return { outdated_extensions: outdated, warnings };
 }
 
 async function trySettings(start: SafeStartOptions): Promise<void> {
@@ -104,21 +103,7 @@ async function startTrialServer(
   return (database: string) => Session.open({ ...login, database, connectTimeoutMs: CONNECT_TIMEOUT_MS });
 }
 
-async function tryDatabase(session: SqlRunner, database: string, before: readonly CollationVersion[]): Promise<void> {
-  for (const { probin } of await session.query<{ probin: string }>(LIBRARIES))
-    await session.query(`load ${escapeLiteral(probin)}`).catch((cause: unknown) => {
-      const hint = "install the extension for the new version";
-      throw new CodedError("library_missing", `database ${database} needs a library: ${errorMessage(cause)}`, { hint });
-    });
-  for (const { oid } of await session.query<{ oid: number }>(DICTIONARIES))
-    await session.query(USE_DICTIONARY, [oid]).catch((cause: unknown) => {
-      if (hasCode(cause, INTERNAL_ERROR)) return;
-      throw new CodedError(
-        "dictionary_missing",
-        `could not use a text search dictionary of database ${database}: ${errorMessage(cause)}`,
-        { hint: "copy its files to the directory tsearch_data of the new version" },
-      );
-    });
+async function compareCollations(session: SqlRunner, database: string, before: readonly CollationVersion[]) {
   for (const { name, version } of await session.query<CollationVersion>(COLLATION_VERSIONS)) {
     const old = before.find((each) => each.name === name)?.version ?? null;
     if (old !== null && old !== version)
