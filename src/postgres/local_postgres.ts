@@ -54,6 +54,7 @@ import { ReplicatedFault } from "./rulesets/replicated_fault.js";
 import { fence } from "./server/fence.js";
 import { type Instance, STOP_DEADLINE_MS } from "./server/instance.js";
 import { mayBeLock } from "./server/replayed_locks.js";
+import { isPermissionDenied } from "./session/runner.js";
 import { removeSocketDir } from "./session/socket_dir.js";
 import { Sources } from "./session/sources.js";
 import type { DamageMonitor } from "./takeover/damage_monitor.js";
@@ -519,7 +520,7 @@ export class LocalPostgres implements PostgresPort {
       this.options.timed(kind, performance.now() - startedMs);
       this.options.report(report);
     } catch (error) {
-      this.lifecycle.expectsLock ||= mayBeLock(error);
+      this.lifecycle.expectsLock ||= mayBeLock(error) || isPermissionDenied(error);
       const data = (await hasData(this.options.start.dataDir)) ? "present" : "absent";
       const reason = await this.diskSpace.describeError(error);
       const damage = await this.rejoining.damageOf(error);

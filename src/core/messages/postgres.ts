@@ -218,7 +218,7 @@ export type PostgresReport =
   | { readonly kind: "takeover_assessed"; readonly assessment: Assessment }
   /** Unsolicited: a query has had no response for `ms`. The next `observed` clears this condition. */
   | { readonly kind: "unanswered"; readonly ms: number }
-  /** Unsolicited: PostgreSQL responds, but a lock on a catalog has prevented an observation. */
+  /** Unsolicited: PostgreSQL responds, but a lock on a catalog or a missing privilege has prevented an observation. */
   | { readonly kind: "poll_blocked" }
   /** Unsolicited: this operation has stopped advancing, or advances again. It counts as advancing until then. */
   | { readonly kind: "work_observed"; readonly op: OpId; readonly stalled: boolean };

@@ -146,6 +146,8 @@ export const STATUS_CODES = {
     fetching_wal: degraded("The standby reads WAL from the archive, because the leader no longer has it"),
     action_suspended: degraded("An automatic action is postponed, because the fault returned after the last one"),
     roles_damaged: degraded("The sidecar cannot check or repair its own roles and database"),
+    sidecar_locked_out: degraded("The sidecar has [no superuser that can log in](../security/roles.md#hardening)"),
+    no_fallback_superuser: warning("The configured superuser cannot log in, so the sidecars have only their own role"),
     socket_removed: degraded("The Unix socket was deleted while PostgreSQL was running"),
     socket_unreachable: degraded(
       "The directory of the sidecar's Unix socket is unusable, so the next start would fail",

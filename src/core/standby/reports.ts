@@ -177,7 +177,7 @@ function onRevoked(ctx: StepContext, report: Extract<ServerReport, { position: u
   const sql = report.withoutSql !== true ? "accepted" : report.replayLsn === undefined ? "blocked" : "recovering";
   const withoutHotStandby = report.withoutHotStandby === true;
   if (sql !== ctx.postgres.sql && sql === "blocked")
-    ctx.logEvent("warn", "hot_standby_blocked", whyBlocked(withoutHotStandby).text, {});
+    ctx.logEvent("warn", "hot_standby_blocked", whyBlocked(withoutHotStandby, ctx.postgres.problems).text, {});
   if (sql !== ctx.postgres.sql && sql === "recovering" && report.deferredRecovery === undefined)
     ctx.logEvent("info", "crash_recovery", WITHOUT_SQL.recovering.text, {});
   if (dropped && sql === "accepted")

@@ -46,10 +46,18 @@ export function withoutSqlProblems(state: State): readonly Problem[] {
     return postgres.streaming && isBeforeTruncation(state) ? [WITHOUT_SQL.recovering] : [];
   // A server without hot standby is restarted with it when it begins to follow.
   const isRestarted = postgres.withoutHotStandby && postgres.receiver !== null;
-  return [postgres.sql === "blocked" && !isRestarted ? whyBlocked(postgres.withoutHotStandby) : WITHOUT_SQL.recovering];
+  const isBlocked = postgres.sql === "blocked" && !isRestarted;
+  return [isBlocked ? whyBlocked(postgres.withoutHotStandby, postgres.problems) : WITHOUT_SQL.recovering];
 }
 
-export function whyBlocked(withoutHotStandby: boolean): Problem {
+const LOCKED_OUT: Problem = {
+  code: WITHOUT_SQL.blocked.code,
+  text: "this node serves no reads until its sidecar can log in; that affects neither elections nor commits",
+  next: "follow the hint of the problem sidecar_locked_out",
+};
+
+export function whyBlocked(withoutHotStandby: boolean, reported: readonly Problem[]): Problem {
+  if (reported.some(({ code }) => code === "sidecar_locked_out")) return LOCKED_OUT;
   if (!withoutHotStandby) return WITHOUT_SQL.blocked;
   return {
     code: WITHOUT_SQL.blocked.code,

@@ -18,9 +18,10 @@ import { type PrivateServer, startPrivateServer } from "../../postgres/private_s
 import { endRecovery, restoreStandbySignal, verifyTimeline } from "../../postgres/replication/promote.js";
 import { ARCHIVE_SLOT } from "../../postgres/replication/slots.js";
 import { ALLOW_MAIN_DATABASE, CREATE_MAIN_DATABASE } from "../../postgres/roles/role_manager.js";
+import { restoreRoleInSingleUserMode } from "../../postgres/roles/single_user_repair.js";
 import { markDone } from "../../postgres/server/archive_status.js";
 import type { SafeStartOptions } from "../../postgres/server/start_options.js";
-import { MAIN_DATABASE } from "../../postgres/session/local_connector.js";
+import { LockedOut, MAIN_DATABASE } from "../../postgres/session/local_connector.js";
 import { oneRow } from "../../postgres/session/runner.js";
 import type { Session } from "../../postgres/session/session.js";
 
@@ -110,7 +111,12 @@ async function promoteAndWrite(server: PrivateServer, promotion: Promotion): Pro
   await promotion.beforePromotion();
   await preparePromotion(promotion, end);
   if (!(await server.acceptsConnections())) await server.promote();
-  let session = await server.connect();
+  let session = await server.connect().catch(async (error: unknown) => {
+    if (!(error instanceof LockedOut)) throw error;
+    const { start, signal } = promotion;
+    await server.restartPromoted(() => restoreRoleInSingleUserMode({ ...start, dataDir: dir }, signal));
+    return server.connect();
+  });
   try {
     if ((await endRecovery(session, server.deadline())) === undefined)
       throw new Error(`PostgreSQL on ${dir} is still in recovery and makes no progress`);

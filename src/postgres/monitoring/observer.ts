@@ -9,7 +9,7 @@ import { StreamingCheck } from "../replication/streaming_check.js";
 import { isBarrier } from "../replication/sync_names.js";
 import { readRulesets, readRulesetsVersion } from "../rulesets/ruleset_table.js";
 import type { Instance } from "../server/instance.js";
-import { isLockTimeout } from "../session/runner.js";
+import { isLockTimeout, isPermissionDenied } from "../session/runner.js";
 import type { StandbyPolls } from "./standby_polls.js";
 
 /** Checking a process takes about a microsecond, a hundredth of a query. */
@@ -187,7 +187,9 @@ export class Observer {
     try {
       return await (role === "leader" ? this.pollLeader(instance) : this.pollStandby(instance));
     } catch (error) {
-      report(isLockTimeout(error) ? { kind: "poll_blocked" } : { kind: "unanswered", ms: 0 });
+      // The server responds, but does not show its state.
+      const isUnknown = isLockTimeout(error) || isPermissionDenied(error) || instance.lockout !== null;
+      report(isUnknown ? { kind: "poll_blocked" } : { kind: "unanswered", ms: 0 });
       throw error;
     } finally {
       clearTimeout(late);

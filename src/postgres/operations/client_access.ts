@@ -14,6 +14,7 @@ import type { Instance } from "../server/instance.js";
 import type { SqlRunner } from "../session/runner.js";
 import { socketFile } from "../session/socket_dir.js";
 import { writeWalRecord } from "../session/wal_record.js";
+import { NOTHING_HIDDEN } from "../sql/replication.js";
 import { AcceptedHba } from "../validation/accepted_hba.js";
 import type { ServerLifecycle } from "./lifecycle.js";
 
@@ -105,7 +106,8 @@ export class ClientAccessManager {
 }
 
 /** Sessions whose commit is in the leader's WAL and is waiting for a quorum. */
-const SYNC_WAITERS = "select pid from pg_stat_activity where wait_event_type = 'IPC' and wait_event = 'SyncRep'";
+const SYNC_WAITERS = `
+  select pid from pg_stat_activity where wait_event_type = 'IPC' and wait_event = 'SyncRep' and ${NOTHING_HIDDEN}`;
 
 /**
  * Closes client access on a leader during a switchover. Followers keep streaming. A session with a waiting commit is

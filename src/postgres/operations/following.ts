@@ -294,6 +294,8 @@ export class Following {
     const isStarting = await withoutSql.stopReceiving(revocation);
     // A restart syncs any WAL that the interim receiver could not.
     if (!(await backlog.stop())) this.failedInstance = lifecycle.instance;
+    // After a restart, a server that locks the sidecar out votes from its WAL files.
+    if (lifecycle.instance?.lockout != null) [this.failedInstance, lifecycle.expectsLock] = [lifecycle.instance, true];
     // PostgreSQL may be running even though the sidecar has no session on it, so fence before starting. A server on
     // which stopping replication failed would fail again, for example because its socket was removed.
     const { instance } = lifecycle;

@@ -62,6 +62,7 @@ export class Leading {
     this.roles = new RoleManager({
       ...options,
       leading: () => (lifecycle.maybePrimary && !this.isBootstrapping ? lifecycle.instance : null),
+      lockout: () => lifecycle.lockout,
       established: () => clientAccess.state === "open",
       names: options.start.hba,
       passwords: options.credentials,
@@ -159,9 +160,7 @@ export class Leading {
   ): Promise<void> {
     const { dataDir, user } = this.options.start;
     await permitted;
-    server.isPromoted = true;
-    await signalPromotion({ ...target, dataDir, user });
-    await server.instance;
+    await this.lifecycle.promoteStarting(server, () => signalPromotion({ ...target, dataDir, user }));
   }
 
   /**
@@ -278,6 +277,7 @@ export class Leading {
 
   /** Uses a permanent session, because a new connection would cost a fork in the middle of a failover. */
   async writeWalHeartbeat(): Promise<void> {
-    await writeWalRecord(this.lifecycle.requireInstance().background);
+    const { background, lockout } = this.lifecycle.requireInstance();
+    if (lockout === null) await writeWalRecord(background);
   }
 }

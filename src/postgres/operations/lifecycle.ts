@@ -14,11 +14,13 @@ import { startHealthProbes } from "../monitoring/health_probes.js";
 import { type Serializer, SettingsMonitor } from "../monitoring/settings_monitor.js";
 import { checkpoint } from "../replication/promote.js";
 import { removeStaleSlots } from "../replication/relay_slots.js";
+import { restoreRoleInSingleUserMode } from "../roles/single_user_repair.js";
 import { allowSidecarRole } from "../server/client_access_options.js";
 import { fence, stopFast } from "../server/fence.js";
 import { type Instance, MANUAL_STOP_HINT, STOP_DEADLINE_MS } from "../server/instance.js";
 import { LogRotator } from "../server/log_files.js";
 import { type SafeStartOptions, serverPaths } from "../server/start_options.js";
+import { LockedOut } from "../session/local_connector.js";
 import { startAccepted } from "../validation/accepted_settings.js";
 import { HangDetector, operationEvidence, runningPostmaster } from "./hang_detector.js";
 import { shutDownPrimary } from "./primary_restart.js";
@@ -33,7 +35,7 @@ const SHUTDOWN_CHECK_MS = 5_000;
 export class ServerLifecycle extends EventEmitter<{ gone: [string]; over: []; reachable: [boolean] }> {
   private running: Instance | null = null;
   private promoted = false;
-  /** Whether a lock has failed an operation since the last successful start. */
+  /** Whether a lock or a missing privilege has failed an operation since the last successful start. */
   expectsLock = false;
   private starting: StartingServer | null = null;
   /** Ends everything else that uses the WAL files. */
@@ -70,6 +72,11 @@ export class ServerLifecycle extends EventEmitter<{ gone: [string]; over: []; re
   /** The running server, or null if none is running or it has just exited. */
   get instance(): Instance | null {
     return this.running;
+  }
+
+  /** Set while PostgreSQL runs, but the sidecar has no superuser that can log in. */
+  get lockout(): LockedOut | null {
+    return this.running?.lockout ?? this.starting?.lockout?.error ?? null;
   }
 
   /** @throws if no server is running. */
@@ -235,6 +242,24 @@ export class ServerLifecycle extends EventEmitter<{ gone: [string]; over: []; re
       await instance.fence();
     }
     return this.start({ asPrimary: true, synchronousStandbyNames, fenced });
+  }
+
+  /**
+   * Resolves once a server that `request` promotes accepts SQL. If it locks the sidecar out, it is restarted to restore
+   * the sidecar's role: docs/development/postgres.md#lockout
+   */
+  async promoteStarting(server: StartingServer, request: () => Promise<void>): Promise<void> {
+    this.primaryRestart = new AbortController();
+    const fenced = AbortSignal.any([this.primaryRestart.signal, this.closing.signal]);
+    server.isPromoted = true;
+    await request();
+    try {
+      await server.instance;
+    } catch (error) {
+      if (!(error instanceof LockedOut)) throw error;
+      this.options.warn(await restoreRoleInSingleUserMode(this.options.start, fenced), error);
+      await this.start({ asPrimary: true, fenced });
+    }
   }
 
   /** Shuts a primary without clients down cleanly. */

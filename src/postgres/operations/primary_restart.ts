@@ -3,7 +3,7 @@
 import type { PrimaryRestarted } from "../../core/messages/postgres.js";
 import { type Lsn, parseLsn } from "../../core/wal/lsn.js";
 import { deadlineAfter, pollUntil } from "../../platform/polling.js";
-import { isRunning, signal } from "../../platform/proc_table.js";
+import { isRunning, type ProcessId, signal } from "../../platform/proc_table.js";
 import { readControlData } from "../data_directory/control_data.js";
 import type { Instance } from "../server/instance.js";
 import { serverDeadline } from "../server/server_progress.js";
@@ -47,10 +47,14 @@ const TERMINATE_OTHER_WALSENDERS = `
  * archiver's whole backlog and for unresponsive followers. The caller fences it.
  */
 export async function shutDownPrimary(instance: Instance, deadlineMs: number): Promise<void> {
-  const postmaster = instance.running.process;
-  const isShutDown = async () => (await readControlData(instance.start.dataDir)).state === "shut down";
   await instance.session.query(TERMINATE_OTHER_WALSENDERS);
   await instance.detach();
+  await shutDownPostmaster(instance.running.process, instance.start.dataDir, deadlineMs);
+}
+
+/** The part of `shutDownPrimary` that needs no session. */
+export async function shutDownPostmaster(postmaster: ProcessId, dataDir: string, deadlineMs: number): Promise<void> {
+  const isShutDown = async () => (await readControlData(dataDir)).state === "shut down";
   signal(postmaster, "SIGINT");
   const deadline = serverDeadline(postmaster, deadlineMs);
   await pollUntil(deadline, POLL_MS, async () => !isRunning(postmaster) || (await isShutDown()));

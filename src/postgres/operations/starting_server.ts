@@ -9,9 +9,12 @@ import { readControlData } from "../data_directory/control_data.js";
 import { readPostmasterPid } from "../data_directory/postmaster_pid.js";
 import { checkpointDamage, recoveryRangeDamage } from "../data_directory/wal_damage.js";
 import { findRecoveryEnd, WalFiles } from "../data_directory/wal_end.js";
-import type { Instance } from "../server/instance.js";
+import { type Instance, STOP_DEADLINE_MS } from "../server/instance.js";
+import { knownPostmaster } from "../server/postmaster_record.js";
 import type { SafeStartOptions } from "../server/start_options.js";
 import { findStartupProcess } from "../server/startup_process.js";
+import type { LocalConnector, LockedOut } from "../session/local_connector.js";
+import { shutDownPostmaster } from "./primary_restart.js";
 
 const POLL_MS = 100;
 /** Hot standby normally begins within this many polls after replay has reached the last segment. */
@@ -30,6 +33,7 @@ export interface WalOnDisk {
 export type Listening = "yes" | "no" | "not_ready";
 
 export class StartingServer {
+  /** Rejects with `LockedOut` only after a promotion. The primary has then been shut down cleanly. */
   readonly instance: Promise<Instance>;
   /** Never rejects. */
   readonly settled: Promise<void>;
@@ -40,6 +44,8 @@ export class StartingServer {
   isBeingStopped = false;
   /** Whether the startup process has shown a segment in its title. */
   showsProgress = false;
+  /** Set while PostgreSQL accepts connections, but none of a superuser of the sidecar. */
+  lockout: { readonly error: LockedOut; readonly connector: LocalConnector } | null = null;
   private readonly attempts = new AbortController();
   private readyPolls = 0;
   private wasBlocked = false;
@@ -55,6 +61,7 @@ export class StartingServer {
     };
     const settle = () => {
       this.isSettled = true;
+      this.lockout = null;
     };
     this.instance = start({
       withoutListener: listening === "no",
@@ -63,8 +70,18 @@ export class StartingServer {
       onSpawned,
       isBeingStopped: () => this.isBeingStopped,
       awaitsLocks: true,
+      whileLockedOut: (error, connector) => this.onLockedOut(error, connector),
     });
     this.settled = this.instance.then(settle, settle);
+  }
+
+  private async onLockedOut(error: LockedOut, connector: LocalConnector): Promise<void> {
+    this.lockout = { error, connector };
+    const postmaster = knownPostmaster(this.dataDir);
+    if (!this.isPromoted || postmaster === undefined) return;
+    if ((await readControlData(this.dataDir)).state !== "in production") return;
+    await shutDownPostmaster(postmaster, this.dataDir, STOP_DEADLINE_MS);
+    throw error;
   }
 
   /** A running attempt continues. Another one would normalize the WAL files while they are in use. */

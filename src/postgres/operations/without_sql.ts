@@ -16,6 +16,7 @@ import type { ActionOf, LocalPostgresOptions, RevokedFacts } from "../local_opti
 import { awaitMoreWal, CATCH_UP_STALL_MS } from "../replication/catch_up.js";
 import { slotName } from "../replication/slots.js";
 import { inspectTrailingWal } from "../replication/stop_replication.js";
+import { readRulesetsUnprivileged } from "../roles/ruleset_readers.js";
 import { readRulesetsInWal } from "../rulesets/rulesets_in_wal.js";
 import { InterimReceiver } from "../wal_stream/interim_receiver.js";
 import { PgWalSink } from "../wal_stream/pg_wal_sink.js";
@@ -204,7 +205,17 @@ export class WithoutSql {
     const rulesets = isEarly ? await read() : null;
     if (rulesets !== null) return { ...wal, rulesets, isReplayed: false };
     if (!(await server.untilBlocked(wal, () => false))) return null;
-    return { ...wal, rulesets: await read(), isReplayed: true };
+    return { ...wal, rulesets: (await read()) ?? (await this.readLockedOut(server, position)), isReplayed: true };
+  }
+
+  /** A leader that is locked out cannot repeat its ruleset message, whose segment may have been removed since. */
+  private async readLockedOut({ lockout }: StartingServer, { lsn }: Position) {
+    const { start, warn } = this.options;
+    if (lockout === null) return null;
+    return readRulesetsUnprivileged(lockout.connector, start.hba.replicationUser, lsn).catch((error: unknown) => {
+      warn(`could not read the rulesets without a superuser, so this node cannot vote: ${errorMessage(error)}`, error);
+      return null;
+    });
   }
 
   private async awaitReplay(server: StartingServer, stopped: Stopped): Promise<void> {

@@ -91,16 +91,19 @@ export async function provideHistoryFile(
   await markDone(dir, user, [name]);
 }
 
+/** @param isPromoted continues the timeline of a promoted server that has been shut down cleanly. */
 export async function launch(
   options: PrivateServerOptions,
   run: Pick<Run, "stop" | "localSegments">,
+  isPromoted = false,
 ): Promise<Launched> {
   const { dir, user, binaries } = options;
   const { runDir, logFile } = privatePaths(options);
   options.signal.throwIfAborted();
   await clearSockets(runDir, PRIVATE_PORT);
   // A standby waits forever for WAL that is missing before its target. Archive recovery fails instead.
-  await setSignalFile(options, run.stop === null ? "standby.signal" : "recovery.signal");
+  if (isPromoted) await rm(join(dir, "standby.signal"), { force: true });
+  else await setSignalFile(options, run.stop === null ? "standby.signal" : "recovery.signal");
   await lockTablespaceLinks(dir);
   const control = await readControlData(dir);
   const minimums = minimumsAfterCrash(control, await readStartParameters(dir));

@@ -19,10 +19,11 @@ import { findWalEnd } from "../data_directory/wal_end.js";
 import { readLogPart } from "../server/collector_log.js";
 import { readLogErrorsSince } from "../server/log_files.js";
 import { serverDeadline } from "../server/server_progress.js";
-import { LocalConnector } from "../session/local_connector.js";
-import { oneRow } from "../session/runner.js";
+import { LocalConnector, LockedOut } from "../session/local_connector.js";
+import { isPermissionDenied, oneRow } from "../session/runner.js";
 import type { Session, SessionOptions } from "../session/session.js";
 import { removeSocketDir, socketDirFor } from "../session/socket_dir.js";
+import { NOTHING_HIDDEN } from "../sql/replication.js";
 import { endRun, type Launched, launch, prepareRuns, setSignalFile } from "./launch.js";
 import { PRIVATE_PORT, type PrivateServerOptions, privatePaths, type StopPoint } from "./options.js";
 import { provideTablespace, removeDroppedTablespaces } from "./tablespaces.js";
@@ -45,7 +46,11 @@ const SEGMENT_IN_TITLE = /\bstartup\s+recovering ([0-9A-F]{24})\b/;
 const REPLAY_STATE = `
   SELECT EXISTS (SELECT FROM pg_stat_activity
       WHERE backend_type = 'startup' AND wait_event = 'RecoveryRetrieveRetryInterval') AS lacks_wal,
-    pg_last_wal_replay_lsn()::text AS lsn, pg_is_in_recovery() AS in_recovery`;
+    pg_last_wal_replay_lsn()::text AS lsn, pg_is_in_recovery() AS in_recovery
+  WHERE ${NOTHING_HIDDEN}`;
+
+const LOGIN_ROLE = `
+  SELECT coalesce((SELECT rolname FROM pg_roles WHERE rolname = $1 AND rolsuper AND rolcanlogin), session_user) AS name`;
 
 /**
  * Starts a hot standby, and resolves when it accepts connections. After a failure no process is left. Without a
@@ -70,6 +75,8 @@ export class PrivateServer {
   readonly port = PRIVATE_PORT;
   readonly socketDir: string;
   readonly logFile: string;
+  /** No superuser of the sidecar could log in when replay was last polled. */
+  private isLockedOut = false;
   private readonly connector: LocalConnector;
   private readonly localSegments: string[] = [];
   /** The last record that has ever been changed. Once replay is past it, all changes are reverted. */
@@ -109,9 +116,14 @@ export class PrivateServer {
 
   /**
    * Hot standby does not begin while a transaction with more than 64 subtransactions, which was open at the last
-   * checkpoint, is still open. If the WAL ends there, only `promote` makes the server accessible.
+   * checkpoint, is still open. If the WAL ends there, only `promote` makes the server accessible. If it ends during a
+   * lockout, `restartPromoted` must also restore the sidecar's role.
    */
   async acceptsConnections(): Promise<boolean> {
+    return !this.isLockedOut && this.isReady();
+  }
+
+  private async isReady(): Promise<boolean> {
     const file = await readPostmasterPid(this.options.dir);
     return this.isRunning && file?.pid === this.run.child.pid && file.status === "ready";
   }
@@ -121,7 +133,20 @@ export class PrivateServer {
     const { dir, user } = this.options;
     await writeFileDurably({ path: join(dir, "promote"), content: "", user, sync: "none" });
     if (this.run.postmaster !== null) signal(this.run.postmaster, "SIGUSR1");
-    await this.supervise(async () => (await this.acceptsConnections()) || undefined);
+    await this.supervise(async () => (await this.isReady()) || undefined);
+  }
+
+  /** After `promote`, shuts the server down cleanly, and starts it again as a primary once `whileStopped` has run. */
+  async restartPromoted(whileStopped: () => Promise<unknown>): Promise<void> {
+    const isIn = async (state: string) => (await readControlData(this.options.dir)).state === state;
+    await this.supervise(async () => (await isIn("in production")) || undefined);
+    if (this.run.postmaster !== null) signal(this.run.postmaster, "SIGINT");
+    await pollUntil(this.deadline(), POLL_MS, () => !this.isRunning);
+    if (!(await isIn("shut down"))) throw await this.failure("private_server_failed", "did not shut down cleanly");
+    await this.endRun();
+    await whileStopped();
+    this.run = await launch(this.options, { stop: null, localSegments: [] }, true);
+    await this.supervise(async () => (await this.isReady()) || undefined);
   }
 
   /** Passes once the current run has made no progress for this long. */
@@ -132,6 +157,13 @@ export class PrivateServer {
   /** Opens a superuser session, which the caller closes. */
   connect(overrides: Pick<SessionOptions, "database" | "lockTimeoutMs"> = {}): Promise<Session> {
     return this.connector.open(overrides);
+  }
+
+  /** The role for an administrator's session: the configured superuser, unless it is disabled in this data. */
+  async loginRole(): Promise<string> {
+    const session = await this.connect();
+    const row = oneRow<{ name: string }>(session, LOGIN_ROLE, [this.options.superuser]);
+    return (await row.finally(() => session.close())).name;
   }
 
   async waitUntilReady(): Promise<void> {
@@ -229,12 +261,19 @@ export class PrivateServer {
 
   /** Returns null while the server is starting. */
   private async replayState(): Promise<{ lsn: Lsn; lacksWal: boolean } | null> {
-    if (!(await this.acceptsConnections())) return this.stateWithoutHotStandby();
+    if (!(await this.isReady())) return this.stateWithoutHotStandby();
+    // The rest of the WAL may repair the role, so the login is repeated at its end.
+    if (this.isLockedOut && (await this.stateWithoutHotStandby()) === null) return null;
     let row: { lsn: string | null; in_recovery: boolean; lacks_wal: boolean };
     try {
       this.session ??= await this.connect();
       row = await oneRow<typeof row>(this.session, REPLAY_STATE);
+      this.isLockedOut = false;
     } catch (error) {
+      // Replay has revoked SUPERUSER from the session's role.
+      if (isPermissionDenied(error)) return this.closeSession().then(() => null);
+      this.isLockedOut = error instanceof LockedOut && this.options.restoreCommand === undefined;
+      if (this.isLockedOut) return this.stateWithoutHotStandby();
       // A fatal error in replay ends all sessions. Its message is the one to report.
       const exit = await withTimeout(this.run.child.exited, 10_000, () => null);
       if (exit !== null) return null;

@@ -8,7 +8,7 @@ import type { NodeIdentity } from "../../core/ruleset/members.js";
 import { errorMessage } from "../../platform/errors.js";
 import { Periodic } from "../../platform/periodic.js";
 import type { SqlRunner } from "../session/runner.js";
-import { TERMINATE_BACKENDS } from "../sql/replication.js";
+import { NOTHING_HIDDEN, TERMINATE_BACKENDS } from "../sql/replication.js";
 import type { LeaderView } from "./observe.js";
 import { usesOwnSlot } from "./slots.js";
 
@@ -26,7 +26,7 @@ const CONNECTIONS = `
   select r.pid, r.application_name as name, r.usename::text as role, host(r.client_addr) as address, s.slot_name as slot
     from pg_stat_replication r
     left join pg_replication_slots s on s.active_pid = r.pid
-   where lower(r.application_name) = any ($1::text[]) and r.state = any ($2::text[])`;
+   where lower(r.application_name) = any ($1::text[]) and r.state = any ($2::text[]) and ${NOTHING_HIDDEN}`;
 
 export interface ForeignStandbysOptions {
   readonly replicationUser: string;

@@ -26,7 +26,7 @@ import { SESSION_EXIT_MS } from "../server/client_access.js";
 import { knownPostmaster } from "../server/postmaster_record.js";
 import { serverDeadline } from "../server/server_progress.js";
 import { oneRow, type SqlRunner } from "../session/runner.js";
-import { IN_RECOVERY, type InRecoveryRow } from "../sql/replication.js";
+import { IN_RECOVERY, type InRecoveryRow, NOTHING_HIDDEN } from "../sql/replication.js";
 import type { PostgresControl } from "./revoke.js";
 import { restrictToFollowers } from "./slots.js";
 import { applySyncStandbyNamesBeforePromotion, type LoadedNames } from "./sync_names.js";
@@ -154,7 +154,8 @@ async function skipOidRange(session: SqlRunner): Promise<void> {
 const PROMOTION_START = `
   select pg_is_in_recovery() as in_recovery,
          pg_last_wal_replay_lsn()::text as replay_lsn,
-         (select count(*) from pg_stat_activity where backend_type = 'walreceiver') as receivers`;
+         (select count(*) from pg_stat_activity where backend_type = 'walreceiver') as receivers
+   where ${NOTHING_HIDDEN}`;
 
 /** Checks the preconditions of a promotion without changing anything. */
 async function checkPreconditions({
@@ -200,6 +201,7 @@ const TERMINATE_CLIENTS = `
     select pid
       from pg_stat_activity
      where backend_type = 'client backend' and usesysid is not null and pid <> pg_backend_pid() and pid <> all ($1::int[])
+       and ${NOTHING_HIDDEN}
   )
   select pid, pg_terminate_backend(pid) from clients`;
 

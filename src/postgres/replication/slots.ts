@@ -11,7 +11,7 @@ import { formatLsn, type Lsn } from "../../core/wal/lsn.js";
 import { hasCode } from "../../platform/errors.js";
 import { deadlineAfter, poll } from "../../platform/polling.js";
 import type { SqlRunner } from "../session/runner.js";
-import { TERMINATE_BACKENDS } from "../sql/replication.js";
+import { NOTHING_HIDDEN, TERMINATE_BACKENDS } from "../sql/replication.js";
 import { CONFLICT_SLOT, SIDECAR_SLOTS, SLOT_CREATE, SLOT_DROP, SLOTS_ADVANCE, type SlotRow } from "../sql/slots.js";
 
 const SLOT_PREFIX = "quorate_";
@@ -73,9 +73,10 @@ const UNEXPECTED_WALSENDERS = `
   select r.pid
     from pg_stat_replication r
     left join pg_replication_slots s on s.active_pid = r.pid
-   where (s.slot_name like 'quorate\\_%' and s.slot_name <> all ($1::text[]))
-      or (s.slot_name is null and r.state <> 'backup' and r.application_name ~ '@[0-9]+r?$'
-          and lower(split_part(r.application_name, '@', 1)) = any ($2::text[]))`;
+   where ${NOTHING_HIDDEN}
+     and (s.slot_name like 'quorate\\_%' and s.slot_name <> all ($1::text[])
+          or s.slot_name is null and r.state <> 'backup' and r.application_name ~ '@[0-9]+r?$'
+             and lower(split_part(r.application_name, '@', 1)) = any ($2::text[]))`;
 
 /**
  * Ensures a slot for each given follower, and terminates every other connection that uses a sidecar slot or a

@@ -7,6 +7,7 @@ import { type Deadline, deadlineAfter, poll } from "../../platform/polling.js";
 import { oneRow, type SqlRunner } from "../session/runner.js";
 import { writeWalRecord } from "../session/wal_record.js";
 import {
+  NOTHING_HIDDEN,
   SYNC_NAMES,
   type SyncNamesRow,
   TERMINATE_BACKENDS,
@@ -85,7 +86,7 @@ type WalsenderNamedRow = { pid: number; application_name: string };
 const WALSENDERS_NAMED = `
   select pid, application_name
     from pg_stat_replication
-   where state <> 'backup' and application_name <> ''
+   where state <> 'backup' and application_name <> '' and ${NOTHING_HIDDEN}
      and position('"' || lower(application_name) || '"' in lower($1)) > 0`;
 
 /**

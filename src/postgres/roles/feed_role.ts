@@ -4,8 +4,9 @@
  */
 import { createHmac } from "node:crypto";
 import type { Credentials } from "../../core/ports.js";
+import { FEED_ROLE } from "../sql/roles.js";
 
-export const FEED_ROLE = "quorate_feed";
+export { FEED_ROLE };
 
 /** Distinguishes the managed role from a user's role with the same name. */
 export const FEED_ROLE_COMMENT = "quorate feed logs in by it; the leader sets its password";

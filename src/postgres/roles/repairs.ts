@@ -9,6 +9,7 @@ import {
   createSidecarRole,
   grantConnect,
   neverExpire,
+  removePassword,
   resetRole,
   restoreRole,
 } from "../sql/roles.js";
@@ -42,7 +43,7 @@ export function repairSidecarRole(role: RoleFactsRow): Repair | null {
   const faults = [...describeFaults(role), ...(role.superuser ? [] : ["SUPERUSER had been revoked"])];
   // With a password, anyone who knows it could log in as a superuser if a user-defined pg_hba.conf line matches this
   // role.
-  const password = role.verifier === null ? [] : [`alter role "${SIDECAR_ROLE}" password null`];
+  const password = role.verifier === null ? [] : [removePassword(SIDECAR_ROLE)];
   if (role.verifier !== null) faults.push("a password had been set");
   if (faults.length === 0) return null;
   const statements = [restoreRole(SIDECAR_ROLE, "superuser"), ...resetRole(SIDECAR_ROLE), ...password];

@@ -6,15 +6,18 @@
 
 import type { Problem } from "../../core/messages/postgres_facts.js";
 import type { Credentials } from "../../core/ports.js";
-import { psqlCommand } from "../../core/sql_hint.js";
+import { psqlCommand, type Sql } from "../../core/sql_hint.js";
 import type { Duties } from "../../platform/duties.js";
 import { errorMessage } from "../../platform/errors.js";
 import { Periodic } from "../../platform/periodic.js";
 import { localTransaction } from "../rulesets/ruleset_table.js";
 import type { Instance } from "../server/instance.js";
-import { SIDECAR_ROLE } from "../session/local_connector.js";
+import { type LockedOut, SIDECAR_ROLE } from "../session/local_connector.js";
+import { isPermissionDenied } from "../session/runner.js";
+import type { Session } from "../session/session.js";
 import { type FactsRow, ROLE_FACTS } from "../sql/roles.js";
 import { FEED_ROLE } from "./feed_role.js";
+import { fallbackProblems, leaderLockoutProblem, standbyLockoutProblem } from "./lockout_problems.js";
 import {
   RENAME_ROLE_HINT,
   type Repair,
@@ -23,6 +26,7 @@ import {
   repairSidecarRole,
   rotateSuperuser,
 } from "./repairs.js";
+import { grantRulesetReading } from "./ruleset_readers.js";
 
 /** Kept short, because a standby that starts before the repair may be unable to read its rulesets. */
 const CHECK_INTERVAL_MS = 1_000;
@@ -32,6 +36,7 @@ const FIRST_CHECK_DELAY_MS = 500;
 const FAILURES_BEFORE_REPORT = 3;
 const LOCK_TIMEOUT_MS = 1_000;
 const SOURCE = "roles";
+const FALLBACK_SOURCE = "fallback_role";
 export const CREATE_MAIN_DATABASE = "create database postgres template template0";
 export const ALLOW_MAIN_DATABASE = "alter database postgres allow_connections true";
 
@@ -55,6 +60,7 @@ export interface RoleManagerOptions {
   readonly self: string;
   /** The local server from its promotion on, or null if this node is not the leader. */
   readonly leading: () => Instance | null;
+  readonly lockout: () => LockedOut | null;
   /** A changed password is applied only by an established leader, whose changes will persist. */
   readonly established: () => boolean;
   readonly names: { readonly superuser: string; readonly replicationUser: string };
@@ -70,10 +76,15 @@ export interface RoleManagerOptions {
 class RepairRefused extends Error {
   constructor(
     reason: string,
-    readonly hint: string,
+    readonly rename: Sql,
   ) {
     super(reason);
   }
+}
+
+function throwIfRefused(repairs: readonly (Repair | null)[]): void {
+  const { refused, rename } = repairs.find((repair) => repair?.refused !== undefined) ?? {};
+  if (refused !== undefined && rename !== undefined) throw new RepairRefused(refused, rename);
 }
 
 const DAMAGE_HINT = "fix the cause, or the next failover may fail; docs/security/roles.md lists the required roles";
@@ -81,7 +92,9 @@ const DAMAGE_HINT = "fix the cause, or the next failover may fail; docs/security
 export class RoleManager {
   private readonly checks: Periodic;
   private failures = 0;
-  private failure: string | null = null;
+  /** By source, the text of the problems that were last reported. */
+  private readonly reported = new Map<string, string>();
+  private grantFailure = "";
   private outdated = "";
 
   constructor(private readonly options: RoleManagerOptions) {
@@ -107,16 +120,36 @@ export class RoleManager {
     this.warnAboutOutdatedPasswords();
     const instance = this.options.leading();
     try {
-      if (instance !== null) await this.checkAndRepair(instance);
+      const lockout = this.options.lockout();
+      if (instance === null) this.report(FALLBACK_SOURCE, []);
+      else if (lockout !== null) await this.restoreSidecarRole(instance);
+      else
+        await this.checkAndRepair(instance).catch(async (error: unknown) => {
+          if (isPermissionDenied(error)) await this.restoreSidecarRole(instance);
+          throw error;
+        });
+      if (lockout !== null) throw lockout;
       this.failures = 0;
-      this.reportFailure("");
+      this.report(SOURCE, []);
     } catch (error) {
       // If the server stopped or this node stepped down, the next leader does the repair.
       if (this.options.leading() !== instance) return;
       this.failures++;
-      if (this.failures >= FAILURES_BEFORE_REPORT)
-        this.reportFailure(errorMessage(error), error instanceof RepairRefused ? error.hint : DAMAGE_HINT);
+      if (this.failures >= FAILURES_BEFORE_REPORT) this.report(SOURCE, [this.describeFailure(error, instance)]);
     }
+  }
+
+  private describeFailure(error: unknown, leading: Instance | null): Problem {
+    const { self } = this.options;
+    const lockout = this.options.lockout();
+    const rename = error instanceof RepairRefused ? error.rename : null;
+    if (lockout !== null)
+      return leading === null ? standbyLockoutProblem(lockout) : leaderLockoutProblem(lockout, rename);
+    const text = `could not check or repair the sidecar's roles and database: ${errorMessage(error)}`;
+    if (rename === null) return { code: "roles_damaged", text, next: DAMAGE_HINT };
+    // Without its replication role, a leader is not established and rejects clients.
+    const next = `${RENAME_ROLE_HINT}. On the node's host, run: ${psqlCommand({ local: self }, rename)}`;
+    return { code: "roles_damaged", text, next };
   }
 
   /** Warns when the configuration contains a password that is not in effect, which would mislead an administrator. */
@@ -140,12 +173,21 @@ export class RoleManager {
     this.outdated = text;
   }
 
-  private reportFailure(failure: string, next = DAMAGE_HINT): void {
-    if (failure === this.failure) return;
-    this.failure = failure;
-    const text = `could not check or repair the sidecar's roles and database: ${failure}`;
-    this.options.reportProblems(SOURCE, failure === "" ? [] : [{ code: "roles_damaged", text, next }]);
-    if (failure !== "") this.options.warn(text, failure);
+  private report(source: string, problems: readonly Problem[]): void {
+    const text = problems.map((problem) => `${problem.text}. Hint: ${problem.next}`).join(" ");
+    if (text === this.reported.get(source)) return;
+    this.reported.set(source, text);
+    this.options.reportProblems(source, problems);
+    if (text !== "") this.options.warn(text, text);
+  }
+
+  /** Uses the only session that keeps its privileges when the role loses them. */
+  private async restoreSidecarRole({ observer: session }: Instance): Promise<void> {
+    const [role] = await session.query<FactsRow>(ROLE_FACTS, [[SIDECAR_ROLE]]);
+    if (role === undefined || role.in_recovery) return;
+    const repairs = [repairSidecarRole(role)];
+    await this.applyRepairs(session, repairs);
+    throwIfRefused(repairs);
   }
 
   private async checkAndRepair(instance: Instance): Promise<void> {
@@ -159,6 +201,7 @@ export class RoleManager {
       // Privileges on the database could not be checked while it was unavailable.
       [sidecar, replication, superuser, feed] = await fetchRoles();
     }
+    if (superuser !== undefined) this.report(FALLBACK_SOURCE, fallbackProblems(names.superuser, superuser));
     await instance.returnToMainDatabase();
     const current = passwords.current();
     if (sidecar === undefined || replication === undefined || current === null) return;
@@ -179,27 +222,35 @@ export class RoleManager {
         ? null
         : rotateSuperuser(names.superuser, superuserPassword, superuser?.expired === true),
     ];
-    await this.applyRepairs(
-      instance,
-      repairs.filter((repair) => repair !== null),
-    );
+    await this.applyRepairs(instance.background, repairs);
     if (Object.keys(changed).length > 0) {
       // Followers receive the password with `Follow`. Existing replication connections are unaffected.
       await passwords.learn(desired);
       this.options.logLine(`applied the new password from the configuration: ${Object.keys(changed).join(", ")}`);
     }
-    const { refused, rename } = repairs.find((repair) => repair?.refused !== undefined) ?? {};
-    if (refused === undefined || rename === undefined) return;
-    // Without its replication role, a leader is not established and rejects clients.
-    const command = psqlCommand({ local: this.options.self }, rename);
-    throw new RepairRefused(refused, `${RENAME_ROLE_HINT}. On the node's host, run: ${command}`);
+    throwIfRefused(repairs);
+    if (this.options.established()) await this.allowReadingRulesets(instance, replication.unreadable_rulesets);
   }
 
-  private async applyRepairs(instance: Instance, repairs: readonly Repair[]): Promise<void> {
+  /** An event trigger may refuse this, and no ordinary failover needs it. */
+  private async allowReadingRulesets({ background }: Instance, tables: readonly string[]): Promise<void> {
+    const { names, warn } = this.options;
+    if (tables.length === 0) return;
+    await background
+      .exclusively((session) => grantRulesetReading(session, names.replicationUser, tables))
+      .catch((error: unknown) => {
+        const text = `could not let role ${names.replicationUser} read the rulesets; retrying: ${errorMessage(error)}`;
+        if (text !== this.grantFailure) warn(text, error);
+        this.grantFailure = text;
+      });
+  }
+
+  private async applyRepairs(shared: Session, needed: readonly (Repair | null)[]): Promise<void> {
+    const repairs = needed.filter((repair) => repair !== null);
     const statements = repairs.flatMap((repair) => repair.statements);
     if (statements.length === 0) return;
     // A new session would need a role that can log in, which may be what has to be repaired.
-    await instance.background.exclusively((session) =>
+    await shared.exclusively((session) =>
       localTransaction(session, async () => {
         for (const statement of statements) await session.query(statement);
       }),

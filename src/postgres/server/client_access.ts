@@ -17,6 +17,7 @@ import type { Session } from "../session/session.js";
 import type { ProbeResponse, ProbeTarget } from "../session/startup_probe.js";
 import { PROBE_ROLE, probe } from "../session/startup_probe.js";
 import { MIGRATION_DATABASE } from "../sql/migration_state.js";
+import { FEED_ROLE } from "../sql/roles.js";
 import { listClients } from "./client_backends.js";
 import { generatedText, writeGeneratedFile } from "./generated_file.js";
 
@@ -78,6 +79,12 @@ function peerLines(superuser: string, clientAccess: HbaOptions["clientAccess"]):
   ];
 }
 
+/** For a sidecar that is locked out: docs/development/postgres.md#lockout */
+function rulesetReadersLine({ replicationUser, hasPublicSocket }: HbaOptions): string {
+  const method = hasPublicSocket === true ? `peer map=${SIDECAR_MAP}` : "trust";
+  return `local postgres ${quoteRole(replicationUser)},${quoteRole(FEED_ROLE)} ${method}`;
+}
+
 /** The rules that apply if `postgres.hba` is empty. A local client needs the same password as over TCP. */
 export function defaultHbaLines(hasPublicSocket: boolean): readonly string[] {
   return [...(hasPublicSocket ? ["local all all scram-sha-256"] : []), "host all all all scram-sha-256"];
@@ -103,7 +110,7 @@ export function hbaContent(options: HbaOptions): string {
   const userLines = options.userLines ?? [];
   const clientLines =
     options.clientAccess === "closed"
-      ? REJECT_ALL
+      ? [rulesetReadersLine(options), ...REJECT_ALL]
       : [
           // For pg_rewind, which reads files that this role can stream anyway.
           `host postgres ${quoteRole(options.replicationUser)} all scram-sha-256`,

@@ -5,6 +5,7 @@
 import type { ProcessId } from "../../platform/proc_table.js";
 import { HAS_PROC, listChildren, title } from "../../platform/proc_table.js";
 import type { Session } from "../session/session.js";
+import { NOTHING_HIDDEN } from "../sql/replication.js";
 
 /**
  * Process titles of auxiliary processes, after the prefix and cluster_name. They are briefly missing from
@@ -45,7 +46,7 @@ export async function listClients(options: ClientsOptions): Promise<Clients> {
   // Read the process table first, so that an auxiliary process in it has had time to appear in the view.
   const children = listChildren(options.postmasterPid);
   const rows = await options.session.query<{ pid: number; backend_type: string; usename: string | null }>(
-    "SELECT pid, backend_type, usename FROM pg_stat_activity",
+    `SELECT pid, backend_type, usename FROM pg_stat_activity WHERE ${NOTHING_HIDDEN}`,
   );
   const listed = new Map(rows.map((row) => [row.pid, row]));
   const spared = new Set([options.session.backendPid, ...(options.spare ?? [])]);

@@ -7,10 +7,18 @@ import { isDying, isRunning, type ProcessId, signal } from "../../platform/proc_
 import { readControlData } from "../data_directory/control_data.js";
 import { readPostmasterPid } from "../data_directory/postmaster_pid.js";
 import { LoginBlocked } from "../session/backend_budget.js";
-import { LocalConnector, MAIN_DATABASE, OPTIONAL_WORK, type OpenOptions } from "../session/local_connector.js";
+import {
+  LocalConnector,
+  LockedOut,
+  MAIN_DATABASE,
+  OPTIONAL_WORK,
+  type OpenOptions,
+} from "../session/local_connector.js";
+import { oneRow } from "../session/runner.js";
 import type { Session } from "../session/session.js";
 import { checkSocketDir, holdSocket } from "../session/socket_dir.js";
 import { DATABASE_LOCKS } from "../sql/databases.js";
+import { ACT_AS_BOOTSTRAP_SUPERUSER, IS_SUPERUSER } from "../sql/roles.js";
 import { fence, stopFast } from "./fence.js";
 import { IdentFile } from "./ident_file.js";
 import { describeCrash, readLastRunLog } from "./log_files.js";
@@ -34,6 +42,10 @@ export const STOP_DEADLINE_MS = 10_000;
 const SESSION_GRACE_MS = 50;
 /** A running server that rejects the sidecar for this long is treated as down. */
 const REOPEN_MS = 1_000;
+
+/** PostgreSQL logs each refused login, so the pause between those of a sidecar that is locked out grows to this. */
+const LOCKED_OUT_PAUSE_MAX_MS = 1_000;
+const DEMOTED = new Error("the session's role is no longer a superuser");
 
 /** The failover waits for the cause of a crash, and the disk of the log may hang. */
 const CRASH_LOG_MS = 100;
@@ -69,6 +81,8 @@ export class Instance extends EventEmitter<{ gone: [string]; reachable: [boolean
   private identifier: string | null = null;
   private closing = false;
   private lostReason: string | null = null;
+  private readonly lockouts = new Map<Purpose, LockedOut>();
+  private isCheckingPrivileges = false;
 
   private constructor(options: InstanceOptions, running: Running, { connector, ...sessions }: OpenedSessions) {
     super();
@@ -104,11 +118,9 @@ export class Instance extends EventEmitter<{ gone: [string]; reachable: [boolean
     const running = await safeStart(options.start);
     try {
       const connector = createConnector(options, running);
-      const open = () => openSessions(connector);
-      if (options.start.awaitsLocks !== true) return new Instance(options, running, await open());
-      const sessions = await retryBlockedLogin(open);
-      await untilLocksReleased(sessions.background, options.start.expectsLock === true);
-      return new Instance(options, running, sessions);
+      const { start } = options;
+      const opening = start.awaitsLocks === true ? openOnceUsable(start, connector) : openSessions(connector);
+      return new Instance(options, running, await opening);
     } catch (error) {
       await fence({ dataDir: options.start.dataDir });
       throw error;
@@ -136,6 +148,11 @@ export class Instance extends EventEmitter<{ gone: [string]; reachable: [boolean
     return this.lostReason;
   }
 
+  /** Set while a session cannot be reopened for lack of a role. The server keeps running. */
+  get lockout(): LockedOut | null {
+    return [...this.lockouts.values()][0] ?? null;
+  }
+
   get start(): SafeStartOptions {
     return this.options.start;
   }
@@ -152,7 +169,7 @@ export class Instance extends EventEmitter<{ gone: [string]; reachable: [boolean
     return this.sessions.operations;
   }
 
-  /** On a primary, reserved for observations. */
+  /** On a primary, reserved for observations, and for restoring the sidecar's role: this session keeps its privileges. */
   get observer(): Session {
     return this.sessions.observer;
   }
@@ -233,30 +250,49 @@ export class Instance extends EventEmitter<{ gone: [string]; reachable: [boolean
     const session = this.sessions[purpose];
     const replace = (cause: Error): void => {
       if (this.closing || this.lostReason !== null) return;
-      const areBothLost = !this.sessions.operations.alive && !this.sessions.observer.alive;
+      const areBothLost = !this.sessions.operations.alive && !this.sessions.observer.alive && cause !== DEMOTED;
       if ((areBothLost && purpose !== "background") || isDying(this.running.process)) this.emit("reachable", false);
       // A server that is not a child process produces no exit event, so a lost session is the only sign of its exit.
       const graceMs = isRunning(this.running.process) ? SESSION_GRACE_MS : 0;
       setTimeout(() => void this.replace(purpose, cause), graceMs).unref();
     };
+    session.on("denied", () => void this.abandonDemotedSessions());
     if (session.alive) session.once("lost", replace);
     else replace(new Error("connection lost while opening the other sessions"));
   }
 
+  /** Such a session gets incomplete rows from the statistics views. Its replacement logs in with the other role. */
+  private async abandonDemotedSessions(): Promise<void> {
+    if (this.isCheckingPrivileges) return;
+    this.isCheckingPrivileges = true;
+    const check = async (session: Session) => {
+      if (!(await isSuperuser(session))) session.abandon(DEMOTED);
+    };
+    // The next denied statement repeats a check that has failed.
+    await Promise.allSettled(PURPOSES.map((purpose) => check(this.sessions[purpose])));
+    this.isCheckingPrivileges = false;
+  }
+
   private async replace(purpose: Purpose, cause: Error): Promise<void> {
     const deadline = deadlineAfter(REOPEN_MS);
-    for (;;) {
+    for (let attempt = 1; ; attempt++) {
       if (this.closing || this.lostReason !== null) return;
       if (!isRunning(this.running.process)) return this.markCrashed("the postmaster is not running");
       try {
         this.sessions[purpose] = await openFor(purpose, this.connector);
         // The sidecar detached from the server in the meantime.
         if (this.closing) return await this.closeSessions();
+        this.lockouts.delete(purpose);
         if (purpose !== "background") this.emit("reachable", true);
         return this.watch(purpose);
       } catch (error) {
         const isShuttingDown = error instanceof Error && hasCode(error.cause, ...SHUTDOWN_ERROR_CODES);
-        if (purpose === "background") await delay(REOPEN_MS, undefined, { ref: false });
+        if (error instanceof LockedOut) {
+          if (purpose !== "background" && !this.lockouts.has(purpose)) this.emit("reachable", true);
+          this.lockouts.set(purpose, error);
+        }
+        if (this.lockouts.has(purpose) && !isShuttingDown) await pauseAfterLockout(attempt);
+        else if (purpose === "background") await delay(REOPEN_MS, undefined, { ref: false });
         else if (isShuttingDown || deadline.hasPassed())
           return this.markCrashed(
             `could not reconnect to PostgreSQL after losing the sidecar's session (${cause.message}): ` +
@@ -320,6 +356,39 @@ async function openSessions(connector: LocalConnector): Promise<OpenedSessions> 
   }
 }
 
-function openFor(purpose: Purpose, connector: LocalConnector): Promise<Session> {
-  return connector.open(OPEN_OPTIONS[purpose]);
+/** Waits while a lock, or a change of the sidecar's roles, makes a standby a server without SQL. */
+async function openOnceUsable({ expectsLock = false, whileLockedOut }: SafeStartOptions, connector: LocalConnector) {
+  for (let attempt = 1; ; attempt++) {
+    try {
+      const sessions = await retryBlockedLogin(() => openSessions(connector));
+      await untilLocksReleased(sessions.background, expectsLock);
+      // Hot standby can begin before replay has reached the change.
+      if (!expectsLock || (await isSuperuser(sessions.operations))) return sessions;
+      await Promise.allSettled(PURPOSES.map((purpose) => sessions[purpose].close()));
+    } catch (error) {
+      if (!(error instanceof LockedOut) || whileLockedOut === undefined) throw error;
+      await whileLockedOut(error, connector);
+    }
+    await pauseAfterLockout(attempt);
+  }
+}
+
+async function isSuperuser(session: Session): Promise<boolean> {
+  return (await oneRow<{ result: boolean }>(session, IS_SUPERUSER)).result;
+}
+
+function pauseAfterLockout(attempt: number): Promise<void> {
+  return delay(Math.min(attempt * SESSION_GRACE_MS, LOCKED_OUT_PAUSE_MAX_MS), undefined, { ref: false });
+}
+
+async function openFor(purpose: Purpose, connector: LocalConnector): Promise<Session> {
+  const session = await connector.open(OPEN_OPTIONS[purpose]);
+  try {
+    // It creates no objects, so the role affects no owner.
+    if (purpose === "observer") await session.query(ACT_AS_BOOTSTRAP_SUPERUSER);
+    return session;
+  } catch (error) {
+    await session.close();
+    throw error;
+  }
 }

@@ -3,6 +3,7 @@ import { join, resolve } from "node:path";
 import { chownToUser, findInaccessibleDirectory, type OsUser } from "../../platform/os_user.js";
 import type { Archiver, ReadOnlyRepository, Repository } from "../backup_repository/repository.js";
 import type { Binaries } from "../binaries/binaries.js";
+import type { LocalConnector, LockedOut } from "../session/local_connector.js";
 import { socketDirFor } from "../session/socket_dir.js";
 import type { HbaOptions } from "./client_access.js";
 
@@ -54,7 +55,9 @@ export interface SafeStartOptions {
   readonly fenced?: AbortSignal;
   /** The start lasts while a replayed lock blocks the sidecar. The caller must supply WAL or promote the server. */
   readonly awaitsLocks?: boolean;
-  /** A lock has failed an operation, so `awaitsLocks` also waits for the end of replay. */
+  /** With `awaitsLocks`, called after each login that finds the sidecar locked out. The login is repeated unless it rejects. */
+  readonly whileLockedOut?: (lockout: LockedOut, connector: LocalConnector) => Promise<void>;
+  /** A lock or a missing privilege has failed an operation, so `awaitsLocks` also waits for the end of replay. */
   readonly expectsLock?: boolean;
   /** The sidecar is stopping this server, so its exit is no sign of damage. */
   readonly isBeingStopped?: () => boolean;

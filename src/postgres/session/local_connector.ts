@@ -36,7 +36,10 @@ export interface LocalConnectorOptions extends Pick<SessionOptions, "socketDir" 
 }
 
 export interface OpenOptions
-  extends Pick<SessionOptions, "lockTimeoutMs" | "statementTimeoutMs" | "synchronousCommit" | "database"> {
+  extends Pick<
+    SessionOptions,
+    "lockTimeoutMs" | "statementTimeoutMs" | "connectTimeoutMs" | "synchronousCommit" | "database"
+  > {
   /** `normal` by default. An `optional` login fails if all connection slots are in use, and terminates no client. */
   readonly priority?: Priority;
 }
@@ -56,6 +59,21 @@ const FREE_SLOT_WAIT_MS = 10;
 
 /** PostgreSQL has rejected every role or every database. */
 export class LoginRefused extends Error {}
+
+/** No role of the sidecar is a superuser that can log in. The catalog is replicated, so neither a restart nor another node helps. */
+export class LockedOut extends LoginRefused {
+  constructor(
+    message: string,
+    /** PostgreSQL's error for the sidecar's own role. */
+    readonly ownRefusal: string,
+  ) {
+    super(message);
+  }
+}
+
+/** The refusals that a role's attributes cause, unlike those of pg_hba.conf. A session sets superuser-only parameters. */
+const ROLE_DISABLED =
+  /role ".*" (does not exist|is not permitted to log in)|permission denied (to set parameter|for database)|too many connections for/;
 
 export class LocalConnector {
   readonly budget = new BackendBudget();
@@ -88,7 +106,7 @@ export class LocalConnector {
   }
 
   /** Logs in as a non-superuser. SET ROLE would not be enough, since code running in the session can undo it. */
-  openUnprivileged(role: string, overrides: Pick<SessionOptions, "synchronousCommit" | "database">): Promise<Session> {
+  openUnprivileged(role: string, overrides: Omit<OpenOptions, "priority">): Promise<Session> {
     const { socketDir, port, major } = this.options;
     return this.admitting(role, () =>
       Session.open({ socketDir, port, major, budget: this.budget, superuser: role, unprivileged: true, ...overrides }),
@@ -138,6 +156,7 @@ export class LocalConnector {
   private async tryTargets<T>(attempt: (target: LoginTarget) => Promise<T>): Promise<T> {
     const refusals: string[] = [];
     let targets = this.targets;
+    let ownRefusal = "";
     for (let target = targets[0]; target !== undefined; target = targets[0]) {
       const { role, database } = target;
       try {
@@ -149,11 +168,11 @@ export class LocalConnector {
         if (refused === null) throw error;
         targets = targets.filter((other) => (refused === "role" ? other.role !== role : other.database !== database));
         refusals.push(errorMessage(error));
+        if (refused === "role" && role === SIDECAR_ROLE) ownRefusal = errorMessage(causeOf(error));
       }
     }
-    throw new LoginRefused(
-      `could not log in to PostgreSQL with any of the sidecar's roles and databases: ${refusals.join("; ")}`,
-    );
+    const message = `could not log in to PostgreSQL with any of the sidecar's roles and databases: ${refusals.join("; ")}`;
+    throw ROLE_DISABLED.test(ownRefusal) ? new LockedOut(message, ownRefusal) : new LoginRefused(message);
   }
 }
 

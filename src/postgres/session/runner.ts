@@ -8,6 +8,10 @@ export function isLockTimeout(error: unknown): boolean {
   return hasCode(error, "55P03");
 }
 
+export function isPermissionDenied(error: unknown): boolean {
+  return hasCode(error, "42501");
+}
+
 /** Runs a statement that always returns exactly one row. */
 export async function oneRow<Row extends Record<string, unknown>>(
   session: SqlRunner,

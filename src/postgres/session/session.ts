@@ -1,6 +1,6 @@
 import { EventEmitter } from "node:events";
 import { Client } from "pg";
-import { errorMessage } from "../../platform/errors.js";
+import { errorMessage, hasCode } from "../../platform/errors.js";
 import { SETTINGS_LOAD } from "../sql/configuration.js";
 import {
   IN_RECOVERY,
@@ -59,12 +59,16 @@ export interface SessionOptions {
   readonly priority?: Priority;
 }
 
-/** A superuser session on the private socket that no user setting can disrupt. */
-export class Session extends EventEmitter<{ lost: [Error] }> {
+/**
+ * A superuser session on the private socket that no user setting can disrupt. Emits `denied` when a statement lacks a
+ * privilege, which suggests that the role has lost SUPERUSER.
+ */
+export class Session extends EventEmitter<{ lost: [Error]; denied: [] }> {
   readonly backendPid: number;
   readonly database: string;
   readonly #client: Client;
   #ended = false;
+  #lossDetail = "";
   #last: Promise<unknown> = Promise.resolve();
 
   private constructor(client: Client, backendPid: number, database: string) {
@@ -93,7 +97,7 @@ export class Session extends EventEmitter<{ lost: [Error] }> {
       ...(options.password === undefined ? {} : { password: options.password }),
       database,
       application_name: options.applicationName ?? "quorate",
-      options: options.unprivileged ? roleOptions(settings) : sqlOptions(options.major, settings),
+      options: options.unprivileged ? roleOptions(settings, options.major) : sqlOptions(options.major, settings),
     });
     // An error event before the constructor runs would otherwise terminate the sidecar.
     const ignore = (): void => undefined;
@@ -147,11 +151,15 @@ export class Session extends EventEmitter<{ lost: [Error] }> {
   }
 
   async #send<Row extends Record<string, unknown>>(text: string, values: readonly unknown[]): Promise<Row[]> {
-    if (this.#ended) throw new Error("could not run the query: the PostgreSQL session is closed");
+    if (this.#ended) throw new Error(`could not run the query: the PostgreSQL session is closed${this.#lossDetail}`);
     const name = PREPARED.get(text);
     const query = { ...(name === undefined ? {} : { name }), text, values: [...values] };
-    const results = [await this.#client.query<Row>(query)].flat();
-    return results.at(-1)?.rows ?? [];
+    try {
+      return [await this.#client.query<Row>(query)].flat().at(-1)?.rows ?? [];
+    } catch (error) {
+      if (hasCode(error, "42501")) this.emit("denied");
+      throw error;
+    }
   }
 
   /** False once the connection is lost or closed. */
@@ -166,9 +174,16 @@ export class Session extends EventEmitter<{ lost: [Error] }> {
     await this.#client.end();
   }
 
+  /** Closes the session and emits `lost`. */
+  abandon(reason: Error): void {
+    this.#lose(reason);
+    destroyClient(this.#client);
+  }
+
   #lose(error: Error): void {
     if (this.#ended) return;
     this.#ended = true;
+    this.#lossDetail = ` (${error.message})`;
     this.emit("lost", error);
   }
 }

@@ -3,7 +3,7 @@
  * DATABASE and apply before the first statement. PostgreSQL rejects a connection with an unknown parameter.
  */
 
-import { parametersFor } from "../versions.js";
+import { MAJOR_MIN, parametersFor } from "../versions.js";
 
 /** Overrides parameters that could lock the sidecar out or reduce its privileges. */
 const LOGIN_PARAMETERS: Readonly<Record<string, string>> = {
@@ -12,6 +12,7 @@ const LOGIN_PARAMETERS: Readonly<Record<string, string>> = {
   local_preload_libraries: "",
   role: "none",
   statement_timeout: "0",
+  idle_session_timeout: "0",
 };
 
 /**
@@ -24,11 +25,10 @@ const SAFE_SEARCH_PATH: Readonly<Record<string, string>> = { search_path: "pg_ca
 const STATEMENT_PARAMETERS: Readonly<Record<string, string>> = {
   session_replication_role: "replica",
   default_transaction_read_only: "off",
-  default_transaction_isolation: "read\\ committed",
+  default_transaction_isolation: "read committed",
   default_transaction_deferrable: "off",
   lock_timeout: "0",
   idle_in_transaction_session_timeout: "0",
-  idle_session_timeout: "0",
   exit_on_error: "off",
   standard_conforming_strings: "on",
   transform_null_equals: "off",
@@ -55,8 +55,13 @@ const STATEMENT_PARAMETERS: Readonly<Record<string, string>> = {
 
 /** Returns `options` for a superuser's SQL connection. */
 export function sqlOptions(major: number, overrides: Readonly<Record<string, string>>): string {
+  return formatOptions(sqlParameters(major, overrides));
+}
+
+/** The parameters of `sqlOptions`, for a command line. */
+export function sqlParameters(major: number, overrides: Readonly<Record<string, string>>): Record<string, string> {
   const newer = parametersFor(major, { transaction_timeout: "0", event_triggers: "off" });
-  return formatOptions({ ...LOGIN_PARAMETERS, ...SAFE_SEARCH_PATH, ...STATEMENT_PARAMETERS, ...newer, ...overrides });
+  return { ...LOGIN_PARAMETERS, ...SAFE_SEARCH_PATH, ...STATEMENT_PARAMETERS, ...newer, ...overrides };
 }
 
 /**
@@ -70,7 +75,7 @@ export function adminOptions(major: number, overrides: Readonly<Record<string, s
     idle_in_transaction_session_timeout: "0",
     exit_on_error: "off",
     // A standby rejects serializable transactions.
-    default_transaction_isolation: "read\\ committed",
+    default_transaction_isolation: "read committed",
     ...parametersFor(major, { transaction_timeout: "0" }),
     ...overrides,
   });
@@ -88,9 +93,13 @@ const NO_TIMEOUTS: Readonly<Record<string, string>> = {
   idle_session_timeout: "0",
 };
 
-/** Returns `options` for a non-superuser, who cannot set the other parameters. */
-export function roleOptions(overrides: Readonly<Record<string, string>> = {}): string {
-  return formatOptions({ ...SAFE_SEARCH_PATH, ...NO_TIMEOUTS, ...overrides });
+/**
+ * Returns `options` for a non-superuser, who cannot set the other parameters.
+ * @param major of the server. If it is unknown, `transaction_timeout` still applies.
+ */
+export function roleOptions(overrides: Readonly<Record<string, string>> = {}, major = MAJOR_MIN): string {
+  const newer = parametersFor(major, { transaction_timeout: "0" });
+  return formatOptions({ ...SAFE_SEARCH_PATH, ...NO_TIMEOUTS, ...newer, ...overrides });
 }
 
 /** Returns `options` for an unmanaged server of any version. */
@@ -100,6 +109,6 @@ export function foreignOptions(): string {
 
 export function formatOptions(settings: Readonly<Record<string, string>>): string {
   return Object.entries(settings)
-    .map(([name, value]) => `-c ${name}=${value}`)
+    .map(([name, value]) => `-c ${name}=${value.replace(/[\\\s]/g, "\\$&")}`)
     .join(" ");
 }

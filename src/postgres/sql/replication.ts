@@ -1,3 +1,9 @@
+/**
+ * The statistics views hide most columns from a role that has lost SUPERUSER, without an error, so that running processes
+ * seem to be absent. With this condition, such a query fails with SQLSTATE 42501 instead.
+ */
+export const NOTHING_HIDDEN = "current_setting('data_directory') is not null";
+
 export type ObserveLeaderRow = {
   wal_flush_lsn: string;
   names: string;
@@ -24,6 +30,7 @@ export const OBSERVE_LEADER = `
     from (select 1) as always
     left join (pg_stat_get_wal_senders() r join pg_stat_get_activity(null) a on a.pid = r.pid) on true
     left join pg_get_replication_slots() s on s.active_pid = r.pid
+   where ${NOTHING_HIDDEN}
    order by r.pid`;
 
 export type ObserveStandbyRow = {
@@ -63,7 +70,8 @@ export const OBSERVE_STANDBY = `
                  bool_or(coalesce(wait_event_type, '') not in ('Activity', 'Client', 'IPC'))
                    filter (where backend_type = 'walreceiver') as receiver_busy
             from pg_stat_get_activity(null)) a
-    left join pg_stat_wal_receiver w on true`;
+    left join pg_stat_wal_receiver w on true
+   where ${NOTHING_HIDDEN}`;
 
 export type InRecoveryRow = { in_recovery: boolean };
 
@@ -98,7 +106,8 @@ export const REVOCATION_STATE = `
          s.wait_event as startup_wait,
          coalesce(${IN_CONFLICT}, false) as in_conflict
     from (select 1) as always
-    left join pg_stat_get_activity(null) s on s.backend_type = 'startup'`;
+    left join pg_stat_get_activity(null) s on s.backend_type = 'startup'
+   where ${NOTHING_HIDDEN}`;
 
 export type FlushLsnRow = { flush_lsn: string };
 
@@ -125,6 +134,6 @@ export const WALSENDERS_COUNTED = `
   select r.pid, a.application_name, a.application_name ~ '@[0-9]+$' as follower, r.sync_priority > 0 as counted,
          coalesce(a.wait_event = 'WalSenderMain', false) as asleep
     from pg_stat_get_wal_senders() r join pg_stat_get_activity(null) a using (pid)
-   where r.state not in ('backup', 'startup')`;
+   where r.state not in ('backup', 'startup') and ${NOTHING_HIDDEN}`;
 
 export const TERMINATE_BACKENDS = "select pg_terminate_backend(pid) from unnest($1::int[]) as pid";

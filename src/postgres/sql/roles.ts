@@ -1,6 +1,8 @@
 import { escapeIdentifier, escapeLiteral } from "pg";
 import { OWN_RELATIONS } from "./ruleset_schema.js";
 
+export const FEED_ROLE = "quorate_feed";
+
 export type RoleFactsRow = {
   /** Null if the role does not exist. */
   name: string | null;
@@ -40,6 +42,10 @@ export const ROLE_FACTS = `
                          and not (dbid = d.oid and (classid = 'pg_namespace'::regclass and objid is not distinct from to_regnamespace('quorate')::oid
                                                     or classid = 'pg_class'::regclass and objid in (select oid from (${OWN_RELATIONS}) as own))))
          else false end as shared,
+         array(select relname::text from (${OWN_RELATIONS}) as own
+                where relname in ('ruleset_history', 'given_up')
+                  and not (has_table_privilege(r.oid, own.oid, 'select')
+                           and has_schema_privilege(r.oid, to_regnamespace('quorate'), 'usage'))) as unreadable_rulesets,
          pg_is_in_recovery() as in_recovery, d.oid is not null as present, coalesce(d.datallowconn, false) as allows
     from unnest($1::text[]) with ordinality as wanted(name, sort_key)
     left join pg_authid r on r.rolname = wanted.name
@@ -47,15 +53,31 @@ export const ROLE_FACTS = `
    order by sort_key`;
 
 export type FactsRow = RoleFactsRow & {
+  /** The tables with rulesets that the role cannot read. */
+  unreadable_rulesets: string[];
   in_recovery: boolean;
   /** Whether the database with the sidecar's tables exists, and whether it allows connections. */
   present: boolean;
   allows: boolean;
 };
 
+/** Unlike the parameter `is_superuser`, this shows a change since the login. */
+export const IS_SUPERUSER = "select exists (select from pg_roles where rolname = current_user and rolsuper) as result";
+
+/**
+ * PostgreSQL checks the right to SET ROLE only once, so the session stays a superuser whatever happens to the role that
+ * logged in. Only PostgreSQL 15 allows revoking SUPERUSER from the bootstrap superuser.
+ */
+export const ACT_AS_BOOTSTRAP_SUPERUSER =
+  "select set_config('role', rolname, false) from pg_authid where oid = 10 and rolsuper";
+
 /** Utility statements take no parameters. A SCRAM verifier is sent so that the password appears in no log. */
 export function alterRolePassword(role: string, verifier: string): string {
   return `alter role ${escapeIdentifier(role)} password ${escapeLiteral(verifier)}`;
+}
+
+export function removePassword(role: string): string {
+  return `alter role ${escapeIdentifier(role)} password null`;
 }
 
 export function neverExpire(role: string): string {
@@ -90,6 +112,10 @@ export function restoreRole(role: string, rights: "superuser" | "replication"): 
 
 export function createSidecarRole(role: string): string {
   return `create role ${escapeIdentifier(role)} superuser login`;
+}
+
+export function renameRole(role: string, name: string): string {
+  return `alter role ${escapeIdentifier(role)} rename to ${escapeIdentifier(name)}`;
 }
 
 export function resetRole(role: string): readonly string[] {

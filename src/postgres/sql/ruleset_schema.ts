@@ -10,7 +10,10 @@ export const OWN_RELATIONS = `
 
 export type SchemaStateRow = {
   present: boolean;
-  /** A non-superuser that owns the schema or one of the sidecar's relations. */
+  /**
+   * A non-superuser that owns the schema or one of the sidecar's relations. The bootstrap superuser, which owns the
+   * catalogs, and the sidecar's role without members are trusted even after SUPERUSER has been revoked.
+   */
   untrusted_owner: string | null;
   has_rulesets: boolean;
 };
@@ -18,8 +21,9 @@ export type SchemaStateRow = {
 export const SCHEMA_STATE = `
   with own as (${OWN_RELATIONS})
   select to_regnamespace('quorate') is not null as present,
-         (select min(rolname::text) from pg_roles
-           where not rolsuper
+         (select min(rolname::text) from pg_roles r
+           where not rolsuper and oid <> 10
+             and (rolname <> 'quorate_sidecar' or exists (select from pg_auth_members where roleid = r.oid))
              and oid = any (array(select relowner from own union all select nspowner from pg_namespace where nspname = 'quorate'))
          ) as untrusted_owner,
          (select count(*) = 2 from own where relname in ('ruleset_history', 'current_ruleset')) as has_rulesets`;

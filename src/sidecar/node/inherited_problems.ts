@@ -24,6 +24,7 @@ const RECHECKED: Readonly<Record<string, DutyName | number>> = {
   wraparound: 60_000,
   capacity: 60_000,
   roles: 60_000,
+  fallback_role: 60_000,
   foreign_standby: 60_000,
   kubernetes: 20_000,
   archive: 300_000,

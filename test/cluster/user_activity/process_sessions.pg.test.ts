@@ -6,6 +6,12 @@ import { createPostgresControl } from "../../../src/postgres/replication/local_c
 import { readRulesets } from "../../../src/postgres/rulesets/ruleset_table.js";
 import { Instance as Postgres } from "../../../src/postgres/server/instance.js";
 import { Session } from "../../../src/postgres/session/session.js";
+import {
+  OBSERVE_LEADER,
+  OBSERVE_STANDBY,
+  REVOCATION_STATE,
+  WALSENDERS_COUNTED,
+} from "../../../src/postgres/sql/replication.js";
 import { until } from "../harness/waiting.js";
 import { binaries, Instance, SUPERUSER } from "../server_harness/instance.js";
 
@@ -67,6 +73,14 @@ describe("the sidecar's sessions on PostgreSQL", () => {
     );
     await untilReplaced(before);
     expect(reachability).toEqual([false, true, true]);
+  });
+
+  it("fail instead of returning statistics that PostgreSQL hides", async () => {
+    await postgres.withSession(async (session) => {
+      await session.query("create role demoted; set role demoted");
+      for (const query of [OBSERVE_LEADER, OBSERVE_STANDBY, REVOCATION_STATE, WALSENDERS_COUNTED])
+        await expect(session.query(query)).rejects.toMatchObject({ code: "42501" });
+    }, LOCAL_COMMIT);
   });
 
   it("are replaced individually", async () => {

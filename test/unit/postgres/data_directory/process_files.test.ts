@@ -64,6 +64,7 @@ describe("pg_hba.conf", () => {
       'local all "postgres" trust',
       'local replication "postgres" trust',
       'host replication "quorate_replication" all scram-sha-256',
+      'local postgres "quorate_replication","quorate_feed" trust',
       "local all all reject",
       "local replication all reject",
       "host all all all reject",

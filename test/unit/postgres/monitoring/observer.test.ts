@@ -22,7 +22,7 @@ function createObserver(pid: number) {
   };
   const query = vi.fn(async () => [row]);
   const report = vi.fn();
-  const instance = { observer: { query }, running: { pid: 1 } } as unknown as Instance;
+  const instance = { observer: { query }, lockout: null, running: { pid: 1 } } as unknown as Instance;
   const onObservation = vi.fn();
   const maintained = vi.fn(async () => undefined);
   const checks = vi.fn(async () => undefined);
@@ -63,6 +63,7 @@ test("keeps polling while maintenance hangs", async () => {
 
 test.each([
   ["55P03", "poll_blocked"],
+  ["42501", "poll_blocked"],
   ["XX000", "unanswered"],
 ])("reports a poll that fails with %s as %s", async (code, kind) => {
   const { observer, query, report } = createObserver(process.pid);

@@ -16,7 +16,7 @@ const INTACT = {
   expires: false,
   expired: false,
 };
-const ROLE = { ...INTACT, has_settings: false, connects: true };
+const ROLE = { ...INTACT, has_settings: false, connects: true, unreadable_rulesets: [] };
 
 /** Creates a role manager on a fake PostgreSQL that responds from `state` and records modifying statements. */
 function createManager(changed: Partial<Credentials>, outdated: readonly (keyof Credentials)[] = []) {
@@ -69,6 +69,7 @@ function createManager(changed: Partial<Credentials>, outdated: readonly (keyof 
   const roles = new RoleManager({
     self: "n1",
     leading: () => (state.leads ? (instance as unknown as Instance) : null),
+    lockout: () => null,
     established: () => state.established,
     names: { superuser: "postgres", replicationUser: "quorate_replication" },
     passwords,
