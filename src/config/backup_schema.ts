@@ -90,7 +90,7 @@ const writing = {
   ),
   backup: key(
     shellCommand,
-    "Takes a full base backup of the server at `$PGHOST`, and stores it as `$QUORATE_BACKUP_LABEL`. `$PGPORT`, `$PGUSER` and `$PGDATA` are set too.",
+    "Takes a full base backup of the server at `$PGHOST`, and stores it as `$QUORATE_BACKUP_LABEL`. `$PGPORT`, `$PGUSER`, `$PGOPTIONS` and `$PGDATA` are set too.",
     "required",
   ),
   expire: key(

@@ -155,7 +155,16 @@ export interface LocalServer {
   readonly dataDir: string;
   readonly socketDir: string;
   readonly port: number;
-  readonly superuser: string;
+  readonly login: () => Promise<ToolLogin>;
+}
+
+/** A superuser that can log in on the private socket. */
+export interface ToolLogin {
+  readonly role: string;
+  /** PGOPTIONS with the parameters of the sidecar's own sessions. */
+  readonly toolOptions: string;
+  /** PGOPTIONS for a user's command, whose SQL keeps the search path, the triggers and the logging. */
+  readonly commandOptions: string;
 }
 
 export type RepositoryErrorCode =

@@ -12,6 +12,7 @@ import type { Archiver, LocalServer } from "../../postgres/backup_repository/rep
 import type { BackupConfig } from "../../postgres/backup_repository/settings.js";
 import type { SafeStartOptions } from "../../postgres/server/start_options.js";
 import { socketDirFor } from "../../postgres/session/socket_dir.js";
+import { findToolLogin } from "./tool_login.js";
 
 /** Bounds the commits that are lost together with all nodes. Each switch uses up one segment of `rejoin.keep_wal`. */
 const ARCHIVE_TIMEOUT = "60s";
@@ -48,7 +49,8 @@ export function repositoriesOf(
 function localServer(node: NodeConfig): LocalServer {
   const { port, superuser } = node.postgres;
   const socketDir = socketDirFor(join(node.data_dir, "state"));
-  return { dataDir: postgresDirOf(node), socketDir, port, superuser: superuser.user };
+  const server = { dataDir: postgresDirOf(node), socketDir, port };
+  return { ...server, login: () => findToolLogin({ ...server, superuser: superuser.user }) };
 }
 
 /**

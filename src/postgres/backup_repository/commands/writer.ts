@@ -47,12 +47,13 @@ export class CommandRepository extends CommandReader implements Repository {
   }
 
   async backup({ annotations = {}, signal, lowPriority }: BackupRequest): Promise<BaseBackup> {
-    const { dataDir, socketDir, port, superuser } = this.server;
+    const { dataDir, socketDir, port } = this.server;
+    const { role, commandOptions } = await this.server.login();
     const startedAtMs = Date.now();
     const label = labelAt(startedAtMs);
     const before = await backupHistoryFiles(dataDir);
-    const login = { PGHOST: socketDir, PGPORT: String(port), PGUSER: superuser, PGDATABASE: "postgres" };
-    const env = { ...login, PGDATA: dataDir, QUORATE_BACKUP_LABEL: label };
+    const login = { PGHOST: socketDir, PGPORT: String(port), PGUSER: role, PGDATABASE: "postgres" };
+    const env = { ...login, PGOPTIONS: commandOptions, PGDATA: dataDir, QUORATE_BACKUP_LABEL: label };
     await this.run("backup", { signal, env, lowPriority, onLine: () => undefined });
     const stoppedAtMs = Date.now();
     const span = await readBackupSpan(dataDir, before);

@@ -29,6 +29,11 @@ const NOT_ON_REPOSITORY_HOST = 72;
 const NO_SPACE = /: \[(28|122)\] |unable to write '/;
 const FULL_HINT =
   "if the repository is full, enlarge it, or lower backup.retention.full, reload, and run quorate backup expire";
+/** Only a warning before this error names the cause. */
+const COULD_NOT_CONNECT = 56;
+/** pgBackRest discards the message with which PostgreSQL ends its session. */
+const SESSION_ENDED = /NULL result required to complete request/;
+const SESSION_ENDED_HINT = "PostgreSQL has ended the session of pgBackRest; the PostgreSQL log names the reason";
 const READS: ReadonlyMap<string, "summary" | "files"> = new Map([
   ["info", "summary"],
   ["repo-ls", "files"],
@@ -36,6 +41,12 @@ const READS: ReadonlyMap<string, "summary" | "files"> = new Map([
 ]);
 const PAGE_ERROR_RELEASE = 60;
 const DETAIL_CHARS_MAX = 600;
+
+/** What a command needs to log in to the local server. */
+export interface Connection {
+  readonly args: readonly string[];
+  readonly env: ToolCall["env"];
+}
 
 export class BackrestCli {
   constructor(
@@ -92,14 +103,18 @@ export class BackrestCli {
     return (await this.execute(command, ["--log-level-console=off", ...args], { signal, onLine })).stdout;
   }
 
+  async runOnServer(command: string, { args, env }: Connection, signal: AbortSignal): Promise<void> {
+    await this.execute(command, ["--log-level-console=off", ...args], { signal, env });
+  }
+
   /** Runs a command that copies files. It logs each one, so it also ends when the sidecar no longer reads the log. */
-  async transfer(command: string, args: readonly string[], transfer: Transfer): Promise<void> {
+  async transfer(command: string, args: readonly string[], transfer: Transfer, env?: ToolCall["env"]): Promise<void> {
     const { signal, onProgress, onWarning, lowPriority } = transfer;
     const onLine = (line: string) => {
       const [, percent] = PROGRESS.exec(line) ?? [];
       if (percent !== undefined) onProgress?.(Math.min(1, Number(percent) / 100));
     };
-    const call = { signal, onLine, lowPriority };
+    const call = { signal, onLine, lowPriority, env };
     const { stderr } = await this.execute(command, ["--log-level-console=detail", ...args], call);
     for (const text of stderr.match(/(?<=WARN: ).*/g) ?? []) onWarning?.(text.slice(0, DETAIL_CHARS_MAX));
   }
@@ -117,7 +132,7 @@ export class BackrestCli {
   private async execute(
     command: string,
     more: readonly string[],
-    call: Pick<ToolCall, "signal" | "onLine" | "lowPriority">,
+    call: Pick<ToolCall, "signal" | "onLine" | "lowPriority" | "env">,
   ) {
     await this.configure();
     const args = [...this.commonArgs, "--log-level-stderr=warn", command, ...more];
@@ -125,13 +140,15 @@ export class BackrestCli {
     const { status, stdout, stderr } = await runTool({
       program: PROGRAM,
       args,
-      env: this.environment,
       user: this.host.user,
       watch: reads && silenceLimit(this.config, reads),
       ...call,
+      env: { ...this.environment, ...call.env },
     });
     if (status === 0) return { stdout, stderr };
-    const detail = stderr.slice(Math.max(0, stderr.indexOf("ERROR: "))).trim() || `exit status ${status}`;
+    const from = stderr.search(status === COULD_NOT_CONNECT ? /WARN: unable to check|ERROR: / : /ERROR: /);
+    const detail = stderr.slice(Math.max(0, from)).trim() || `exit status ${status}`;
+    if (SESSION_ENDED.test(detail)) throw this.failure("backup_tool_failed", command, detail, SESSION_ENDED_HINT);
     if (status === NOT_ON_REPOSITORY_HOST && command !== "restore")
       throw this.failure("backup_setup_unsupported", command, detail, REPOSITORY_HOST_HINT);
     if (NO_SPACE.test(detail) && command !== "restore")

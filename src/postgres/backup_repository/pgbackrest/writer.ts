@@ -14,7 +14,7 @@ import {
 } from "../repository.js";
 import { commandText } from "../restore_command.js";
 import { type BackupConfig, describeRepository } from "../settings.js";
-import { PROGRAM } from "./cli.js";
+import { type Connection, PROGRAM } from "./cli.js";
 import { BackrestReader } from "./reader.js";
 
 const TYPES = { full: "full", differential: "diff", incremental: "incr" } as const;
@@ -44,11 +44,11 @@ export class BackrestRepository extends BackrestReader implements Repository {
   }
 
   async initialize(signal: AbortSignal): Promise<void> {
-    await this.cli.run("stanza-create", this.serverArgs, signal);
+    await this.cli.runOnServer("stanza-create", await this.connection(), signal);
   }
 
   async upgrade(_timeline: Term, signal: AbortSignal): Promise<void> {
-    await this.cli.run("stanza-upgrade", this.serverArgs, signal);
+    await this.cli.runOnServer("stanza-upgrade", await this.connection(), signal);
   }
 
   async backup(request: BackupRequest): Promise<BaseBackup> {
@@ -66,8 +66,9 @@ export class BackrestRepository extends BackrestReader implements Repository {
       "--archive-check",
       ...(await this.cli.pageErrorArgs(signal)),
     ];
-    const args = [...this.serverArgs, ...retentionArgs(info?.key ?? 1, this.config.retention.full), ...mode, ...notes];
-    await this.cli.transfer("backup", args, request);
+    const { args: serverArgs, env } = await this.connection();
+    const args = [...serverArgs, ...retentionArgs(info?.key ?? 1, this.config.retention.full), ...mode, ...notes];
+    await this.cli.transfer("backup", args, request, env);
     const created = (await this.list(signal))?.backups.findLast(({ label }) => !before.has(label));
     if (created === undefined)
       throw new RepositoryError(
@@ -126,9 +127,16 @@ export class BackrestRepository extends BackrestReader implements Repository {
   }
 
   /** On the command line, so that a user's configuration file can be the same on every node. */
-  private get serverArgs(): readonly string[] {
-    const { dataDir, socketDir, port, superuser } = this.server;
-    return [`--pg1-path=${dataDir}`, `--pg1-socket-path=${socketDir}`, `--pg1-port=${port}`, `--pg1-user=${superuser}`];
+  private async connection(): Promise<Connection> {
+    const { dataDir, socketDir, port } = this.server;
+    const { role, toolOptions } = await this.server.login();
+    const args = [
+      `--pg1-path=${dataDir}`,
+      `--pg1-socket-path=${socketDir}`,
+      `--pg1-port=${port}`,
+      `--pg1-user=${role}`,
+    ];
+    return { args, env: { PGOPTIONS: toolOptions } };
   }
 }
 

@@ -18,7 +18,8 @@ async function open(section: string) {
   const { config, directory, lines } = await loadText(`${VALID_CONFIG}backup: ${section}\n`);
   const backup = config?.nodes[0]?.backup;
   if (backup === undefined) throw new Error(lines.join("\n"));
-  const server = { dataDir: join(directory, "pgdata"), socketDir: directory, port: 1, superuser: "postgres" };
+  const login = async () => ({ role: "quorate_sidecar", toolOptions: "", commandOptions: "" });
+  const server = { dataDir: join(directory, "pgdata"), socketDir: directory, port: 1, login };
   await mkdir(join(server.dataDir, "pg_wal"), { recursive: true });
   return { backup, directory, repository: openRepository(backup, { user, stateDir: directory }, server) };
 }
