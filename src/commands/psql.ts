@@ -20,7 +20,8 @@ Examples:
   sudo quorate psql --restored shop              inspect the restored copy on this host, read-only
   quorate psql -U shop_app -d shop               psql prompts for the password, or reads ~/.pgpass
 
-On a cluster host, root and the sidecar's user do not need to enter the superuser password.
+On a cluster host, root and the sidecar's user do not need to enter the superuser password. If the superuser cannot log
+in, the command uses --local on the leader's host.
 --local is for repairs. It bypasses pg_hba.conf, and prints on stderr which guarantees the session lacks.
 The exit code is that of psql (0 success, 1 failure, 2 connection failure, 3 script error). It is also 1 if psql is not
 installed or --local cannot log in, and 3 if no sidecar responded.`;
@@ -101,18 +102,32 @@ async function chooseLogin(
   prepareLocal: PrepareLocalLogin,
   options: PsqlOptions,
 ): Promise<Login> {
-  if (options.restored === true) return { uri: await restoredCopyUri(context, config, options), password: null };
-  if (options.local === true) {
+  const userOptions = context.originalEnv.PGOPTIONS;
+  if (options.restored === true)
+    return { uri: await restoredCopyUri(context, config, options, userOptions), password: null };
+  const localLogin = async (node: string | undefined): Promise<Login> => {
     const database = options.namesDatabase ? options.database : undefined;
-    const local = { node: options.node, database, userOptions: context.originalEnv.PGOPTIONS };
-    return { ...(await openLocalSession(context, config, prepareLocal, local)), password: null };
-  }
+    return {
+      ...(await openLocalSession(context, config, prepareLocal, { node, database, userOptions })),
+      password: null,
+    };
+  };
+  if (options.local === true) return localLogin(options.node);
   const target = await resolveConnectionTarget(context, config, options).catch((error: unknown) => {
     if (!(error instanceof CommandFailed) || options.node !== undefined) throw error;
     throw new CommandFailed(error.exitCode, error.code, `${error.message}\nHint: ${localHint(context, config, null)}`);
   });
   const alternative = localHint(context, config, target.status, options.node);
   if (options.user !== undefined) return { uri: target.uri, password: null, alternative };
+  const leader = target.status?.nodes.find(({ id }) => id === target.status?.leader);
+  const isSuperuserDisabled = leader?.troubles?.some(({ code }) => code === "no_fallback_superuser") === true;
+  if (isSuperuserDisabled && target.status?.established === true && options.node === undefined) {
+    // On another host, psql prints why the superuser is refused, and the hint follows.
+    const login = await localLogin(leader?.id).catch((error: unknown) => {
+      if (!(error instanceof CommandFailed)) throw error;
+    });
+    if (login !== undefined) return login;
+  }
   const password = await localSuperuserPassword(context, config);
   return { uri: await superuserUri(target, options, password), password, alternative };
 }

@@ -10,12 +10,16 @@ import { requireClientTls } from "../../admin_client/sidecars/certificates.js";
 import type { ClusterConfig } from "../../config/cluster_config.js";
 import { selectNode } from "../../config/select_node.js";
 import { hasCode } from "../../platform/errors.js";
+import { adminOptions } from "../../postgres/session/startup_options.js";
+import { MAJOR_MIN } from "../../postgres/versions.js";
 import { openCopy } from "./command/copies.js";
 
+/** @param userOptions the user's PGOPTIONS, which take precedence. */
 export async function restoredCopyUri(
   context: AdminContext,
   config: ClusterConfig,
   options: Pick<ClientOptions, "user" | "database"> & { readonly node?: string },
+  userOptions = "",
 ): Promise<string> {
   const node = requireNode(context, config, options.node);
   if (node.witness)
@@ -41,5 +45,8 @@ export async function restoredCopyUri(
     throw notLocal(hasCode(error, "EACCES") ? `no permission for ${directory}` : "its socket is not on this host");
   });
   const [user, database] = [options.user ?? superuser, options.database].map(encodeURIComponent);
-  return `postgresql://${user}@/${database}?host=${encodeURIComponent(directory)}&port=${port}`;
+  const uri = `postgresql://${user}@/${database}?host=${encodeURIComponent(directory)}&port=${port}`;
+  if (options.user !== undefined) return uri;
+  // The copy has the role and database settings of its time, and is read-only.
+  return `${uri}&options=${encodeURIComponent(`${adminOptions(MAJOR_MIN, {})} ${userOptions}`.trim())}`;
 }

@@ -4,7 +4,7 @@ import { errorMessage } from "../../../../platform/errors.js";
 import { FEED_ROLE, FEED_ROLE_COMMENT } from "../../../../postgres/roles/feed_role.js";
 import type { Instance } from "../../../../postgres/server/instance.js";
 import { SIDECAR_ROLE } from "../../../../postgres/session/local_connector.js";
-import { Session } from "../../../../postgres/session/session.js";
+import type { Session } from "../../../../postgres/session/session.js";
 import { DATABASES, type DatabaseRow } from "../../../../postgres/sql/databases.js";
 
 /** Only the default role is dropped. A role with a configured name may predate Quorate. */
@@ -57,20 +57,11 @@ export interface FailedStatement {
  * of aborting.
  * @throws if a session is lost, after which the cleanup can be repeated.
  */
-export async function cleanDatabase({ start, running }: Instance): Promise<CleanupResult> {
+export async function cleanDatabase({ start, connector }: Instance): Promise<CleanupResult> {
   const { superuser } = start.hba;
-  // Commit locally, because there is no quorum to wait for. Connect as the superuser, because the sidecar's role cannot
-  // drop itself.
+  // Commit locally, because there is no quorum to wait for.
   const open = (database: string) =>
-    Session.open({
-      socketDir: running.socketDir,
-      port: start.port,
-      major: start.binaries.major,
-      superuser,
-      database,
-      synchronousCommit: "local",
-      lockTimeoutMs: LOCK_TIMEOUT_MS,
-    });
+    connector.open({ database, synchronousCommit: "local", lockTimeoutMs: LOCK_TIMEOUT_MS });
   const refused: FailedStatement[] = [];
   const tryExecute = async (session: Session, statement: string) => {
     try {
@@ -85,6 +76,8 @@ export async function cleanDatabase({ start, running }: Instance): Promise<Clean
   const mainSession = await open("postgres");
   try {
     await tryExecute(mainSession, DROP_SCHEMA);
+    // The sidecar's role cannot drop itself. This works even if the superuser cannot log in.
+    await tryExecute(mainSession, `set session authorization ${escapeIdentifier(superuser)}`);
     const parameters = [[SIDECAR_ROLE, DEFAULT_REPLICATION_ROLE], FEED_ROLE, FEED_ROLE_COMMENT];
     const existingRoles = await mainSession.query<RolePresentRow>(ROLES_PRESENT, parameters);
     const roles = existingRoles.map(({ name }) => name).filter((name) => name !== superuser);

@@ -163,7 +163,7 @@ export class RestoredCopy {
       const marker = await this.requireIntact(null);
       if (outcome?.isRunning === true && (await exists(outcome.socketDir))) {
         if (!(await outcome.acceptsConnections())) throw notReadable();
-        return { directory: outcome.socketDir, port: outcome.port, superuser: this.options.superuser };
+        return { directory: outcome.socketDir, port: outcome.port, superuser: await outcome.loginRole() };
       }
       await this.killServer();
       this.startServer(marker);
@@ -370,8 +370,8 @@ function notReadable(): CodedError {
   return new CodedError(
     "restored_copy_not_readable",
     "could not connect to the restored copy: hot standby cannot begin while a transaction with more than 64 " +
-      "subtransactions is open. The copy can still be committed",
-    { hint: "to inspect one, choose a target before or well after that transaction" },
+      "subtransactions is open, and no superuser of the sidecar can log in during a lockout. The copy can still be committed",
+    { hint: "to inspect one, choose a target before or well after that transaction or lockout" },
   );
 }
 
