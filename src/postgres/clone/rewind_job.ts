@@ -77,7 +77,7 @@ export async function rewind(options: RewindOptions): Promise<void> {
   if (state !== "shut down" && state !== "shut down in recovery")
     throw new Error(`could not rewind: PostgreSQL was not shut down cleanly (state ${JSON.stringify(state)})`);
   // This node has no tablespaces, so any on the source are new. pg_rewind would write to their paths on the source.
-  const sourceState = await checkSource(options.source, term);
+  const sourceState = await checkSource(options.source, term, start.binaries.major);
   if (sourceState.has_tablespaces)
     throw new Error("could not rewind: a tablespace was created on the source after this node diverged");
   // pg_rewind refuses too, but only after the marker has invalidated this directory.
@@ -135,6 +135,7 @@ const SOURCE_CHECKPOINT = `
 async function checkSource(
   { address, credentials, replicationUser, name }: Source,
   term: Term,
+  major: number,
 ): Promise<SourceCheckpointRow & { readonly address: ServerAddress }> {
   const { client, address: reached } = await connectRemote(
     address,
@@ -144,7 +145,7 @@ async function checkSource(
         database: "postgres",
         user: replicationUser,
         application_name: name,
-        options: roleOptions(),
+        options: roleOptions({}, major),
         password: credentials.replicationPassword,
         connectionTimeoutMillis: CONNECT_TIMEOUT_S * 1_000,
         query_timeout: CONNECT_TIMEOUT_S * 1_000,
@@ -173,6 +174,8 @@ async function runPgRewind({ source, start, signal, onProgress, logLine }: Rewin
     user: replicationUser,
     dbname: "postgres",
     application_name: name,
+    // The session is idle while pg_rewind reads local files. It disables the other timeouts itself.
+    options: roleOptions({}, start.binaries.major),
     connect_timeout: String(CONNECT_TIMEOUT_S),
     ...TCP_KEEPALIVES,
     ...scramOnly(start.binaries.major),
@@ -220,7 +223,11 @@ async function runPgRewind({ source, start, signal, onProgress, logLine }: Rewin
 async function recoverUntilConsistent({ self, term, source, start, startReceiving }: RewindOptions): Promise<void> {
   const { address, credentials, replicationUser, name } = source;
   const finished = new AbortController();
-  const watching = watchSource(source, term, finished.signal, () => fence({ dataDir: start.dataDir }));
+  const watching = watchSource(
+    () => checkSource(source, term, start.binaries.major),
+    finished.signal,
+    () => fence({ dataDir: start.dataDir }),
+  );
   try {
     await startReceiving({
       primary_conninfo: conninfo({
@@ -242,15 +249,14 @@ async function recoverUntilConsistent({ self, term, source, start, startReceivin
 }
 
 async function watchSource(
-  source: Source,
-  term: Term,
+  check: () => Promise<unknown>,
   finished: AbortSignal,
   onSourceLost: () => Promise<unknown>,
 ): Promise<void> {
   for (let failures = 0; !finished.aborted; ) {
     await delay(SOURCE_CHECK_INTERVAL_MS, undefined, { signal: finished }).catch(() => undefined);
     if (finished.aborted) return;
-    const isLeader = await checkSource(source, term).then(
+    const isLeader = await check().then(
       () => true,
       () => false,
     );

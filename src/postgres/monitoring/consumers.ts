@@ -74,6 +74,7 @@ export class Consumers {
       replicationUser: start.hba.replicationUser,
       credentials: () => credentials.current(),
       name: `${self} reads slots`,
+      major: () => start.binaries.major,
     });
     shutdownSignal.addEventListener("abort", () => void this.close(), { once: true });
   }

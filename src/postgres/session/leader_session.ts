@@ -8,6 +8,8 @@ export interface LeaderSessionOptions {
   readonly replicationUser: string;
   readonly credentials: () => Credentials | null;
   readonly name: string;
+  /** The major version of this node, and so of its leader. */
+  readonly major: () => number;
 }
 
 const TIMEOUT_MS = 5_000;
@@ -50,7 +52,7 @@ export class LeaderSession {
     const { open } = this;
     if (open !== null && sameServerAddress(open.address, address)) return open.client;
     await this.close();
-    const { replicationUser, credentials, name } = this.options;
+    const { replicationUser, credentials, name, major } = this.options;
     const known = credentials();
     if (known === null) throw new Error("this node has not received the replication password yet");
     const { client } = await connectRemote(
@@ -62,7 +64,7 @@ export class LeaderSession {
           user: replicationUser,
           application_name: name,
           // Without it, the backend of a query that waits for a lock would outlive its connection.
-          options: roleOptions({ statement_timeout: String(TIMEOUT_MS) }),
+          options: roleOptions({ statement_timeout: String(TIMEOUT_MS) }, major()),
           password: known.replicationPassword,
           query_timeout: TIMEOUT_MS,
         }),

@@ -5,6 +5,7 @@ import { ADOPTION_FACTS, type AdoptionFactsRow } from "../../../../src/features/
 import { addressesOf, openSession } from "../../../../src/features/feed/sessions.js";
 import { destroyClient } from "../../../../src/postgres/session/destroy_client.js";
 import { LeaderSession } from "../../../../src/postgres/session/leader_session.js";
+import { MAJOR_MIN } from "../../../../src/postgres/versions.js";
 import { binaries, Instance, SUPERUSER } from "../../server_harness/instance.js";
 
 const TIMEOUTS = ["statement_timeout", "lock_timeout", "idle_session_timeout"];
@@ -53,7 +54,12 @@ describe("sessions on PostgreSQL", () => {
     for (const limit of TIMEOUTS) await query(`alter database postgres set ${limit} = 1`);
     const { host, port } = await query("reset all");
     const passwords = { superuserPassword: "", replicationPassword: "" };
-    const session = new LeaderSession({ replicationUser: SUPERUSER, credentials: () => passwords, name: "n2" });
+    const session = new LeaderSession({
+      replicationUser: SUPERUSER,
+      credentials: () => passwords,
+      name: "n2",
+      major: () => MAJOR_MIN,
+    });
     for (const limit of TIMEOUTS) {
       const own = limit === "statement_timeout" ? "5s" : "0";
       expect(await session.queryRow({ host, port }, `show ${limit}`, []), limit).toEqual({ [limit]: own });
