@@ -18,6 +18,9 @@ type DatabaseRow = {
 export interface ServerFacts {
   /** The role that initdb created. */
   readonly installUser: string;
+  readonly installUserCanLogIn: boolean;
+  /** Those of ALTER ROLE ALL SET, as an array in UTF-8 and hexadecimal digits. */
+  readonly settingsOfAllRoles: string | null;
   readonly databaseNames: readonly string[];
   /** The parameters that a temporary server needs in order to load the same libraries. */
   readonly settings: Readonly<Record<string, string>>;
@@ -35,6 +38,9 @@ const LOCKS_MIN = 256;
 
 const SERVER = `
   select (select rolname from pg_roles where oid = 10) as install_user,
+         (select rolcanlogin from pg_roles where oid = 10) as install_user_login,
+         (select encode(convert_to(setconfig::text, 'UTF8'), 'hex') from pg_db_role_setting
+           where setdatabase = 0 and setrole = 0) as settings_of_all_roles,
          array(select datname::text from pg_database where datallowconn and datconnlimit <> -2 order by oid) as databases,
          (select json_object_agg(name, setting) from pg_settings
            where name in ('shared_preload_libraries', 'dynamic_library_path', 'max_prepared_transactions', 'max_stack_depth',
@@ -43,7 +49,14 @@ const SERVER = `
          array(select 'slot ' || slot_name from pg_replication_slots where slot_type = 'logical' and not temporary
                union all select 'subscription ' || to_json(subname::text)::text from pg_subscription) as slots`;
 
-type ServerRow = { install_user: string; databases: string[]; settings: Record<string, string>; slots: string[] };
+type ServerRow = {
+  install_user: string;
+  install_user_login: boolean;
+  settings_of_all_roles: string | null;
+  databases: string[];
+  settings: Record<string, string>;
+  slots: string[];
+};
 
 /** A preloaded extension may read its own tables, so they are not listed. */
 const DATABASE = `
@@ -81,7 +94,14 @@ export async function readServerFacts(instance: Instance): Promise<ServerFacts> 
   // This path is the module of the old version.
   const libraries = commitGuard ? loaded.replace(libraryEntry(commitGuard), "").replace(/, $/, "") : loaded;
   const settings = { ...row.settings, shared_preload_libraries: libraries };
-  return { installUser: row.install_user, databaseNames: row.databases, settings, lostSlots: row.slots };
+  return {
+    installUser: row.install_user,
+    installUserCanLogIn: row.install_user_login,
+    settingsOfAllRoles: row.settings_of_all_roles,
+    databaseNames: row.databases,
+    settings,
+    lostSlots: row.slots,
+  };
 }
 
 export async function readInventory(instance: Instance): Promise<Inventory> {

@@ -1,6 +1,7 @@
 /** Runs pg_upgrade on a copy of the catalogs, and packs the result. It only reads the node's data directory. */
 import { mkdir, mkdtemp, readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
+import { escapeIdentifier } from "pg";
 import { checkDiskSpace, KEEP_FREE_BYTES } from "../../../../platform/disk_space.js";
 import { CodedError } from "../../../../platform/errors.js";
 import { MB } from "../../../../platform/format.js";
@@ -35,6 +36,11 @@ const LIVE_MARGIN_BYTES = 1n << 40n;
 const REMOVE_COLUMN_VERSIONS = `
   update pg_attribute set attoptions = (select array_agg(o) from unnest(attoptions) o where o !~ '^pg_attver=')
    where attoptions::text ~ 'pg_attver='`;
+
+/** pg_dumpall omits ALTER ROLE ALL SET. */
+const restoreSettingsOfAllRoles = (hex: string) => `
+  delete from pg_db_role_setting where setdatabase = 0 and setrole = 0;
+  insert into pg_db_role_setting values (0, 0, convert_from(decode('${hex}', 'hex'), 'UTF8')::text[])`;
 
 /** The part of the work that precedes the downtime. */
 export async function prepareBuild(start: SafeStartOptions, binaries: Binaries, inventory: Inventory): Promise<Build> {
@@ -85,10 +91,19 @@ export async function buildBundle(build: Build, isLive: boolean, signal: AbortSi
     await resetWal(old, ["-f", "-l", segmentName(segment, size)], signal);
   }
   for (const database of build.toUnversion) await runSingleUser(old, { database, sql: REMOVE_COLUMN_VERSIONS }, signal);
+  // pg_upgrade can log in only as this role. The node's own catalogs are not changed.
+  const setLogin = async (cluster: Installation, attribute: "login" | "nologin") => {
+    const sql = `alter role ${escapeIdentifier(inventory.installUser)} ${attribute}`;
+    if (!inventory.installUserCanLogIn) await runSingleUser(cluster, { sql }, signal);
+  };
+  await setLogin(old, "login");
   const warnings = await runPgUpgrade(
     { old, next, installUser: inventory.installUser, socketDir: socketDirFor(work) },
     signal,
   );
+  await setLogin(next, "nologin");
+  if (inventory.settingsOfAllRoles !== null)
+    await runSingleUser(next, { sql: restoreSettingsOfAllRoles(inventory.settingsOfAllRoles) }, signal);
   const wal = await continueHistory(next, dataDir, control, signal);
   const checkpoint = isLive ? null : describeCheckpoint(control);
   await writeBundle(bundle, next.dir, { checkpoint, ...(await listResult(build, relations, signal)) }, signal);

@@ -9,6 +9,7 @@ import { redactText } from "../../../../platform/telemetry/redact.js";
 import type { Binaries } from "../../../../postgres/binaries/binaries.js";
 import { applyChanges } from "../../../../postgres/data_directory/auto_conf.js";
 import { PRIVATE_CLUSTER_NAME } from "../../../../postgres/private_server/options.js";
+import { sqlOptions } from "../../../../postgres/session/startup_options.js";
 import { parametersFor } from "../../../../postgres/versions.js";
 import type { Inventory } from "../inventory.js";
 import { MAX_ORIGINS } from "./origins.js";
@@ -21,8 +22,15 @@ export interface Installation {
 const OUTPUT_CHARS = 1500;
 const JOBS_MAX = 8;
 
-function run({ binaries, dir }: Installation, name: string, args: readonly string[], signal: AbortSignal, input = "") {
-  const options = { cwd: dirname(dir), env: postgresEnvironment(process.env), processGroup: true, signal, input };
+function run(
+  { binaries, dir }: Installation,
+  name: string,
+  args: readonly string[],
+  signal: AbortSignal,
+  { input = "", variables = {} } = {},
+) {
+  const env = { ...postgresEnvironment(process.env), ...variables };
+  const options = { cwd: dirname(dir), env, processGroup: true, signal, input };
   return runProgram(join(binaries.binDir, name), args, options);
 }
 
@@ -47,7 +55,10 @@ export function runSingleUser(
   const all = { exit_on_error: "on", search_path: "pg_catalog", default_transaction_read_only: "off", ...settings };
   const options = Object.entries(all).flatMap(([name, value]) => ["-c", `${name}=${value}`]);
   const args = ["--single", "-D", cluster.dir, ...options, "--", database];
-  return requireSuccess("postgres", run(cluster, "postgres", args, signal, sql && `${sql.replaceAll("\n", " ")}\n`));
+  return requireSuccess(
+    "postgres",
+    run(cluster, "postgres", args, signal, { input: sql && `${sql.replaceAll("\n", " ")}\n` }),
+  );
 }
 
 /** Writes the configuration of a temporary server. The mode of its socket directory replaces a password. */
@@ -79,7 +90,9 @@ export async function runPgUpgrade({ old, next, installUser, socketDir }: PgUpgr
   const jobs = String(Math.min(JOBS_MAX, availableParallelism()));
   const clusters = ["-b", old.binaries.binDir, "-B", next.binaries.binDir, "-d", old.dir, "-D", next.dir];
   const args = ["--link", "--retain", "--no-sync", "-j", jobs, "-U", installUser, "-s", socketDir, ...clusters];
-  const { failure, stdout, stderr } = await run(next, "pg_upgrade", args, signal);
+  // pg_dump, pg_restore, psql and vacuumdb inherit this. The settings of roles and databases apply in both clusters.
+  const variables = { PGOPTIONS: sqlOptions(old.binaries.major, {}) };
+  const { failure, stdout, stderr } = await run(next, "pg_upgrade", args, signal, { variables });
   if (failure === null) return readWarnings(stdout, next.dir);
   const detail = await explainFailure(stdout + stderr, next.dir);
   throw new CodedError("pg_upgrade_failed", `pg_upgrade failed on a copy of the catalogs:\n${detail}`);

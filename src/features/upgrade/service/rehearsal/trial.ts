@@ -11,8 +11,8 @@ import type { Instance } from "../../../../postgres/server/instance.js";
 import { readStartErrors } from "../../../../postgres/server/log_files.js";
 import { spawnPostgres } from "../../../../postgres/server/process.js";
 import type { SafeStartOptions } from "../../../../postgres/server/start_options.js";
+import { LocalConnector } from "../../../../postgres/session/local_connector.js";
 import type { SqlRunner } from "../../../../postgres/session/runner.js";
-import { Session } from "../../../../postgres/session/session.js";
 import { makeSocketDir, socketDirFor } from "../../../../postgres/session/socket_dir.js";
 import { validateConfiguration } from "../../../../postgres/validation/validate_configuration.js";
 import type { OutdatedExtension } from "../../schema.js";
@@ -100,7 +100,8 @@ async function startTrialServer(
       `could not start PostgreSQL ${binaries.version}: ${await readStartErrors(staged, logFile, 0)}`,
     );
   const login = { socketDir, port: PRIVATE_PORT, superuser: server.installUser, major: binaries.major };
-  return (database: string) => Session.open({ ...login, database, connectTimeoutMs: CONNECT_TIMEOUT_MS });
+  const connector = new LocalConnector({ ...login, warn: () => undefined });
+  return (database: string) => connector.open({ database, connectTimeoutMs: CONNECT_TIMEOUT_MS });
 }
 
 async function compareCollations(session: SqlRunner, database: string, before: readonly CollationVersion[]) {
