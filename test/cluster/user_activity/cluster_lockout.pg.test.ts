@@ -95,6 +95,7 @@ async function expectOnlyOwnRoleRestored(cluster: TestCluster): Promise<void> {
 }
 
 describe("a sidecar whose role loses its privileges", () => {
+  // Follows postgres/roles/lockout_problems.ts: psql
   test(
     "is repaired in place, with or without a fallback, and otherwise by the printed statement",
     async (context) => {
