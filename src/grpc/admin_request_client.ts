@@ -26,7 +26,7 @@ const SILENCE_MIN_MS = 2_000;
 /** The TLS handshake needs time too. */
 const CONNECT_MIN_MS = 3_000;
 
-/** If `ok` is false, it is unknown whether the request was executed. */
+/** If `ok` is false and the request was not `denied`, it is unknown whether the request was executed. */
 export type AdminRequestReply<T> =
   | { readonly ok: true; readonly result: T }
   | ({ readonly ok: false } & Omit<Failure, "kind">);
@@ -62,7 +62,8 @@ export async function sendAdminRequest<Q, A>(
       clearTimeout(connecting);
       signal?.removeEventListener("abort", cancel);
       channel.close();
-      if (!reply.ok) return resolve({ ok: false, reason: reply.reason, unimplemented: reply.unimplemented });
+      if (!reply.ok)
+        return resolve({ ok: false, reason: reply.reason, unimplemented: reply.unimplemented, denied: reply.denied });
       const decoded = response.decode(reply.bytes);
       if (!decoded.ok) return resolve(decoded);
       const reason = checkCompatibility(decoded.value.envelope, local);

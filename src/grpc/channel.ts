@@ -114,6 +114,8 @@ export interface Failure {
   readonly reason: string;
   /** The server does not implement the RPC: it runs an older version, or is not a sidecar. */
   readonly unimplemented?: true | undefined;
+  /** The client may not send this request, so it was not executed. Sidecars before 0.7.0 do not report this. */
+  readonly denied?: true | undefined;
 }
 
 const UNIMPLEMENTED_MESSAGE = "request not supported: the server runs an older Quorate version or is not a sidecar";
@@ -124,6 +126,8 @@ export function failure(code: status | undefined, details: string | undefined): 
   switch (code) {
     case status.FAILED_PRECONDITION:
       return { kind: "refused", reason: detail };
+    case status.PERMISSION_DENIED:
+      return { kind: "refused", reason: detail, denied: true };
     case status.UNAUTHENTICATED:
       return { kind: "untrusted", reason: detail };
     case status.DEADLINE_EXCEEDED:

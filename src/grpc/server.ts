@@ -275,8 +275,8 @@ export class PeerServer {
       const decoded = read(call.request);
       if (!decoded.ok) return answer({ code: status.INVALID_ARGUMENT, details: decoded.reason });
       const { envelope, body } = decoded.value;
-      const reason = this.checkAdminRequest(call, envelope, "cluster");
-      if (reason !== undefined) return answer({ code: status.FAILED_PRECONDITION, details: reason });
+      const fault = this.checkAdminRequest(call, envelope, "cluster");
+      if (fault !== undefined) return answer(fault);
       this.registerCall(call, answer, (id) => body(this.options.deliver, id));
     };
   }
@@ -292,8 +292,8 @@ export class PeerServer {
       const decoded = request.decode(call.request);
       if (!decoded.ok) return answer({ code: status.INVALID_ARGUMENT, details: decoded.reason });
       const { envelope, body } = decoded.value;
-      const reason = this.checkAdminRequest(call, envelope, scope, admits && ((node) => admits(node, body)));
-      if (reason !== undefined) return answer({ code: status.FAILED_PRECONDITION, details: reason });
+      const fault = this.checkAdminRequest(call, envelope, scope, admits && ((node) => admits(node, body)));
+      if (fault !== undefined) return answer(fault);
       try {
         answer(null, response.encode(this.envelope(), await execute(body)));
       } catch (error) {
@@ -309,12 +309,14 @@ export class PeerServer {
     envelope: Envelope,
     scope: Scope,
     admits?: (node: NodeId) => boolean,
-  ): string | undefined {
+  ): RpcError | undefined {
     const { identity, self } = this.options;
     const wrongRecipient = envelope.to !== self ? checkRecipient(envelope, self) : undefined;
-    const denied = () =>
+    const mismatch = checkCompatibility(envelope, identity) ?? wrongRecipient;
+    if (mismatch !== undefined) return { code: status.FAILED_PRECONDITION, details: mismatch };
+    const details =
       scope === "reader" ? this.authorizer.checkReader(call) : this.authorizer.checkAdmin(call, scope, admits);
-    return checkCompatibility(envelope, identity) ?? wrongRecipient ?? denied();
+    return details === undefined ? undefined : { code: status.PERMISSION_DENIED, details };
   }
 
   private registerCall(

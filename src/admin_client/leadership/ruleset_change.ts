@@ -105,7 +105,10 @@ async function sendWithProgress(
     to,
     cause,
     send: (signal) => send({ ...to, deadlineMs: waitMs + RESPONSE_MARGIN_MS }, signal),
-  }).finally(() => finished.abort());
+  });
+  // A rejection is returned below.
+  const finish = () => finished.abort();
+  reply.then(finish, finish);
   const print = progressPrinter(stderrLines(context));
   while (!finished.signal.aborted) {
     await abortableSleep(POLL_INTERVAL_MS, finished.signal);

@@ -32,7 +32,10 @@ export interface InterruptibleRequest<T> {
   readonly send: (signal: AbortSignal) => Promise<AdminRequestReply<T>>;
 }
 
-/** Returns null on Ctrl-C, after printing the result of the cancellation. A second Ctrl-C exits immediately. */
+/**
+ * Returns null on Ctrl-C, after printing the result of the cancellation. A second Ctrl-C exits immediately.
+ * @throws CommandFailed if the client may not send the request.
+ */
 export async function sendInterruptibly<T>(request: InterruptibleRequest<T>): Promise<AdminRequestReply<T> | null> {
   const { context, send } = request;
   const finished = new AbortController();
@@ -40,6 +43,12 @@ export async function sendInterruptibly<T>(request: InterruptibleRequest<T>): Pr
   const first = await withInterrupt(context, (signal) => Promise.race([reply, once(signal, "abort").then(() => null)]));
   if (first === null) await cancelRequest(request, reply);
   finished.abort();
+  if (first?.ok === false && first.denied)
+    throw new CommandFailed(
+      EXIT.refused,
+      "permission_denied",
+      `${request.to.id} rejected the request: ${first.reason}`,
+    );
   return first;
 }
 
