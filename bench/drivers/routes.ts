@@ -2,11 +2,11 @@
 import { chmod, copyFile, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { parseDocument } from "yaml";
+import { tlsPathsIn } from "../../src/features/installation/layout.js";
 import { hostsFile, prepareBouncer } from "../../src/local_cluster/pgbouncer.js";
 import { quorateCommand } from "../../src/local_cluster/sidecars.js";
 import { until } from "../../src/local_cluster/waiting.js";
 import { chooseOsUser } from "../../src/platform/os_user.js";
-import { tlsFilesIn } from "../../test/cluster/features/regions/harness/region_examples.js";
 import { haproxySection, keepalivedConfig, VIRTUAL_IP_CHECK } from "../../tools/reference/proxy_configs.js";
 import { type Build, commandOf } from "../build.js";
 import { ROLE } from "../rto/clients.js";
@@ -61,7 +61,7 @@ async function startPooler({ cluster, services, addHost, signal, build }: Site):
   const quorate = commandOf(build?.program ?? quorateCommand());
   let [config, settings] = [cluster.home.config, "listen_addr = *\n"];
   if (cluster.tls !== null) {
-    const tls = tlsFilesIn(directory);
+    const tls = tlsPathsIn(directory);
     await host.run(...quorate, "tls", "init", "--pooler", "-c", config);
     await host.run(
       "install",

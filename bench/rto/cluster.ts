@@ -5,6 +5,7 @@ import { cp, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type pg from "pg";
 import { stringify } from "yaml";
+import { tlsPathsIn } from "../../src/features/installation/layout.js";
 import { destroyLocalCluster } from "../../src/local_cluster/cleanup.js";
 import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../../src/local_cluster/client.js";
 import { type ClusterPaths, createClusterDir } from "../../src/local_cluster/cluster_dir.js";
@@ -21,7 +22,6 @@ import { logFile, logTail, quorateCommand } from "../../src/local_cluster/sideca
 import { until } from "../../src/local_cluster/waiting.js";
 import { readMaterial, type TlsMaterial } from "../../src/platform/tls/material.js";
 import { releaseSharedMemory } from "../../src/postgres/server/fence.js";
-import { tlsFilesIn } from "../../test/cluster/features/regions/harness/region_examples.js";
 import { killAll, listNode } from "../../test/cluster/harness/processes.js";
 import type { Bench } from "../bench.js";
 import { commandOf } from "../build.js";
@@ -107,7 +107,7 @@ export class NamespaceCluster<N extends Node = Node> {
   }
 
   certificateOf(holder: "admin" | "pooler" | `nodes/${string}`) {
-    return tlsFilesIn(join(this.home.dir, "quorate-tls", holder));
+    return tlsPathsIn(join(this.home.dir, "quorate-tls", holder));
   }
 
   node(id: string): N {

@@ -2,6 +2,7 @@ import { join } from "node:path";
 import { Document } from "yaml";
 import { type Policy, plainCopyCount, policyText } from "../core/ruleset/policy.js";
 import { readPolicy } from "../core/ruleset/read_policy.js";
+import { TLS_DIR, tlsPathsIn } from "../features/installation/layout.js";
 import type { ClusterPaths } from "./cluster_dir.js";
 
 /** With such a policy the nodes are spread over three zones, and the demo kills one zone. */
@@ -60,6 +61,8 @@ export interface ClusterPlan {
   readonly commitGuard?: boolean | undefined;
   /** `rejoin.max_rate`, if not the default. */
   readonly maxRate?: string;
+  /** Gives each node the certificate that `quorate tls init` creates for it beside the file. */
+  readonly tls?: boolean;
   /** Further top-level sections, such as `backup`. */
   readonly sections?: Readonly<Record<string, unknown>>;
   /** Null selects the first PostgreSQL installation found. */
@@ -120,6 +123,7 @@ export function configText(plan: ClusterPlan): string {
       // The YAML library omits undefined values.
       labels: zone === undefined && region === undefined ? undefined : { zone, region },
       witness,
+      tls: plan.tls ? tlsPathsIn(join(TLS_DIR, "nodes", id)) : undefined,
       ...keys,
     },
   ]);

@@ -19,6 +19,7 @@ async function renameNodes(cluster: TestCluster, ids: readonly string[]): Promis
   });
   cluster.plan = { ...cluster.plan, nodes };
   await writeFile(cluster.home.config, configText(cluster.plan));
+  await cluster.issueCertificates();
 }
 
 test("node names with uppercase letters, `_` and `.` work in bootstrap, failover, rejoin and switchover", async (context) => {

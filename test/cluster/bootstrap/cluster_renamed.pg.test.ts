@@ -11,7 +11,11 @@ async function createClusterWithNamedDirs(context: Parameters<typeof dedicatedCl
   // A sidecar searches the parent directory for its data, and must not find the stopped nodes of other tests there.
   const parent = await tempDir();
   await chmod(parent, 0o755);
-  const cluster = await dedicatedCluster(context, await TestCluster.create(3, {}, undefined, join(parent, "shop")));
+  // A certificate contains both names, so with TLS a renamed node would not start at all.
+  const cluster = await dedicatedCluster(
+    context,
+    await TestCluster.create(3, { tls: false }, undefined, join(parent, "shop")),
+  );
   cluster.plan = { ...cluster.plan, cluster: basename(cluster.home.dir) };
   await writeFile(cluster.home.config, configText(cluster.plan));
   // The mode that the sidecar uses under /var/lib.

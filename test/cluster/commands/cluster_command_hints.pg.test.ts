@@ -10,6 +10,7 @@ import { writeJsonFile } from "../../../src/platform/json_file.js";
 import { shellQuote } from "../../../src/platform/shell_quote.js";
 import { configBaselinePath } from "../../../src/postgres/validation/config_baseline.js";
 import { RECOVERY_MARKER } from "../../../src/sidecar/state_files/stored_state.js";
+import { errorCode } from "../../unit/cli/cli_run.js";
 import { HEAL_MS } from "../harness/cluster.js";
 import { followHint, followReinit, paste, untilAdvised, untilHint, untilRepaired } from "../harness/hints.js";
 import { sharedCluster } from "../harness/scenarios.js";
@@ -133,6 +134,11 @@ describe("leadership", () => {
   test("a node that is no member", async () => {
     const { cluster, standby } = await roles();
     await run(`remove ${standby} --yes`);
+    cluster.runCommandsOn(standby);
+    const onRemoved = await paste(cluster, `quorate join ${standby}`);
+    cluster.runCommandsOn(null);
+    expect([onRemoved.code, errorCode(onRemoved)]).toEqual([4, "permission_denied"]);
+    await cluster.status();
     await followStatus(`quorate join ${standby}`);
     expect((await untilRepaired(cluster, "members_ignored")).ruleset?.cohort).toContain(standby);
   });

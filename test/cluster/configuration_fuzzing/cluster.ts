@@ -66,6 +66,7 @@ export class WorldCluster {
       return { ...node, id, dataDir: join(tested.home.dir, id) };
     });
     tested.plan = { ...tested.plan, nodes: named };
+    await tested.issueCertificates();
     const created = new WorldCluster(tested, world, root, socketDir, archive);
     await created.configure({});
     return created;

@@ -38,7 +38,7 @@ test("a partition of the test network outlasts the fallback to a peer's advertis
   // Without the bootstrap node, no PostgreSQL server is started.
   for (const id of ["n2", "n3"]) cluster.start(id);
   const isReachable = async () => {
-    const status = await fetchClusterStatus({ ...cluster.plan, nodes: [cluster.node("n2")] }, null);
+    const status = await fetchClusterStatus({ ...cluster.plan, nodes: [cluster.node("n2")] }, cluster.adminTls);
     return status?.nodes.find(({ id }) => id === "n3")?.reachable;
   };
   await waitFor("n2 to reach n3", HEAL_MS, async () => (await isReachable()) === true);

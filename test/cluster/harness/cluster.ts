@@ -17,6 +17,7 @@ import { freePorts } from "../../../src/local_cluster/free_ports.js";
 import {
   type ClusterPlan,
   configText,
+  dataNodes,
   HOST,
   LOW_MEMORY_SETTINGS,
   type NodePlan,
@@ -34,6 +35,7 @@ import { type CommandResult, quorate } from "./command.js";
 import { formatLogTail, type LogEntry, lastWarnings, readLog, readPlainLines } from "./log_reader.js";
 import { killAll, killOne, listNode, listPostgresOf } from "./processes.js";
 import { TEST_TIMINGS } from "./timings.js";
+import { ADMINISTRATOR, Certificates } from "./tls.js";
 import { waitForValue } from "./waiting.js";
 
 /** Adds properties such as labels to the planned nodes, which have only names and ports. */
@@ -47,7 +49,10 @@ const STATUS_INTERVAL_MS = 200;
 const LOG_TAIL_LINES = 80;
 const PLAIN_TAIL_LINES = 10;
 
-/** A cluster in a temporary directory, with real sidecars (the built command) and real PostgreSQL servers. */
+/**
+ * A cluster in a temporary directory, with real sidecars (the built command) and real PostgreSQL servers. It has TLS
+ * unless the plan has `tls: false`, and commands present the certificate of a running data member, as on its host.
+ */
 export class TestCluster {
   readonly #sidecars = new Map<string, Sidecar>();
   /** Configuration files of nodes that reach the other nodes at different addresses. */
@@ -57,8 +62,15 @@ export class TestCluster {
   /** Wrapper scripts that start a node's sidecar in its own mount namespace. */
   readonly wrappers = new Map<string, string>();
 
-  /** The certificate for status requests, if the cluster has `tls`. */
+  /** The certificate for the harness's own requests, if the cluster has `tls`. */
   adminTls: TlsMaterial | null = null;
+  readonly certificates: Certificates;
+  /** Set by `runCommandsOn`. */
+  #commandHost: string | null = null;
+  /** As of the last status that had a ruleset. */
+  #members: readonly string[] | null = null;
+
+  #isDestroyed = false;
 
   /** Set by a test that destroys a quorum and forces an election, after which acknowledged commits may be missing. */
   losesCommits = false;
@@ -75,7 +87,9 @@ export class TestCluster {
   private constructor(
     readonly home: ClusterPaths,
     public plan: ClusterPlan,
-  ) {}
+  ) {
+    this.certificates = new Certificates(home.dir);
+  }
 
   /** Writes the configuration without starting a sidecar. */
   static async create(
@@ -93,12 +107,33 @@ export class TestCluster {
       nodes: customizeNodes(planNodes(home, nodes, ports)),
       policy: "majority",
       binDir,
+      tls: true,
       ...TEST_TIMINGS,
       ...overrides,
       settings: { ...LOW_MEMORY_SETTINGS, ...overrides.settings },
     };
     await writeFile(home.config, configText(plan));
-    return new TestCluster(home, plan);
+    const cluster = new TestCluster(home, plan);
+    await cluster.issueCertificates();
+    return cluster;
+  }
+
+  /** Creates the missing certificates. Call this after adding or renaming nodes in `plan`. */
+  async issueCertificates(): Promise<void> {
+    if (!this.plan.tls) return;
+    this.adminTls = await this.certificates.issue(this.plan);
+    this.#selectCertificate();
+  }
+
+  /**
+   * Makes commands present the certificate of this node or of `ADMINISTRATOR`, or by default with null.
+   * @returns the previous choice.
+   */
+  runCommandsOn(host: string | null): string | null {
+    const previous = this.#commandHost;
+    this.#commandHost = host;
+    this.#selectCertificate();
+    return previous;
   }
 
   /** Adds PostgreSQL settings. Call this before starting a sidecar. */
@@ -134,6 +169,7 @@ export class TestCluster {
     const named = this.plan.nodes.filter(({ id }) => !this.#homes.has(id));
     await writeFile(config, configText({ ...this.plan, nodes: named }));
     this.#homes.set(added.id, { ...this.home, config });
+    await this.issueCertificates();
     return added.id;
   }
 
@@ -165,6 +201,7 @@ export class TestCluster {
     const recording = this.entryPoints.has(id) ? [] : ["--record", this.recording(id)];
     const entryPoint = this.wrappers.get(id) ?? this.entryPointOf(id);
     this.#sidecars.set(id, startSidecar(home, id, [...recording, ...configArgs, ...extraArgs], entryPoint));
+    this.#selectCertificate();
   }
 
   entryPointOf(id: string): string {
@@ -274,8 +311,8 @@ export class TestCluster {
     return [formatLogTail(this.logs(), LOG_TAIL_LINES), ...plain].join("\n");
   }
 
-  status(): Promise<LocalStatus | null> {
-    return fetchClusterStatus(this.plan, this.adminTls);
+  async status(): Promise<LocalStatus | null> {
+    return this.#observe(await fetchClusterStatus(this.plan, this.adminTls));
   }
 
   /** Waits until the cluster status satisfies the predicate. Intermediate states are not checked. */
@@ -284,7 +321,7 @@ export class TestCluster {
     const describe = () => `${what}: ${describeProblem(last)}${this.#warnings()}`;
     return pollClusterStatus(this.plan, this.adminTls, (fetch) => {
       const matching = async () => {
-        last = await fetch();
+        last = this.#observe(await fetch());
         return last !== null && predicate(last) ? last : null;
       };
       return waitForValue(describe, HEAL_MS, matching, STATUS_INTERVAL_MS);
@@ -380,6 +417,7 @@ export class TestCluster {
 
   /** Removes all processes, shared memory and directories. The logs are copied to QUORATE_TEST_LOGS if that is set. */
   async destroy(): Promise<void> {
+    this.#isDestroyed = true;
     // Resume frozen processes so that they can exit.
     for (const id of this.ids) for (const entry of this.processesOf(id)) sendSignal(entry, "SIGCONT");
     const logCopyDir = process.env.QUORATE_TEST_LOGS;
@@ -387,6 +425,24 @@ export class TestCluster {
     for (const release of this.beforeRemoval) await release();
     expect(await destroyLocalCluster(this.home)).toEqual([]);
     expect(await stat(this.home.dir).catch(() => null)).toBeNull();
+  }
+
+  #observe(status: LocalStatus | null): LocalStatus | null {
+    this.#members = status?.ruleset?.cohort ?? this.#members;
+    this.#selectCertificate();
+    return status;
+  }
+
+  /** An operator stays on one host until it fails or leaves the cluster. */
+  #selectCertificate(): void {
+    if (!this.plan.tls || this.#isDestroyed) return;
+    const { certificates } = this;
+    const rank = ({ id, keys }: NodePlan) =>
+      (this.sidecarRuns(id) ? 4 : 0) +
+      ((this.#members?.includes(id) ?? keys?.observer !== true) ? 2 : 0) +
+      (id === certificates.selected ? 1 : 0);
+    const [best] = dataNodes(this.plan.nodes).toSorted((a, b) => rank(b) - rank(a));
+    certificates.select(this.#commandHost ?? best?.id ?? ADMINISTRATOR);
   }
 
   /** For the error of a failed wait, since CI may keep nothing else. */
@@ -410,6 +466,7 @@ export class TestCluster {
     const sidecar = this.#sidecars.get(id);
     const exit = await waitForValue(`the sidecar of ${id} to exit`, HEAL_MS, () => sidecar?.exit() ?? null);
     this.#sidecars.delete(id);
+    this.#selectCertificate();
     return exit;
   }
 }

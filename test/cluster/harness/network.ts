@@ -148,10 +148,11 @@ export class TestNetwork {
     }
   }
 
-  /** Runs `quorate` with this node's configuration, over this node's links. */
+  /** Runs `quorate` with this node's configuration and certificate, over this node's links. */
   async commandOn(id: string, args: readonly string[]): Promise<CommandResult> {
     const { cluster } = this;
     const entryPoint = cluster.wrappers.get(id) ?? cluster.entryPointOf(id);
+    const previousHost = cluster.runCommandsOn(id);
     const child = spawn(
       process.execPath,
       [entryPoint, ...args, "-c", cluster.configs.get(id) ?? cluster.configOf(id)],
@@ -163,6 +164,7 @@ export class TestNetwork {
       },
     );
     const [stdout, stderr] = await Promise.all([text(child.stdout), text(child.stderr), once(child, "close")]);
+    cluster.runCommandsOn(previousHost);
     return { code: child.exitCode, stdout, stderr };
   }
 

@@ -1,32 +1,83 @@
-import { readFile, writeFile } from "node:fs/promises";
+/** The certificates of a test cluster, in the layout of `quorate tls init`. */
+import { renameSync, rmSync, symlinkSync } from "node:fs";
+import { rename, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { expect } from "vitest";
-import { parseDocument } from "yaml";
-import { readMaterial } from "../../../src/platform/tls/material.js";
-import { tlsFilesIn } from "../features/regions/harness/region_examples.js";
-import type { TestCluster } from "./cluster.js";
-import { quorate } from "./command.js";
+import { CERTIFICATE_DAYS, certificateNames, TLS_DIR, tlsPathsIn } from "../../../src/features/installation/layout.js";
+import { type ClusterPlan, HOST } from "../../../src/local_cluster/plan.js";
+import { identityDir, writeCertificateDir } from "../../../src/platform/tls/certificate_dir.js";
+import type { Identity } from "../../../src/platform/tls/identity.js";
+import { readMaterial, type TlsMaterial } from "../../../src/platform/tls/material.js";
 
-/** Configures each node with the certificate directory that `tls init` creates for it on this machine. */
-export async function configureTls(cluster: TestCluster): Promise<void> {
-  const { config } = cluster.home;
-  const document = parseDocument(await readFile(config, "utf8"));
-  for (const id of cluster.ids) document.setIn(["nodes", id, "tls"], tlsFilesIn(`quorate-tls/nodes/${id}`));
-  await writeFile(config, document.toString());
-}
+/** Stands for the administrator's machine where a node is expected. It is not a valid node name. */
+export const ADMINISTRATOR = "(administrator)";
 
-/** Also creates the certificates. Call this after `configure`, and before starting a sidecar. */
-export async function enableTls(cluster: TestCluster): Promise<void> {
-  await configureTls(cluster);
-  await createCertificates(cluster);
-}
+/**
+ * All hosts share one directory here, and a command prefers `quorate-tls/admin` to the certificate of any node. That
+ * path is therefore a link to the certificate of the host on which commands are to run.
+ */
+export class Certificates {
+  readonly #dir: string;
+  #selected: string | null = null;
 
-/** Runs `tls init` for a cluster whose configuration names the certificate files. */
-export async function createCertificates(cluster: TestCluster): Promise<void> {
-  const { code, stderr } = await quorate(["tls", "init", "-c", cluster.home.config]);
-  expect(code, stderr).toBe(0);
-  const expected = { cluster: cluster.plan.cluster, node: null, nowMs: Date.now() };
-  const read = await readMaterial(tlsFilesIn(join(cluster.home.dir, "quorate-tls", "admin")), expected);
-  if (read.kind === "refused") throw new Error(JSON.stringify(read.problems));
-  cluster.adminTls = read.material;
+  constructor(homeDir: string) {
+    this.#dir = join(homeDir, TLS_DIR);
+  }
+
+  /** Creates the CA and the nodes' certificates where they are missing. @returns a new one for the administrator. */
+  async issue({ cluster, nodes }: ClusterPlan): Promise<TlsMaterial> {
+    const members = nodes.map(({ id, witness = false }) => ({
+      identity: { kind: "node", node: id } as const,
+      hosts: certificateNames({ host: HOST, witness }),
+    }));
+    const admin = this.#directoryOf(ADMINISTRATOR);
+    this.#selected = null;
+    for (const path of [this.#link, admin]) await rm(path, { recursive: true, force: true });
+    await this.#write(cluster, [...members, { identity: { kind: "admin" }, hosts: [] }]);
+    await rename(this.#link, admin);
+    const read = await readMaterial(tlsPathsIn(admin), { cluster, node: null, nowMs: Date.now() });
+    if (read.kind === "refused") throw new Error(JSON.stringify(read.problems));
+    return read.material;
+  }
+
+  /** @returns the directory of the certificate. */
+  async issueForPooler({ cluster }: ClusterPlan): Promise<string> {
+    const identity = { kind: "pooler" } as const;
+    await this.#write(cluster, [{ identity, hosts: [] }]);
+    return identityDir(this.#dir, identity);
+  }
+
+  /** The node, or `ADMINISTRATOR`, whose certificate the commands present. */
+  get selected(): string | null {
+    return this.#selected;
+  }
+
+  select(host: string): void {
+    if (host === this.#selected) return;
+    const next = `${this.#link}.new`;
+    rmSync(next, { force: true });
+    symlinkSync(this.#directoryOf(host), next);
+    renameSync(next, this.#link);
+    this.#selected = host;
+  }
+
+  get #link(): string {
+    return identityDir(this.#dir, { kind: "admin" });
+  }
+
+  #directoryOf(host: string): string {
+    return host === ADMINISTRATOR
+      ? join(this.#dir, "administrator")
+      : identityDir(this.#dir, { kind: "node", node: host });
+  }
+
+  #write(cluster: string, members: readonly { identity: Identity; hosts: readonly string[] }[]): Promise<unknown> {
+    return writeCertificateDir({
+      dir: this.#dir,
+      cluster,
+      members,
+      renew: false,
+      days: CERTIFICATE_DAYS,
+      nowMs: Date.now(),
+    });
+  }
 }

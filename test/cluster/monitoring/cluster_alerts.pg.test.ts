@@ -15,7 +15,6 @@ import { quorate } from "../harness/command.js";
 import { commandIn, NEEDS_PSQL, paste } from "../harness/hints.js";
 import { untilProblem } from "../harness/recurring_faults.js";
 import { dedicatedCluster, sharedCluster } from "../harness/scenarios.js";
-import { enableTls } from "../harness/tls.js";
 import { testUser } from "../server_harness/instance.js";
 
 const eventually = <T>(read: () => Promise<T>) => expect.poll(read, { timeout: HEAL_MS, interval: 500 });
@@ -133,7 +132,6 @@ describe("a cluster", NEEDS_PROMTOOL, () => {
 
 test("certificates are announced until they are renewed", NEEDS_PROMTOOL, async (context) => {
   const cluster = await dedicatedCluster(context);
-  await enableTls(cluster);
   cluster.startAll();
   const [id = ""] = cluster.others(await cluster.leader());
   const dir = join(cluster.home.dir, "quorate-tls");

@@ -7,7 +7,6 @@ import { backupJob } from "../features/backup/harness/backup_commands.js";
 import { addRepository, needsRepository } from "../features/backup/harness/backup_repository.js";
 import { HEAL_MS, TestCluster } from "../harness/cluster.js";
 import { dedicatedCluster } from "../harness/scenarios.js";
-import { enableTls } from "../harness/tls.js";
 import { waitFor } from "../harness/waiting.js";
 
 /** The checks whose last success is at least this old. */
@@ -25,7 +24,6 @@ test("every check succeeds with TLS, automatic reload and a delayed standby", { 
   document.setIn(["nodes", "n3", "observer"], true);
   document.setIn(["nodes", "n3", "postgres", "settings", "recovery_min_apply_delay"], "1h");
   await writeFile(cluster.home.config, document.toString());
-  await enableTls(cluster);
   cluster.startAll();
   await cluster.untilStatus("both standbys", ({ nodes }) => nodes.filter(({ streaming }) => streaming).length === 2);
   await cluster.queryValue(await cluster.leader(), "create table t ()");

@@ -22,6 +22,8 @@ export async function createYearCluster(): Promise<YearCluster> {
   const tested = await TestCluster.create(3, {
     ...DEFAULT_TIMINGS,
     cluster: "year",
+    // `configure` enables it with `quorate tls init`, which the scenarios also use for renewals.
+    tls: false,
     password: PASSWORD,
     settings: SETTINGS,
   });

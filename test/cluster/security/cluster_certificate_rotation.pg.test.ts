@@ -11,7 +11,7 @@ import { expect, test } from "vitest";
 import { statusShape } from "../../../src/json_output/schemas.js";
 import { cli } from "../../unit/cli/cli_run.js";
 import { MockApi } from "../../unit/features/kubernetes/mock_api.js";
-import { HEAL_MS, type TestCluster } from "../harness/cluster.js";
+import { HEAL_MS, TestCluster } from "../harness/cluster.js";
 import { quorate } from "../harness/command.js";
 import { dedicatedCluster } from "../harness/scenarios.js";
 import { waitFor, waitForValue } from "../harness/waiting.js";
@@ -70,7 +70,7 @@ async function startWithSecret(cluster: TestCluster) {
 }
 
 test("nodes share one certificate, and every server presents its replacement without a restart", async (context) => {
-  const cluster = await dedicatedCluster(context);
+  const cluster = await dedicatedCluster(context, await TestCluster.create(3, { tls: false }));
   const { volume, first, renew } = await startWithSecret(cluster);
   const run = (...args: string[]) => quorate([...args, "-c", cluster.home.config]);
   const untilStatus = (exitCode: number) =>

@@ -17,7 +17,6 @@ import { runJson } from "../features/restore/harness/restore_commit.js";
 import { HEAL_MS, TestCluster } from "../harness/cluster.js";
 import { runHaproxy, runUntilTestEnds } from "../harness/haproxy.js";
 import { dedicatedCluster } from "../harness/scenarios.js";
-import { enableTls } from "../harness/tls.js";
 import { waitFor, waitForValue } from "../harness/waiting.js";
 
 /** Longer than HAProxy needs to close the sessions of a node that fails its checks. */
@@ -78,7 +77,6 @@ test("sessions survive the change to HTTPS, renewals and a sidecar restart", {
   timeout: 3 * HEAL_MS,
 }, async (context) => {
   const cluster = await dedicatedCluster(context, await TestCluster.create());
-  await enableTls(cluster);
   cluster.startAll();
   const leader = await cluster.leader();
   const [{ httpPort }, { dir }] = [cluster.node(leader), cluster.home];

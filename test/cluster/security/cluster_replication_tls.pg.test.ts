@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { expect, type TestContext, test, vi } from "vitest";
 import { statusShape } from "../../../src/json_output/schemas.js";
 import { connect, disconnect } from "../../../src/local_cluster/client.js";
-import { HOST, withLastAsWitness } from "../../../src/local_cluster/plan.js";
+import { type ClusterPlan, HOST, withLastAsWitness } from "../../../src/local_cluster/plan.js";
 import { identifySystem } from "../../../src/postgres/replication/connection.js";
 import { firstSkip, skipUnless } from "../../support/runner/skip.js";
 import { authority, DAY_MS, material, node } from "../../unit/grpc/certificates.js";
@@ -15,8 +15,6 @@ import { quorate } from "../harness/command.js";
 import { REMOVES_FILE } from "../harness/diverge.js";
 import { buildReleased, needsReleasedSidecars } from "../harness/released.js";
 import { dedicatedCluster, loadOn } from "../harness/scenarios.js";
-import { TEST_TIMINGS } from "../harness/timings.js";
-import { enableTls } from "../harness/tls.js";
 import { waitFor } from "../harness/waiting.js";
 import { testUser } from "../server_harness/instance.js";
 
@@ -112,12 +110,11 @@ async function captureAllPaths(cluster: TestCluster): Promise<Record<string, boo
 const everyPath = (isShown: boolean) =>
   Object.fromEntries(["streaming", "to a witness", "from a witness", "rewind", "clone"].map((path) => [path, isShown]));
 
-const withWitness = async (context: TestContext, detect: string = TEST_TIMINGS.detect) =>
-  dedicatedCluster(context, await TestCluster.create(3, { detect }, withLastAsWitness));
+const withWitness = async (context: TestContext, plan: Partial<ClusterPlan> = {}) =>
+  dedicatedCluster(context, await TestCluster.create(3, plan, withLastAsWitness));
 
 test("with tls, no packet shows table contents", { ...NEEDS_CAPTURE, tags: ["gate"] }, async (context) => {
   const cluster = await withWitness(context);
-  await enableTls(cluster);
   expect(await captureAllPaths(cluster)).toEqual(everyPath(false));
   const { nodes } = await untilOffers(
     cluster,
@@ -128,7 +125,7 @@ test("with tls, no packet shows table contents", { ...NEEDS_CAPTURE, tags: ["gat
 });
 
 test("without tls, the same captures show table contents", NEEDS_CAPTURE, async (context) => {
-  expect(await captureAllPaths(await withWitness(context))).toEqual(everyPath(true));
+  expect(await captureAllPaths(await withWitness(context, { tls: false }))).toEqual(everyPath(true));
 });
 
 test(
@@ -137,8 +134,7 @@ test(
   async (context) => {
     const released = await buildReleased("ae7a391f");
     // On a busy machine a restart of a sidecar can take longer than the default timeout.
-    const cluster = await withWitness(context, "10s");
-    await enableTls(cluster);
+    const cluster = await withWitness(context, { detect: "10s" });
     for (const id of cluster.ids) cluster.entryPoints.set(id, released);
     cluster.startAll();
     const { leader, term } = await cluster.untilHealthy();
@@ -182,7 +178,6 @@ test(
 
 test("nodes follow a renewal, the user's certificate and `ssl = off`, and refuse an unannounced certificate", async (context) => {
   const cluster = await dedicatedCluster(context, await TestCluster.create(3, { detect: "30s" }));
-  await enableTls(cluster);
   cluster.startAll();
   const { leader } = await cluster.untilHealthy();
   const [follower = ""] = cluster.others(leader);
@@ -229,7 +224,6 @@ test("nodes follow a renewal, the user's certificate and `ssl = off`, and refuse
 
 test("a cluster whose certificates have expired still fails over, encrypted", async (context) => {
   const cluster = await dedicatedCluster(context);
-  await enableTls(cluster);
   cluster.startAll();
   await cluster.untilHealthy();
   const dir = join(cluster.home.dir, "quorate-tls");
@@ -259,7 +253,6 @@ test("a cluster whose certificates have expired still fails over, encrypted", as
 
 test("a server that rejects the default TLS settings runs without them", async (context) => {
   const cluster = await dedicatedCluster(context);
-  await enableTls(cluster);
   cluster.startAll();
   const [id = ""] = cluster.others(await cluster.leader());
   // PostgreSQL rejects `ssl = on` if it cannot read its certificate, as it does in a build without SSL.

@@ -1,14 +1,14 @@
 /** @module-tag gate */
-import { readFile } from "node:fs/promises";
+import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { fetchStatus } from "../../../src/grpc/admin_client.js";
 import type { StatusJson } from "../../../src/json_output/schemas.js";
+import { configText } from "../../../src/local_cluster/plan.js";
 import { errorCode } from "../../unit/cli/cli_run.js";
-import { HEAL_MS, type TestCluster } from "../harness/cluster.js";
+import { HEAL_MS, TestCluster } from "../harness/cluster.js";
 import { quorate } from "../harness/command.js";
 import { dedicatedCluster } from "../harness/scenarios.js";
-import { configureTls } from "../harness/tls.js";
 import { waitFor, waitForValue } from "../harness/waiting.js";
 
 /** Compares terms, not leaders: a leader that lost its postmaster may recover in time to be reelected. */
@@ -23,8 +23,9 @@ async function untilHealthy(cluster: TestCluster, afterTerm = 0): Promise<Status
 }
 
 test("a cluster with mTLS fails over, renews certificates online and rejects a peer without a certificate", async (context) => {
-  const cluster = await dedicatedCluster(context);
-  await configureTls(cluster);
+  const cluster = await dedicatedCluster(context, await TestCluster.create(3, { tls: false }));
+  // Here `quorate tls init` creates the certificates, and the commands use the administrator's.
+  await writeFile(cluster.home.config, configText({ ...cluster.plan, tls: true }));
   const init = (...args: string[]) => quorate(["tls", "init", "-c", cluster.home.config, ...args]);
 
   // Without certificates no sidecar starts, and the error names the file and the command.

@@ -97,7 +97,7 @@ export class RoundsCluster {
     const leads = async () => {
       const { id, port } = cluster.node(await cluster.untilLeader());
       if (id === target) return true;
-      const to = { id, host: HOST, port, cluster: cluster.plan.cluster, deadlineMs: HEAL_MS, tls: null };
+      const to = { id, host: HOST, port, cluster: cluster.plan.cluster, deadlineMs: HEAL_MS, tls: cluster.adminTls };
       const request = { to: target, deadlineMs: HEAL_MS / 3, cause: "test" };
       reply = await sendAdminRequest(to, ADMIN_CALLS.switchover, request, AbortSignal.timeout(HEAL_MS));
       return false;

@@ -307,7 +307,9 @@ test("reports all blockers, survives interruptions, and leaves no slot when canc
   if (loaded.kind !== "loaded") throw new Error("invalid configuration");
   const { config } = loaded;
   const seal = { kind: "seal", checkpoint: await readFinalCheckpoint(file), assumeStopped: false } as const;
-  expect(await callJsonRpc({ config, tls: null }, config.nodes[0]!, SOURCE_RPC, seal, HEAL_MS)).toMatchObject({
+  expect(
+    await callJsonRpc({ config, tls: cluster.adminTls }, config.nodes[0]!, SOURCE_RPC, seal, HEAL_MS),
+  ).toMatchObject({
     result: { copy: { phase: "sealed" } },
   });
   await cluster.killNodes(["n1", "n2"]);

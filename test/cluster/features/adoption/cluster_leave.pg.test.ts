@@ -280,7 +280,7 @@ test("uninstall notices a resume while it runs, and an abandoned uninstall does 
   assert(state.kind === "ok");
   const notify = (term: number) =>
     notifyPeers(
-      { config, tls: null },
+      { config, tls: cluster.adminTls },
       { node: leader, incarnation: state.value.incarnation, term },
       expect.unreachable,
     );

@@ -10,7 +10,7 @@ import { configImportShape } from "../../../../src/features/adoption/schema.js";
 import { HOST, type NodePlan } from "../../../../src/local_cluster/plan.js";
 import { chownToUser, spawnIdentity } from "../../../../src/platform/os_user.js";
 import { clusterBinaries } from "../../harness/binaries.js";
-import type { TestCluster } from "../../harness/cluster.js";
+import { TestCluster } from "../../harness/cluster.js";
 import { quorate } from "../../harness/command.js";
 import { dedicatedCluster, loadOn } from "../../harness/scenarios.js";
 import { testUser } from "../../server_harness/instance.js";
@@ -40,7 +40,8 @@ for (const name of DIRECTORY === undefined ? [] : readdirSync(DIRECTORY).filter(
   });
 
 async function importAndFailOver(context: TestContext, file: string) {
-  const cluster = await dedicatedCluster(context);
+  // The import replaces the configuration file.
+  const cluster = await dedicatedCluster(context, await TestCluster.create(3, { tls: false }));
   await createOwnedDirectory(hostPath(cluster, ""));
   const files: string[] = [];
   for (const node of cluster.plan.nodes) files.push(await writeForThisHost(cluster, node, file));

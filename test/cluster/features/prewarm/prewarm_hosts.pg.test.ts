@@ -3,7 +3,6 @@ import type { StatusJson } from "../../../../src/json_output/schemas.js";
 import { HEAL_MS, TestCluster } from "../../harness/cluster.js";
 import { quorate } from "../../harness/command.js";
 import { dedicatedCluster } from "../../harness/scenarios.js";
-import { enableTls } from "../../harness/tls.js";
 import { Hosts, NEEDS_HOSTS } from "../../healthy/hosts.js";
 
 const POLL = { timeout: HEAL_MS, interval: 2_000 };
@@ -17,7 +16,6 @@ test(
       context,
       await TestCluster.create(3, { settings: { shared_buffers: "160MB" } }),
     );
-    await enableTls(cluster);
     const hosts = await Hosts.create(cluster);
     for (const id of cluster.ids) await hosts.remove(id, MODULE);
     cluster.startAll();

@@ -29,6 +29,6 @@ test("a returned witness lists the commits of which it has the only copy", async
   });
   const loaded = await loadConfig({ file: regions.cluster.home.config, env: {}, secrets: "skip" });
   if (loaded.kind === "refused") throw new Error("invalid configuration");
-  const bound = await findMissingAfter({ config: loaded.config, tls: null }, ["w1"]);
+  const bound = await findMissingAfter({ config: loaded.config, tls: regions.cluster.adminTls }, ["w1"]);
   expect(Date.parse(bound?.time ?? "")).toBeGreaterThanOrEqual(fromMs);
 });

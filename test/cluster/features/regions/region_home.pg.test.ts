@@ -26,7 +26,15 @@ async function switchTo(regions: RegionCluster, region: "east" | "west"): Promis
 /** Sends only the first request of a switch to the east, as a command that is then killed does. */
 async function beginSwitchToEast({ cluster }: RegionCluster): Promise<void> {
   const { id, port, dataDir } = cluster.node(await cluster.leader());
-  const leader = { id, host: HOST, port, dataDir, cluster: cluster.plan.cluster, deadlineMs: HEAL_MS, tls: null };
+  const leader = {
+    id,
+    host: HOST,
+    port,
+    dataDir,
+    cluster: cluster.plan.cluster,
+    deadlineMs: HEAL_MS,
+    tls: cluster.adminTls,
+  };
   const unchanged = { policy: null, members: [], join: [], remove: [], waitMs: HEAL_MS, cause: "test", dryRun: false };
   await sendAdminRequest(leader, ADMIN_CALLS.changeRules, { ...unchanged, homeSwitch: { to: "east", from: "west" } });
   expect(await cluster.untilHealthy()).toMatchObject({ ruleset: { regions: { home: "east", previous_home: "west" } } });

@@ -12,7 +12,6 @@ import { errorCode } from "../../../unit/cli/cli_run.js";
 import { HEAL_MS, type TestCluster } from "../../harness/cluster.js";
 import { PrivateDisks } from "../../harness/private_disks.js";
 import { canCreateMountNamespace } from "../../harness/private_dns.js";
-import { enableTls } from "../../harness/tls.js";
 import { waitFor } from "../../harness/waiting.js";
 import { needsRepository } from "../backup/harness/backup_repository.js";
 import {
@@ -297,7 +296,6 @@ const hasDisks = skipUnless(await canCreateMountNamespace(), "cannot create a mo
 describe("TLS, and a tablespace on its own disk", firstSkip(await needsRepository("directory"), hasDisks), () => {
   let disks: PrivateDisks;
   const shared = sharedBackedUpCluster("directory", undefined, async (cluster) => {
-    await enableTls(cluster);
     disks = await PrivateDisks.create(cluster);
   });
 

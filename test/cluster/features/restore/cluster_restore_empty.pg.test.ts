@@ -11,7 +11,7 @@ import { withLastAsWitness } from "../../../../src/local_cluster/plan.js";
 import { HEAL_MS, TestCluster } from "../../harness/cluster.js";
 import { quorate } from "../../harness/command.js";
 import { dedicatedCluster } from "../../harness/scenarios.js";
-import { enableTls } from "../../harness/tls.js";
+import { ADMINISTRATOR } from "../../harness/tls.js";
 import { waitFor } from "../../harness/waiting.js";
 import { addRepository, archiveAll, needsRepository, setSection } from "../backup/harness/backup_repository.js";
 import { expectChange } from "../settings/harness/config_command.js";
@@ -107,7 +107,11 @@ for (const kind of ["directory", "s3"] as const)
       await removeSettings(cluster);
       // Each variant covers one way in which the nodes refuse an empty bootstrap.
       if (kind === "s3") await editFile(cluster, (document) => document.set("founded", true));
-      else await enableTls(cluster);
+      else {
+        await rm(join(cluster.home.dir, "quorate-tls"), { recursive: true });
+        await cluster.issueCertificates();
+      }
+      cluster.runCommandsOn(ADMINISTRATOR);
       cluster.startAll();
       if (kind === "s3") {
         // The surviving witness may have commits that the archive lacks.

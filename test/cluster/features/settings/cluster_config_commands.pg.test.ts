@@ -5,7 +5,6 @@ import { HEAL_MS } from "../../harness/cluster.js";
 import { quorate } from "../../harness/command.js";
 import { buildReleased, needsReleasedSidecars } from "../../harness/released.js";
 import { dedicatedCluster, loadOn, sharedCluster } from "../../harness/scenarios.js";
-import { enableTls } from "../../harness/tls.js";
 import { waitFor } from "../../harness/waiting.js";
 import {
   changeSettings,
@@ -135,7 +134,6 @@ describe("cluster-wide settings", () => {
 
 test("apply can be retried from the start of a new cluster with TLS until it succeeds", async (context) => {
   const cluster = await dedicatedCluster(context);
-  await enableTls(cluster);
   const file = await settingsFile(cluster, {
     settings: { dynamic_shared_memory_type: "mmap", work_mem: "8MB" },
     hba: null,

@@ -27,7 +27,7 @@ async function call<Q, A>(cluster: TestCluster, id: string, rpc: Call<Q, A>, bod
     cluster: cluster.plan.cluster,
     deadlineMs: HEAL_MS,
     detectMs: 20_000,
-    tls: null,
+    tls: cluster.adminTls,
   };
   const reply = await sendAdminRequest(to, rpc, body);
   if (!reply.ok) throw new Error(reply.reason);

@@ -7,7 +7,6 @@ import { firstSkip } from "../../../support/runner/skip.js";
 import { HEAL_MS, type TestCluster } from "../../harness/cluster.js";
 import { quorate } from "../../harness/command.js";
 import { buildReleased, needsReleasedCommits } from "../../harness/released.js";
-import { enableTls } from "../../harness/tls.js";
 import { waitForValue } from "../../harness/waiting.js";
 import { privateModulePath } from "../../server_harness/commit_guard.js";
 import { Bouncer, NEEDS_PGBOUNCER } from "../pooler/harness/bouncer.js";
@@ -127,7 +126,6 @@ test("with TLS, the commit guard, a separate WAL disk and observers", NEEDS_PAIR
   const config = parseDocument(await readFile(cluster.home.config, "utf8"));
   config.setIn(["nodes", "n5", "postgres", "settings", "recovery_min_apply_delay"], "1s");
   await writeFile(cluster.home.config, config.toString());
-  await enableTls(cluster);
   cluster.startAll();
   await cluster.untilHealthy();
   const disk = join(cluster.node("n2").dataDir, "wal_disk");

@@ -164,7 +164,7 @@ test(
     // The command of 0.5.0 sends this request without that check.
     const loaded = await loadConfig({ file: cluster.home.config, env: {}, secrets: "skip" });
     if (loaded.kind !== "loaded") throw new Error("invalid configuration");
-    const target = { config: loaded.config, tls: null };
+    const target = { config: loaded.config, tls: cluster.adminTls };
     for (const id of [leader, ...cluster.others(leader)]) {
       if (id !== leader) expect(await paste(cluster, `quorate switchover --to ${id} --yes`)).toMatchObject({ code: 0 });
       await cluster.untilHealthy();

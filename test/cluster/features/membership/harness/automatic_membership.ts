@@ -53,7 +53,15 @@ export class AutomaticCluster {
     const { port, dataDir } = this.cluster.node(id);
     const starts = () => this.cluster.logEvents(id, "started").length;
     const before = starts();
-    const to = { id, host: HOST, port, dataDir, cluster: this.planned.cluster, deadlineMs: HEAL_MS, tls: null };
+    const to = {
+      id,
+      host: HOST,
+      port,
+      dataDir,
+      cluster: this.planned.cluster,
+      deadlineMs: HEAL_MS,
+      tls: this.cluster.adminTls,
+    };
     let last = "";
     // A leader refuses until the follower that reloaded before it is back.
     await waitFor(

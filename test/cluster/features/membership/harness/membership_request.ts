@@ -16,6 +16,8 @@ export async function changeMembership(cluster: TestCluster, verb: "join" | "rem
     "--wait",
     wait,
   ]);
+  // Later commands must not run on a removed node.
+  if (verb === "remove") await cluster.status();
   if (stdout === "") throw new Error(`quorate ${verb} ${id} exited with ${code}: ${stderr}`);
   return { code, ...membershipShape.parse(JSON.parse(stdout)) };
 }

@@ -1,7 +1,10 @@
 import { type ChildProcess, execFileSync } from "node:child_process";
-import { join } from "node:path";
+import { cp, readFile, writeFile } from "node:fs/promises";
+import { dirname, join } from "node:path";
 import pg from "pg";
 import { onTestFinished } from "vitest";
+import { parseDocument } from "yaml";
+import { tlsPathsIn } from "../../../../../src/features/installation/layout.js";
 import { isPostgresReachable } from "../../../../../src/features/pooler/service/server_probe.js";
 import { freePorts } from "../../../../../src/local_cluster/free_ports.js";
 import {
@@ -13,7 +16,7 @@ import {
   runPooler,
 } from "../../../../../src/local_cluster/pgbouncer.js";
 import { HOST } from "../../../../../src/local_cluster/plan.js";
-import { chooseOsUser } from "../../../../../src/platform/os_user.js";
+import { chooseOsUser, chownToUser, type OsUser } from "../../../../../src/platform/os_user.js";
 import { skipUnless } from "../../../../support/runner/skip.js";
 import type { TestCluster } from "../../../harness/cluster.js";
 import { waitFor } from "../../../harness/waiting.js";
@@ -37,6 +40,20 @@ function versionOf(binary: string): number {
 }
 
 const STARTED_MS = 30_000;
+
+/** Installs the file and a pooler certificate as on an application host: docs/connecting/pgbouncer.md#setup */
+async function installConfig(cluster: TestCluster, directory: string, user: OsUser): Promise<string> {
+  if (!cluster.plan.tls) return cluster.home.config;
+  const tls = tlsPathsIn(join(directory, "tls"));
+  await cp(await cluster.certificates.issueForPooler(cluster.plan), dirname(tls.key), { recursive: true });
+  for (const path of [dirname(tls.key), ...Object.values(tls)]) await chownToUser(user, path);
+  const document = parseDocument(await readFile(cluster.home.config, "utf8"));
+  for (const id of cluster.ids) document.deleteIn(["nodes", id, "tls"]);
+  document.set("tls", tls);
+  const config = join(directory, "quorate.yaml");
+  await writeFile(config, document.toString());
+  return config;
+}
 
 /** A PgBouncer and its pooler agent. Both run as the PostgreSQL user until the test ends. */
 export class Bouncer {
@@ -66,8 +83,9 @@ export class Bouncer {
     const directory = join(cluster.home.dir, "bouncer");
     const bouncerOptions = { binary: PGBOUNCER ?? "", directory, port, user: await chooseOsUser({}) };
     await prepareBouncer(bouncerOptions, settings);
+    const config = await installConfig(cluster, directory, bouncerOptions.user);
     const options = ["--hold", hold, "--name", "app1", ...extraArgs];
-    const bouncer = new Bouncer(bouncerOptions, runPooler(bouncerOptions, cluster.home.config, options));
+    const bouncer = new Bouncer(bouncerOptions, runPooler(bouncerOptions, config, options));
     onTestFinished(() => bouncer.stop());
     await bouncer.run();
     await waitFor(

@@ -25,20 +25,15 @@ interface ExampleFile extends Pick<ClusterPlan, "cluster" | "policy"> {
   readonly tls: unknown;
 }
 
-/** The certificate files that `quorate tls init` creates in this directory. */
-export function tlsFilesIn(dir: string) {
-  return { ca: `${dir}/ca.crt`, cert: `${dir}/tls.crt`, key: `${dir}/tls.key` };
-}
-
 /** Reads a file of deploy/examples/regions. Only the addresses and the certificate paths are replaced. */
 export async function readExample(topology: Topology) {
   const file = new URL(`../../../../../deploy/examples/regions/${EXAMPLE_FILES[topology]}`, import.meta.url);
   const { cluster, nodes, policy, tls: _paths, ...sections } = parse(await readFile(file, "utf8")) as ExampleFile;
   const layout = Object.entries(nodes).map(([id, { host: _address, ...keys }]): NodeLayout => {
-    const node = { id, region: keys.labels.region, keys: { ...keys, tls: tlsFilesIn(`quorate-tls/nodes/${id}`) } };
+    const node = { id, region: keys.labels.region, keys };
     return keys.witness ? { ...node, witness: true } : node;
   });
-  return { layout, plan: { cluster, policy, sections } };
+  return { layout, plan: { cluster, policy, sections, tls: true } };
 }
 
 /** Gives the planned nodes the names and properties of a layout with as many nodes. */

@@ -7,7 +7,6 @@ import { HEAL_MS, TestCluster } from "../../../harness/cluster.js";
 import type { CommandResult } from "../../../harness/command.js";
 import { TestNetwork } from "../../../harness/network.js";
 import { dedicatedCluster } from "../../../harness/scenarios.js";
-import { createCertificates } from "../../../harness/tls.js";
 import { waitFor, waitForValue } from "../../../harness/waiting.js";
 import { type NodeLayout, readExample, type Topology, withLayout } from "./region_examples.js";
 
@@ -23,7 +22,7 @@ export interface RegionOptions {
   readonly observers?: number;
   /** Uses `of: { region: east }` and `lead: false` for A, and no `regions` section. */
   readonly olderSpelling?: boolean;
-  /** Takes the nodes, the policy and all sections from deploy/examples/regions, which includes TLS. */
+  /** Takes the nodes, the policy and all sections from deploy/examples/regions. */
   readonly example?: true;
   /** Further keys of single nodes, such as `{ b1: { priority: 5 } }`. */
   readonly nodeKeys?: Readonly<Record<string, Readonly<Record<string, unknown>>>>;
@@ -65,7 +64,6 @@ export class RegionCluster {
     const overrides = { ...plan, ...options.plan, sections: { ...plan.sections, ...options.plan?.sections } };
     const cluster = await TestCluster.create(layout.length, overrides, (planned) => withLayout(planned, layout));
     await dedicatedCluster(context, cluster);
-    if (options.example) await createCertificates(cluster);
     await options.prepare?.(cluster);
     const network = await TestNetwork.create(cluster);
     onTestFinished(() => network.close());
