@@ -71,7 +71,8 @@ test(
 /** PostgreSQL 17 has removed the extension old_snapshot. */
 const NEEDS_REMOVED_LIBRARY = firstSkip(
   NEEDS_PAIR,
-  skipUnless(PAIR.old.major < 17 && PAIR.next.major >= 17, "an upgrade from before PostgreSQL 17 is needed"),
+  skipUnless(PAIR.old.major < 17, "applies only before PostgreSQL 17"),
+  skipUnless(PAIR.next.major >= 17, "requires PostgreSQL 17"),
 );
 
 test("files that only the old version has are refused or reported", NEEDS_REMOVED_LIBRARY, async (context) => {
