@@ -43,7 +43,7 @@ export const SUSPEND_LIMIT_MAX_MS = 600_000;
 
 /** The timings of the core. Leases are safe only if all nodes use them, so there is no option to disable them. */
 export function coreTimings(detect_ms: number, suspendLimitMs?: number): CoreTimings {
-  return timingsFrom(detect_ms, { leases: true, progress: true, suspendLimitMs });
+  return timingsFrom(detect_ms, { leases: true, progress: true, failsafe: true, suspendLimitMs });
 }
 
 export function deriveTimings(detect_ms: number, suspend_limit_ms?: number): Timings {

@@ -43,7 +43,7 @@ const REQUIREMENTS: readonly Requirement[] = [
 const requirementsOf = ({ nodes }: ConfiguredNodes) => REQUIREMENTS.filter(({ isSetOn }) => nodes.some(isSetOn));
 const lists = ({ nodes }: ConfiguredNodes, node: SidecarVersion) => nodes.some(({ id }) => id === node.id);
 
-function isOlder({ quorate_version }: SidecarVersion, { since }: Requirement): boolean {
+function isOlder({ quorate_version }: SidecarVersion, { since }: Pick<Requirement, "since">): boolean {
   return quorate_version != null && quorate_version.localeCompare(since, "en", { numeric: true }) < 0;
 }
 
@@ -94,4 +94,14 @@ export function olderSidecarWarnings(config: ConfiguredNodes, observed: readonly
     const older = observed.filter((node) => lists(config, node) && isOlder(node, requirement));
     return older.length === 0 ? [] : [`${describe(requirement, older)}. Hint: complete the rolling upgrade.`];
   });
+}
+
+/** The replication lease needs no setting, and applies once all members honor it. */
+export function replicationLeaseWarnings(members: readonly SidecarVersion[]): string[] {
+  const older = members.filter((node) => isOlder(node, { since: "0.7.0" }));
+  if (older.length === 0 || members.every((node) => node.quorate_version == null || older.includes(node))) return [];
+  const names = older.map(({ id, quorate_version }) => `${id} (${quorate_version})`).join(" and ");
+  return [
+    `the primary is stopped if its sidecar fails, until Quorate is upgraded on ${names}. Hint: complete the rolling upgrade.`,
+  ];
 }

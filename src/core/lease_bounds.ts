@@ -82,3 +82,11 @@ export function establishWithinMs(
 ): number {
   return Math.max(timings.establishMs, Math.min(awaitedMs, holdMaxMs(timings)) + timings.detectMs);
 }
+
+/**
+ * The lease that a flushed WAL record grants. A follower notices the last receipt only when a status is late, up to a
+ * renewal interval after a crash. The lease is shorter than the ordinary one, so that a failover hardly waits for it.
+ */
+export function replicationLeaseMs({ leaseMs, leaseRenewMs }: LeaseTimings): number {
+  return leaseMs - Math.floor(leaseRenewMs / 2);
+}

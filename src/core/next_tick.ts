@@ -5,6 +5,7 @@ import { poolerPauseTicksMs } from "./operations/pooler_pause.js";
 import { restartTicksMs } from "./operations/restart.js";
 import { lastContactMsOf } from "./state/clock.js";
 import type { State } from "./state/state.js";
+import { receiptPollsFromMs } from "./term/wal_receipt.js";
 
 /** The time at which `step` must run again even without an event, in ms of the monotonic clock. */
 export function nextTickMs(state: State): number {
@@ -34,6 +35,7 @@ export function nextTickMs(state: State): number {
   }
   scheduleIfFuture(volatile.suspendDetectionUntilMs);
   if (volatile.following !== null) scheduleIfFuture(excusedUntilMs(state, volatile.following.leader));
+  scheduleIfFuture(receiptPollsFromMs(state));
   if (volatile.publishSoon) schedule(volatile.publishedMs + timings.publishSoonMs);
   const { election, suspicion, peers } = volatile;
   if (election.stage === "recruiting") {

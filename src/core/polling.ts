@@ -2,6 +2,7 @@ import { mayHaveLostSyncStandby, mayWaitForSingleStandby } from "./leader/sync_s
 import { awaitsQuorum } from "./state/change.js";
 import { hasPassed } from "./state/clock.js";
 import type { StepContext } from "./state/step_context.js";
+import { receiptPollsFromMs } from "./term/wal_receipt.js";
 import { isSwitchingOver } from "./view/leadership.js";
 import { mayDeferProposal } from "./view/ruleset_record.js";
 import { LSN_ZERO } from "./wal/lsn.js";
@@ -36,6 +37,7 @@ function pollIntervalMs(ctx: StepContext, closely: boolean, awaitsWalSinceMs: nu
   if (mayHaveLostSyncStandby(ctx)) return soonMs;
   // Commits may depend on a single follower, so the leader must detect promptly that it has become unresponsive.
   if (closely) return timesPerDetect(20);
+  if (hasPassed(ctx, receiptPollsFromMs(ctx.state()))) return timesPerDetect(20);
   // WAL is waiting for a quorum, and `watchProgress` detects a stall only at a poll.
   if (leading !== null && progress.walWaitingSinceMs !== null) return timesPerDetect(4);
   return observeIdleMs;

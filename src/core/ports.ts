@@ -2,6 +2,7 @@
 
 import type { LogEvent, Reply, Request } from "./messages/effects.js";
 import type { Event } from "./messages/events.js";
+import type { FailsafeProof } from "./messages/failsafe.js";
 import type { NodeStatus } from "./messages/nodes.js";
 import type { OpId, PostgresAction } from "./messages/postgres.js";
 import type { NodeId } from "./ruleset/ruleset.js";
@@ -66,6 +67,10 @@ export interface PostgresPort {
 export interface FencingWatchdogPort {
   /** Called after each step, before its effects, and when the lease expires during a state file write. */
   update(state: State): void;
+  /** The newest proof of the failsafe process: the same object until there is another. Must not wait for a disk. */
+  newestProof?(): FailsafeProof | null;
+  /** Whether the failsafe process would keep PostgreSQL in service if the sidecar exited now. */
+  isFailsafeReady?(): boolean;
 }
 
 export interface StorePort {

@@ -52,6 +52,7 @@ import {
 } from "./leader/leader.js";
 import { rollBackChangeToKeepLease, stepDownIfRemoved } from "./leader/lease.js";
 import {
+  discountOwnStall,
   onPollAnswered,
   onPollUnanswered,
   onProbed,
@@ -99,6 +100,8 @@ import { publishIfChanged } from "./status/publish.js";
 import { trackDurableReads } from "./term/durable_reads.js";
 import { stepDown } from "./term/leadership.js";
 import { exchangeLease } from "./term/lease_deadlines.js";
+import { onFailsafeProof } from "./term/replication_lease.js";
+import { observeReceipt, trackReceiver } from "./term/wal_receipt.js";
 import { isProvenMember } from "./view/membership.js";
 import { currentPosition } from "./view/postgres.js";
 import { flushedRulesets } from "./view/without_sql.js";
@@ -155,6 +158,7 @@ function runPhases(ctx: StepContext, event: Event): void {
   manageStandby(ctx);
   resetListenerForNewData(ctx);
   serveRelayed(ctx);
+  trackReceiver(ctx);
   // Reply to pending calls. A position is final only if no operation was started above.
   replyToCatchUp(ctx);
   replyToPendingRecruits(ctx);
@@ -179,6 +183,7 @@ export function step(before: State, event: Event, stamp: Stamp): { readonly stat
   promiseUpgradeTimeline(ctx);
   trackOwnContact(ctx, before, event);
   trackMissedRenewals(ctx);
+  discountOwnStall(ctx);
   if (resetsBackoffs(event)) resetBackoffs(ctx);
   dispatch(ctx, event);
   runPhases(ctx, event);
@@ -199,7 +204,10 @@ function dispatch(ctx: StepContext, event: Event): void {
       if (event.lateMs !== undefined) onLocalStall(ctx, event.lateMs);
       return;
     case "running_server":
-      return onRunningServer(ctx, event.postgres);
+      onRunningServer(ctx, event.postgres);
+      return event.proof && onFailsafeProof(ctx, event.proof);
+    case "failsafe_proof":
+      return onFailsafeProof(ctx, event.proof);
     case "peer_status":
       return onPeerStatus(ctx, event.peer, event.status);
     case "peer_lost":
@@ -306,6 +314,7 @@ function onPostgres(ctx: StepContext, report: PostgresReport | ProbeReport): voi
     if (!replicationStopped) ctx.setPostgres({ position: currentPosition(ctx.state()) });
     updateReplayedRulesets(ctx, observation.rulesets ?? flushedRulesets(ctx));
     recordRejoin(ctx);
+    observeReceipt(ctx, observation);
     compareTakeover(ctx);
     onPollAnswered(ctx);
     onObserved(ctx, observation);

@@ -1,5 +1,5 @@
 import type { LeaseTimings } from "./lease_bounds.js";
-import { leaseTimings, NO_LEASES } from "./lease_bounds.js";
+import { leaseTimings, NO_LEASES, replicationLeaseMs } from "./lease_bounds.js";
 
 /**
  * All protocol durations in ms, derived from the failure detection timeout `detect`
@@ -52,6 +52,12 @@ export interface Timings extends LeaseTimings {
   readonly fencingWatchdogMs: number;
   /** How long a leader without a lease stays suspended before it is fenced. 0 without leases: nothing is suspended. */
   readonly suspendLimitMs: number;
+  /** Whether this node honors the replication leases of its leaders, which does not depend on its own lease. */
+  readonly honorsReplicationLease: boolean;
+  /** The lease that this node, as leader, takes from a record that a follower has flushed. 0 without a failsafe process. */
+  readonly replicationLeaseMs: number;
+  /** How long the followers leave a primary in service whose sidecar is silent. */
+  readonly unsupervisedMs: number;
   /** The time after startup by which a sidecar has received a status from every running node. */
   readonly peerDiscoveryMs: number;
   /** The interval at which a leader repeats `Follow` to a member that is not following. */
@@ -99,6 +105,8 @@ export interface Timings extends LeaseTimings {
 export interface TimingOptions {
   readonly leases: boolean;
   readonly progress: boolean;
+  /** The replication lease, with which PostgreSQL outlives its sidecar. */
+  readonly failsafe: boolean;
   readonly suspendLimitMs: number | undefined;
 }
 
@@ -109,7 +117,7 @@ export function retryDelayMs({ retryMs, detectMs }: Timings, failures: number): 
 
 export function timingsFrom(
   detectMs: number,
-  { leases = false, progress = false, suspendLimitMs = detectMs * 4 }: Partial<TimingOptions> = {},
+  { leases = false, progress = false, failsafe = false, suspendLimitMs = detectMs * 4 }: Partial<TimingOptions> = {},
 ): Timings {
   const lease = leases ? leaseTimings(detectMs) : NO_LEASES;
   const limitMs = lease.leaseMs === 0 ? 0 : suspendLimitMs;
@@ -133,6 +141,9 @@ export function timingsFrom(
     backWithinMs: detectMs * 6,
     fencingWatchdogMs: Math.max(detectMs * 4, limitMs),
     suspendLimitMs: limitMs,
+    honorsReplicationLease: failsafe,
+    replicationLeaseMs: failsafe ? replicationLeaseMs(lease) : 0,
+    unsupervisedMs: Math.max(300_000, detectMs * 20),
     peerDiscoveryMs: detectMs * 2,
     followIntervalMs: Math.max(100, Math.floor(detectMs / 5)),
     // A record is about 100 bytes, so at this rate a 16 MB archive segment lasts for days.

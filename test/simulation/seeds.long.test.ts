@@ -7,7 +7,7 @@ import { runJudged } from "./refinement/verdict.js";
 import type { SeedOutcome } from "./running/run_seed.js";
 import type { Action } from "./schedule/action.js";
 import type { SimConfig } from "./schedule/config.js";
-import { drawConfig, drawMultiNodeConfig, FEATURE_DEFAULTS } from "./schedule/config.js";
+import { drawConfig, drawConfigWithoutFailsafe, drawMultiNodeConfig, FEATURE_DEFAULTS } from "./schedule/config.js";
 import { REGION_LOSSES } from "./schedule/regions.js";
 import type { SavedRun } from "./schedule/saved_runs.js";
 import { readSavedRun, SCRIPTS, savedRuns, scriptText } from "./schedule/saved_runs.js";
@@ -42,7 +42,8 @@ describe("runs that once violated an invariant", () => {
   });
 
   test("a slot that is lost just before the primary restarts is recreated", { timeout: DEADLINE_MS }, () => {
-    expect(runJudged(model, 300_156_625_005).violation).toBeNull();
+    const config = drawConfigWithoutFailsafe(300_156_625_005);
+    expect(runJudged(model, config.seed, { config, schedule: drawSchedule(config) }).violation).toBeNull();
   });
 
   test.for([
@@ -58,7 +59,8 @@ describe("runs that once violated an invariant", () => {
     ["a catch-up from a frozen source ends", 512_206_642_832],
     ["a new leader waits for its followers' slow flush of its first record", 512_206_643_028],
   ] as const)("%s", ([, seed]) => {
-    expect(runJudged(model, seed).violation).toBeNull();
+    const config = drawConfigWithoutFailsafe(seed);
+    expect(runJudged(model, seed, { config, schedule: drawSchedule(config) }).violation).toBeNull();
   });
 
   test.for([

@@ -1,6 +1,6 @@
 /**
  * Missing heartbeats are no evidence against a leader while this node is itself cut off or stalled, or while only the
- * leader's sidecar is silent (docs/development/detection.md#transient-faults). Both delays are bounded.
+ * leader's sidecar is silent (docs/development/detection.md#transient-faults). All delays are bounded.
  */
 
 import { lookUp } from "../lookup.js";
@@ -10,8 +10,9 @@ import type { NodeId } from "../ruleset/node_names.js";
 import { hasPassed, lastContactMsOf } from "../state/clock.js";
 import type { State } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
-import { knownLeader } from "../view/leaders.js";
+import { type KnownLeader, knownLeader } from "../view/leaders.js";
 import { membersWithStatus, newestTrustedRulesets } from "../view/membership.js";
+import { walContactMs } from "../view/unsupervised.js";
 
 /** Restarts the heartbeat timeout if this event ends a stall or an isolation. Runs before the event is recorded. */
 export function trackOwnContact(ctx: StepContext, before: State, event: Event): void {
@@ -48,15 +49,28 @@ export function onLeaderHostProbed(ctx: StepContext, node: NodeId, accepted: boo
 export function excusedUntilMs(state: State, leader: NodeId): number {
   const { reconnected, leaderHost } = state.volatile;
   const { detectMs } = state.config.timings;
-  const ownMs = reconnected === null ? 0 : reconnected.lastMs + detectMs;
+  const contactMs = Math.max(reconnected?.lastMs ?? -detectMs, walContactMs(state, leader) ?? -detectMs);
+  const ownMs = contactMs + detectMs;
   if (leaderHost?.node !== leader) return ownMs;
   return Math.max(ownMs, Math.min(leaderHost.acceptedMs + detectMs, suspensionEndsMs(state, leader)));
 }
 
 /** When a leader whose sidecar has stopped working is fenced by its watchdog. */
-function suspensionEndsMs({ config, volatile }: State, leader: NodeId): number {
-  const silentSinceMs = Math.max(lastContactMsOf(volatile, leader), volatile.reconnected?.lastMs ?? 0);
+function suspensionEndsMs(state: State, leader: NodeId): number {
+  const { config, volatile } = state;
+  const silentSinceMs = Math.max(lastStatusOrWalMs(state, leader), volatile.reconnected?.lastMs ?? 0);
   return silentSinceMs + config.timings.leaseMs + config.timings.suspendLimitMs;
+}
+
+function lastStatusOrWalMs(state: State, leader: NodeId): number {
+  return walContactMs(state, leader) ?? lastContactMsOf(state.volatile, leader);
+}
+
+/** After a restart of this sidecar, only its WAL may show that the leader is established. */
+export function wasEstablished(state: State, { leader, term }: Pick<KnownLeader, "leader" | "term">): boolean {
+  const status = lookUp(state.volatile.peers, leader)?.status;
+  if (status == null) return walContactMs(state, leader) !== null;
+  return status.role === "leader" && status.term === term && status.established;
 }
 
 export interface HostProbe {
@@ -75,9 +89,9 @@ export function nextHostProbe(state: State): HostProbe | null {
   const { suspendLimitMs, heartbeatMs, leaseRenewMs, detectMs } = config.timings;
   const leader = knownLeader(state)?.leader;
   if (suspendLimitMs === 0 || leader === undefined || leader === config.self) return null;
-  if (lookUp(volatile.peers, leader)?.status?.established !== true) return null;
+  if (!(lookUp(volatile.peers, leader)?.status?.established ?? walContactMs(state, leader) !== null)) return null;
   if (hasPassed(state, suspensionEndsMs(state, leader))) return null;
-  const overdueMs = lastContactMsOf(volatile, leader) + 2 * leaseRenewMs;
+  const overdueMs = lastStatusOrWalMs(state, leader) + 2 * leaseRenewMs;
   // Each accepted connection stays in the listen queue of a suspended server.
   const repeatMs = volatile.leaderHost?.node === leader ? volatile.leaderHost.acceptedMs + heartbeatMs : 0;
   return { leader, fromMs: Math.max(overdueMs, repeatMs), intervalMs: detectMs / 20 };

@@ -18,7 +18,7 @@ import { membersWithStatus } from "../view/membership.js";
 import { isFresh } from "../view/peers.js";
 import { busyPeerTimeoutMs } from "../view/timeout_scaling.js";
 import { TERM_NONE } from "../wal/position.js";
-import { excusedUntilMs } from "./contact.js";
+import { excusedUntilMs, wasEstablished } from "./contact.js";
 
 /** Tracks whether an active leader is observed, and when one was last observed. */
 export function trackLeader(ctx: StepContext): void {
@@ -61,18 +61,18 @@ function suspect(state: State, known: KnownLeader | null): Finding | null {
     return { term, leader, firstHand: true, cause };
   }
   const { timings } = config;
-  const wasEstablished = peer?.status?.role === "leader" && peer.status.term === term && peer.status.established;
-  const toleratedMs = stallGraceMs(state) + (wasEstablished ? timings.detectMs : busyPeerTimeoutMs(state, peer));
+  const isEstablished = wasEstablished(state, known);
+  const toleratedMs = stallGraceMs(state) + (isEstablished ? timings.detectMs : busyPeerTimeoutMs(state, peer));
   const isUnresponsive =
     hasPassed(state, sinceMs, toleratedMs) && (peer === undefined || isUnresponsiveFor(state, peer, toleratedMs));
-  if (wasEstablished && !hasPassed(state, excusedUntilMs(state, leader))) return null;
+  if (isEstablished && !hasPassed(state, excusedUntilMs(state, leader))) return null;
   if (isUnresponsive && !isExpectedBack(state, known)) {
     const lastContactMs = Math.max(lastContactMsOf(volatile, leader), sinceMs);
     const cause = () =>
       `no heartbeat from ${leader}, leader of term ${term}, for ${Math.round(volatile.nowMs - lastContactMs)} ms`;
     return { term, leader, firstHand: false, cause };
   }
-  if (wasEstablished) return null;
+  if (isEstablished) return null;
   const wait = {
     sinceMs: leaderlessSinceMs(volatile, sinceMs),
     nodes: nodesAwaitedBy(state, leader, term),

@@ -117,6 +117,35 @@ export function trackMissedRenewals(ctx: StepContext): void {
 }
 
 /**
+ * The primary keeps serving while this sidecar is stalled, and the responses to its polls and probes wait unread. That time
+ * is no evidence against the server. Runs before the step's event.
+ */
+export function discountOwnStall(ctx: StepContext): void {
+  const { heartbeatMs, replicationLeaseMs } = ctx.config.timings;
+  if (replicationLeaseMs === 0 || !hasPassed(ctx, ctx.lastStepMs, 2 * heartbeatMs)) return;
+  const { progress } = ctx.volatile;
+  const stalledMs = ctx.nowMs - ctx.lastStepMs - heartbeatMs;
+  const later = (ms: number | null) => (ms === null ? null : ms + stalledMs);
+  const postponed = (failure: ProbeFailure | null) =>
+    failure && {
+      ...failure,
+      sinceMs: failure.sinceMs + stalledMs,
+      answeredMs: (failure.answeredMs ?? failure.sinceMs) + stalledMs,
+    };
+  const { connect, flush } = progress.probes;
+  ctx.set({
+    progress: {
+      ...progress,
+      resumedMs: ctx.nowMs,
+      unresponsiveSinceMs: later(progress.unresponsiveSinceMs),
+      walWaitingSinceMs: later(progress.walWaitingSinceMs),
+      probes:
+        connect === null && flush === null ? progress.probes : { connect: postponed(connect), flush: postponed(flush) },
+    },
+  });
+}
+
+/**
  * A missed renewal shows that the whole network or the followers' hosts were interrupted. Replication recovers later
  * than the sidecars do, because it waits for TCP's next retransmission or for `wal_receiver_timeout`.
  */
@@ -284,7 +313,8 @@ export function onProbed(ctx: StepContext, { probe, result }: ProbeReport): void
   const error = result.kind === "failed" ? result.error : null;
   const needsRestart = result.kind === "failed" && result.needsRestart === true;
   if (before === null) {
-    const sinceMs = ctx.nowMs - (result.kind === "pending" ? result.ms : 0);
+    const startedMs = ctx.nowMs - (result.kind === "pending" ? result.ms : 0);
+    const sinceMs = Math.max(startedMs, ctx.volatile.progress.resumedMs ?? startedMs);
     setFailure(ctx, probe, { sinceMs, error, needsRestart, flushLsn: ctx.postgres.flushLsn, confirmed: false });
   } else if (error !== null && error !== before.error) setFailure(ctx, probe, { ...before, error, needsRestart });
   else if (result.kind === "pending" && result.answeredLate)

@@ -6,6 +6,7 @@ import type {
   RestartRequest,
   RulesetChangeRequest,
 } from "./admin_requests.js";
+import type { FailsafeProof } from "./failsafe.js";
 import type {
   CatchUpRequest,
   CatchUpResult,
@@ -42,7 +43,9 @@ export type Event =
   /** A timer expired. */
   | { readonly kind: "tick"; readonly lateMs?: number }
   /** The first event of a sidecar that started while PostgreSQL was running. */
-  | { readonly kind: "running_server"; readonly postgres: RunningPostgres }
+  | { readonly kind: "running_server"; readonly postgres: RunningPostgres; readonly proof?: FailsafeProof }
+  /** The failsafe process has renewed the lease through replication. Precedes any other event that is waiting. */
+  | { readonly kind: "failsafe_proof"; readonly proof: FailsafeProof }
   | { readonly kind: "peer_status"; readonly peer: NodeId; readonly status: NodeStatus }
   | { readonly kind: "peer_lost"; readonly peer: NodeId; readonly reason: string; readonly refused: boolean }
   /** The PostgreSQL port of a leader that sends no status has accepted or refused a TCP connection. */

@@ -172,6 +172,8 @@ export interface RecruitReply extends RegionEvidence, WalEvidence {
 export interface LeaseRequest {
   readonly stampMs: number;
   readonly leaseMs: number;
+  /** The replication lease, which a follower honors after each receipt of WAL in this term. Since 0.7.0. */
+  readonly replicationMs?: number | undefined;
 }
 
 /**

@@ -2,6 +2,7 @@
  * What the PostgreSQL adapter reports besides WAL positions, such as rejoin progress and settings pending a restart.
  */
 
+import type { NodeIdentity } from "../ruleset/members.js";
 import type { NodeId, RulesetNumber, RulesetRecord } from "../ruleset/ruleset.js";
 import type { History } from "../wal/history.js";
 import type { KnownPositions } from "../wal/known_positions.js";
@@ -179,7 +180,7 @@ export interface RestartRecord {
    * detected from a newer record, or from a `synchronous_standby_names` that does not match this ruleset.
    */
   readonly settled: RulesetNumber;
-  /** Set only by the watchdog, which then suspends PostgreSQL at `untilMs` instead of fencing it. Since 0.5.0. */
+  /** Absent while an operation may be changing these facts, and after a planned restart before 0.7.0. Since 0.5.0. */
   readonly primary?: RecordedPrimary;
 }
 
@@ -191,6 +192,8 @@ export interface RecordedPrimary {
   readonly invited: readonly NodeId[];
   /** A lower bound of the flush LSN, which a quorum has flushed. */
   readonly quorumLsn: Lsn;
+  /** The members that honor a replication lease. Absent unless all have a version that can. Since 0.7.0. */
+  readonly replicationLease?: { readonly leaseMs: number; readonly followers: readonly NodeIdentity[] };
 }
 
 /** Free space on the disks that hold a node's data, WAL, tablespaces and state file. */

@@ -64,6 +64,7 @@ export const STATUS_CODES = {
   cluster: {
     history_forked: degraded("A node reports split brain"),
     commits_discarded: degraded("A node has commits that are not in the cluster's history"),
+    primary_unsupervised: degraded("The primary serves, but its sidecar is down or unreachable"),
     paused: degraded("Automatic failover is paused"),
     member_unhealthy: degraded("A member is unreachable, unchecked, not voting or not streaming, or has a problem"),
     no_fit_successor: degraded("Takeover findings leave no standby that could replace the leader"),

@@ -17,6 +17,7 @@ import { isDelayedPeer } from "../view/apply_delay.js";
 import { nextTerm } from "../view/leaders.js";
 import { isForceRemovedIn, knownMembers } from "../view/membership.js";
 import { isFresh, reportedIncarnation } from "../view/peers.js";
+import { unsupervisedLeader } from "../view/unsupervised.js";
 import { TERM_NONE, type Term } from "../wal/position.js";
 import { checkRegion } from "./confirm_region.js";
 
@@ -111,6 +112,9 @@ function streamingFrom(
   removedMembers: readonly NodeIdentity[],
 ): { follower: NodeId; leader: NodeId } | null {
   const state = ctx.state();
+  const { leader: unsupervised } = unsupervisedLeader(state) ?? {};
+  if (unsupervised !== undefined && removedMembers.some(({ id }) => id === unsupervised))
+    return { follower: ctx.self, leader: unsupervised };
   for (const [follower, peer] of Object.entries(ctx.volatile.peers)) {
     if (!isFresh(state, peer)) continue;
     const { leader, streaming, suspects } = peer.status;

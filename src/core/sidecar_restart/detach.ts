@@ -3,19 +3,23 @@
  * (docs/development/leases.md#sidecar-restarts).
  *
  * A primary may serve only while its lease is valid, so the leader first requests a lease that covers the whole
- * restart. If too few nodes grant it, the leader steps down so that the others can elect immediately.
+ * restart. If too few nodes grant it, and the failsafe process cannot renew the lease either, the leader steps down so
+ * that the others can elect immediately.
  */
 
 import { EXTENDED_LEASE_TIMEOUT_MS } from "../lease_bounds.js";
 import { lookUp } from "../lookup.js";
 import { followersOf } from "../ruleset/members.js";
 import type { NodeId } from "../ruleset/ruleset.js";
+import { hasPassed } from "../state/clock.js";
 import type { Leading } from "../state/leading.js";
 import type { State } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
 import { stepDown } from "../term/leadership.js";
 import { leaseRulesets, mustFenceAtMs, requestedLeaseMs } from "../term/lease_held.js";
 import { isSwitchingOver } from "../view/leadership.js";
+import { failsafePlanOf } from "./failsafe_plan.js";
+import { restartRecordOf } from "./restart_record.js";
 
 /**
  * `waits`: waiting for grants. `leaves`: the sidecar may exit and PostgreSQL keeps running. `fences`: PostgreSQL must
@@ -28,7 +32,14 @@ export function detachStageOf(state: State): DetachStage {
   const { backWithinMs, leading, lease } = state.volatile;
   if (backWithinMs === 0) return "fences";
   if (leading === null || lease.extendingSinceMs === null) return "leaves";
-  return holdsExtendedLease(state, leading) ? "leaves" : "waits";
+  const isLate = hasPassed(state, lease.extendingSinceMs, EXTENDED_LEASE_TIMEOUT_MS);
+  return holdsExtendedLease(state, leading) || (isLate && hasFailsafe(state)) ? "leaves" : "waits";
+}
+
+/** The followers' sidecars may be down while their standbys keep the lease. */
+function hasFailsafe(state: State): boolean {
+  const { leading, nowMs } = state.volatile;
+  return leading?.suspension === null && failsafePlanOf(state, restartRecordOf(state, nowMs)) !== null;
 }
 
 export function onDetach(ctx: StepContext, backWithinMs: number): void {
@@ -72,7 +83,7 @@ export function watchDetach(ctx: StepContext): void {
   const { extendingSinceMs } = lease;
   if (backWithinMs === 0 || extendingSinceMs === null) return;
   const isLate = ctx.nowMs >= extendingSinceMs + EXTENDED_LEASE_TIMEOUT_MS;
-  if (leading !== null && (!isLate || holdsExtendedLease(ctx.state(), leading))) return;
+  if (leading !== null && (!isLate || detachStageOf(ctx.state()) === "leaves")) return;
   const askedMs = requestedLeaseMs(ctx);
   const short = (id: NodeId) => (lookUp(lease.received, id)?.untilMs ?? 0) < extendingSinceMs + askedMs;
   const silent = leading === null ? [] : followersOf(leaseRulesets(leading), ctx.self).filter(short);

@@ -18,6 +18,8 @@ import { compareNumbers, memberOf } from "../ruleset/ruleset.js";
 import type { Leading } from "../state/leading.js";
 import type { StepContext } from "../state/step_context.js";
 import { initialLeaderState } from "../term/leadership.js";
+import { inheritHonored } from "../term/replication_lease.js";
+import { onRunningStandby } from "../term/wal_receipt.js";
 import { standingOf } from "../view/standing.js";
 import { switchPoint } from "../wal/history.js";
 import type { Lsn } from "../wal/lsn.js";
@@ -33,6 +35,7 @@ export function onRunningServer(ctx: StepContext, server: RunningPostgres): void
   const blocker =
     findReattachBlocker(ctx, server) ??
     (as.kind === "primary" ? resumeAsLeader(ctx, server, as) : resumeAsFollower(ctx, server, as));
+  if (as.kind === "standby") onRunningStandby(ctx);
   const data = { term: Number(server.history.timeline), postmaster: postmasterPid, as: as.kind };
   if (blocker !== null) {
     const text = `could not reattach to the running PostgreSQL server, so it is fenced and restarted: ${blocker.reason}`;
@@ -144,6 +147,7 @@ function resumeAsLeader(ctx: StepContext, server: RunningPostgres, primary: Runn
     leaderSeenMs: ctx.nowMs,
     lease: { ...ctx.volatile.lease, servesUntilMs: leaseMs > 0 ? untilMs : 0 },
   });
+  if (recorded !== undefined) inheritHonored(ctx, recorded);
   recordRunningServer(ctx, server);
   return null;
 }

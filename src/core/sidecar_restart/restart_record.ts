@@ -6,14 +6,21 @@
  */
 
 import { lookUp } from "../lookup.js";
+import type { FailsafePlan, FailsafeProof } from "../messages/failsafe.js";
 import type { RestartRecord } from "../messages/postgres_facts.js";
 import type { State } from "../state/state.js";
 import { mustFenceWithinMs, suspendLimitOf, watchdogTimeoutMs } from "../term/lease_deadlines.js";
+import { honoringMembers } from "../term/replication_lease.js";
 import { isSwitchingOver, maySuspend } from "../view/leadership.js";
 import { TERM_NONE } from "../wal/position.js";
+import { failsafePlanOf } from "./failsafe_plan.js";
 
 /** Null on a node that is not the leader, and for a term that the next sidecar must not resume. */
 export function restartRecordOf(state: State, untilMs: number): RestartRecord | null {
+  return withPrimary(state, recordOfTerm(state, untilMs));
+}
+
+function recordOfTerm(state: State, untilMs: number): RestartRecord | null {
   const { leading } = state.volatile;
   if (leading?.stage !== "established" || leading.decidedMarker !== "durable" || isSwitchingOver(state)) return null;
   // The next sidecar would mistake a wiped node for the member of the same name, and count it toward the quorum
@@ -31,7 +38,9 @@ function withPrimary(state: State, record: RestartRecord | null): RestartRecord 
   const { syncStandbyNames, invited, quorumLsn } = leading;
   if (postgres.op !== null && postgres.op.what !== "set_followers") return record;
   if (postgres.clientAccess !== "open" || syncStandbyNames === "") return record;
-  return { ...record, primary: { rulesets: postgres.rulesets, syncStandbyNames, invited, quorumLsn } };
+  const primary = { rulesets: postgres.rulesets, syncStandbyNames, invited, quorumLsn };
+  const replicationLease = honoringMembers(state, leading);
+  return { ...record, primary: replicationLease == null ? primary : { ...primary, replicationLease } };
 }
 
 /**
@@ -55,23 +64,28 @@ export interface WatchdogUpdate {
   readonly graceMs: number;
   readonly onExpiry: ExpiryAction;
   readonly left: RestartRecord | null;
+  /** A proof of this plan postpones the deadline. */
+  readonly plan: FailsafePlan | null;
 }
 
 /** After a freeze, a sidecar needs one event loop iteration before it can report, or several on a busy host. */
 const GRACE_MS = 500;
 
-export function buildWatchdogUpdate(state: State, nowMs: number): WatchdogUpdate {
+/** How long a proof lets the primary serve. The state lacks one that arrived during a stall or a state file write. */
+export function provenForMs(state: State, proof: FailsafeProof | null, nowMs: number): number {
+  if (proof === null || proof.untilMs <= nowMs || state.volatile.leading?.suspension !== null) return 0;
+  return failsafePlanOf(state, restartRecordOf(state, nowMs))?.key === proof.key ? proof.untilMs - nowMs : 0;
+}
+
+export function buildWatchdogUpdate(state: State, nowMs: number, proof: FailsafeProof | null = null): WatchdogUpdate {
   // After a leader steps down, its deadline is not extended until PostgreSQL is fenced.
-  if (mayStillBePrimary(state)) return { allowanceMs: null, graceMs: 0, onExpiry: "fence", left: null };
-  const allowanceMs = watchdogTimeoutMs(state, nowMs);
+  if (mayStillBePrimary(state)) return { allowanceMs: null, graceMs: 0, onExpiry: "fence", left: null, plan: null };
+  const allowanceMs = Math.max(watchdogTimeoutMs(state, nowMs), provenForMs(state, proof, nowMs));
   // Other nodes may elect once the lease expires, so the grace period must fit into the time reserved for fencing.
   const leads = mustFenceWithinMs(state, nowMs) !== Number.POSITIVE_INFINITY;
   const graceMs = leads ? Math.floor(state.config.timings.leaseFenceMs / 2) : GRACE_MS;
-  const left = withPrimary(
-    state,
-    restartRecordOf(state, state.volatile.leading?.suspension?.sinceMs ?? nowMs + allowanceMs),
-  );
-  return { allowanceMs, graceMs, onExpiry: expiryActionOf(state, leads), left };
+  const left = restartRecordOf(state, state.volatile.leading?.suspension?.sinceMs ?? nowMs + allowanceMs);
+  return { allowanceMs, graceMs, onExpiry: expiryActionOf(state, leads), left, plan: failsafePlanOf(state, left) };
 }
 
 function expiryActionOf(state: State, needsLease: boolean): ExpiryAction {

@@ -108,6 +108,8 @@ export function connectToRelay(ctx: StepContext): boolean {
 export function serveRelayed(ctx: StepContext): void {
   const { following, postgres, stopping } = ctx.volatile;
   if (following === null || stopping || postgres.op !== null || !canRelay(ctx.state())) return;
+  // After a restart of this sidecar, the existing slots stay until the leader's assignments are known.
+  if (lookUp(ctx.volatile.peers, following.leader)?.status == null) return;
   const assigned = assignmentsOfLeader(ctx.state()).filter(({ relay }) => relay === ctx.self);
   const nodes: readonly NodeId[] = assigned.map(({ node }) => node).sort();
   const { served } = postgres.relay;

@@ -12,6 +12,7 @@ import { hasPassed, lastContactMsOf } from "../state/clock.js";
 import { NOT_STREAMING, STOPPED } from "../state/postgres.js";
 import type { StepContext } from "../state/step_context.js";
 import { stepDown, stepDownAfterFailures } from "../term/leadership.js";
+import { closeReceipt } from "../term/wal_receipt.js";
 import { retryDelayMs } from "../timings.js";
 import { previousDataToKeep } from "../view/restore.js";
 import { WITHOUT_SQL, whyBlocked } from "../view/without_sql.js";
@@ -160,6 +161,7 @@ function onProgress(ctx: StepContext, { percent, progress }: Extract<ServerRepor
 }
 
 function onRevoked(ctx: StepContext, report: Extract<ServerReport, { position: unknown; rulesets: unknown }>): void {
+  closeReceipt(ctx, report.position);
   clearWalDamage(ctx);
   updateRelayState(ctx, NOT_RELAYING);
   // Data without a ruleset record counts as empty, because none of its commits was acknowledged. Adopted data is the

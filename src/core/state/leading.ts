@@ -123,6 +123,8 @@ export interface Progress {
   readonly unusableSinceMs: number | null;
   /** The last time that the followers were blocked on their disks and could not receive WAL, or null. */
   readonly disksBusyMs: number | null;
+  /** The end of this sidecar's last stall. */
+  readonly resumedMs?: number;
   /** The last time that a renewal of the lease was overdue, or null. */
   readonly renewalMissedMs: number | null;
   /** After stepping down for lack of progress, this node leaves elections to the others until this time. */

@@ -11,6 +11,7 @@ export interface HealthInput {
   readonly leader: string | null;
   readonly established: boolean;
   readonly rejects_clients?: boolean | undefined;
+  readonly unsupervised?: { readonly node: string } | undefined;
   readonly term: number | null;
   readonly paused: boolean;
   readonly ruleset: RulesetOutput["ruleset"];
@@ -49,6 +50,8 @@ export const DEGRADED_REASONS = {
   history_forked: (input) => (reports(input, HISTORY_FORKED) ? "the history has forked (split brain)" : null),
   commits_discarded: (input) =>
     reports(input, COMMITS_DISCARDED) ? "a node has commits that the cluster has discarded" : null,
+  primary_unsupervised: ({ unsupervised }) =>
+    unsupervised === undefined ? null : `the primary on ${unsupervised.node} runs without supervision`,
   paused: ({ paused }) => (paused ? "elections are paused" : null),
   member_unhealthy: (input) => {
     const { ruleset, nodes } = input;
@@ -124,6 +127,7 @@ export function headline(input: HealthInput & { readonly blocked: { readonly cod
   if (blocked?.code === "not_adopted")
     return "not bootstrapped: an existing PostgreSQL server is waiting to be adopted";
   if (blocked?.code === "restore_required") return "not bootstrapped: waiting for quorate restore";
+  if (leader === null && input.unsupervised !== undefined) return `${DEGRADED_REASONS.primary_unsupervised(input)}`;
   if (leader === null) return "no leader: writes are unavailable";
   if (!established || input.rejects_clients === true) return "not accepting writes yet";
   if (blocked !== null) return "commits are blocked";

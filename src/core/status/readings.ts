@@ -14,6 +14,7 @@ export interface Readings {
   readonly freeBytes?: number | undefined;
   readonly replayStalenessMs?: number;
   readonly failoverAgeMs?: number | null;
+  readonly isFailsafeReady?: boolean;
   readonly hotBytes?: number | null;
   readonly cachedHotBytes?: number | null;
 }

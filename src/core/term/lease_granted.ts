@@ -8,6 +8,7 @@ import type { GrantedLease } from "../state/lease.js";
 import type { State } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
 import type { Timings } from "../timings.js";
+import { honorReceipts, leaseOfOpenReceipt } from "./wal_receipt.js";
 
 /**
  * Grants the lease that a status requests, but only to the leader that this node follows, in the term that it promised.
@@ -17,18 +18,20 @@ import type { Timings } from "../timings.js";
  * request of n1 now, n1 could still serve after the new leader has waited those 900 ms.
  */
 export function grantLease(ctx: StepContext, leader: NodeId, status: NodeStatus): void {
-  const { following, lease } = ctx.volatile;
+  const { following } = ctx.volatile;
   const request = status.leaseAsk;
   const leaseMs = Math.min(request?.leaseMs ?? 0, longestMs(ctx.config.timings, status));
   if (request === null || leaseMs === 0 || status.role !== "leader" || following === null) return;
   if (following.leader !== leader || following.term !== status.term) return;
   if (ctx.durable.promise.term !== status.term) return;
-  const before = lookUp(lease.granted, leader);
+  const before = lookUp(ctx.volatile.lease.granted, leader);
   // A repeated timestamp extends nothing, unless the leader now requests a longer lease with it.
   const isRepeated = before?.term === status.term && before.stampMs >= request.stampMs;
   if (isRepeated && (before.stampMs > request.stampMs || before.leaseMs >= leaseMs)) return;
-  persistLongestLease(ctx, leaseMs);
-  const untilMs = Math.max(before?.untilMs ?? 0, ctx.nowMs + holdMs(leaseMs));
+  if (ctx.config.timings.honorsReplicationLease) honorReceipts(ctx, leader, status.term, request.replicationMs ?? 0);
+  const { lease } = ctx.volatile;
+  persistLongestLease(ctx, Math.max(leaseMs, lease.receipt?.leaseMs ?? 0));
+  const untilMs = Math.max(lookUp(lease.granted, leader)?.untilMs ?? 0, ctx.nowMs + holdMs(leaseMs));
   const grant: GrantedLease = { term: status.term, stampMs: request.stampMs, leaseMs, untilMs };
   ctx.set({ lease: { ...lease, granted: { ...withoutExpired(lease.granted, ctx.nowMs), [leader]: grant } } });
 }
@@ -65,8 +68,10 @@ export function grantOf(state: State): LeaseGrant | null {
   const { following, lease } = state.volatile;
   if (following === null || following.term !== state.durable.promise.term) return null;
   const grant = lookUp(lease.granted, following.leader);
-  if (grant === undefined || grant.term !== following.term) return null;
-  return { leader: following.leader, term: grant.term, stampMs: grant.stampMs, leaseMs: grant.leaseMs };
+  if (grant === undefined || grant.term !== following.term || grant.leaseMs === 0) return null;
+  const { term, stampMs, leaseMs } = grant;
+  const honored = lease.receipt?.term === term ? { replicationMs: lease.receipt.leaseMs } : {};
+  return { leader: following.leader, term, stampMs, leaseMs, ...honored };
 }
 
 /**
@@ -82,7 +87,12 @@ export function unexpiredGrants(state: State): RemainingLease[] {
   }));
   if (lease.restartedUntilMs > nowMs)
     left.push({ leader: null, term: lease.restartedTerm, ms: lease.restartedUntilMs - nowMs });
-  return left;
+  const open = leaseOfOpenReceipt(state);
+  if (open === null) return left;
+  // A message has room for one lease per holder.
+  const same = left.find(({ leader }) => leader === open.leader) ?? open;
+  const term = same.term > open.term ? same.term : open.term;
+  return [...left.filter((each) => each !== same), { leader: open.leader, term, ms: Math.max(same.ms, open.ms) }];
 }
 
 function withoutExpired(given: Readonly<Record<NodeId, GrantedLease>>, nowMs: number): Record<NodeId, GrantedLease> {

@@ -19,6 +19,7 @@ import type { State } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
 import { isUncounted } from "../view/peers.js";
 import { TERM_NONE } from "../wal/position.js";
+import { recordHonored, requestedReplicationMs } from "./replication_lease.js";
 
 export interface Holder {
   readonly id: NodeId;
@@ -29,7 +30,15 @@ export interface Holder {
 export function beginLease(ctx: StepContext, leases: readonly RemainingLease[]): void {
   const awaited = leases.map(({ leader, term, ms }) => ({ leader, term, untilMs: ctx.nowMs + ms }));
   ctx.set({
-    lease: { ...ctx.volatile.lease, requestedMs: null, received: {}, awaited, servesUntilMs: 0, waitLogged: false },
+    lease: {
+      ...ctx.volatile.lease,
+      requestedMs: null,
+      received: {},
+      honored: {},
+      awaited,
+      servesUntilMs: 0,
+      waitLogged: false,
+    },
   });
 }
 
@@ -44,8 +53,9 @@ export function recordGrant(ctx: StepContext, from: NodeId, status: NodeStatus):
   if (lease.servesUntilMs > 0 && grant.stampMs < (leading.establishedMs ?? 0)) return;
   const untilMs = grant.stampMs + Math.min(grant.leaseMs, requestedLeaseMs(ctx));
   const before = lookUp(lease.received, from);
-  if (before?.incarnation === incarnation && before.untilMs >= untilMs) return;
-  ctx.set({ lease: { ...lease, received: { ...lease.received, [from]: { incarnation, untilMs } } } });
+  if (before?.incarnation !== incarnation || before.untilMs < untilMs)
+    ctx.set({ lease: { ...lease, received: { ...lease.received, [from]: { incarnation, untilMs } } } });
+  recordHonored(ctx, { id: from, incarnation }, grant);
 }
 
 /**
@@ -187,7 +197,8 @@ export function leaseRequestOf(state: State): LeaseRequest | null {
   const { volatile } = state;
   const { requestedMs } = volatile.lease;
   if (volatile.leading === null || requestedMs === null) return null;
-  return { stampMs: requestedMs, leaseMs: requestedLeaseMs(state) };
+  const replicationMs = requestedReplicationMs(state);
+  return { stampMs: requestedMs, leaseMs: requestedLeaseMs(state), ...(replicationMs > 0 ? { replicationMs } : {}) };
 }
 
 /** The lease duration that this leader requests, in ms: the ordinary one, or one that covers a sidecar restart. */

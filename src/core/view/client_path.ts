@@ -8,6 +8,7 @@ import type { State } from "../state/state.js";
 import { isSuspended } from "./leadership.js";
 import { membersWithStatus } from "./membership.js";
 import { isFresh } from "./peers.js";
+import { unsupervisedLeader } from "./unsupervised.js";
 import { reportsNoSql } from "./without_sql.js";
 
 type Reporter = { readonly node: NodeId; readonly clientPaths?: ClientPaths };
@@ -57,6 +58,8 @@ export interface PathTargets {
   readonly nodes: readonly NodeId[];
   /** Names the servers that fail; null if none does. Only probes since it last changed show that a node does better. */
   readonly failing: string | null;
+  /** A primary without a sidecar, whose own probes would otherwise detect that its logins hang. */
+  readonly unsupervised?: NodeId | undefined;
 }
 
 /**
@@ -76,7 +79,9 @@ export function pathTargets(state: State): PathTargets {
     return serves && (established || failing.has(id) || (streaming && (compares || leading !== null))) ? [id] : [];
   });
   const own = config.witness === true || isSuspended(state) ? [] : [config.self];
-  return { nodes: [...own, ...others], failing: failing.size === 0 ? null : [...failing].sort().join() };
+  const unsupervised = volatile.notMember ? undefined : unsupervisedLeader(state)?.leader;
+  const nodes = [...own, ...others, ...(unsupervised === undefined ? [] : [unsupervised])];
+  return { nodes, failing: failing.size === 0 ? null : [...failing].sort().join(), unsupervised };
 }
 
 /** A failure is shown at the server that clients cannot use, whichever node detected it. */

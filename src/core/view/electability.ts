@@ -51,3 +51,11 @@ export function hasSuccessor(state: State): boolean {
   const rules = effectiveRulesetsOf(volatile.postgres.rulesets)?.effectiveRulesets ?? [];
   return reachable.some((id) => suffices(rules, new Set([...reachable, config.self]), id));
 }
+
+/** Whether this node and the reachable voters could elect one of themselves, if elections are not paused. */
+export function canElect(state: State): boolean {
+  const rules = newestTrustedRulesets(state)?.effectiveRulesets ?? [];
+  const peers = membersWithStatus(state).filter(([, peer]) => isFresh(state, peer) && peer.status.voter);
+  const voters = new Set([state.config.self, ...peers.map(([id]) => id)]);
+  return !state.durable.pause.paused && sufficesForAny(rules, voters);
+}

@@ -8,11 +8,13 @@ import { hasActiveLeader } from "./leaders.js";
 import { reachableMembers } from "./membership.js";
 import { postgresState } from "./postgres.js";
 import { hasVote } from "./self.js";
+import { unsupervisedLeader } from "./unsupervised.js";
 
 export function lastCopyProblems(state: State): readonly Problem[] {
   const { config, durable, volatile } = state;
   const isUpgrading = config.upgrade === "undecided";
   if ((volatile.suspicion === null && !isUpgrading) || config.witness === true || hasActiveLeader(state)) return [];
+  if (unsupervisedLeader(state) !== null) return [];
   const { data, unmanaged } = volatile.postgres;
   const hasOwnData = durable.hadData && data !== "absent" && data !== "wrong_system_id";
   const canLead = hasVote(state) && !volatile.notMember && !isUpgrading && postgresState(state) !== "failed";

@@ -62,13 +62,14 @@ function byName<T, V>(kind: Kind<T, V>, nameOf: (value: T) => NodeId) {
 export const allSeen = byName(seen, ({ node }) => node)("seen", "moreSeen");
 export const missingNodes = byName(nodeId, (id) => id)("missing", "moreMissing");
 
-export const leaseAsk = message<LeaseRequest, pb.LeaseAsk>({ stampMs: ms, leaseMs: ms });
+export const leaseAsk = message<LeaseRequest, pb.LeaseAsk>({ stampMs: ms, leaseMs: ms, replicationMs: orAbsent(ms) });
 
 export const leaseGrant = message<LeaseGrant, pb.LeaseGrant>({
   leader: nodeId,
   term: leaderTerm,
   stampMs: ms,
   leaseMs: ms,
+  replicationMs: orAbsent(ms),
 });
 
 const leaseLeft = message<RemainingLease, pb.LeaseLeft>({ leader: orNull(nodeId), term, ms });

@@ -1,4 +1,10 @@
-import { LEADER_FAULTS, RECURRING_FAULTS, TRANSIENT_FAULTS, WAL_LOSSES } from "../schedule/config.js";
+import {
+  LEADER_FAULTS,
+  RECURRING_FAULTS,
+  TRANSIENT_FAULTS,
+  UNSUPERVISED_FAULTS,
+  WAL_LOSSES,
+} from "../schedule/config.js";
 import { REGION_LOSSES } from "../schedule/regions.js";
 
 /**
@@ -91,7 +97,8 @@ const WORLD = [
     "note probe_recovered",
   ],
   ...LEADER_FAULTS.map((fault) => `failover_in_time ${fault}`),
-  ...TRANSIENT_FAULTS.map((fault) => `ridden_out ${fault}`),
+  ...[...TRANSIENT_FAULTS, ...UNSUPERVISED_FAULTS].map((fault) => `ridden_out ${fault}`),
+  ...["primary_outlives_its_sidecar", "standby_outlives_its_sidecar", "lease_proven_for_a_sidecar", "failsafe_lost"],
   ...["note suspension_started", "note suspension_ended", "primary_resumed", "suspended_primary_adopted"],
   ...["watchdog_expired suspend", "watchdog_expired hold", "successor_reported", "successor_reported_late"],
   ...["host_probe_accepted", "host_probe_refused", "connection_replaced", "replication_timed_out"],

@@ -34,12 +34,15 @@ export function failoverBoundUs(world: World, fault: LeaderFault, others: readon
   const stepDownMs = t.heartbeatMs + leaseMs;
   const probesMs = PROBE_EVERY_MS + FLUSH_GRACE_MS + t.stallMs + stepDownMs;
   const suspendedMs = Math.max(t.detectMs, t.leaseMs + t.suspendLimitMs);
+  // The primary keeps its lease until the followers are recruited.
+  const unsupervisedMs = Math.max(...others.map((m) => m.timings().unsupervisedMs)) + leaseMs;
+  const withoutSidecarMs = world.config.failsafe ? Math.max(suspendedMs, unsupervisedMs) : suspendedMs;
   const detectionMs: Record<LeaderFault, number> = {
     postmaster_killed: leaseMs,
     host_crashes: t.detectMs,
     partitioned: t.detectMs,
-    sidecar_hangs: suspendedMs,
-    sidecar_dead: suspendedMs,
+    sidecar_hangs: withoutSidecarMs,
+    sidecar_dead: withoutSidecarMs,
     replication_cut: t.observeIdleMs + t.detectMs + stepDownMs,
     postgres_frozen: probesMs,
     storage_hangs: probesMs,
@@ -64,24 +67,27 @@ export function assertTimelyFailover(world: World, core: readonly Machine[], fau
   const lagging = injectReplayLag(world, leader, voters);
   // Only the new primary's own replay may take longer with more WAL.
   const candidates = others.filter((m) => m !== lagging);
-  const replayUs = Math.max(0, ...candidates.map((m) => m.postgres.replayUsUpTo(leader.postgres.flushed)));
+  const backlogUs = () => Math.max(0, ...candidates.map((m) => m.postgres.replayUsUpTo(leader.postgres.flushed)));
+  let replayUs = backlogUs();
   const recoveryUs = shortestRecovery(possibleSuccessors(leader, voters).filter((m) => m !== lagging));
   const atHome = homeCandidates(leader, voters);
   // The election waits for the replay of a node in the home region, until its next retry after `detect`.
   const homeUs = lagging !== undefined && atHome.includes(lagging) ? (4 / 3) * world.detectMs * 1000 : 0;
   const boundUs = homeUs + failoverBoundUs(world, fault, others);
-  const mustStayHome = replayUs < world.detectMs * 500 && atHome.some((m) => m !== lagging);
   world.log(`--- a single fault of ${leader.id}: ${fault}`);
   injectFault(world, leader, fault);
   const faultUs = world.nowUs;
   const writes: number[] = [];
   const resumed = () => writes.some((write) => world.clients.ledger[write] === "acknowledged");
   while (!resumed() && world.nowUs - faultUs <= boundUs + Math.max(replayUs, recoveryUs())) {
+    // A primary without its sidecar keeps writing WAL.
+    if (leader.postgres.primary !== null && !leader.postgres.isStopped) replayUs = Math.max(replayUs, backlogUs());
     // Clients keep writing to the old leader too. A killed postmaster restarts, and its node may be reelected.
     world.clients.write((m) => m === leader && fault !== "postmaster_killed");
     writes.push(world.clients.write((m) => others.includes(m) || (m === leader && fault === "postmaster_killed")));
     world.run(world.nowUs + WRITE_EVERY_US, resumed);
   }
+  const mustStayHome = replayUs < world.detectMs * 500 && atHome.some((m) => m !== lagging);
   if (resumed() && mustStayHome) assertLeaderAtHome(world, [leader, ...others]);
   if (resumed() && lagging !== undefined) world.mark("failover_in_time with replay lag");
   if (resumed()) return world.mark(`failover_in_time ${fault}`);

@@ -1,6 +1,6 @@
 /** I21: a disturbance below the stated limits starts no term, ends no session and causes no clone. */
-import { blocks } from "../../../src/core/quorum/sufficiency.js";
-import type { TransientFault } from "../schedule/config.js";
+import { blocks, sufficesForAny } from "../../../src/core/quorum/sufficiency.js";
+import { type TransientFault, UNSUPERVISED_FAULTS } from "../schedule/config.js";
 import type { Machine } from "../world/machine.js";
 import type { Rng } from "../world/prng.js";
 import type { World } from "../world/world.js";
@@ -16,7 +16,7 @@ const UNLIMITED_DETECTS = 25;
 const RESUME_US = 7 * SECOND_US;
 
 /** From the documentation, and not from the core, so that a shorter tolerance is a violation. */
-function limitUs(fault: TransientFault, detectUs: number): number {
+function limitUs(fault: TransientFault, detectUs: number, unsupervisedUs: number): number {
   const suspendLimitUs = 4 * detectUs;
   switch (fault) {
     case "network_outage":
@@ -33,7 +33,12 @@ function limitUs(fault: TransientFault, detectUs: number): number {
       return suspendLimitUs / 2;
     case "paused_quorum_loss":
     case "single_node_stalls":
+    case "all_sidecars_dead":
+    case "grpc_blocked":
       return UNLIMITED_DETECTS * detectUs;
+    case "long_leader_stall":
+    case "long_leader_death":
+      return Math.min(UNLIMITED_DETECTS * detectUs, unsupervisedUs - detectUs);
   }
 }
 
@@ -45,7 +50,7 @@ export function assertRiddenOut(world: World, fault: TransientFault): void {
   if (fault === "single_node_stalls" && needsLease(leader)) return;
   const rng = world.rng("transient fault");
   const detectUs = world.detectMs * 1000;
-  const maxUs = limitUs(fault, detectUs);
+  const maxUs = limitUs(fault, detectUs, leader.timings().unsupervisedMs * 1000);
   world.network.hasBackoff = true;
   world.adminRequests.stopResuming();
   if ((fault === "network_outage" || fault === "standbys_pause") && rng.below(3) === 0) loseStandby(leader);
@@ -58,7 +63,8 @@ export function assertRiddenOut(world: World, fault: TransientFault): void {
     const forUs = rng.below(2) === 0 ? maxUs : rng.between(1, maxUs);
     world.log(`--- a transient fault: ${fault} for ${Math.round(forUs / 1000)} ms`);
     disturb(leader, fault, forUs, rng);
-    workload.run(forUs);
+    if (UNSUPERVISED_FAULTS.some((each) => each === fault)) workload.runWithoutSuspension(forUs);
+    else workload.run(forUs);
     workload.awaitWrite();
   }
   workload.run(2 * detectUs);
@@ -101,9 +107,15 @@ function disturb(leader: Machine, fault: TransientFault, forUs: number, rng: Rng
       return pauseHosts([leader], forUs, rng);
     case "leader_sidecar_stalls":
     case "single_node_stalls":
+    case "long_leader_stall":
       return leader.pauseSidecar(forUs);
     case "leader_sidecar_killed":
+    case "long_leader_death":
       return leader.crashSidecar(forUs);
+    case "all_sidecars_dead":
+      return killSidecars(leader, forUs, rng);
+    case "grpc_blocked":
+      return isolate(world.machines, forUs, "sidecars");
     case "follower_sidecar_stalls":
       return anyFollower()?.pauseSidecar(forUs);
     case "follower_sidecar_killed":
@@ -114,12 +126,28 @@ function disturb(leader: Machine, fault: TransientFault, forUs: number, rng: Rng
   }
 }
 
-function isolate(machines: readonly Machine[], forUs: number): void {
+/**
+ * They return in any order, within the time for which followers tolerate an unsupervised primary. Witnesses and relayed
+ * standbys need theirs to stream. Sometimes one other follower keeps its sidecar, if it cannot elect a leader.
+ */
+function killSidecars(leader: Machine, forUs: number, rng: Rng): void {
+  const { machines, detectMs } = leader.world;
+  const rulesets = leader.loop?.state.volatile.leading?.effectiveRulesets ?? [];
+  const needed = machines.filter((m) => m.witness || m.postgres.replication.followed()?.isRelayed === true);
+  const canElect = (some: readonly Machine[]) => sufficesForAny(rulesets, new Set(some.map(({ id }) => id)));
+  const more = [...needed, rng.pick(machines)].filter((m) => m !== leader);
+  const survivors = canElect(more) ? needed : more;
+  if (canElect(survivors)) return;
+  for (const machine of machines)
+    if (!survivors.includes(machine)) machine.crashSidecar(forUs + rng.below(2_000 * detectMs));
+}
+
+function isolate(machines: readonly Machine[], forUs: number, what: "all" | "sidecars" = "all"): void {
   for (const { world, index } of machines) {
     const all = 2 ** world.machines.length - 1;
     const cut = (by: 1 | -1) => {
-      world.network.cut("all", 1 << index, all, by);
-      world.network.cut("all", all, 1 << index, by);
+      world.network.cut(what, 1 << index, all, by);
+      world.network.cut(what, all, 1 << index, by);
     };
     cut(1);
     world.after(forUs, () => cut(-1));
@@ -159,6 +187,15 @@ class Workload {
       world.run(Math.min(untilUs, world.nowUs + TICK_US));
       this.check();
     }
+  }
+
+  runWithoutSuspension(forUs: number): void {
+    const { suspension } = this.leader.postgres;
+    const { count } = suspension;
+    const untilUs = this.world.nowUs + forUs;
+    this.awaitWrite();
+    this.run(untilUs - this.world.nowUs);
+    if (suspension.count !== count) this.violate("the primary was suspended");
   }
 
   awaitWrite(): void {

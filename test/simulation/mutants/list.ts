@@ -20,6 +20,7 @@ import { REGION_CLONE_MUTANTS } from "./list_region_clone.js";
 import { RELAY_MUTANTS } from "./list_relay.js";
 import { RELOCATION_MUTANTS } from "./list_relocation.js";
 import { REPLAY_LAG_MUTANTS } from "./list_replay_lag.js";
+import { REPLICATION_LEASE_MUTANTS } from "./list_replication_lease.js";
 import { RESTART_MUTANTS } from "./list_restart.js";
 import { RESTARTED_REGION_MUTANTS } from "./list_restarted_region.js";
 import { RESTORE_MUTANTS } from "./list_restore.js";
@@ -56,6 +57,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...LEASE_MUTANTS,
   ...SLOW_WORK_MUTANTS,
   ...SUSPENSION_MUTANTS,
+  ...REPLICATION_LEASE_MUTANTS,
   ...STANDBY_MUTANTS,
   ...RELAY_MUTANTS,
   ...CLIENT_PATH_MUTANTS,

@@ -195,15 +195,15 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
   {
     name: "restart-reports-configured-lease-only",
     file: "src/core/state/lease.ts",
-    find: "holdMs(Math.max(timings.leaseMs, leaseMs))",
-    replace: "holdMs(timings.leaseMs)",
+    find: "Math.max(timings.leaseMs, leaseMs)",
+    replace: "timings.leaseMs",
     why: "A restarted node reports the longest lease that it may have granted, even after `detect` was lowered (docs/development/leases.md#leases)",
     script: "lease_detect_lowered.txt",
   },
   {
     name: "granted-before-persisted",
     file: "src/core/term/lease_granted.ts",
-    find: "  persistLongestLease(ctx, leaseMs);\n",
+    find: "  persistLongestLease(ctx, Math.max(leaseMs, lease.receipt?.leaseMs ?? 0));\n",
     replace: "",
     why: "The longest granted lease is persisted before the grant is sent (docs/development/leases.md#leases)",
     script: "lease_detect_lowered.txt",

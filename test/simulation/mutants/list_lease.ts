@@ -21,8 +21,8 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
   {
     name: "lease-lost-in-restart",
     file: "src/core/state/lease.ts",
-    find: "promised ? nowMs + holdMs(Math.max(timings.leaseMs, leaseMs)) : nowMs;",
-    replace: "nowMs;",
+    find: "promised ? Math.max(timings.leaseMs, leaseMs) : 0;",
+    replace: "0;",
     why: "A restarted follower reports a full lease, because its grants were not persisted (docs/development/leases.md#leases)",
     script: "lease_granter_restarts.txt",
   },

@@ -93,8 +93,8 @@ export const SUSPENSION_MUTANTS: readonly Mutant[] = [
   {
     name: "suspension-not-taken-over",
     file: "src/core/sidecar_restart/reattach.ts",
-    find: "recorded !== undefined",
-    replace: "Boolean(0) && recorded !== undefined",
+    find: "isGuarded = recorded !== undefined",
+    replace: "isGuarded = Boolean(0) && recorded !== undefined",
     why: "A new sidecar takes over a suspended primary (docs/development/leases.md#suspension)",
     script: "transient_sidecar_killed.txt",
   },
@@ -141,8 +141,8 @@ export const SUSPENSION_MUTANTS: readonly Mutant[] = [
   {
     name: "transient-isolation-blames-leader",
     file: "src/core/detector/contact.ts",
-    find: "reconnected.lastMs + detectMs",
-    replace: "0",
+    find: "reconnected?.lastMs ?? -detectMs",
+    replace: "-detectMs",
     why: "The heartbeat timeout restarts after a node was itself cut off (docs/development/detection.md#transient-faults)",
     script: "suspension_resumes.txt",
   },

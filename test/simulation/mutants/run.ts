@@ -10,7 +10,7 @@ import { typeErrors } from "./type_errors.js";
 const USAGE = `Disables each guard of the protocol in turn and reports whether the tests detect it.
 
 npm run -s sim:mutants -- [options]
-  --name PART          run only mutants whose name contains PART
+  --name PART          run only mutants whose name contains PART; may be repeated
   --seeds N            add N random simulator runs per mutant to its script (default: 0)
   --seconds N          limit the random runs to N seconds per mutant (default: 20)
   --record             add new and stronger kills to expected_kills.json
@@ -23,7 +23,7 @@ Exits with code 1 if a mutant does not type-check, or its result differs from ex
 
 const { values } = parseArgs({
   options: {
-    name: { type: "string" },
+    name: { type: "string", multiple: true },
     seeds: { type: "string", default: "0" },
     seconds: { type: "string", default: "20" },
     record: { type: "boolean" },
@@ -39,7 +39,7 @@ if (values.help) {
 
 const json = values.output === "json";
 const budget = { seeds: Number(values.seeds), seedsMs: Number(values.seconds) * 1000 };
-const chosen = MUTANTS.filter(({ name }) => values.name === undefined || name.includes(values.name));
+const chosen = MUTANTS.filter(({ name }) => values.name?.some((part) => name.includes(part)) ?? true);
 if (chosen.length === 0) throw new Error(`no mutant matches ${values.name}`);
 const errors = typeErrors(chosen);
 if (errors.length > 0) throw new Error(`mutants do not type-check:\n${errors.join("\n")}`);

@@ -6,7 +6,7 @@ import { type RegionLoss, withRegions } from "./regions.js";
 import { withArbitraryRulesets } from "./rulesets.js";
 
 /** Increment this when a seed generates a different run. Saved runs record the version in which they failed. */
-export const CONFIG_VERSION = 13;
+export const CONFIG_VERSION = 14;
 
 /** Probabilities are per million, times are in microseconds of virtual time, and ranges are inclusive. */
 export interface SimConfig {
@@ -84,6 +84,11 @@ export interface SimConfig {
   readonly leases: boolean;
   /** Whether leaders monitor quorum progress. */
   readonly progress: boolean;
+  /** Whether the sidecars have a failsafe process, except those in the bit mask `olderSidecars`. */
+  readonly failsafe: boolean;
+  readonly olderSidecars: number;
+  /** How long followers tolerate an unsupervised primary, in failure detection timeouts. 0 is the five minutes of production. */
+  readonly unsupervisedDetects: number;
   /**
    * With `beyond`, clocks violate the bounds that leases assume (docs/development/leases.md#leases), and I8 is not
    * checked.
@@ -201,6 +206,7 @@ const LEASE_SCENES = [
 /** A scene is a group of correlated actions (scenes.ts). */
 export type SceneKind =
   | (typeof LEASE_SCENES)[number]
+  | (typeof FAILSAFE_SCENES)[number]
   | "detect_lowered"
   | "newest_on_a_witness"
   | "newest_on_an_ineligible"
@@ -293,6 +299,32 @@ function rare(rng: Rng, odds: number, max: number): number {
 
 /** Each feature has its own generator, so that adding one does not change the runs of existing seeds. */
 export function drawConfig(seed: number): SimConfig {
+  return withFailsafe(drawConfigWithoutFailsafe(seed));
+}
+
+const FAILSAFE_SCENES = ["unsupervised_cut_off", "unsupervised_replaced", "sidecars_dead", "grpc_blocked"] as const;
+
+/** The seeds without it cover the loss of the process, and older sidecars. */
+function withFailsafe(config: SimConfig): SimConfig {
+  const rng = new Rng(config.seed, "failsafe");
+  if (!config.leases || !config.progress || rng.below(4) === 0) return config;
+  // The end of a sidecar could leave a reverted disk undetectable.
+  const scenes = Array.from({ length: config.faults.restored > 0 ? 0 : rng.between(0, 2) }, () =>
+    rng.pick(FAILSAFE_SCENES),
+  );
+  const olderSidecars = rng.below(8) === 0 ? 1 << rng.below(config.nodes) : 0;
+  const isLong = config.transientFaults.length > 0 && olderSidecars === 0 && rng.below(3) === 0;
+  return {
+    ...config,
+    failsafe: true,
+    olderSidecars,
+    unsupervisedDetects: rng.below(20) === 0 ? 0 : rng.pick([4, 6, 20]),
+    scenes: [...config.scenes, ...scenes],
+    transientFaults: isLong ? [rng.pick(UNSUPERVISED_FAULTS)] : config.transientFaults,
+  };
+}
+
+export function drawConfigWithoutFailsafe(seed: number): SimConfig {
   const config = withInterruptedChanges(withTransientFault(drawMultiNodeConfig(seed)));
   return config.founders === 2 && new Rng(seed, "single node").below(3) === 0 ? asSingleNode(config) : config;
 }
@@ -365,7 +397,14 @@ export const TRANSIENT_FAULTS = [
   ] as const),
   ...(["slow_state_write", "paused_quorum_loss", "single_node_stalls"] as const),
 ] as const;
-export type TransientFault = (typeof TRANSIENT_FAULTS)[number];
+/** These need a failsafe process on every node, and suspend no primary. */
+export const UNSUPERVISED_FAULTS = [
+  "long_leader_stall",
+  "long_leader_death",
+  "all_sidecars_dead",
+  "grpc_blocked",
+] as const;
+export type TransientFault = (typeof TRANSIENT_FAULTS)[number] | (typeof UNSUPERVISED_FAULTS)[number];
 
 /** The limits assume the features of production, and like the failover bound, machines of normal speed. */
 function withTransientFault(config: SimConfig): SimConfig {
@@ -491,6 +530,9 @@ function withRestarts(config: SimConfig): SimConfig {
 export const FEATURE_DEFAULTS = {
   leases: false,
   progress: false,
+  failsafe: false,
+  olderSidecars: 0,
+  unsupervisedDetects: 0,
   clocks: "within",
   witnesses: 0,
   scenes: [],

@@ -75,7 +75,40 @@ function drawScene(kind: SceneKind, rng: Rng, config: SimConfig): Action[] {
       return divergedComesBack(rng, config);
     case "change_interrupted":
       return interruptedChanges(rng, config);
+    default:
+      return withoutSidecars(kind, Math.floor(at / 2), rng, config);
   }
+}
+
+/** Sidecars fail while PostgreSQL keeps running. The followers' may return first, and then elect. */
+function withoutSidecars(kind: SceneKind, at: number, rng: Rng, { nodes, detectMs }: SimConfig): Action[] {
+  const detectUs = detectMs * 1000;
+  const all = 2 ** nodes - 1;
+  const forUs = detectUs * rng.between(3, 9);
+  const later = at + rng.below(3 * detectUs);
+  const leaderFails: Action = {
+    at,
+    kind: rng.pick(["sidecar_dies", "pause_sidecar", "sidecar_leaves"] as const),
+    node: LEADER,
+    forUs,
+  };
+  const others = Array.from({ length: nodes }, (_, node): Action => {
+    const kind = rng.pick(["sidecar_dies", "pause_sidecar"] as const);
+    return { at: at + 1 + rng.below(detectUs), kind, node, forUs: rng.below(forUs) };
+  });
+  const cut = rng.below(2) === 0 ? isolation(later, forUs, all) : [];
+  if (kind === "grpc_blocked")
+    return [{ at, kind: "cut", what: "sidecars", from: all, to: all, forUs: rng.below(forUs) }, ...cut];
+  if (kind === "sidecars_dead") return [leaderFails, ...others, ...cut];
+  if (kind === "unsupervised_cut_off")
+    return [leaderFails, ...isolation(later, forUs, all), ...reads(later, forUs, rng)];
+  const request = {
+    kind: "admin_request",
+    what: "failover",
+    node: rng.below(nodes),
+    deadlineMs: 4 * detectMs,
+  } as const;
+  return [leaderFails, { ...request, at: later }, ...reads(later, forUs, rng)];
 }
 
 /** A leader refuses most changes during other faults, so none begins in the first seconds of `change_interrupted`. */

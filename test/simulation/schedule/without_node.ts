@@ -18,6 +18,7 @@ export function withoutNode({ config, schedule }: Scenario, removed: number): Sc
       zones,
       regions: config.regions.filter((_, i) => i !== removed),
       witnesses: without(config.witnesses),
+      olderSidecars: without(config.olderSidecars),
       neverLead: without(config.neverLead),
       preferred: without(config.preferred),
     },

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import type { RestartRecord } from "../../../src/core/messages/postgres_facts.js";
 import { buildWatchdogUpdate, type ExpiryAction } from "../../../src/core/sidecar_restart/restart_record.js";
 import type { State } from "../../../src/core/state/state.js";
@@ -32,6 +33,8 @@ export class FencingWatchdog {
   /** When the watchdog next checks its deadline. */
   private plannedUs = NEVER;
   private left: RestartRecord | null = null;
+  /** Only a proof of this plan postpones the deadline. */
+  private planKey: string | null = null;
   private readonly rng: Rng;
 
   constructor(private readonly machine: Machine) {
@@ -41,10 +44,12 @@ export class FencingWatchdog {
   /** Called after every step of the core, before its effects. */
   update(state: State): void {
     const { machine } = this;
-    const { world, postgres } = machine;
-    const { allowanceMs, graceMs, onExpiry, left } = buildWatchdogUpdate(state, machine.nowMs());
+    const { world, postgres, failsafe } = machine;
+    const { allowanceMs, graceMs, onExpiry, left, plan } = buildWatchdogUpdate(state, machine.nowMs(), failsafe.proof);
     this.left = withEarlierFacts(left, this.left);
     if (!world.config.leases || machine.witness) return;
+    this.planKey = allowanceMs === 0 ? null : (plan?.key ?? null);
+    failsafe.update(plan, allowanceMs);
     if (allowanceMs !== 0 || onExpiry !== this.onExpiry) this.fenceAtUs = null;
     this.onExpiry = onExpiry;
     this.graceUs = machine.realUs(graceMs);
@@ -86,8 +91,20 @@ export class FencingWatchdog {
   }
 
   check(): void {
+    if (this.machine.world.nowUs >= this.dueUs) this.readProof();
     if (this.machine.world.nowUs >= this.dueUs) this.expire();
     this.plan();
+  }
+
+  private readProof(): void {
+    const { machine } = this;
+    const { world, postgres, failsafe } = machine;
+    const { proof } = failsafe;
+    if (proof === null || proof.key !== this.planKey || postgres.suspension.isActive || !postgres.running) return;
+    const untilUs = world.nowUs + machine.realUs(proof.untilMs - machine.nowMs());
+    if (untilUs <= this.deadlineUs) return;
+    this.deadlineUs = untilUs;
+    world.markOnce(postgres.primary === null ? "standby_outlives_its_sidecar" : "primary_outlives_its_sidecar");
   }
 
   private expire(): void {
@@ -169,5 +186,7 @@ function withEarlierFacts(next: RestartRecord | null, last: RestartRecord | null
   if (next?.primary === undefined || last?.primary === undefined) return next;
   const [is, was] = [next.primary, last.primary];
   const isSame = is.rulesets === was.rulesets && is.syncStandbyNames === was.syncStandbyNames;
-  return isSame && is.invited === was.invited ? { ...next, primary: was } : next;
+  return isSame && is.invited === was.invited && isDeepStrictEqual(is.replicationLease, was.replicationLease)
+    ? { ...next, primary: was }
+    : next;
 }

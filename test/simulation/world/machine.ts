@@ -5,12 +5,13 @@ import type { RecordedPrimary } from "../../../src/core/messages/postgres_facts.
 import type { Durable } from "../../../src/core/state/durable.js";
 import { initialDurable } from "../../../src/core/state/durable.js";
 import { initialState } from "../../../src/core/state/state.js";
-import { timingsFrom } from "../../../src/core/timings.js";
+import { type Timings, timingsFrom } from "../../../src/core/timings.js";
 import { NO_KNOWN_POSITIONS } from "../../../src/core/wal/known_positions.js";
 import { Loop } from "../../../src/sidecar/event_loop/loop.js";
 import { markLeasesHeld } from "../checks/lease_coverage.js";
 import { markSettings } from "../checks/sync_standby_coverage.js";
 import { unmanagedOn } from "./adoption.js";
+import { Failsafe } from "./failsafe.js";
 import { FencingWatchdog } from "./fencing_watchdog.js";
 import { scheduleHostProbe } from "./host_probe.js";
 import { portsOf } from "./ports.js";
@@ -28,6 +29,7 @@ export class Machine {
   readonly clockOffsetUs: number;
   readonly clockPpm: number;
   readonly watchdog: FencingWatchdog;
+  readonly failsafe: Failsafe;
   /** A witness stores WAL and promises, and runs no PostgreSQL. */
   readonly witness: boolean;
   loop: Loop | null = null;
@@ -95,12 +97,21 @@ export class Machine {
     this.witness = (world.config.witnesses & (1 << index)) !== 0;
     this.postgres = new Postgres(this);
     this.watchdog = new FencingWatchdog(this);
+    this.failsafe = new Failsafe(this);
   }
 
   durable(): Durable {
     if (this.loop !== null) return this.loop.state.durable;
     if (this.disk === null) throw new Error(`${this.id} has no state file yet`);
     return this.disk;
+  }
+
+  /** The timings of a sidecar that starts now. */
+  timings(): Timings {
+    const { config, detectMs } = this.world;
+    const failsafe = config.failsafe && (config.olderSidecars & (1 << this.index)) === 0;
+    const timings = timingsFrom(detectMs, { ...config, failsafe });
+    return { ...timings, unsupervisedMs: config.unsupervisedDetects * detectMs || timings.unsupervisedMs };
   }
 
   /** The machine's monotonic clock. */
@@ -260,7 +271,7 @@ export class Machine {
       witness: this.witness,
       hasBackups: world.config.hasBackups && !this.witness,
       ...(world.config.truncatesWal && !this.witness ? { truncatesWal: true } : {}),
-      timings: timingsFrom(world.detectMs, world.config),
+      timings: this.timings(),
       host: this.id,
       postgresPort: 5432,
       postgresVersion: null,
@@ -314,6 +325,7 @@ export class Machine {
     }
     this.postgres.sidecarGone();
     this.watchdog.sidecarGone();
+    this.failsafe.sidecarGone();
     this.world.streams.ended(this);
   }
 

@@ -47,7 +47,7 @@ export function portsOf(world: World, machine: Machine, boot: number): Ports {
         machine.restartSidecarAfter(machine.rng.between(SUPERVISOR_MIN_US, SUPERVISOR_MAX_US));
       });
     },
-    fencingWatchdog: { update: (state) => machine.watchdog.update(state) },
+    fencingWatchdog: { update: (state) => machine.watchdog.update(state), newestProof: () => machine.failsafe.proof },
     store: { persist: (durable, done) => persist(world, machine, boot, durable, done, dies) },
     transport: transportOf(world, machine, dies),
     postgres: {

@@ -157,6 +157,7 @@ export class Postgres {
     world.log(`${machine.id} postgres exited: ${reason}`);
     this.running = false;
     this.suspension.end();
+    machine.failsafe.postgresGone();
     this.epoch++;
     if (this.pending !== null && !sameTip(this.pending, this.flushed)) {
       const lost = this.flushed === null ? 0 : recordsBetween(this.flushed, this.pending);

@@ -342,6 +342,14 @@ export class Replication {
     connection.reported = Math.max(connection.reported, lsn);
     this.self.poller.changed();
     this.releaseBy(connection);
+    this.machine.failsafe.sendersChanged();
+  }
+
+  /** The position that this member has reported through its own slot, in the term of this primary. */
+  flushLsnOf({ id, incarnation }: NodeIdentity): bigint | null {
+    const name = `${id}@${this.self.primary}`;
+    const sender = this.senders.find((c) => c.name === name && c.incarnation === incarnation);
+    return sender === undefined ? null : BigInt(sender.reported);
   }
 
   /**

@@ -7,7 +7,8 @@ const ROUND_TRIP_US = 200;
 
 /**
  * The stream through which the sidecar of a single remaining member acknowledges the flushed WAL of its own primary
- * (docs/development/postgres.md#single-remaining-member). Commits wait while the sidecar is down or frozen.
+ * (docs/development/postgres.md#single-remaining-member). While the sidecar is down or frozen, the failsafe process does
+ * the same.
  */
 export class SelfAck {
   private sender: WalSenderInfo | null = null;
@@ -16,14 +17,15 @@ export class SelfAck {
 
   private get name(): string | null {
     const { primary, machine, syncStandbyNames } = this.postgres;
-    return primary === null || machine.loop === null ? null : findSelfAckName(syncStandbyNames.text);
+    const isRunning = machine.loop !== null || machine.failsafe.acknowledges;
+    return primary !== null && isRunning ? findSelfAckName(syncStandbyNames.text) : null;
   }
 
   sendStatusUpdate(): void {
     const { name, postgres } = this;
     if (name === null || postgres.flushed === null) return;
     const lsn = lsnOf(postgres.flushed);
-    postgres.machine.whenAwake(() =>
+    const acknowledge = () =>
       postgres.later(ROUND_TRIP_US, () => {
         if (this.name !== name) return;
         const previous = this.observedSenders()[0]?.flushLsn ?? 0n;
@@ -31,8 +33,9 @@ export class SelfAck {
         postgres.machine.world.markOnce("self_ack");
         postgres.poller.changed();
         postgres.commits.release(lsn, name);
-      }),
-    );
+      });
+    if (postgres.machine.failsafe.acknowledges) acknowledge();
+    else postgres.machine.whenAwake(acknowledge);
   }
 
   observedSenders(): WalSenderInfo[] {

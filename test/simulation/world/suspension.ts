@@ -7,6 +7,7 @@ const HINT_ODDS = 3;
 /** The processes of a primary under SIGSTOP. Unlike a freeze, this has no duration: the watchdog ends it. */
 export class Suspension {
   isActive = false;
+  count = 0;
   private hasTermEnded = false;
   private waiting: (() => void)[] = [];
   private readonly rng: Rng;
@@ -20,6 +21,7 @@ export class Suspension {
     const { machine, poller, probes } = this.postgres;
     const { world } = machine;
     this.isActive = true;
+    this.count++;
     world.log(`${machine.id} postgres is suspended`);
     poller.frozen();
     probes.faultStarted();

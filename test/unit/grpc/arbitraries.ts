@@ -505,8 +505,15 @@ const withoutSettings: fc.Arbitrary<NodeStatus> = fc.record({
     }),
   ),
   fencedUntil: anyTerm,
-  leaseAsk: orNull(fc.record({ stampMs: ms, leaseMs: ms })),
-  leaseGrant: orNull(fc.record({ leader: id, term: leaderTerm, stampMs: ms, leaseMs: ms })),
+  leaseAsk: orNull(
+    fc.record({ stampMs: ms, leaseMs: ms, replicationMs: ms }, { requiredKeys: ["stampMs", "leaseMs"] }),
+  ),
+  leaseGrant: orNull(
+    fc.record(
+      { leader: id, term: leaderTerm, stampMs: ms, leaseMs: ms, replicationMs: ms },
+      { requiredKeys: ["leader", "term", "stampMs", "leaseMs"] },
+    ),
+  ),
   seen: listWith(observationOf),
   pause,
   change: orNull(

@@ -17,8 +17,7 @@ describe("a leader whose sidecar is killed", () => {
     expect(leaderAfter(HOLD_SETTING, ...CRASH, ...CRASH)?.leading).toMatchObject({ term: 2n, suspension: null });
   });
 
-  // The record of a planned restart has no facts about the primary, so the next sidecar applies the setting again.
-  test.fails("just after a planned restart keeps its term", () => {
+  test("just after a planned restart keeps its term", () => {
     const restart = ["detach n1 18000", "start n1", "advance 10"];
     expect(leaderAfter(HOLD_SETTING, ...restart, ...CRASH)?.leading?.term).toBe(2n);
   });

@@ -67,7 +67,7 @@ describe("the fencing watchdog update", () => {
       "hold pg n1 revoke",
       "kill-postgres n1",
     ]);
-    expect(watchdogUpdate()).toEqual({ allowanceMs: null, graceMs: 0, onExpiry: "fence", left: null });
+    expect(watchdogUpdate()).toEqual({ allowanceMs: null, graceMs: 0, onExpiry: "fence", left: null, plan: null });
     script.run("release");
     expect(watchdogUpdate().allowanceMs).toBeGreaterThan(0);
   });
@@ -78,7 +78,7 @@ describe("the fencing watchdog update", () => {
       // Prevent the followers from receiving the remaining WAL first.
       ...["hold wal n1->n2", "hold wal n1->n3", "settle", "names n1", "write n1 x"],
     ]);
-    expect(watchdogUpdate()).toEqual({ allowanceMs: null, graceMs: 0, onExpiry: "fence", left: null });
+    expect(watchdogUpdate()).toEqual({ allowanceMs: null, graceMs: 0, onExpiry: "fence", left: null, plan: null });
     script.run("release");
     expect(watchdogUpdate().allowanceMs).toBeGreaterThan(0);
   });

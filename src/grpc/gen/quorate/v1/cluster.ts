@@ -268,6 +268,7 @@ export interface NodeFacts {
 export interface LeaseAsk {
   stampMs: number;
   leaseMs: number;
+  replicationMs?: number | undefined;
 }
 
 export interface LeaseGrant {
@@ -275,6 +276,7 @@ export interface LeaseGrant {
   term: bigint;
   stampMs: number;
   leaseMs: number;
+  replicationMs?: number | undefined;
 }
 
 export interface LeaseLeft {
@@ -2360,7 +2362,7 @@ export const NodeFacts: MessageFns<NodeFacts> = {
 };
 
 function createBaseLeaseAsk(): LeaseAsk {
-  return { stampMs: 0, leaseMs: 0 };
+  return { stampMs: 0, leaseMs: 0, replicationMs: undefined };
 }
 
 export const LeaseAsk: MessageFns<LeaseAsk> = {
@@ -2370,6 +2372,9 @@ export const LeaseAsk: MessageFns<LeaseAsk> = {
     }
     if (message.leaseMs !== 0) {
       writer.uint32(17).double(message.leaseMs);
+    }
+    if (message.replicationMs !== undefined) {
+      writer.uint32(25).double(message.replicationMs);
     }
     return writer;
   },
@@ -2403,6 +2408,14 @@ export const LeaseAsk: MessageFns<LeaseAsk> = {
             message.leaseMs = reader.double();
             continue;
           }
+          case 3: {
+            if (tag !== 25) {
+              break;
+            }
+
+            message.replicationMs = reader.double();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2417,7 +2430,7 @@ export const LeaseAsk: MessageFns<LeaseAsk> = {
 };
 
 function createBaseLeaseGrant(): LeaseGrant {
-  return { leader: "", term: 0n, stampMs: 0, leaseMs: 0 };
+  return { leader: "", term: 0n, stampMs: 0, leaseMs: 0, replicationMs: undefined };
 }
 
 export const LeaseGrant: MessageFns<LeaseGrant> = {
@@ -2436,6 +2449,9 @@ export const LeaseGrant: MessageFns<LeaseGrant> = {
     }
     if (message.leaseMs !== 0) {
       writer.uint32(33).double(message.leaseMs);
+    }
+    if (message.replicationMs !== undefined) {
+      writer.uint32(41).double(message.replicationMs);
     }
     return writer;
   },
@@ -2483,6 +2499,14 @@ export const LeaseGrant: MessageFns<LeaseGrant> = {
             }
 
             message.leaseMs = reader.double();
+            continue;
+          }
+          case 5: {
+            if (tag !== 41) {
+              break;
+            }
+
+            message.replicationMs = reader.double();
             continue;
           }
         }
