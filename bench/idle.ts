@@ -6,11 +6,12 @@ import { destroyLocalCluster } from "../src/local_cluster/cleanup.js";
 import type { LocalCluster } from "../src/local_cluster/cluster.js";
 import { createClusterDir } from "../src/local_cluster/cluster_dir.js";
 import { HOST } from "../src/local_cluster/plan.js";
+import { listProc, type ProcEntry } from "../src/local_cluster/proc_files.js";
 import { quorateCommand } from "../src/local_cluster/sidecars.js";
 import { type Bench, describeMachine, leaderIn, runBench, startCluster } from "./bench.js";
 import type { benchIdleShape } from "./json_schemas.js";
 import { flag, integerFlag } from "./options.js";
-import { postgresUsage, sidecarUsage } from "./process_usage.js";
+import { failsafePids, formatUsage, postgresUsage, processUsage, sidecarUsage } from "./process_usage.js";
 import { fillDatabases } from "./scale_sizes.js";
 import { quantile, rounded } from "./statistics.js";
 
@@ -64,11 +65,14 @@ async function measureSidecars(bench: Bench, own: LocalCluster, other: string | 
   const costOf = async (cluster: LocalCluster, postmasters: readonly number[]) => {
     bench.log(`measuring for ${WARM_UP_SECONDS} s, and then for ${seconds} s`);
     const first = await sidecarUsage(cluster, WARM_UP_SECONDS, bench.signal);
-    const [later, postgres] = await Promise.all([
+    const isOwn = ({ parent }: ProcEntry) => cluster.plan.nodes.some(({ id }) => cluster.pidOf(id) === parent);
+    const failsafes = failsafePids(listProc().filter(isOwn));
+    const [later, postgres, failsafe] = await Promise.all([
       sidecarUsage(cluster, seconds, bench.signal),
       postgresUsage(postmasters, seconds, bench.signal),
+      failsafes.length === 0 ? undefined : processUsage(failsafes, seconds, bench.signal),
     ]);
-    return { first_minute_cpu_percent: first.cpu_percent, ...later, postgres_cpu_percent: postgres };
+    return { first_minute_cpu_percent: first.cpu_percent, ...later, postgres_cpu_percent: postgres, failsafe };
   };
   // One cluster at a time, because the combined load can cause a failover.
   const ownPostmasters = await createDatabases(bench, own);
@@ -128,6 +132,7 @@ function render({ summary, beside, commands }: Result): string {
     lines.push(
       `${name}: ${first} % of a core in its first minute, then ${later} %, ${pss_mb} MB`,
       `  its PostgreSQL: ${cost.postgres_cpu_percent} % of a core`,
+      ...(cost.failsafe === undefined ? [] : [`  its failsafe process: ${formatUsage(cost.failsafe)}`]),
     );
   }
   lines.push("median CPU time per command");

@@ -95,6 +95,7 @@ const idleCost = z
     /** Measured in the first minute after the cluster became healthy. */
     first_minute_cpu_percent: z.number().nonnegative(),
     postgres_cpu_percent: z.number().optional(),
+    failsafe: z.object({ cpu_percent: z.number(), pss_mb: z.number(), rss_mb: z.number() }).optional(),
     cpu_percent: z.number().nonnegative(),
     pss_mb: z.number().nonnegative(),
   })

@@ -1,5 +1,6 @@
 import { readFile } from "node:fs/promises";
 import type { LocalCluster } from "../src/local_cluster/cluster.js";
+import type { ProcEntry } from "../src/local_cluster/proc_files.js";
 import { pause } from "../src/local_cluster/waiting.js";
 import { hasCode } from "../src/platform/errors.js";
 import { rounded } from "./statistics.js";
@@ -7,17 +8,40 @@ import { rounded } from "./statistics.js";
 /** Linux reports CPU time in units of 10 ms, regardless of the kernel's tick rate. */
 const TICKS_PER_SECOND = 100;
 
-/** The highest CPU and memory usage among the sidecars over the next seconds. */
+export interface ProcessUsage {
+  readonly cpu_percent: number;
+  readonly pss_mb: number;
+  /** Includes the Node.js binary, which all its processes share. */
+  readonly rss_mb: number;
+}
+
+export const formatUsage = ({ cpu_percent, pss_mb, rss_mb }: ProcessUsage) =>
+  `${cpu_percent} % of a core, ${pss_mb} MB (${rss_mb} MB resident)`;
+
+export const failsafePids = (processes: readonly ProcEntry[]) =>
+  processes.filter(({ args }) => args.includes("quorate-failsafe")).map(({ pid }) => pid);
+
 export async function sidecarUsage(cluster: LocalCluster, seconds: number, signal: AbortSignal) {
   const pids = cluster.plan.nodes.flatMap(({ id }) => cluster.pidOf(id) ?? []);
+  const { cpu_percent, pss_mb } = await processUsage(pids, seconds, signal);
+  return { cpu_percent, pss_mb };
+}
+
+/** The highest CPU and memory usage among these processes over the next seconds. */
+export async function processUsage(
+  pids: readonly number[],
+  seconds: number,
+  signal: AbortSignal,
+): Promise<ProcessUsage> {
   const before = await Promise.all(pids.map(cpuSeconds));
   const fromMs = performance.now();
   await pause(seconds * 1000, signal);
   const after = await Promise.all(pids.map(cpuSeconds));
   const elapsedS = (performance.now() - fromMs) / 1000;
   const used = after.map((cpu, i) => ((cpu - (before[i] ?? 0)) / elapsedS) * 100);
-  const sizes = await Promise.all(pids.map(pssMegabytes));
-  return { cpu_percent: rounded(Math.max(...used), 1), pss_mb: Math.max(...sizes) };
+  const largest = async (kind: "Pss" | "Rss") =>
+    Math.max(...(await Promise.all(pids.map((pid) => megabytes(pid, kind)))));
+  return { cpu_percent: rounded(Math.max(...used), 2), pss_mb: await largest("Pss"), rss_mb: await largest("Rss") };
 }
 
 /** The mean CPU usage of the servers over the next seconds, in percent of a core. */
@@ -54,7 +78,7 @@ export async function cpuTimes(pid: number): Promise<number[]> {
 }
 
 /** PSS divides shared memory among the processes that map it. */
-async function pssMegabytes(pid: number): Promise<number> {
+async function megabytes(pid: number, kind: "Pss" | "Rss"): Promise<number> {
   const text = await readFile(`/proc/${pid}/smaps_rollup`, "latin1");
-  return rounded(Number(/^Pss:\s+(\d+) kB/m.exec(text)?.[1]) / 1024, 1);
+  return rounded(Number(new RegExp(`^${kind}:\\s+(\\d+) kB`, "m").exec(text)?.[1]) / 1024, 1);
 }

@@ -5,6 +5,7 @@ import { type Bench, describeMachine, runBench } from "./bench.js";
 import { loadBuild } from "./build.js";
 import { choicesFlag, flag, integerFlag, UsageError } from "./options.js";
 import { missingBinaries, patroniVersion } from "./patroni.js";
+import { TOPOLOGIES } from "./rto/cluster.js";
 import { createBridge } from "./rto/network.js";
 import { EVENT_NAMES, EVENTS, planSteps, type Step } from "./transients/events.js";
 import { type Round, renderRounds } from "./transients/report.js";
@@ -24,14 +25,23 @@ async function measure(bench: Bench) {
     rate: integerFlag(flags, "rate", 1),
     seed: integerFlag(flags, "seed", 0),
     parallel: choicesFlag(flags, "parallel", ["on", "off"]).includes("on"),
+    topology: choicesFlag(flags, "topology", TOPOLOGIES)[0] ?? "three",
+    virtual_ip: choicesFlag(flags, "virtual-ip", ["on", "off"]).includes("on"),
   };
   const steps = planSteps(choicesFlag(flags, "events", EVENT_NAMES), settings.rounds, settings.seed);
-  requireBinaries(bench, systems);
+  if (systems.some((system) => !SYSTEMS[system].proxied) && settings.topology !== "three")
+    throw new UsageError("--topology needs --systems quorate.");
+  if (systems.includes("patroni") && steps.some(({ event }) => event === "switchover"))
+    throw new UsageError("--events switchover needs --systems quorate.");
+  requireBinaries(bench, systems, settings.virtual_ip);
   const patroni = systems.includes("patroni") ? await patroniVersion() : null;
   const series: Series[] = [];
   for (const system of systems.filter((each) => stepsFor(each, steps).length > 0)) {
     const build = await loadBuild(flag(flags, system === "beside" ? "beside" : "checkout"));
-    series.push(new Series(bench, system, { build, rate: settings.rate, logs: flag(flags, "logs") || null }));
+    const layout = { topology: settings.topology, virtualIp: settings.virtual_ip && system === "quorate" };
+    series.push(
+      new Series(bench, system, { ...layout, build, rate: settings.rate, logs: flag(flags, "logs") || null }),
+    );
   }
   if (series.length === 0) throw new UsageError("none of the selected events applies to plain PostgreSQL.");
   await createBridge();
@@ -64,11 +74,13 @@ async function allFinished<T>(work: readonly Promise<T>[]): Promise<T[]> {
   return Promise.all(work);
 }
 
-function requireBinaries({ binaries }: Bench, systems: readonly SystemName[]): void {
+function requireBinaries({ binaries }: Bench, systems: readonly SystemName[], virtualIp: boolean): void {
   const proxies = systems.some((system) => SYSTEMS[system].proxied) ? ["haproxy", "pgbouncer"] : [];
   const missing = [
     ...["psql", "pgbench"].map((name) => join(binaries.binDir, name)).filter((path) => !existsSync(path)),
-    ...["ip", "nft", ...proxies].filter((name) => findBinary(name) === null),
+    ...["ip", "nft", ...proxies, ...(virtualIp ? ["keepalived", "curl"] : [])].filter(
+      (name) => findBinary(name) === null,
+    ),
     ...(systems.includes("patroni") ? missingBinaries : []),
   ];
   if (missing.length > 0)
@@ -85,6 +97,8 @@ await runBench(
     rate: "20",
     seed: "1",
     parallel: "on",
+    topology: "three",
+    "virtual-ip": "off",
     checkout: "",
     beside: "",
     logs: "",

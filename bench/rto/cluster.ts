@@ -51,9 +51,15 @@ export interface Node {
   readonly dataDir: string;
   readonly pgPort: number;
   readonly port: number;
+  readonly witness?: boolean | undefined;
 }
 
+export const TOPOLOGIES = ["three", "witness", "single"] as const;
+export type Topology = (typeof TOPOLOGIES)[number];
+
 interface Overrides {
+  /** Replaces the third data node with a witness, or omits all but the first. */
+  readonly topology?: Topology;
   /** Further keys of the `postgres` section. */
   readonly postgres?: Readonly<Record<string, unknown>>;
   /** Added to the host numbers, so that several clusters can share the bridge. */
@@ -196,13 +202,14 @@ export async function addThreeHosts(
   overrides: Overrides,
 ): Promise<Node> {
   const { home, nodes } = cluster;
-  for (const number of [1, 2, 3])
+  for (const number of overrides.topology === "single" ? [1] : [1, 2, 3])
     nodes.push({
       id: `n${number}`,
       host: await cluster.addHost(number + (overrides.hostOffset ?? 0)),
       pgPort: PG_PORT,
       port: SIDECAR_PORT,
       dataDir: join(home.dir, `n${number}`),
+      witness: (overrides.topology === "witness" && number === 3) || undefined,
     });
   const first = cluster.node("n1");
   for (const node of nodes)
@@ -221,9 +228,10 @@ export async function startThreeHosts(
 ): Promise<Node> {
   const { home, nodes } = cluster;
   const first = await addThreeHosts(cluster, leaderDiskCanHang, overrides);
-  const members = nodes.map(({ id, host }) => [
+  const members = nodes.map(({ id, host, witness }) => [
     id,
     {
+      witness,
       host: host.address,
       port: SIDECAR_PORT,
       data_dir: id,
@@ -236,6 +244,7 @@ export async function startThreeHosts(
   const config = {
     cluster: CLUSTER,
     policy: "majority",
+    single_node: overrides.topology === "single" || undefined,
     ...(overrides.tls ? { tls: cluster.certificateOf("admin") } : { insecure: true }),
     nodes: Object.fromEntries(members),
     postgres: { ...postgres, ...overrides.postgres },

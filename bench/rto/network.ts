@@ -71,6 +71,12 @@ export class Host {
     await this.run("nft", `table ip fault { ${chains.join("; ")}; }`);
   }
 
+  /** Drops all packets from and to these TCP ports of any host. */
+  async blockPorts(ports: readonly number[]): Promise<void> {
+    const rules = ["sport", "dport"].map((end) => `iifname != "lo" tcp ${end} { ${ports.join(", ")} } counter drop;`);
+    await this.run("nft", `table ip fault { chain input { type filter hook input priority 0; ${rules.join(" ")} }; }`);
+  }
+
   async unblock(): Promise<void> {
     // Declaring the table first makes this succeed on a host that is not blocked.
     await this.run("nft", "add table ip fault; delete table ip fault");

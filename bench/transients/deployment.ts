@@ -10,7 +10,7 @@ import { PROXIES } from "../drivers/routes.js";
 import { Services } from "../drivers/services.js";
 import { MB } from "../rto/bulk_load.js";
 import { CREATE_WRITTEN_TABLE, ROLE } from "../rto/clients.js";
-import { firstRow, type NamespaceCluster, type Node } from "../rto/cluster.js";
+import { firstRow, type NamespaceCluster, type Node, type Topology } from "../rto/cluster.js";
 import { SUBNET } from "../rto/network.js";
 import { initializePgbench } from "../rto/pgbench.js";
 import { Freezer } from "./freezer.js";
@@ -27,14 +27,22 @@ const REPLICATION = `select pg_postmaster_start_time()::text as started,
 
 export interface Roles {
   readonly primary: Node;
-  /** The running standbys, an asynchronous one first. */
-  readonly standbys: readonly [Node, ...Node[]];
+  /** The running standbys, an asynchronous one first. A witness is none. */
+  readonly standbys: readonly Node[];
   readonly term: number;
   /** Whether commits wait for a standby. */
   readonly synchronous: boolean;
   /** When the primary's postmaster started. */
   readonly started: string;
 }
+
+export interface Layout {
+  readonly topology: Topology;
+  /** Only one system can have the address. */
+  readonly virtualIp: boolean;
+}
+
+const THREE_NODES: Layout = { topology: "three", virtualIp: false };
 
 const addressOf = ({ host, pgPort }: Node): Address => ({ host: host.address, port: pgPort });
 
@@ -58,9 +66,9 @@ export class Deployment {
     return this.#system;
   }
 
-  async start({ start, hostOffset, proxied }: Setup): Promise<void> {
+  async start({ start, hostOffset, proxied }: Setup, { topology, virtualIp }: Layout = THREE_NODES): Promise<void> {
     const { cluster, build } = this;
-    this.#system = await start(cluster, hostOffset, build);
+    this.#system = await start(cluster, hostOffset, build, topology);
     const { primary } = await this.healthy();
     const schema = `${CREATE_WRITTEN_TABLE}; grant create on schema public to ${ROLE}`;
     await cluster.withSession(primary, (client) => client.query(schema));
@@ -69,10 +77,10 @@ export class Deployment {
     let lastHost = hostOffset + cluster.nodes.length;
     const addHost = () => cluster.addHost(++lastHost);
     const site = { cluster, build, addHost, services: this.services, signal: cluster.bench.signal };
-    for (const path of ["haproxy", "pooler"] as const) {
+    for (const path of ["haproxy", "pooler", ...(virtualIp ? (["virtual-ip"] as const) : [])] as const) {
       const [, address = ""] = await PROXIES[path].start(site);
       const [host = "", port] = address.split(":");
-      this.#proxies.set(path, this.#uri(path === "haproxy" ? "proxy" : "pgbouncer", [{ host, port: Number(port) }]));
+      this.#proxies.set(path, this.#uri(path === "pooler" ? "pgbouncer" : "proxy", [{ host, port: Number(port) }]));
     }
   }
 
@@ -148,10 +156,16 @@ export class Deployment {
       type Row = { started: string; addresses: string[]; synchronous: boolean | null };
       const { started, addresses, synchronous } = await firstRow<Row>(client, `${REPLICATION} '${targets.get(term)}'`);
       const standbys = new Set(addresses.flatMap((address) => running.filter(({ host }) => host.address === address)));
-      const [first, ...rest] = standbys;
-      if (first === undefined || standbys.size < running.length - 1) throw new Error("a standby has not caught up");
-      if (!synchronous && !allowAsync) throw new Error("no standby is synchronous");
-      return { primary, standbys: [first, ...rest], term, started, synchronous: synchronous === true };
+      if (standbys.size < running.length - 1) throw new Error("a standby has not caught up");
+      const isSynchronous = synchronous === true || this.cluster.nodes.length === 1;
+      if (!isSynchronous && !allowAsync) throw new Error("no standby is synchronous");
+      return {
+        primary,
+        standbys: [...standbys].filter(({ witness }) => !witness),
+        term,
+        started,
+        synchronous: isSynchronous,
+      };
     } finally {
       disconnect(client);
     }

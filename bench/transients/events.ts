@@ -25,11 +25,16 @@ export const EVENTS = {
   "leader-stall": { title: "leader's sidecar stalls, 3 s", seconds: [3], onPlain: false },
   "follower-stall": { title: "follower's sidecar stalls, 3 s", seconds: [3], onPlain: false },
   "leader-restart": { title: "leader's sidecar killed, restarted after 1 s", seconds: [1], onPlain: false },
+  "leader-stall-long": { title: "leader's sidecar stalls, 60 s", seconds: [60], onPlain: false },
+  "leader-dead": { title: "leader's sidecar dead, 60 s", seconds: [60], onPlain: false },
+  "all-dead": { title: "all sidecars dead, 60 s", seconds: [60], onPlain: false },
+  "grpc-blocked": { title: "sidecars' port blocked on all hosts, 60 s", seconds: [60], onPlain: false },
   "primary-cut-long": { title: "primary's host cut off, 2 to 5 s", seconds: BEYOND_DETECT, onPlain: true },
   "primary-paused-long": { title: "primary's host paused, 2 to 5 s", seconds: BEYOND_DETECT, onPlain: true },
   crash: { title: "host crash", seconds: [], onPlain: false },
   partition: { title: "primary's host cut off, lasting", seconds: [], onPlain: false },
   isolation: { title: "leader cut off from its peers only, lasting", seconds: [], onPlain: false },
+  switchover: { title: "switchover", seconds: [], onPlain: false },
 } satisfies Record<string, Event>;
 
 export type EventName = keyof typeof EVENTS;

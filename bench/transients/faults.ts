@@ -20,11 +20,16 @@ export const FAULTS: Readonly<Record<EventName, (deployment: Deployment, roles: 
   "primary-cut-long": (_, { primary }) => dropPackets([primary], [SUBNET]),
   "primary-paused-long": (deployment, { primary }) => pauseHosts(deployment, [primary]),
   "leader-stall": (deployment, { primary }) => stallSidecar(deployment, primary),
-  "follower-stall": (deployment, { standbys }) => stallSidecar(deployment, standbys[1] ?? standbys[0]),
-  "leader-restart": (deployment, { primary }) => ({
-    begin: () => signalSidecar(deployment, primary, "SIGKILL"),
-    end: () => deployment.system.sidecar?.start(primary),
+  "leader-stall-long": (deployment, { primary }) => stallSidecar(deployment, primary),
+  "follower-stall": (deployment, { standbys }) => stallSidecar(deployment, lastOf(standbys)),
+  "leader-restart": (deployment, { primary }) => killSidecars(deployment, [primary]),
+  "leader-dead": (deployment, { primary }) => killSidecars(deployment, [primary]),
+  "all-dead": (deployment) => killSidecars(deployment, deployment.cluster.nodes),
+  "grpc-blocked": ({ cluster: { nodes }, system }) => ({
+    begin: () => Promise.all(nodes.map(({ host }) => host.blockPorts(system.sidecar?.ports ?? []))),
+    end: () => Promise.all(nodes.map(({ host }) => host.unblock())),
   }),
+  switchover: ({ system }, { primary }) => ({ begin: () => system.switchOver?.(primary), end: () => undefined }),
   crash: (deployment, { primary }) => ({ begin: () => deployment.crash(primary), end: () => deployment.bootCrashed() }),
   partition: (_, { primary }) => dropPackets([primary], [SUBNET]),
   isolation: (_, { primary, standbys }) => dropPackets([primary], addressesOf(standbys)),
@@ -49,6 +54,19 @@ async function pauseHosts({ freezer }: Deployment, nodes: readonly Node[]): Prom
   const setters = await Promise.all(nodes.map(({ host }) => freezer.prepare(host)));
   const setFrozen = (frozen: boolean) => Promise.all(setters.map((set) => set(frozen)));
   return { begin: () => setFrozen(true), end: () => setFrozen(false) };
+}
+
+export function lastOf(standbys: readonly Node[]): Node {
+  const last = standbys.at(-1);
+  if (last === undefined) throw new Error("the event needs a standby");
+  return last;
+}
+
+function killSidecars(deployment: Deployment, nodes: readonly Node[]): Fault {
+  return {
+    begin: () => nodes.map((node) => signalSidecar(deployment, node, "SIGKILL")),
+    end: () => Promise.all(nodes.map((node) => deployment.system.sidecar?.start(node))),
+  };
 }
 
 function stallSidecar(deployment: Deployment, node: Node): Fault {

@@ -1,8 +1,9 @@
+import { formatUsage, type ProcessUsage } from "../process_usage.js";
 import { quantile } from "../statistics.js";
 import { EVENT_NAMES, EVENTS, type Step } from "./events.js";
 import type { SystemName } from "./systems.js";
 
-const WRITE_PATHS = ["direct", "haproxy", "pooler"] as const;
+const WRITE_PATHS = ["direct", "haproxy", "pooler", "virtual-ip"] as const;
 export type Path = (typeof WRITE_PATHS)[number] | "standby";
 
 export interface LostSession {
@@ -28,6 +29,8 @@ export interface Outcome {
   readonly lost_sessions: readonly LostSession[];
   /** The longest wait for a commit. */
   readonly wait_ms: Partial<Record<Path, number>>;
+  /** The leader's failsafe process during a long fault. */
+  readonly failsafe?: ProcessUsage | undefined;
   readonly acked: number;
   readonly lost: number;
 }
@@ -54,6 +57,7 @@ export function describeRound({ system, event, round, outcome, failure }: Round)
     `${before.primary} term ${before.term} ${outcome.same_primary ? "kept" : `REPLACED by ${after.primary} term ${after.term}`}`,
     ...(failover_ms === null ? [] : [`failover ${inSeconds(failover_ms)} s`]),
     ...(outcome.synchronous ? [] : ["NO SYNCHRONOUS STANDBY"]),
+    ...(outcome.failsafe === undefined ? [] : [`failsafe process ${formatUsage(outcome.failsafe)}`]),
     `wait ${waits.join(", ")} s`,
     `${lost_sessions.length} sessions and ${outcome.lost} of ${outcome.acked} rows lost`,
   ];
@@ -78,7 +82,7 @@ export function excessOverPlain(rounds: readonly Round[], all: readonly Round[])
 
 /** Markdown: one table for the events that end by themselves, and one for lasting faults. */
 export function renderRounds(all: readonly Round[]): string {
-  const paths = ["Direct", "HAProxy", "PgBouncer"];
+  const paths = ["Direct", "HAProxy", "PgBouncer", "Virtual IP"];
   const sum = (metric: Metric) => valuesOf(all, metric).reduce((total, value) => total + value, 0);
   const failed = all.filter(({ outcome }) => outcome === undefined).length;
   const leftAsync = all.filter(({ outcome }) => outcome?.synchronous === false);

@@ -1,4 +1,5 @@
 import { pause, until } from "../../src/local_cluster/waiting.js";
+import { failsafePids, processUsage } from "../process_usage.js";
 import { ReconnectingClient } from "../rto/clients.js";
 import { ensure } from "../rto/faults.js";
 import { startPgbench } from "../rto/pgbench.js";
@@ -13,6 +14,7 @@ const OBSERVE_MS = 2000;
 /** From the first commits after an outage to the next outage. */
 const REPEAT_AFTER_MS = 500;
 const PROBE_EVERY_MS = 200;
+const USAGE_MARGIN_S = 5;
 
 /** Measures one event in a healthy cluster, and returns when it is healthy again. */
 export async function measureRound(
@@ -33,12 +35,15 @@ export async function measureRound(
 
     clients.beginMeasurement();
     const began_at = new Date().toISOString();
+    const usage = failsafeUsage(deployment, before, step);
+    // It is awaited below, unless the fault fails first.
+    usage.catch(() => undefined);
     const times = await (step.seconds === null
       ? failOver(fault, clients, before, bench.signal)
       : disturb(fault, clients, lengthsOf(step, step.seconds), bench.signal));
     await Promise.all([clients.committing(), pause(OBSERVE_MS, bench.signal)]);
     // Patroni 3.0 can clear synchronous_standby_names when it restarts, which ends no session.
-    const after = await deployment.healthy({ allowAsync: step.event === "leader-restart" });
+    const after = await deployment.healthy({ allowAsync: /restart|dead/.test(step.event) });
     await clients.committing();
 
     const lost_sessions = await clients.lostSessions();
@@ -55,6 +60,7 @@ export async function measureRound(
       synchronous: after.synchronous,
       lost_sessions,
       wait_ms: clients.longestWaits(),
+      failsafe: await usage,
       acked: acked.length,
       lost: missing.rows.length,
     };
@@ -63,6 +69,13 @@ export async function measureRound(
     clients.stop();
     await pgbench.stop();
   }
+}
+
+async function failsafeUsage({ cluster }: Deployment, { primary }: Roles, { seconds }: Step) {
+  if (seconds === null || seconds < 4 * USAGE_MARGIN_S) return undefined;
+  await pause(USAGE_MARGIN_S * 1000, cluster.bench.signal);
+  const pids = failsafePids(cluster.processesOf(primary));
+  return pids.length === 0 ? undefined : processUsage(pids, seconds - 2 * USAGE_MARGIN_S, cluster.bench.signal);
 }
 
 async function connectClients(clients: Clients, deployment: Deployment, roles: Roles): Promise<void> {

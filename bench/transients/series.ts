@@ -2,8 +2,9 @@ import { join } from "node:path";
 import type { Bench } from "../bench.js";
 import type { Build } from "../build.js";
 import { NamespaceCluster } from "../rto/cluster.js";
-import { Deployment, type Roles } from "./deployment.js";
+import { Deployment, type Layout, type Roles } from "./deployment.js";
 import type { Step } from "./events.js";
+import { lastOf } from "./faults.js";
 import { describeRound, type Outcome, type Round } from "./report.js";
 import { measureRound } from "./round.js";
 import { SYSTEMS, type SystemName } from "./systems.js";
@@ -18,14 +19,14 @@ export class Series {
   constructor(
     private readonly bench: Bench,
     readonly system: SystemName,
-    private readonly options: { readonly build: Build; readonly rate: number; readonly logs: string | null },
+    private readonly options: Layout & { readonly build: Build; readonly rate: number; readonly logs: string | null },
   ) {}
 
   async deploy(): Promise<Deployment> {
     const cluster = await NamespaceCluster.create(this.bench, `${this.system}-${++this.#clusters}`);
     this.bench.log(`starting ${this.system} in ${cluster.home.dir}`);
     this.#deployment = new Deployment(cluster, this.options.build);
-    await this.#deployment.start(SYSTEMS[this.system]);
+    await this.#deployment.start(SYSTEMS[this.system], this.options);
     return this.#deployment;
   }
 
@@ -58,7 +59,7 @@ export class Series {
     this.#roles ??= await deployment.healthy();
     const down = step.event === "standby-down" ? 1 : 0;
     if (down !== deployment.down.size) {
-      await (down > 0 ? deployment.crash(this.#roles.standbys[0]) : deployment.bootCrashed());
+      await (down > 0 ? deployment.crash(lastOf(this.#roles.standbys.slice(0, 1))) : deployment.bootCrashed());
       this.#roles = await deployment.healthy();
     }
     const { outcome, after } = await measureRound(deployment, this.#roles, step, this.options.rate);

@@ -5,15 +5,25 @@ import { fetchClusterStatus, isHealthy } from "../../src/local_cluster/cluster_s
 import { chooseOsUser, chownToUser } from "../../src/platform/os_user.js";
 import { abortAfter } from "../../src/platform/polling.js";
 import { copyDataDir, runInitdb, startPostgres } from "../baseline_cluster.js";
-import type { Build } from "../build.js";
+import { type Build, commandOf } from "../build.js";
 import { PatroniCluster } from "../patroni.js";
-import { addThreeHosts, CLUSTER, type NamespaceCluster, type Node, SETTINGS, startThreeHosts } from "../rto/cluster.js";
+import {
+  addThreeHosts,
+  CLUSTER,
+  type NamespaceCluster,
+  type Node,
+  SETTINGS,
+  SIDECAR_PORT,
+  startThreeHosts,
+  type Topology,
+} from "../rto/cluster.js";
 import { SUBNET } from "../rto/network.js";
 
 /** `beside` is a second build of Quorate. */
 export type SystemName = "quorate" | "beside" | "plain" | "patroni";
 
 const REST_TIMEOUT_MS = 3000;
+const ETCD_PORTS = [2379, 2380];
 
 export interface System {
   /** The leader and its term, or null until all these nodes are healthy. Patroni's term is the timeline. */
@@ -21,11 +31,18 @@ export interface System {
   /** Starts everything that runs on a host. */
   boot(node: Node): Promise<void>;
   /** Plain PostgreSQL has none. */
-  readonly sidecar?: { pid(node: Node): number | null; start(node: Node): Promise<void> };
+  readonly sidecar?: {
+    pid(node: Node): number | null;
+    start(node: Node): Promise<void>;
+    /** Those on which the sidecars coordinate. */
+    readonly ports: readonly number[];
+  };
+  /** Only Quorate implements this. */
+  switchOver?(primary: Node): Promise<unknown>;
 }
 
 export interface Setup {
-  start(cluster: NamespaceCluster, hostOffset: number, build: Build): Promise<System>;
+  start(cluster: NamespaceCluster, hostOffset: number, build: Build, topology: Topology): Promise<System>;
   readonly hostOffset: number;
   readonly proxied: boolean;
 }
@@ -37,8 +54,13 @@ export const SYSTEMS: Readonly<Record<SystemName, Setup>> = {
   patroni: { start: startPatroni, hostOffset: 30, proxied: false },
 };
 
-async function startQuorate(cluster: NamespaceCluster, hostOffset: number, { program }: Build): Promise<System> {
-  await startThreeHosts(cluster, program, false, { hostOffset });
+async function startQuorate(
+  cluster: NamespaceCluster,
+  hostOffset: number,
+  { program }: Build,
+  topology: Topology,
+): Promise<System> {
+  await startThreeHosts(cluster, program, false, { hostOffset, topology });
   return quorateSystem(cluster, program);
 }
 
@@ -46,7 +68,8 @@ export function quorateSystem(cluster: NamespaceCluster, program: string): Syste
   const start = (node: Node) => cluster.start([node], program);
   return {
     boot: start,
-    sidecar: { pid: (node) => cluster.sidecarPid(node), start },
+    sidecar: { pid: (node) => cluster.sidecarPid(node), start, ports: [SIDECAR_PORT] },
+    switchOver: ({ host }) => host.run(...commandOf(program), "switchover", "--yes", "-c", cluster.home.config),
     async leader(running) {
       for (const node of running.filter((each) => cluster.sidecarPid(each) === null)) {
         cluster.bench.log(`the sidecar on ${node.host.address} has exited; restarting it, as systemd would`);
@@ -106,7 +129,7 @@ async function startPatroni(cluster: NamespaceCluster, hostOffset: number): Prom
     return { id, term: timeline, state, leads: response.ok };
   };
   return {
-    sidecar: { pid: ({ id }) => patroni.pidOf(id), start: async ({ id }) => patroni.startNode(id) },
+    sidecar: { pid: ({ id }) => patroni.pidOf(id), start: async ({ id }) => patroni.startNode(id), ports: ETCD_PORTS },
     async boot({ id, host }) {
       await patroni.startEtcd(host);
       patroni.startNode(id);

@@ -47,5 +47,7 @@ test("a lost session counts against its path, and a failed round against all", {
     { ...STEP, system: "quorate", seconds: 1, failure: "timeout" },
     round("plain", 1, { direct: 1700 }),
   ];
-  expect(renderRounds(rounds)).toContain("| quorate | 1/2 | 1/2 | 0/2 | 1/2 | 1/2 | 2.00 / 2.00 | 0.30 / 0.30 | 1/2 |");
+  expect(renderRounds(rounds)).toContain(
+    "| quorate | 1/2 | 1/2 | 0/2 | 1/2 |  | 1/2 | 2.00 / 2.00 | 0.30 / 0.30 | 1/2 |",
+  );
 });
