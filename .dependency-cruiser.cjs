@@ -78,7 +78,7 @@ const MAY_IMPORT = {
     "(platform|postgres)/[^/]+",
     "sidecar/(event_loop|http|state_files)",
   ],
-  admin_client: [...COMMAND_LINE, "postgres/data_replacement/deletion"],
+  admin_client: [...COMMAND_LINE, "postgres/(data_replacement/deletion|fencing_watchdog/pid_file)"],
   cli: [...COMMAND_LINE, "admin_client"],
   // TOP_LEVEL and FEATURE_RULES restrict this further.
   features: ["(?!main)[^/]+"],
@@ -292,7 +292,7 @@ const MAY_SPAWN = [
   // Synchronous calls: the process list for fencing, and the wrapper of restore_command.
   "platform/run_as_user|postgres/server/guarded_fetch",
   // Processes that must outlive their parent.
-  "postgres/private_server/launch|sidecar/node/restart_responder|features/pooler/service/guard",
+  "postgres/private_server/launch|features/failsafe/service/child|features/pooler/service/guard",
   // Processes that exchange messages with their parent.
   "platform/root_shell|postgres/clone/base_backup",
   // The daemons of local clusters.

@@ -75,15 +75,9 @@ async function bundle(modules, outdir = DIST) {
   const { build } = await import(pathToFileURL(join(modules, "esbuild", "lib", "main.js")).href);
   // Imported here, because the npm package contains this script but not that directory.
   const { sourceCommit } = await import("./packaging/source_commit.js");
-  return build({
+  const common = {
     absWorkingDir: ROOT,
-    entryPoints: Object.entries(ENTRIES).map(([out, path]) => ({ out, in: join("src", path) })),
-    outdir,
-    loader: { ".sh": "copy" },
-    metafile: true,
     bundle: true,
-    splitting: true,
-    format: "esm",
     platform: "node",
     target: "node20.11",
     // Optional dependencies of features that Quorate does not use. They may not be installed.
@@ -93,11 +87,23 @@ async function bundle(modules, outdir = DIST) {
       Response: "undefined",
       BUILT_FROM: JSON.stringify(JSON.stringify(sourceCommit(ROOT, process.env))),
     },
+    logLevel: "warning",
+  };
+  // The sidecar passes this script to Node.js as its input, so it can import no other file.
+  const failsafe = { entryPoints: ["src/features/failsafe/failsafe_child.ts"], outfile: join(outdir, "failsafe.cjs") };
+  await build({ ...common, ...failsafe, format: "cjs", minifyWhitespace: true });
+  return build({
+    ...common,
+    entryPoints: Object.entries(ENTRIES).map(([out, path]) => ({ out, in: join("src", path) })),
+    outdir,
+    loader: { ".sh": "copy" },
+    metafile: true,
+    splitting: true,
+    format: "esm",
     // CommonJS dependencies need `require`.
     banner: {
       js: 'import { createRequire as requireOf } from "node:module"; const require = requireOf(import.meta.url);',
     },
-    logLevel: "warning",
   });
 }
 

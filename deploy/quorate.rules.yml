@@ -9,10 +9,18 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "Sidecar {{ $labels.instance }} is unreachable"
-          action: "Check `systemctl status quorate` and `journalctl -u quorate` on that host. A node without a sidecar cannot vote in elections."
+          action: "Check `systemctl status quorate` and `journalctl -u quorate` on that host. PostgreSQL may still be serving, but the node cannot vote in elections, and nothing restarts its server."
+
+      - alert: QuoratePrimaryUnsupervised
+        expr: max by (cluster) (quorate_primary_unsupervised) == 1
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: "The primary of cluster {{ $labels.cluster }} runs without its sidecar, and is replaced after five minutes if the other nodes can elect"
+          action: "Run `quorate status` for the node, and start its sidecar. Until then, switchovers, changes and the limits on its WAL do not work."
 
       - alert: QuorateNoPrimary
-        expr: max by (cluster) (quorate_primary) == 0
+        expr: max by (cluster) (quorate_primary) == 0 unless max by (cluster) (quorate_primary_unsupervised) == 1
         for: 30s
         labels: { severity: critical }
         annotations:

@@ -1,3 +1,4 @@
+import { writeSync } from "node:fs";
 import type { Command } from "commander";
 import { requireNode } from "../admin_client/configuration/lookup.js";
 import { CommandFailed, EXIT, errorCodeOf } from "../admin_client/errors.js";
@@ -11,11 +12,13 @@ import {
 import type { CliContext } from "../cli/context.js";
 import type { ClusterConfig, NodeConfig } from "../config/cluster_config.js";
 import { errorMessage } from "../platform/errors.js";
+import { redactText } from "../platform/telemetry/redact.js";
 
 /** The part of the sidecar that `run` uses; main.ts injects it. */
 export interface RunningSidecar {
   stop(postgres: "fence" | "hand_over" | "detach"): Promise<void>;
   readonly failed: Promise<string>;
+  isFailsafeReady?(): boolean;
 }
 
 const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
@@ -31,7 +34,8 @@ Examples:
 SIGTERM stops only the sidecar. PostgreSQL keeps running, and a promptly restarted sidecar resumes in the same term.
 With --stop-postgres, or as the main process of a container, SIGTERM also stops PostgreSQL, and a leader switches over
 first. SIGHUP, which the systemd unit sends at a stop or reboot, does the same. SIGINT (Ctrl-C) stops both
-immediately, and the other nodes elect a leader. The sidecar logs JSON lines to standard error.
+immediately, and the other nodes elect a leader. If the sidecar is killed or hangs, PostgreSQL keeps running for as long
+as a quorum replicates. The sidecar logs JSON lines to standard error.
 
 --record FILE appends every event and decision of the sidecar to FILE, for replay in the repository with
 \`npm run -s sim -- --replay FILE...\`. An idle node records about 4 MB per hour. At 256 MB the file is rotated to FILE.1,
@@ -95,6 +99,7 @@ async function runUntilStopped(
     sidecar.failed.then((reason) => ({ reason })),
     uncaught.then((reason) => ({ reason })),
   ]);
+  if ("reason" in end && sidecar.isFailsafeReady?.() === true) exitUnsupervised(end.reason);
   const actionBySignal = { SIGTERM: onSigterm, SIGHUP: "hand_over", SIGINT: "fence" } as const;
   await sidecar.stop("signal" in end ? actionBySignal[end.signal] : "fence").catch((error: NodeJS.ErrnoException) => {
     if (!DISK_FAILURES.has(error.code ?? "")) throw error;
@@ -115,7 +120,18 @@ async function runUntilStopped(
   context.exitWith(end.signal === "SIGINT" ? EXIT.interrupted : EXIT.done);
 }
 
-/** Treats an uncaught error as a sidecar failure, which fences PostgreSQL instead of leaving it unmanaged. */
+/** Exits as abruptly as a kill would: after an unexpected error, an orderly shutdown could do more harm. */
+function exitUnsupervised(reason: string): never {
+  const msg = `the sidecar failed, and PostgreSQL keeps running until it has been restarted: ${reason}`;
+  const line = { level: "fatal", time: new Date().toISOString(), code: "sidecar_failed", msg: redactText(msg) };
+  try {
+    writeSync(process.stderr.fd, `${JSON.stringify(line)}\n`);
+  } finally {
+    process.exit(EXIT.failed);
+  }
+}
+
+/** Treats an uncaught error as a sidecar failure. */
 function untilUncaught(): Promise<string> {
   return new Promise((resolve) => {
     process.on("uncaughtException", (error) => resolve(error.stack ?? error.message));

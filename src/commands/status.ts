@@ -1,4 +1,5 @@
 import type { Command } from "commander";
+import { withUnsupervised } from "../admin_client/analysis/unsupervised.js";
 import { sidecarStartHint, statusWithWarnings } from "../admin_client/analysis/warnings.js";
 import { STATUS_EXIT } from "../admin_client/errors.js";
 import { fetchAllStatuses, mostCurrentStatus } from "../admin_client/sidecars/status_query.js";
@@ -37,7 +38,7 @@ export function registerStatus(program: Command, context: CliContext): void {
     const { config, tls } = await openCluster(context, options);
     const answers = await fetchAllStatuses(config, tls);
     const bestStatus = mostCurrentStatus(answers);
-    const status = statusWithWarnings(config, answers, tls);
+    const status = await withUnsupervised(config, answers, statusWithWarnings(config, answers, tls));
     const paint = paintFor(context.env, process.stdout.isTTY === true);
     printResult(context, options, status, () => {
       const text = renderStatus(status, answers, paint);

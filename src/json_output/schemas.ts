@@ -224,6 +224,16 @@ export const statusShape = z.looseObject({
   established: z.boolean(),
   /** Present in the status of an established leader while its client access is closed. */
   rejects_clients: z.boolean().optional(),
+  /** Present while a primary serves although its sidecar does not respond. Since 0.7.0. */
+  unsupervised: z
+    .object({
+      node: id,
+      /** Null if no follower reports the primary. */
+      for_ms: z.number().nullable(),
+      /** Null if the other nodes cannot elect a leader, or elections are paused. */
+      failover_in_ms: z.number().nullable(),
+    })
+    .optional(),
   paused: z.boolean(),
   quorum_lsn: lsn.nullable(),
   ruleset: z

@@ -28,6 +28,7 @@ import type { RestoredCopyJson } from "./restore.js";
 import type { StandbyCacheJson } from "./standby_cache.js";
 import { failoverEstimateJson, type ReplayRates, replayJson } from "./status/failover_estimate.js";
 import { nodeSetsToUnblock, spareFollowers, tolerableFailures } from "./status/fault_tolerance.js";
+import { unsupervisedJson } from "./status/unsupervised.js";
 import { lookUpMembership, type PeerObservation, voteJson } from "./status/voter_status.js";
 import type { KnownNode } from "./status_snapshot_parts.js";
 import {
@@ -116,6 +117,7 @@ export function buildSnapshot(state: State, options: SnapshotOptions, rates: Rep
             options.superuser,
             memberAddresses(effective, addresses, observed).filter(({ id }) => !isWitness(effective, id)),
           ),
+    ...unsupervisedJson(state),
   };
 }
 

@@ -37,6 +37,7 @@ export const DUTIES = {
   reachability: { ...INFREQUENT, scope: "member", action: "test replication connections to the other nodes" },
   replication_tls: { ...INFREQUENT, scope: "member", action: "update and check the TLS certificate for replication" },
   witness_retention: { ...SLOW, scope: "member", action: "remove old WAL on the witness" },
+  failsafe: { ...MINOR, scope: "member", limitMs: MINUTE_MS, action: "run the failsafe process" },
   roles: { ...FREQUENT, scope: "leader", action: "check the sidecar's roles" },
   ruleset_table: { ...FREQUENT, scope: "leader", action: "read quorate.ruleset_history" },
   ruleset_message: { ...FREQUENT, scope: "leader", action: "repeat the rulesets in the WAL" },

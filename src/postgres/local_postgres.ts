@@ -297,7 +297,8 @@ export class LocalPostgres implements PostgresPort {
     const result = await inspectOnceResumed(recorded, this.options, closing);
     if (typeof result !== "string") {
       this.syncStandbyNames.setVerified(recorded.facts.as.syncStandbyNames);
-      return this.attach(result, followers);
+      this.attach(result, followers);
+      return void this.observer.poll();
     }
     if (closing.aborted) return;
     this.emergencyFence();

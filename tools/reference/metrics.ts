@@ -94,6 +94,7 @@ export async function sampleExposition(): Promise<string> {
     failoverAgeMs: 1,
     hotBytes: 1,
     cachedHotBytes: 1,
+    isFailsafeReady: true,
   });
   return `${gauges}\n${await events.registry.metrics()}`;
 }

@@ -13,6 +13,7 @@ import { poolerLines, problemLines, restartHint, settingLines } from "./pending_
 import { rejoinProgress } from "./rejoin_progress.js";
 import { adminRequestLines, describeDataCopies } from "./status_summary.js";
 import { describeSuccessors, takeoverWarnings } from "./takeover_summary.js";
+import { describeUnsupervised } from "./unsupervised.js";
 
 type NodeJson = StatusJson["nodes"][number];
 
@@ -58,6 +59,7 @@ export function explainCluster({ cluster, answers: responses, startHint }: Expla
   const successors = describeSuccessors(status);
   const disagreements = leaderDisagreements(status, responses);
   const problems = status.nodes.flatMap(({ reachable, troubles }) => (reachable ? (troubles ?? []) : []));
+  const unsupervised = status.unsupervised && describeUnsupervised(status.unsupervised);
   const lastCopy = leader === null ? problems.find(({ code }) => code === "last_copy") : undefined;
   return {
     ...common,
@@ -68,6 +70,7 @@ export function explainCluster({ cluster, answers: responses, startHint }: Expla
     summary: lastCopy === undefined ? summarize(status, writable) : NO_CANDIDATE,
     reasons: [
       ...(blocked === null ? paused : [blocked.reason]),
+      ...(unsupervised === undefined ? [] : [unsupervised.text]),
       ...nodeProblemLines(status),
       ...disagreements,
       ...adminRequestLines({ ...status, orders: requests }),
@@ -82,7 +85,8 @@ export function explainCluster({ cluster, answers: responses, startHint }: Expla
     ...(successors === null ? {} : { successors }),
     missing: blocked?.missing ?? [],
     enough: blocked?.enough ?? [],
-    next_step: lastCopy?.next ?? blocked?.next_step ?? (status.paused ? RESUME : restartHint(status)),
+    next_step:
+      unsupervised?.next ?? lastCopy?.next ?? blocked?.next_step ?? (status.paused ? RESUME : restartHint(status)),
     may_die: {
       without_pause: writable ? (status.spare ?? []) : [],
       with_failover: writable ? status.survives.filter((set) => set.includes(leader)) : [],

@@ -3,7 +3,7 @@
 import { existsSync } from "node:fs";
 import type { ClusterConfig } from "../../config/cluster_config.js";
 import { isLoopback, isOnThisHost } from "../../config/hosts.js";
-import { olderSidecarWarnings } from "../../config/version_requirements.js";
+import { olderSidecarWarnings, replicationLeaseWarnings } from "../../config/version_requirements.js";
 import { UNREPORTED_VERSION } from "../../core/messages/nodes.js";
 import type { StatusJson } from "../../json_output/schemas.js";
 import { inKubernetes } from "../../platform/deployment.js";
@@ -41,6 +41,7 @@ export function statusWithWarnings(
       ...(config.automatic?.membership === true ? [] : staleConfigWarnings(status)),
       ...rulesetDriftWarnings(config, status),
       ...olderSidecarWarnings(config, nodes),
+      ...replicationLeaseWarnings(nodes.filter(({ id }) => status.ruleset?.cohort.includes(id))),
       ...homeWarnings(status),
       ...takeoverWarnings(status),
       ...(tls === null ? localAuthWarnings(config, platform) : []),

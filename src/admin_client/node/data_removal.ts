@@ -1,4 +1,5 @@
 /** Removes the data of a local node. */
+
 import { existsSync, lstatSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -8,6 +9,7 @@ import type { Refusal } from "../../json_output/operation_schemas.js";
 import { deadlineAfter } from "../../platform/polling.js";
 import { type RequestedSource, setRequestedSource } from "../../platform/requested_source.js";
 import { deleteNodeData, hasNodeData, keepNodeData } from "../../postgres/data_replacement/deletion.js";
+import { endFailsafeProcess } from "../../postgres/fencing_watchdog/pid_file.js";
 import { CommandFailed, EXIT } from "../errors.js";
 import { postgresExitTimeoutMs } from "./postgres_exit.js";
 
@@ -89,7 +91,7 @@ export async function removeData(
   const locked = await ports.lock(pathOf(STATE_DIR));
   if (locked.kind === "refused") return { refusal: makeRefusal("sidecar_runs", locked.message, "try again") };
   try {
-    const pid = await waitForPostmasterExit(pathOf("pgdata"), ports, config.timings);
+    const pid = await waitForPostmasterExit(data_dir, ports, config.timings);
     if (pid !== null)
       return {
         refusal: makeRefusal(
@@ -123,13 +125,14 @@ function makeRefusal(code: string, reason: string, next_step: string): Refusal {
 
 /** Waits for PostgreSQL to exit. Returns the postmaster's PID on timeout. */
 async function waitForPostmasterExit(
-  dataDir: string,
+  nodeDir: string,
   { findPostmaster }: NodeDataPorts,
   timings: ClusterConfig["timings"],
 ): Promise<number | null> {
   const deadline = deadlineAfter(postgresExitTimeoutMs(timings));
   for (; ; await sleep(POLL_INTERVAL_MS)) {
-    const postmaster = await findPostmaster(dataDir);
+    const postmaster = await findPostmaster(join(nodeDir, "pgdata"));
     if (postmaster === null || deadline.hasPassed()) return postmaster?.pid ?? null;
+    await endFailsafeProcess(join(nodeDir, STATE_DIR));
   }
 }

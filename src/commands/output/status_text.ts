@@ -5,6 +5,7 @@ import { rejoinProgress } from "../../admin_client/analysis/rejoin_progress.js";
 import { standbyCacheFields } from "../../admin_client/analysis/standby_caches.js";
 import { adminRequestLines, describeDataCopies } from "../../admin_client/analysis/status_summary.js";
 import { describeSuccessors } from "../../admin_client/analysis/takeover_summary.js";
+import { describeUnsupervised } from "../../admin_client/analysis/unsupervised.js";
 import type { StatusResponse } from "../../admin_client/sidecars/status_query.js";
 import { renderFields, renderTable } from "../../cli/output/render.js";
 import type { Paint } from "../../cli/output/terminal.js";
@@ -25,7 +26,8 @@ const PAUSED = "PAUSED: automatic failover is disabled";
 const MIN_DISPLAYED_REPLAY_MS = 50;
 
 export function formatClusterState(status: StatusJson, answers: readonly StatusResponse[], paint: Paint): string {
-  if (answers.every((a) => a.status === null)) return paint.red("no sidecar responded");
+  if (answers.every((a) => a.status === null))
+    return paint.red(`no sidecar responded${status.unsupervised === undefined ? "" : `; ${headline(status)}`}`);
   const colour = { healthy: paint.green, degraded: paint.yellow, no_leader: paint.red }[clusterState(status)];
   return colour(headline(status));
 }
@@ -199,12 +201,23 @@ function memberLines(status: StatusJson): string[] {
   if (status.blocked !== null || clusterState(status) !== "degraded") return [];
   return status.nodes
     .filter((node) => status.ruleset?.cohort.includes(node.id) === true && !isNodeHealthy(status, node))
-    .filter(({ troubles }) => (troubles ?? []).every(isOnlyWarning))
+    .filter(({ id, troubles }) => id !== status.unsupervised?.node && (troubles ?? []).every(isOnlyWarning))
     .map(({ id, host, reachable }) =>
       reachable
         ? `next: if ${id} does not recover by itself, run quorate explain and read the log of its sidecar`
         : `next: check that the sidecar of ${id} is running on ${host}, and that the other nodes can reach it`,
     );
+}
+
+function blockedLines(status: StatusJson, paint: Paint): string[] {
+  const { blocked } = status;
+  if (blocked === null) return [];
+  return [`${paint.red("blocked")}: ${blocked.reason}`, `next: ${blocked.next_step}`, ...quorumLossLines(status)];
+}
+
+function unsupervisedLines(unsupervised: NonNullable<StatusJson["unsupervised"]>, paint: Paint): string[] {
+  const { text, next } = describeUnsupervised(unsupervised);
+  return [`${paint.red("problem")}: ${text}`, `next: ${next}`];
 }
 
 /** Lists problems and next steps, the most urgent first. */
@@ -214,8 +227,9 @@ export function adviceLines(status: StatusJson, paint: Paint): string[] {
   const next = settings.length === 0 ? null : restartHint(status);
   return [
     ...(paused ? [paint.red(blocked?.code === "uninstalled" ? PAUSED : `${PAUSED}. Hint: run quorate resume`)] : []),
-    ...(blocked === null ? [] : [`${paint.red("blocked")}: ${blocked.reason}`, `next: ${blocked.next_step}`]),
-    ...quorumLossLines(status),
+    ...(status.unsupervised === undefined
+      ? blockedLines(status, paint)
+      : unsupervisedLines(status.unsupervised, paint)),
     ...bootstrapLines(status),
     ...memberLines(status),
     ...adminRequestLines(status),

@@ -1,5 +1,7 @@
 /** Wires up the probes that take a client's path, on data nodes and witnesses. Part of the composition root. */
+
 import { pathTargets } from "../../core/view/client_path.js";
+import { unsupervisedLeader } from "../../core/view/unsupervised.js";
 import { ClientPathMonitor, type PathResult } from "../../postgres/monitoring/client_path_monitor.js";
 import { FilesProbe } from "../../postgres/monitoring/files_probe.js";
 import { loginProbe } from "../../postgres/monitoring/login_probe.js";
@@ -17,7 +19,10 @@ export function startClientPathProbes(context: AdapterContext, loop: Loop, local
     if (id === node.id) return instance === null ? { kind: "unknown" } : files.run(instance);
     const [address, credentials] = [addressOf(id), environment.credentials.current()];
     if (address === null || credentials === null || address.tls?.isAssumed === true) return { kind: "unknown" };
-    return loginProbe(address, node.postgres.replication.user, credentials.replicationPassword);
+    // The monitor reports the second failure.
+    const hangMs =
+      unsupervisedLeader(loop.state)?.leader === id ? loop.state.config.timings.slowLoginMs / 2 : undefined;
+    return loginProbe(address, node.postgres.replication.user, credentials.replicationPassword, hangMs);
   };
   return new ClientPathMonitor({
     probe,

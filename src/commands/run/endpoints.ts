@@ -5,16 +5,19 @@ import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
 import { isLoopback } from "../../config/hosts.js";
 import { redactSettings } from "../../config/redaction.js";
 import type { ClockPort, StorePort } from "../../core/ports.js";
+import { provenForMs } from "../../core/sidecar_restart/restart_record.js";
 import type { State } from "../../core/state/state.js";
 import { leaderships } from "../../core/status/leaderships.js";
 import type { Readings } from "../../core/status/readings.js";
 import { mustFenceWithinMs } from "../../core/term/lease_deadlines.js";
 import { isPortReservedForPatroni } from "../../features/adoption/patroni_port.js";
+import type { Checks } from "../../features/failsafe/instructions.js";
+import type { FailsafeService } from "../../features/failsafe/service.js";
 import type { KubernetesNode } from "../../features/kubernetes/service.js";
 import type { Snapshot } from "../../json_output/status_snapshot.js";
 import { Periodic } from "../../platform/periodic.js";
 import { withTimeout } from "../../platform/polling.js";
-import { isRunning, type ProcessId } from "../../platform/proc_table.js";
+import { isRunning } from "../../platform/proc_table.js";
 import { ServiceManager, SystemdWatchdog } from "../../platform/systemd/notify.js";
 import { extendStopTimeout } from "../../platform/systemd/stop.js";
 import type { Logger } from "../../platform/telemetry/log.js";
@@ -23,19 +26,19 @@ import type { Loop } from "../../sidecar/event_loop/loop.js";
 import { renderGauges } from "../../sidecar/http/gauges.js";
 import { passingChecks } from "../../sidecar/http/health.js";
 import type { Https } from "../../sidecar/http/https.js";
-import type { HttpListener } from "../../sidecar/http/listener.js";
-import { memberBody } from "../../sidecar/http/patroni.js";
+import type { HeldResponses, HttpListener } from "../../sidecar/http/listener.js";
+import { memberBody, steadyMemberBody } from "../../sidecar/http/patroni.js";
 import { renderPatroniMetrics } from "../../sidecar/http/patroni_metrics.js";
 import { type RouteOptions, routeRequest } from "../../sidecar/http/routes.js";
 import { ResponseCache } from "../../sidecar/http/scheduling.js";
 import type { View, ViewResult } from "../../sidecar/http/view.js";
 import type { Callback } from "../../sidecar/node/callbacks/callback.js";
 import { createCallbacks } from "../../sidecar/node/callbacks/events.js";
+import { httpHost, reclaimHttpPort } from "../../sidecar/node/http_port.js";
 import type { HttpsCertificate } from "../../sidecar/node/https_certificate.js";
 import type { LocalNode } from "../../sidecar/node/local_node.js";
 import type { OpenPorts } from "../../sidecar/node/privileges/privileged_ports.js";
 import type { RecentHistory } from "../../sidecar/node/recent_history.js";
-import { httpHost, startResponder, stopResponder } from "../../sidecar/node/restart_responder.js";
 import type { NodeContext } from "../../sidecar/node/service.js";
 import { LoopSource } from "../../sidecar/node/status_source.js";
 import type { PageSource } from "./page_source.js";
@@ -52,6 +55,8 @@ export interface EndpointsOptions extends Pick<NodeContext, "certificates"> {
   readonly observedMs: () => number;
   /** Queries reject if PostgreSQL is unavailable, and block for as long as it hangs. */
   readonly postgres: LocalNode;
+  /** Null on a witness. */
+  readonly failsafe: FailsafeService | null;
   readonly snapshot: (state: State) => Snapshot;
   readonly logger: Logger;
   /** Listening sockets opened as root, by port. */
@@ -76,8 +81,6 @@ export class Endpoints {
   private readonly callbacks: readonly Callback[];
   private readonly adoptionPolls = new Periodic(() => this.serveIfAdopted(), { intervalMs: ADOPTION_POLL_MS });
   private postgresState: "managed" | "stopping" | "stopped" = "managed";
-  /** Set during a planned restart: the server that keeps running, and for how much longer it may. */
-  private leftRunning: { readonly postmaster: ProcessId; readonly remainingMs: () => number } | null = null;
 
   constructor(options: EndpointsOptions) {
     this.options = options;
@@ -98,8 +101,9 @@ export class Endpoints {
 
   /** Called once the sidecar accepts connections from its peers. */
   async start(): Promise<void> {
-    const { config, node, loop, logger } = this.options;
-    await stopResponder(node, httpHost(node));
+    const { config, node, loop, logger, http } = this.options;
+    // A reload keeps the port.
+    if (http.socket === null) await reclaimHttpPort(node, httpHost(node));
     const isReserved = isPortReservedForPatroni(config, node, loop.state);
     await this.serveHttp(isReserved ? null : node.http.port);
     if (isReserved) {
@@ -115,7 +119,7 @@ export class Endpoints {
 
   /** @param port null also if several nodes share this host and the default port, and this one has none configured. */
   private async serveHttp(port: number | null): Promise<void> {
-    const { node, http, openPorts, logger } = this.options;
+    const { node, http, openPorts, logger, failsafe } = this.options;
     await http.serve(
       port === null
         ? null
@@ -128,6 +132,23 @@ export class Endpoints {
             log: { warn: (text) => logger.warn(text), info: (text) => logger.info(text) },
           },
     );
+    http.held = () => this.checksDuringWrite();
+    void failsafe?.serveHttp({ socket: () => http.socket, checks: () => this.currentChecks() });
+  }
+
+  private currentChecks(): Checks {
+    const view = this.source.lastView();
+    const passing = passingChecks(this.options.http.recentUrls, view).toSorted();
+    return { isPrimary: view.local.leads, passing, member: steadyMemberBody(view, this.routes()), https: this.https() };
+  }
+
+  /** The routes fail while the loop waits for the state file, although the primary may still have its lease. */
+  private checksDuringWrite(): HeldResponses | null {
+    const { loop, clock, failsafe, postgres } = this.options;
+    const checks = loop.settled ? null : failsafe?.checks;
+    if (checks?.isPrimary !== true) return null;
+    const isProven = provenForMs(loop.state, postgres.newestProof?.() ?? null, clock.nowMs()) > 0;
+    return isProven ? { passing: checks.passing, body: JSON.stringify(checks.member) } : null;
   }
 
   private async serveIfAdopted(): Promise<void> {
@@ -140,21 +161,23 @@ export class Endpoints {
    * Call before deciding whether PostgreSQL keeps running: a leader that prepares for a sidecar restart reports that it
    * is not leading, which must neither trigger callbacks nor fail health checks.
    */
-  prepareRestart(): void {
-    const { kubernetes, http, loop, clock, postgres } = this.options;
+  async prepareRestart(isReload: boolean): Promise<void> {
+    const { kubernetes, http, loop, clock, postgres, failsafe } = this.options;
     for (const callback of this.callbacks) callback.pause();
     kubernetes?.pause();
     const postmaster = postgres.instance()?.running.process;
-    if (postmaster?.startTicks == null) return;
-    const untilMs = clock.nowMs() + loop.state.config.timings.backWithinMs;
-    const remainingMs = () => Math.min(untilMs - clock.nowMs(), mustFenceWithinMs(loop.state, clock.nowMs()));
-    const view = this.source.lastView();
-    this.leftRunning = { postmaster, remainingMs };
-    http.held = {
-      passing: passingChecks(http.recentUrls, view),
-      body: JSON.stringify(memberBody(view, this.routes())),
-      isValid: () => loop.state.volatile.backWithinMs > 0 && remainingMs() > 0 && isRunning(postmaster),
-    };
+    if (postmaster?.startTicks != null) {
+      const untilMs = clock.nowMs() + loop.state.config.timings.backWithinMs;
+      const hasLease = () => mustFenceWithinMs(loop.state, clock.nowMs()) > 0;
+      const view = this.source.lastView();
+      const held = {
+        passing: passingChecks(http.recentUrls, view),
+        body: JSON.stringify(memberBody(view, this.routes())),
+      };
+      const isValid = () => loop.state.volatile.backWithinMs > 0 && clock.nowMs() < untilMs && hasLease();
+      http.held = () => (isValid() && isRunning(postmaster) ? held : null);
+    }
+    await failsafe?.prepareRestart(isReload);
   }
 
   private https(): Https | null {
@@ -162,16 +185,6 @@ export class Endpoints {
     if (node.http.https === "disabled") return null;
     const certificate = node.http.cert === null ? (certificates?.current() ?? null) : httpsCertificate.current;
     return { required: node.http.https === "required", certificate };
-  }
-
-  private async startResponder(): Promise<void> {
-    const { node, http, logger } = this.options;
-    if (http.held === null || http.socket === null || this.leftRunning === null) return;
-    const { postmaster, remainingMs } = this.leftRunning;
-    const responder = { ...http.held, postmaster, forMs: remainingMs(), https: this.https() };
-    await startResponder(node, http.socket, responder).catch((err: unknown) =>
-      logger.warn({ err }, "could not keep answering health checks; they fail until the sidecar has restarted"),
-    );
   }
 
   /** Call before a clean shutdown of PostgreSQL. */
@@ -187,7 +200,6 @@ export class Endpoints {
   async stopping(how: "fence" | "detach", isReload = false): Promise<void> {
     this.watchdog.stop();
     if (how === "fence") [this.postgresState, this.options.http.held] = ["stopping", null];
-    const responding = isReload ? null : this.startResponder();
     for (const callback of this.callbacks) {
       if (how === "detach") callback.detach();
       else callback.start();
@@ -198,7 +210,7 @@ export class Endpoints {
     // The keepalive gives the reload the whole watchdog timeout.
     const reloading = { WATCHDOG: "1", STATUS: "reloading configuration" };
     await this.manager.send(isReload ? reloading : { STOPPING: "1", STATUS: statusText });
-    await Promise.all([withdrawn, responding]);
+    await withdrawn;
   }
 
   async close(): Promise<void> {

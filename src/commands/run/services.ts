@@ -44,7 +44,7 @@ export async function createServices(context: NodeContext, options: Options) {
   const { node, environment, certificates, core, problems, duties, log } = context;
   const { kubernetes, privileged } = options;
   const warn = (text: string, err?: unknown) => log.logger.warn({ err }, text);
-  const settings = await ReplicatedSettings.open(context, () => local);
+  const settings: ReplicatedSettings = await ReplicatedSettings.open(context, (): LocalNode => local);
   const backups = await BackupService.open(
     context,
     () => local.instance(),
@@ -59,8 +59,7 @@ export async function createServices(context: NodeContext, options: Options) {
     : createDataNode({ ...adapterContext, environment: { ...environment, programs } }, settings, backups, () =>
         options.apply(context, null),
       ));
-  const local: LocalNode = adapter.local;
-  const { restore, walHold, wal } = adapter;
+  const { local, restore, walHold, wal, failsafe } = adapter;
   tls?.on("offer", (peer) => local.onPeerAddressChanged(peer));
   const positions = new KnownPositionsFile(environment, warn);
   const positionsDuty = duties.add("positions");
@@ -115,11 +114,12 @@ export async function createServices(context: NodeContext, options: Options) {
     backgroundService("first", () => startDnsMonitor(context)),
     node.witness ? null : debianClusterService(context),
     node.witness ? null : new PrewarmService(context, local),
+    failsafe,
     // It stores only the duties that have been added.
     checks,
   ]);
   const all = [...beforeReady, ...afterReady];
-  return { beforeReady, afterReady, all, local, onDisk, settings, membership, restore, checks, outages };
+  return { beforeReady, afterReady, all, local, failsafe, onDisk, settings, membership, restore, checks, outages };
 }
 
 function coreReadings({ core, clock }: NodeContext): Service {

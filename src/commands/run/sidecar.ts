@@ -141,7 +141,11 @@ async function startSidecar(
   const state = initialState({ ...configured, upgrade: upgrade.forCore }, environment.durable, onDisk, clock.nowMs());
   const record = await openRecord(options.record, privileged?.record ?? null, state, log);
   const ports = createPorts(context, services, metrics);
-  const loop = new Loop(state, { ...ports, transport: membership.requests.intercept(transport), fatal: fail }, record);
+  const fatal: Ports["fatal"] = (reason, code) => {
+    if (code !== "step_failed") services.failsafe?.prepareStop();
+    fail(reason);
+  };
+  const loop = new Loop(state, { ...ports, transport: membership.requests.intercept(transport), fatal }, record);
   logStart(node, environment, log);
   await transport.start();
   core.start(loop, transport, onDisk.running);
@@ -159,6 +163,7 @@ async function startSidecar(
     logger: log.logger,
     observedMs: () => core.observedMs,
     postgres: local,
+    failsafe: services.failsafe,
     openPorts,
     recentHistory,
     page: new PageSource(context, () => historyOf(context, services)),
@@ -167,7 +172,8 @@ async function startSidecar(
   });
   await endpoints.start();
   await startServices(services.afterReady, loop);
-  return { failed, stop: once((mode) => stopAll({ ...context, services, endpoints, record, kubernetes }, mode)) };
+  const stop = once((mode) => stopAll({ ...context, services, endpoints, record, kubernetes }, mode));
+  return { failed, stop, isFailsafeReady: () => services.failsafe?.isReady === true };
 }
 
 /** Precedes the services, whose first passes would delay these reads while health checks wait for the new sidecar. */
@@ -186,7 +192,7 @@ async function openHttpsCertificate({ node, environment, duties, log, problems }
 
 function createPorts(
   { config, node, environment, clock, problems, logEvent }: NodeContext,
-  { local, all }: NodeServices,
+  { local, all, failsafe }: NodeServices,
   metrics: EventMetrics,
 ): Omit<Ports, "transport" | "fatal"> {
   const store = timedStore({ persist: environment.persist }, metrics);
@@ -197,7 +203,11 @@ function createPorts(
   };
   return {
     postgres: local.port,
-    fencingWatchdog: { update: afterStep },
+    fencingWatchdog: {
+      update: afterStep,
+      newestProof: () => local.newestProof?.() ?? null,
+      isFailsafeReady: () => failsafe?.isReady === true,
+    },
     ...timedPorts(clock, store, createLatencyMonitor(problems, config)),
     eventLog: { logEvent },
     // A witness does not have all passwords, so it must not overwrite those of other nodes.
@@ -262,18 +272,20 @@ interface Running extends NodeContext {
 async function stopAll(running: Running, mode: ShutdownMode): Promise<void> {
   const { certificates, endpoints, clock, environment, log, record, kubernetes } = running;
   const { loop, transport } = running.core;
-  const { local, all } = running.services;
+  const { local, all, failsafe } = running.services;
+  if (!keepsPostgresRunning(mode)) failsafe?.prepareStop();
   if (!keepsPostgresRunning(mode)) loop.deliver({ kind: "stop_requested" });
   if (mode === "hand_over") endpoints.prepareShutdown();
   await stopServices(all, "first", mode);
   await stopServices(all, "before_switchover", mode);
   if (mode === "hand_over") await endLeadership({ loop, clock, kubernetes }, local);
-  else if (keepsPostgresRunning(mode)) endpoints.prepareRestart();
+  else if (keepsPostgresRunning(mode)) await endpoints.prepareRestart(mode === "reload");
   const stopped = stopServices(all, "after_switchover", mode);
   const how = (await local.mayKeepRunning(mode)) ? "detach" : "fence";
   // Notify the peers that this node is no longer leader, so that they hold an election while PostgreSQL is being
   // fenced.
   if (how === "fence") loop.deliver({ kind: "shutdown" });
+  if (how === "fence") failsafe?.prepareStop();
   const notified = endpoints.stopping(how, mode === "reload");
   try {
     const stoppedWithPostgres = stopServices(all, "with_postgres", mode);

@@ -64,7 +64,14 @@ export async function createWitnessNode(context: AdapterContext) {
       await witness.close();
     },
   };
-  return { local, wal: () => walOfWitness(witness), restore: null, upgradeTarget: witness, walHold: null };
+  return {
+    local,
+    wal: () => walOfWitness(witness),
+    restore: null,
+    upgradeTarget: witness,
+    walHold: null,
+    failsafe: null,
+  };
 }
 
 function openWitness(witness: Witness, node: NodeConfig) {

@@ -102,6 +102,10 @@ class Reloadable implements Sidecar {
     void running.failed.then(this.fail);
   }
 
+  isFailsafeReady(): boolean {
+    return this.running?.isFailsafeReady?.() === true;
+  }
+
   async stop(mode: ShutdownMode): Promise<void> {
     this.busy = true;
     this.stopped = true;

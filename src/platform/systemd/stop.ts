@@ -1,6 +1,6 @@
 /** The sidecar's part of `systemctl stop`. deploy/quorate.service has the other. */
 import { existsSync } from "node:fs";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { Periodic } from "../periodic.js";
 import { abortAfter } from "../polling.js";
 import type { ServiceManager } from "./notify.js";
@@ -13,6 +13,11 @@ const EXTEND_MAX_MS = 3_600_000;
 /** Whether an operator stops the unit. A system shutdown sends the same signal. */
 export function isUnitStop({ RUNTIME_DIRECTORY: dirs }: NodeJS.ProcessEnv): boolean {
   return dirs?.split(":").some((dir) => existsSync(join(dir, "stop"))) ?? false;
+}
+
+/** The directory that systemd keeps until the sidecar's unit is stopped. Null if another unit runs this process. */
+export function unitDirectory({ RUNTIME_DIRECTORY: dirs, NOTIFY_SOCKET: socket }: NodeJS.ProcessEnv): string | null {
+  return socket === undefined ? null : (dirs?.split(":").find((dir) => basename(dir).startsWith("quorate")) ?? null);
 }
 
 /**

@@ -7,18 +7,21 @@
  * Either process suspends a primary whose lease has expired, but only the watchdog resumes it. A sidecar that stalled
  * between its decision and SIGCONT would otherwise resume a server that has been replaced.
  */
+
 import { type ChildProcess, spawn } from "node:child_process";
-import { readFile } from "node:fs/promises";
-import { join } from "node:path";
+import { closeSync, fchownSync, openSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { isDeepStrictEqual } from "node:util";
+import type { FailsafeProof } from "../../core/messages/failsafe.js";
 import type { RecordedPrimary } from "../../core/messages/postgres_facts.js";
 import type { WatchdogUpdate } from "../../core/sidecar_restart/restart_record.js";
 import { childEnvironment } from "../../platform/child_environment.js";
 import { writeFileDurably } from "../../platform/durable_files.js";
-import { hasCode } from "../../platform/errors.js";
 import type { OsUser } from "../../platform/os_user.js";
 import { deadlineAfter, pollUntil } from "../../platform/polling.js";
 import { HAS_PROC, identify, isRunning, type ProcessId, signal } from "../../platform/proc_table.js";
 import { bootId, knownPostmaster } from "../server/postmaster_record.js";
+import { pidFilePath, proofFileOf, readWatchdogPids } from "./pid_file.js";
+import { ProofFile } from "./proof_file.js";
 import { formatPrimary, formatRestartRecord, restartRecordPath } from "./restart_record.js";
 import { resumeServer, suspendServer } from "./suspend.js";
 import { WATCHDOG_ARGUMENTS } from "./watchdog_script.js";
@@ -57,6 +60,10 @@ const UNSUPPORTED =
   "could not start the fencing watchdog: it requires Linux with /proc. PostgreSQL keeps running if this sidecar " +
   "dies or hangs.";
 
+const PID_NOT_RECORDED =
+  "could not record the PID of the fencing watchdog, which stops PostgreSQL if this sidecar dies; the next sidecar will " +
+  "not find it";
+
 /** The values last sent to the watchdog. */
 interface SentState extends Omit<WatchdogUpdate, "allowanceMs"> {
   /** Milliseconds since boot. 0 once the lease has expired, because the watchdog's clock is less precise. */
@@ -71,7 +78,7 @@ export class FencingWatchdog {
   private readonly options: FencingWatchdogOptions;
   private readonly boot: string;
   private child: ChildProcess | null = null;
-  private lastSent: SentState;
+  private lastSent: SentState = { untilMs: 0, graceMs: 0, onExpiry: "fence", left: null, plan: null };
   private restartAtMs = Number.NEGATIVE_INFINITY;
   private stopped = false;
   /** The postmaster that was last sent to the watchdog, as `PID:START_TICKS`. */
@@ -82,29 +89,81 @@ export class FencingWatchdog {
   /** The server may be suspended, and no running watchdog has been notified. */
   private mustResume = true;
 
-  private constructor(options: FencingWatchdogOptions, boot: string, renewal: WatchdogUpdate) {
+  /** The watchdogs of earlier sidecars that may still be running. */
+  private earlier: readonly ProcessId[];
+  /** Null if it could not be created, and once this sidecar has stopped. */
+  proofs: ProofFile | null = null;
+  /** The current watchdog process. */
+  process: ProcessId | null = null;
+  isArmed = false;
+
+  private constructor(options: FencingWatchdogOptions, boot: string, earlier: readonly ProcessId[]) {
     this.options = options;
     this.boot = boot;
-    this.lastSent = sentState(renewal, options.nowMs(), 0);
+    this.earlier = earlier;
+  }
+
+  /** Starts no process. Until `arm`, the watchdog and the failsafe process of an earlier sidecar guard the server. */
+  static async prepare(options: FencingWatchdogOptions): Promise<FencingWatchdog> {
+    if (!HAS_PROC) return new FencingWatchdog(options, "", []);
+    const watchdog = new FencingWatchdog(options, await bootId(), await readWatchdogPids(options.stateDir));
+    try {
+      watchdog.proofs = proofFileOf(watchdog.earlier) ?? ProofFile.create(options.user);
+    } catch (error) {
+      options.warn(
+        "could not create a file in /dev/shm, so PostgreSQL is stopped if this sidecar dies or hangs",
+        error,
+      );
+    }
+    return watchdog;
   }
 
   /**
-   * Starts a watchdog, and only then kills that of an earlier sidecar. If none can be started, it logs a warning and
-   * PostgreSQL runs without one.
+   * Starts a watchdog, and only then kills that of an earlier sidecar. Both happen before the call returns, so that no
+   * effect of this sidecar runs under the earlier restart record. If none can be started, PostgreSQL runs without one.
    * @param renewal the initial deadline and restart record.
    */
-  static async start(options: FencingWatchdogOptions, renewal: WatchdogUpdate): Promise<FencingWatchdog> {
-    if (!HAS_PROC) {
-      options.warn(UNSUPPORTED, undefined);
-      return new FencingWatchdog(options, "", renewal);
-    }
-    const watchdog = new FencingWatchdog(options, await bootId(), renewal);
-    const before = await readWatchdogPids(options.stateDir);
-    await watchdog.spawnProcess(before);
-    for (const earlier of before) signal(earlier, "SIGKILL");
+  async arm(renewal: WatchdogUpdate): Promise<void> {
+    const { earlier, options } = this;
+    this.isArmed = true;
+    this.lastSent = sentState(renewal, options.nowMs(), 0);
+    if (!HAS_PROC) return options.warn(UNSUPPORTED, undefined);
+    this.spawnProcess();
+    this.replaceFilesNow();
+    for (const each of earlier) signal(each, "SIGKILL");
     // Until it has exited, it could suspend the server again unnoticed.
-    await pollUntil(deadlineAfter(EXIT_TIMEOUT_MS), 2, () => !before.some(isRunning));
-    return watchdog;
+    await pollUntil(deadlineAfter(EXIT_TIMEOUT_MS), 2, () => !earlier.some(isRunning));
+    this.earlier = [];
+    if (!this.stopped) this.resumeWithLease(this.lastSent.untilMs);
+  }
+
+  private replaceFilesNow(): void {
+    const { stateDir, user, warn } = this.options;
+    const path = pidFilePath(stateDir);
+    try {
+      rmSync(restartRecordPath(stateDir), { force: true });
+      rmSync(`${path}.new`, { force: true });
+      const fd = openSync(`${path}.new`, "wx", 0o600);
+      try {
+        // Also list earlier watchdogs that are not yet killed. If this sidecar dies first, the next one kills them all.
+        writeFileSync(fd, `${JSON.stringify([this.process, ...this.earlier])}\n`);
+        if (user.drop) fchownSync(fd, user.uid, user.gid);
+      } finally {
+        closeSync(fd);
+      }
+      renameSync(`${path}.new`, path);
+    } catch (error) {
+      warn(PID_NOT_RECORDED, error);
+    }
+  }
+
+  /** The deadline that the watchdog has received, in milliseconds since boot. */
+  get untilMs(): number {
+    return this.lastSent.untilMs;
+  }
+
+  newestProof(): FailsafeProof | null {
+    return this.proofs?.newest() ?? null;
   }
 
   /** Whether the watchdog is running. Without it, nothing stops PostgreSQL after the sidecar has exited. */
@@ -114,14 +173,14 @@ export class FencingWatchdog {
 
   /** Renews the deadline as of `nowMs`. An earlier deadline or a changed restart record is sent immediately. */
   renew(update: WatchdogUpdate, nowMs: number): void {
-    if (this.stopped) return;
+    if (this.stopped || !this.isArmed) return;
     const next = sentState(update, nowMs, this.lastSent.untilMs);
     const isExpired = next.untilMs === 0 && (next.onExpiry === "suspend" || next.onExpiry === "hold");
     if (HAS_PROC && this.child === null && update.allowanceMs !== null) this.restart(next, nowMs);
     else this.sendIfChanged(next);
     if (isExpired && !this.hasSuspended) this.suspend();
     this.hasSuspended = isExpired;
-    if (this.mustResume) this.resumeWithLease(next.untilMs);
+    if (this.mustResume && this.earlier.length === 0) this.resumeWithLease(next.untilMs);
   }
 
   private sendIfChanged(next: SentState): void {
@@ -130,6 +189,7 @@ export class FencingWatchdog {
     const extensionMs = next.untilMs - lastSent.untilMs;
     const minExtensionMs = next.left === null ? RENEW_INTERVAL_MS : LEADER_RENEW_INTERVAL_MS;
     const hasSameFacts = samePrimary(next.left?.primary, lastSent.left?.primary);
+    const hasSamePlan = next.plan?.key === lastSent.plan?.key;
     // Ignore a deadline that is earlier by less than a millisecond, since fencing takes far longer.
     if (
       extensionMs > -1 &&
@@ -137,12 +197,18 @@ export class FencingWatchdog {
       next.graceMs === lastSent.graceMs &&
       next.onExpiry === lastSent.onExpiry &&
       sameTerm(next.left, lastSent.left) &&
-      hasSameFacts
+      hasSameFacts &&
+      hasSamePlan
     )
       return;
     this.lastSent = next;
+    if (!hasSamePlan) this.sendPlan();
     if (!hasSameFacts) this.sendFacts();
     this.send(this.fields().join(" "));
+  }
+
+  private sendPlan(): void {
+    this.send(`plan ${this.lastSent.plan?.key ?? "-"}`);
   }
 
   private sendFacts(): void {
@@ -189,7 +255,12 @@ export class FencingWatchdog {
   private restart(next: SentState, nowMs: number): void {
     if (nowMs < this.restartAtMs) return;
     this.lastSent = next;
-    void this.spawnProcess();
+    this.spawnProcess();
+    const { stateDir, user, warn } = this.options;
+    const content = `${JSON.stringify([this.process])}\n`;
+    writeFileDurably({ path: pidFilePath(stateDir), content, user, sync: "none" }).catch((error: unknown) =>
+      warn(PID_NOT_RECORDED, error),
+    );
   }
 
   /**
@@ -197,14 +268,21 @@ export class FencingWatchdog {
    * @param untilMs when the watchdog stops PostgreSQL, in milliseconds since boot, including time spent suspended.
    */
   detach(untilMs: number): void {
-    this.stopped = true;
     this.send(`until ${Math.max(0, Math.floor(untilMs))}`);
+    this.close();
   }
 
   /** Stops the watchdog, after the sidecar has stopped PostgreSQL itself. */
   stop(): void {
-    this.stopped = true;
     this.send("off");
+    this.close();
+  }
+
+  /** Leaves the watchdog process as it is. */
+  close(): void {
+    this.stopped = true;
+    this.proofs?.close();
+    this.proofs = null;
   }
 
   private fields(): readonly string[] {
@@ -220,8 +298,8 @@ export class FencingWatchdog {
     if ((child?.stdin?.writableLength ?? 0) > 0) child?.kill("SIGKILL");
   }
 
-  private async spawnProcess(before: readonly ProcessId[] = []): Promise<void> {
-    const { dataDir, stateDir, user, warn, afterFencing } = this.options;
+  private spawnProcess(): void {
+    const { dataDir, stateDir, user, afterFencing } = this.options;
     this.updatePostmaster();
     const args = [...WATCHDOG_ARGUMENTS, dataDir, restartRecordPath(stateDir), ...this.fields(), this.postmaster];
     const child = spawn("bash", [...args, this.role, `${this.options.suspendLimitMs}`], {
@@ -232,7 +310,7 @@ export class FencingWatchdog {
       cwd: "/",
       // Other users can read a command line, and the script may contain a secret.
       env: { ...childEnvironment(process.env), QUORATE_AFTER_FENCING: afterFencing ?? "" },
-      stdio: ["pipe", "ignore", "inherit"],
+      stdio: ["pipe", "ignore", "inherit", "ignore", this.proofs?.fd ?? "ignore"],
     });
     this.child = child;
     // The exit event reports a watchdog that has terminated.
@@ -246,20 +324,11 @@ export class FencingWatchdog {
       ),
     );
     this.sendFacts();
+    this.sendPlan();
     child.unref();
     // Node.js treats the pipe as a socket, and would not exit while it is open.
     if (child.stdin !== null && "unref" in child.stdin && typeof child.stdin.unref === "function") child.stdin.unref();
-    const identity = child.pid === undefined ? null : identify(child.pid);
-    if (identity === null) return;
-    // Also list earlier watchdogs that are not yet killed. If this sidecar dies first, the next one kills them all.
-    const content = `${JSON.stringify([identity, ...before])}\n`;
-    await writeFileDurably({ path: pidFilePath(stateDir), content, user, sync: "none" }).catch((error: unknown) =>
-      warn(
-        "could not record the PID of the fencing watchdog, which stops PostgreSQL if this sidecar dies; the next " +
-          "sidecar will not find it",
-        error,
-      ),
-    );
+    this.process = child.pid === undefined ? null : identify(child.pid);
   }
 
   private handleExit(child: ChildProcess, cause: string, hasExpired = false): void {
@@ -283,34 +352,7 @@ function sameTerm(a: WatchdogUpdate["left"], b: WatchdogUpdate["left"]): boolean
 
 /** An older quorum LSN is still a lower bound. */
 function samePrimary(a: RecordedPrimary | undefined, b: RecordedPrimary | undefined): boolean {
-  return a?.rulesets === b?.rulesets && a?.syncStandbyNames === b?.syncStandbyNames && a?.invited === b?.invited;
-}
-
-function pidFilePath(stateDir: string): string {
-  return join(stateDir, "fuse.json");
-}
-
-/**
- * Returns a check for whether the previous sidecar's watchdog is still running, and so may yet write the restart
- * record.
- */
-export async function watchPreviousWatchdog(stateDir: string): Promise<() => boolean> {
-  const watchdogs = await readWatchdogPids(stateDir);
-  return () => watchdogs.some(isRunning);
-}
-
-async function readWatchdogPids(stateDir: string): Promise<readonly ProcessId[]> {
-  try {
-    const value: unknown = JSON.parse(await readFile(pidFilePath(stateDir), "utf8"));
-    return (Array.isArray(value) ? value : [value]).filter(isProcessId);
-  } catch (error) {
-    // A missing or torn file lists no watchdog. An unlisted watchdog exits by itself after firing.
-    if (error instanceof SyntaxError || hasCode(error, "ENOENT")) return [];
-    throw error;
-  }
-}
-
-function isProcessId(value: unknown): value is ProcessId {
-  const { pid, startTicks } = (value ?? {}) as Partial<ProcessId>;
-  return typeof pid === "number" && typeof startTicks === "string";
+  if (a?.rulesets !== b?.rulesets || a?.syncStandbyNames !== b?.syncStandbyNames || a?.invited !== b?.invited)
+    return false;
+  return isDeepStrictEqual(a?.replicationLease, b?.replicationLease);
 }

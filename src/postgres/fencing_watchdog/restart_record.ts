@@ -4,7 +4,7 @@
  * measured from boot, including suspension, so the record is invalid after a reboot.
  */
 
-import { readFile, rm } from "node:fs/promises";
+import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import * as z from "zod";
@@ -24,13 +24,17 @@ const PRIMARY = z
     synchronous_standby_names: z.string(),
     invited: z.array(z.string()),
     quorum_lsn: integer,
+    replication_lease: z
+      .object({ lease_ms: z.number(), followers: z.array(z.object({ id: z.string(), incarnation: z.string() })) })
+      .optional(),
   })
   .transform(
-    (stored): RecordedPrimary => ({
+    ({ replication_lease: lease, ...stored }): RecordedPrimary => ({
       rulesets: parseRulesetMessage(stored.rulesets),
       syncStandbyNames: stored.synchronous_standby_names,
       invited: stored.invited,
       quorumLsn: stored.quorum_lsn,
+      ...(lease && { replicationLease: { leaseMs: lease.lease_ms, followers: lease.followers } }),
     }),
   );
 const RECORD = z.object({
@@ -52,12 +56,14 @@ export function formatRestartRecord({ term, untilMs, settled, primary }: Restart
   return primary === undefined ? json : `${json.slice(0, -1)},"primary":`;
 }
 
-export function formatPrimary({ rulesets, syncStandbyNames, invited, quorumLsn }: RecordedPrimary): string {
+export function formatPrimary(primary: RecordedPrimary): string {
+  const { rulesets, syncStandbyNames, invited, quorumLsn, replicationLease: lease } = primary;
   const stored: z.input<typeof PRIMARY> = {
     rulesets: formatRulesetMessage(rulesets),
     synchronous_standby_names: syncStandbyNames,
     invited: [...invited],
     quorum_lsn: `${quorumLsn}`,
+    replication_lease: lease && { lease_ms: lease.leaseMs, followers: [...lease.followers] },
   };
   return JSON.stringify(stored);
 }
@@ -67,17 +73,18 @@ export async function writeRestartRecord(
   { stateDir, user }: Pick<SafeStartOptions, "stateDir" | "user">,
   record: RestartRecord,
 ): Promise<void> {
-  const content = `${formatRestartRecord(record, await bootId())}\n`;
+  const facts = record.primary === undefined ? "" : `${formatPrimary(record.primary)}}`;
+  const content = `${formatRestartRecord(record, await bootId())}${facts}\n`;
   await writeFileDurably({ path: restartRecordPath(stateDir), content, user, sync: "none" });
 }
 
 /**
- * Reads and removes the record. It describes a single moment, and a running sidecar obtains its own lease grants.
+ * The record stays until this sidecar has its own watchdog, so that a crash during the start costs no term.
  *
  * @param isWriterRunning whether the watchdog may still write the record. It can detect the old sidecar's death
  * slightly later than the new sidecar does.
  */
-export async function takeRestartRecord(
+export async function readRestartRecord(
   stateDir: string,
   isWriterRunning: () => boolean,
 ): Promise<RestartRecord | null> {
@@ -87,14 +94,8 @@ export async function takeRestartRecord(
     const mayStillArrive = isWriterRunning();
     const text = await readOrNull(path);
     // A line without a newline is still being written.
-    if (text?.endsWith("\n") === true) {
-      await rm(path);
-      return parse(text, await bootId());
-    }
-    if (!mayStillArrive) {
-      await rm(path, { force: true });
-      return null;
-    }
+    if (text?.endsWith("\n") === true) return parse(text, await bootId());
+    if (!mayStillArrive) return null;
     await delay(POLL_MS);
   }
 }

@@ -10,11 +10,12 @@
 #   postmaster PID:START_TICKS   Identifies the current postmaster.
 #   role ROLE                    The node's role has changed.
 #   facts JSON                   Completes a restart record that ends with a colon.
+#   plan KEY                     A proof with this key postpones the deadline. `-` if there is no failsafe plan.
 #   suspended                    Another process may have suspended the server.
 #   until MS                     The sidecar is exiting. Fence at this time, unless the next sidecar has taken over.
 #   off                          The watchdog is no longer needed.
 #
-# End of input means that the sidecar has died.
+# End of input means that the sidecar has died. Descriptor 4 is the file of the failsafe process (proof_file.ts).
 #
 # Durations are in milliseconds, and points in time in milliseconds since boot.
 
@@ -43,6 +44,7 @@ sidecar_gone=
 suspended=
 partial_line=
 facts=
+plan=-
 # The ends of the current suspension and grace period. Empty until these begin.
 fence_at=
 grace_ends=
@@ -73,6 +75,24 @@ wait_without_sidecar() {
 }
 
 has_input() { [[ -z $sidecar_gone ]] && read -r -t 0; }
+
+# Postpones the deadline if the failsafe process has proven a later one, and fails otherwise.
+read_proof() {
+  local line copy proven
+  [[ $plan != - && -z $suspended ]] && (( until > 0 )) || return
+  for _ in 1 2 3; do
+    { read -r line && read -r copy; } 2>/dev/null < /proc/self/fd/4 || return
+    [[ $line == "$copy" ]] && break
+  done
+  proven=${line%% *}
+  [[ $line == "$copy" && $line == "$proven $plan "* && $proven != *[!0-9]* ]] && (( proven > until )) || return
+  until=$proven grace_ends=''
+}
+
+# Waits until the deadline, for as long as the failsafe process postpones it.
+wait_for_deadline() {
+  while wait_without_sidecar "$until"; read_proof; do :; done
+}
 
 # Usage: log JSON_FIELDS REASON VERB
 log() {
@@ -214,7 +234,7 @@ sidecar_died() {
   if [[ $record == *: ]]; then record+="$facts}"; else action=fence; fi
   # The trailing newline marks the record as complete.
   [[ $record != - ]] && { printf '%s\n' "$record" > "$record_file"; } 2>/dev/null &
-  wait_without_sidecar "$until"
+  wait_for_deadline
   while :; do
     expire "$reason"
     wait_without_sidecar $(( now + 100 ))
@@ -225,7 +245,8 @@ sidecar_died() {
 sidecar_detached() {
   read_uptime
   [[ -n $suspended && $role == primary ]] && (( now < until )) && resume_server
-  wait_without_sidecar "$1"
+  until=$1
+  wait_for_deadline
   fence_server "the sidecar did not restart in time"
 }
 
@@ -238,6 +259,7 @@ handle_line() {
     "postmaster "*) postmaster=${line#postmaster } ;;
     "role "*) role=${line#role } ;;
     "facts "*) facts=${line#facts } ;;
+    "plan "*) plan=${line#plan } ;;
     suspended) suspended=1 ;;
     "until "*) sidecar_detached "${line#until }" ;;
     *)
@@ -277,6 +299,8 @@ while :; do
     :
   elif (( wait_ms > 0 )); then
     [[ -n $suspended && $role == primary ]] && { resume_server; continue; }
+  elif read_proof; then
+    continue
   elif (( grace > 0 )) && [[ -z $suspended ]]; then
     [[ -n $grace_ends ]] || grace_ends=$(( now + grace ))
     wait_ms=$(( grace_ends - now ))

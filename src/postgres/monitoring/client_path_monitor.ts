@@ -40,6 +40,8 @@ interface Target {
 const TICK_MS = 500;
 /** Each login costs the primary a process, and may appear in its log. */
 const INTERVAL_MS = 5_000;
+/** Replaces the probes of the missing sidecar. */
+const UNSUPERVISED_INTERVAL_MS = 1_000;
 const RETRY_MS = 500;
 const ERROR_LENGTH_MAX = 400;
 
@@ -97,7 +99,8 @@ export class ClientPathMonitor {
     }
     const isUrgent = result.kind === "failed" ? target.fault === null : result.kind === "unknown" && target.isNew;
     target.isNew = false;
-    target.nextMs = startedMs + (isUrgent ? RETRY_MS : INTERVAL_MS);
+    const intervalMs = node === this.options.targets().unsupervised ? UNSUPERVISED_INTERVAL_MS : INTERVAL_MS;
+    target.nextMs = startedMs + (isUrgent ? RETRY_MS : intervalMs);
     this.report();
     if (result.kind !== "unknown") target.hasResult = true;
   }

@@ -15,8 +15,16 @@ const TCP_TIMEOUT_MS = 1_000;
 /** System errors, internal errors such as a library that cannot be loaded, and file permissions. */
 const HOST_FAULT = /^(58|XX|42501)/;
 
-/** Never rejects. The role must not be a superuser, because a session library or login trigger can run user code. */
-export async function loginProbe(address: ServerAddress, user: string, password: string): Promise<PathResult> {
+/**
+ * Never rejects. The role must not be a superuser, because a session library or login trigger can run user code.
+ * @param hangMs a login that takes this long fails. For a server whose own sidecar cannot detect a hang.
+ */
+export async function loginProbe(
+  address: ServerAddress,
+  user: string,
+  password: string,
+  hangMs?: number,
+): Promise<PathResult> {
   const login = {
     user,
     password,
@@ -29,13 +37,13 @@ export async function loginProbe(address: ServerAddress, user: string, password:
     const { client } = await connectRemote(
       address,
       (target) => new ScramClient({ ...target, ...login }),
-      LOGIN_TIMEOUT_MS,
+      hangMs ?? LOGIN_TIMEOUT_MS,
     );
     await client.end();
     return { kind: "passed" };
   } catch (error) {
     // Overload follows the clients to any node. The server's own probes detect a hang.
-    if (isTimeout(error) && (await acceptsTcp(address))) return { kind: "unknown" };
+    if (isTimeout(error) && hangMs === undefined && (await acceptsTcp(address))) return { kind: "unknown" };
     return classifyLoginError(error);
   }
 }

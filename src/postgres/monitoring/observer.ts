@@ -141,7 +141,8 @@ export class Observer {
     this.pause();
   }
 
-  private async poll(): Promise<void> {
+  /** Polls now, instead of after the interval. */
+  async poll(): Promise<void> {
     // The core changed the interval during a poll, so poll again immediately afterwards.
     if (this.polling) {
       this.pollAgain = true;

@@ -17,8 +17,8 @@ import { deadlineAfter, withTimeout } from "../../platform/polling.js";
 import { isStopped, type ProcessId } from "../../platform/proc_table.js";
 import { readControlData } from "../data_directory/control_data.js";
 import { readHistory } from "../data_directory/history_file.js";
-import { watchPreviousWatchdog } from "../fencing_watchdog/fencing_watchdog.js";
-import { takeRestartRecord } from "../fencing_watchdog/restart_record.js";
+import { watchPreviousWatchdog } from "../fencing_watchdog/pid_file.js";
+import { readRestartRecord } from "../fencing_watchdog/restart_record.js";
 import type { LocalPostgresOptions } from "../local_options.js";
 import { sendersOf, standbyFlushLsn } from "../monitoring/observer.js";
 import { createPostgresControl } from "../replication/local_control.js";
@@ -73,7 +73,7 @@ export async function findRunning(options: FindOptions): Promise<FoundServer | n
 async function describe(postmaster: ProcessId, options: FindOptions): Promise<FoundServer | string> {
   const { dataDir } = options.start;
   const control = await readControlData(dataDir);
-  const restartRecord = await readRestartRecord(options, control.state !== "in production");
+  const restartRecord = await restartRecordFor(options, control.state !== "in production");
   if (restartRecord?.primary === undefined)
     return isStopped(postmaster)
       ? "the server is suspended, and the previous sidecar left no record of its state"
@@ -168,10 +168,10 @@ async function inspectInstance(
 }
 
 /** Returns the lease and ruleset that the previous sidecar recorded as leader. A standby needs no such record. */
-async function readRestartRecord({ start }: FindOptions, isStandby: boolean): Promise<RestartRecord | null> {
+async function restartRecordFor({ start }: FindOptions, isStandby: boolean): Promise<RestartRecord | null> {
   const isWatchdogRunning = await watchPreviousWatchdog(start.stateDir);
   const deadline = deadlineAfter(RESTART_RECORD_TIMEOUT_MS);
-  const restartRecord = await takeRestartRecord(
+  const restartRecord = await readRestartRecord(
     start.stateDir,
     () => !isStandby && isWatchdogRunning() && !deadline.hasPassed(),
   );

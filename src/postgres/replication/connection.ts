@@ -99,7 +99,7 @@ async function showSyncStandbyNames(client: Client): Promise<string> {
   return rows[0]?.synchronous_standby_names ?? "";
 }
 
-async function identify(client: Client): Promise<Identity> {
+export async function identify(client: Client): Promise<Identity> {
   const { rows } = await client.query<IdentifyRow>("IDENTIFY_SYSTEM");
   const row = rows[0];
   if (row === undefined) throw new Error("IDENTIFY_SYSTEM returned no row");

@@ -5,16 +5,19 @@
  * event until the file is durable. It uses callbacks instead of JavaScript promises, so that the same code runs on real
  * ports in the sidecar and on simulated ports in the simulator.
  */
+
 import { InvariantBroken } from "../../core/assert.js";
 import { lookUp } from "../../core/lookup.js";
 import type { Effect, Reply, Request } from "../../core/messages/effects.js";
 import type { Event, Stamp } from "../../core/messages/events.js";
+import type { FailsafeProof } from "../../core/messages/failsafe.js";
 import type { NodeStatus } from "../../core/messages/nodes.js";
 import type { RunningPostgres } from "../../core/messages/postgres.js";
 import { PASSWORD_NOT_KNOWN } from "../../core/messages/unmanaged.js";
 import { nextTickMs } from "../../core/next_tick.js";
 import type { Credentials, FatalCode, Ports } from "../../core/ports.js";
 import type { NodeId } from "../../core/ruleset/ruleset.js";
+import { provenForMs } from "../../core/sidecar_restart/restart_record.js";
 import type { Durable } from "../../core/state/durable.js";
 import type { State } from "../../core/state/state.js";
 import { step } from "../../core/step.js";
@@ -37,6 +40,7 @@ const MAILBOX_MAX = 10_000;
 const EVENT_ORIGIN: Readonly<Record<Event["kind"], "outside" | "here">> = {
   tick: "here",
   running_server: "here",
+  failsafe_proof: "here",
   postgres: "here",
   peer_lost: "here",
   stop_requested: "here",
@@ -71,6 +75,7 @@ export class Loop {
   private readonly mailbox: Event[] = [];
   private published: NodeStatus | null = null;
   private persisting = false;
+  private lastProof: FailsafeProof | null = null;
   private pumping = false;
   private ended = false;
   private cancelTick: () => void = () => {};
@@ -95,7 +100,9 @@ export class Loop {
 
   /** Runs the first step. @param runningPostgres the PostgreSQL server that was already running, if any. */
   start(runningPostgres: RunningPostgres | null = null): void {
-    this.deliver(runningPostgres === null ? { kind: "tick" } : { kind: "running_server", postgres: runningPostgres });
+    if (runningPostgres === null) return this.deliver({ kind: "tick" });
+    const proof = this.takeProof();
+    this.deliver({ kind: "running_server", postgres: runningPostgres, ...(proof === null ? {} : { proof }) });
   }
 
   /** Enqueues an event. It is handled synchronously unless another step or a write is in progress. */
@@ -123,7 +130,7 @@ export class Loop {
     this.pumping = true;
     try {
       while (!this.ended && !this.persisting) {
-        const event = this.mailbox.shift();
+        const event = this.nextEvent();
         if (event === undefined) break;
         this.handle(event);
       }
@@ -131,6 +138,20 @@ export class Loop {
       this.pumping = false;
     }
     if (!this.ended && !this.persisting) this.scheduleTick();
+  }
+
+  /** After a stall of this process, any other event would find the lease expired that the failsafe process has renewed. */
+  private nextEvent(): Event | undefined {
+    const mayHaveProof = this.mailbox.length > 0 && this.current.volatile.leading !== null;
+    const proof = mayHaveProof ? this.takeProof() : null;
+    return proof === null ? this.mailbox.shift() : { kind: "failsafe_proof", proof };
+  }
+
+  private takeProof(): FailsafeProof | null {
+    const proof = this.ports.fencingWatchdog.newestProof?.() ?? null;
+    if (proof === this.lastProof) return null;
+    this.lastProof = proof;
+    return proof;
   }
 
   private handle(event: Event): void {
@@ -201,10 +222,12 @@ export class Loop {
     const fence = () => postgres.emergencyFence();
     if (!mayBeServingClients(before, state)) return () => undefined;
     if (!maySuspend(state)) return after(Math.min(this.persistDeadlineMs, fenceInMs), fence);
-    let cancel = after(mustFenceWithinMs(state, clock.nowMs()), () => {
+    const expire = () => {
+      const provenMs = provenForMs(state, fencingWatchdog.newestProof?.() ?? null, clock.nowMs());
       fencingWatchdog.update(state);
-      cancel = after(suspendLimitOf(state), fence);
-    });
+      cancel = provenMs > 0 ? after(provenMs, expire) : after(suspendLimitOf(state), fence);
+    };
+    let cancel = after(mustFenceWithinMs(state, clock.nowMs()), expire);
     return () => cancel();
   }
 
@@ -300,7 +323,9 @@ export class Loop {
 
   private fail(code: FatalCode, reason: string): void {
     this.end();
-    this.ports.postgres.emergencyFence();
+    // A step that has thrown changed nothing. A violated invariant or a failed disk casts doubt on this node.
+    const keepsPostgres = code === "step_failed" && this.ports.fencingWatchdog.isFailsafeReady?.() === true;
+    if (!keepsPostgres) this.ports.postgres.emergencyFence();
     this.ports.fatal(reason, code);
   }
 }

@@ -1,8 +1,10 @@
 /** Prometheus gauges, computed on each scrape from the same view as the health checks. */
+
 import { Counter, Gauge, Registry } from "prom-client";
 import { satisfiedAll } from "../../core/quorum/policy.js";
 import { effectiveRulesetsOf } from "../../core/ruleset/effective_rulesets.js";
 import type { Readings } from "../../core/status/readings.js";
+import { failsafeSamples } from "./gauges/failsafe.js";
 import { healthSamples } from "./gauges/health.js";
 import { type GaugeReadings, limitSamples } from "./gauges/limits.js";
 import { prewarmSamples } from "./gauges/prewarm.js";
@@ -56,6 +58,7 @@ export async function renderGauges(
     ...(viewResult.kind === "current"
       ? [
           ...localNodeSamples(viewResult.view, readings),
+          ...failsafeSamples(viewResult.view, readings),
           ...rejoinSamples(viewResult.view),
           ...clusterSamples(viewResult.view, readings),
         ]

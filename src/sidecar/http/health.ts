@@ -81,13 +81,18 @@ function isReady(query: URLSearchParams, view: View): boolean {
   return servesReads(view.local) && isCaughtUp(query, mode, view);
 }
 
+/** The replication lag in bytes above which a standby fails the check, or null. */
+export function lagLimitOf(path: string, query: URLSearchParams): number | null {
+  return parseByteSize(query.get("lag") ?? "") ?? (path.includes("readiness") ? READINESS_LAG_BYTES : null);
+}
+
 function isCaughtUp(query: URLSearchParams, mode: "write" | "apply", view: View): boolean {
   const limit = parseByteSize(query.get("lag") ?? "") ?? READINESS_LAG_BYTES;
   return view.local.status.streaming && isLagWithin(limit, mode, view) === true;
 }
 
 /** Any value but `false` sets the flag, so a misspelled value of `member` selects the stricter check. */
-function isFlagSet(query: URLSearchParams, name: string): boolean {
+export function isFlagSet(query: URLSearchParams, name: string): boolean {
   return query.has(name) && query.get(name) !== "false";
 }
 

@@ -14,12 +14,10 @@ const RELOAD_MAX_MS = 60_000;
 
 const RECENT_URLS_MAX = 64;
 
-/** The health checks that passed when the sidecar began a planned restart or a reload. */
-export interface HeldChecks {
+/** Health checks that passed before the main loop stopped, for a planned restart, a reload or a slow write. */
+export interface HeldResponses {
   readonly passing: readonly string[];
   readonly body: string;
-  /** False once PostgreSQL has stopped, or must have. */
-  readonly isValid: () => boolean;
 }
 
 export type ListenerOptions = Omit<HttpServerOptions, "scheduler">;
@@ -32,8 +30,8 @@ export class HttpListener {
   private reloadingSinceMs: number | null = null;
   /** The URLs of the latest successful requests, oldest first. */
   readonly recentUrls = new Set<string>();
-  /** Takes precedence over the routes until the next sidecar serves. */
-  held: HeldChecks | null = null;
+  /** Takes precedence over the routes until the next sidecar serves. Returns null unless the results are still true. */
+  held: (() => HeldResponses | null) | null = null;
 
   constructor(private readonly nowMs = () => performance.now()) {}
 
@@ -77,8 +75,8 @@ export class HttpListener {
   }
 
   private heldResponse({ method, url }: Request): HttpResponse | undefined {
-    const { held } = this;
-    if (held === null || !METHODS.includes(method) || !held.passing.includes(url) || !held.isValid()) return undefined;
+    const held = this.held?.();
+    if (held == null || !METHODS.includes(method) || !held.passing.includes(url)) return undefined;
     return { status: 200, type: "application/json", body: held.body };
   }
 

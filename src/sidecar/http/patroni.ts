@@ -50,7 +50,7 @@ const STATES = {
 } as const satisfies Record<NodeStatus["postgres"], string>;
 
 /** The body of `/patroni` and of every GET health check. */
-export function memberBody(view: View, { cluster, version, startedUnixSeconds }: PatroniOptions): object {
+export function memberBody(view: View, { cluster, version, startedUnixSeconds }: PatroniOptions) {
   const { local } = view;
   const { status } = local;
   const snapshot = view.cluster();
@@ -87,6 +87,12 @@ export function memberBody(view: View, { cluster, version, startedUnixSeconds }:
       blocked: snapshot.blocked,
     },
   };
+}
+
+/** The part of `memberBody` that stays true while WAL is written. */
+export function steadyMemberBody(view: View, options: PatroniOptions) {
+  const { xlog: _, replication: __, quorate, ...steady } = memberBody(view, options);
+  return { ...steady, quorate: { ...quorate, quorum_lsn: null } };
 }
 
 /** Patroni's timestamp format: `2024-01-01 10:00:00.000000+00:00`. */

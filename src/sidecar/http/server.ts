@@ -97,6 +97,13 @@ export class HttpServer {
     this.retryTimer = setTimeout(() => void this.start(), this.limits.listenRetryMs).unref();
   }
 
+  /** Connected clients are still served. */
+  stopListening(): void {
+    this.closed = true;
+    if (this.retryTimer !== null) clearTimeout(this.retryTimer);
+    this.server.close();
+  }
+
   async close(): Promise<void> {
     this.closed = true;
     if (this.retryTimer !== null) clearTimeout(this.retryTimer);

@@ -2,6 +2,7 @@
 
 import type { PostgresConfig } from "../../config/cluster_config.js";
 import type { SettingsDocument, SettingsValidation, SettingsVersion } from "../../core/messages/cluster_settings.js";
+import type { FailsafeProof } from "../../core/messages/failsafe.js";
 import type { PostgresPort } from "../../core/ports.js";
 import type { State } from "../../core/state/state.js";
 import type { Readings } from "../../core/status/readings.js";
@@ -27,6 +28,8 @@ export interface Sidecar {
   stop(postgres: ShutdownMode): Promise<void>;
   /** Resolves with the reason if the sidecar stops by itself, after a violated invariant or a disk failure. */
   readonly failed: Promise<string>;
+  /** Whether PostgreSQL would stay in service if this process exited now, without `stop`. */
+  isFailsafeReady?(): boolean;
 }
 
 /** The settings of a data node. The cached version applies from the first start of PostgreSQL. */
@@ -64,6 +67,7 @@ export interface LocalNode {
   begin(loop: Loop): Promise<void>;
   /** Called after every step. Has no effect until the watchdog starts, which reads the state at that time. */
   renewFencingWatchdog(state: State): void;
+  newestProof?(): FailsafeProof | null;
   /**
    * Called before the core is notified of the shutdown. @returns whether the server may keep running without a sidecar.
    */

@@ -38,19 +38,19 @@ interface RestartContext {
  * Announces to the peers how long to wait for this sidecar. A leader also waits until they have extended its lease. The
  * loop then ends, so that promises and granted leases no longer change, and only the fencing watchdog enforces the
  * deadline.
- * @returns whether PostgreSQL may keep running.
+ * @returns null unless PostgreSQL may keep running. Otherwise the watchdog's deadline, and when the next sidecar is due.
  */
-export async function prepareRestart({ loop, clock, watchdog, environment, warn }: RestartContext): Promise<boolean> {
+export async function prepareRestart({ loop, clock, watchdog, environment, warn }: RestartContext) {
   const { backWithinMs, detectMs, leaseFenceMs } = loop.state.config.timings;
   loop.deliver({ kind: "detach", backWithinMs });
   const timeoutAtMs = clock.nowMs() + detectMs + EXTENDED_LEASE_TIMEOUT_MS;
   while (!loop.settled || detachStageOf(loop.state) === "waits") {
-    if (clock.nowMs() > timeoutAtMs) return false;
+    if (clock.nowMs() > timeoutAtMs) return null;
     await delay(LEAVE_POLL_MS);
   }
   const { leading } = loop.state.volatile;
   const leads = leading?.stage === "established" && loop.state.config.timings.leaseMs > 0;
-  if (detachStageOf(loop.state) !== "leaves" || (leads && !watchdog.running)) return false;
+  if (detachStageOf(loop.state) !== "leaves" || (leads && !watchdog.running)) return null;
   const nowMs = clock.nowMs();
   const untilMs = nowMs + Math.min(backWithinMs, mustFenceWithinMs(loop.state, nowMs));
   const restartRecord = restartRecordOf(loop.state, untilMs);
@@ -64,7 +64,7 @@ export async function prepareRestart({ loop, clock, watchdog, environment, warn 
       ),
     );
   watchdog.detach(untilMs - leaseFenceMs);
-  return true;
+  return { untilMs: untilMs - leaseFenceMs, backByMs: nowMs + backWithinMs - leaseFenceMs };
 }
 
 /**

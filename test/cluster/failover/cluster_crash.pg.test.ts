@@ -76,13 +76,13 @@ describe("a process or node is killed under load", () => {
     expect([after.leader, after.term]).toEqual([leader, term]);
   });
 
-  test("leader's sidecar: fails over, and the restarted sidecar fences the orphaned server", async () => {
+  test("leader's sidecar and failsafe process: fails over, and the restarted sidecar fences the orphaned server", async () => {
     const cluster = shared();
     const load = await loadOn(cluster, "saturating");
     const victim = await cluster.leader();
     const orphaned = cluster.postgresOf(victim);
-    await cluster.killSidecar(victim);
-    // Without its sidecar the old primary is suspended, so some clients hang on it.
+    await cluster.killSidecarAndFailsafe(victim);
+    // The old primary is suspended, so some clients hang on it.
     await cluster.untilLeader([victim]);
     cluster.start(victim);
     await load.stopAndVerify();
@@ -143,8 +143,6 @@ describe("a process or node is killed under load", () => {
     await rm(`${pgdata}.damaged`, { recursive: true });
   });
 
-  // Whether PostgreSQL is still running depends on when the fencing watchdog expires. cluster_restart.pg.test.ts covers
-  // that with a longer timeout.
   test("follower's sidecar: commits continue, and after a restart it follows the same leader", async ({ expect }) => {
     const cluster = shared();
     const load = await loadOn(cluster, "saturating");

@@ -234,7 +234,7 @@ describe("an old leader serves no reads once the next leader is established", ()
     await expectNoAckedRowLost();
   });
 
-  test("sidecar frozen: the watchdog stops PostgreSQL before the next leader acknowledges a write", {
+  test("sidecar and failsafe process frozen: the watchdog stops PostgreSQL before the next leader commits", {
     tags: ["gate"],
   }, async () => {
     const oldLeader = await cluster.leader();
@@ -244,8 +244,7 @@ describe("an old leader serves no reads once the next leader is established", ()
     reader.start(pgPort);
     await waitFor("the first read", HEAL_MS, () => reader.completedReads.length > 0);
     const before = cluster.postgresOf(oldLeader);
-    const sidecar = cluster.sidecarOf(oldLeader);
-    sendSignal(sidecar, "SIGSTOP");
+    const thaw = cluster.freezeSidecarAndFailsafe(oldLeader);
     const frozenMs = performance.now();
 
     const { atMs } = await firstAck(cluster.others(oldLeader));
@@ -254,7 +253,7 @@ describe("an old leader serves no reads once the next leader is established", ()
     await waitFor("the sessions to end", HEAL_MS, () => sessions.every(({ closed }) => closed()));
     expect(reader.since(atMs), "reads that the old leader served").toEqual([]);
     await reader.stop();
-    sendSignal(sidecar, "SIGCONT");
+    thaw();
     await expectNoAckedRowLost();
   });
 });

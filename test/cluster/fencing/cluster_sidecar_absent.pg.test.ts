@@ -62,6 +62,6 @@ test("health checks pass during a restart and a reload, until the watchdog fence
   expect(await check(cluster, leader, "/primary")).not.toBe(200);
   await expect.poll(() => lastCallsOf(leader), POLL).toEqual(afterFencing(leader));
   await expect.poll(() => callsOf(next), POLL).toContain(`${next} on_role_change primary tested`);
-  await cluster.killSidecar(next);
+  await cluster.killSidecarAndFailsafe(next);
   await expect.poll(() => lastCallsOf(next), POLL).toEqual(afterFencing(next));
 });

@@ -86,21 +86,20 @@ test("paused standbys suspend the primary, and the log, the metrics and the hist
     .toContainEqual(expect.objectContaining({ suspended_ms: expect.any(Number) }));
 });
 
-test("the watchdog suspends the primary of a stalled sidecar, and resumes it", GATE, async () => {
+test("the watchdog suspends the primary while both other processes stall, and resumes it", GATE, async () => {
   const cluster = shared();
   const { leader, expectKept } = await openTransactions(cluster);
-  const sidecar = cluster.sidecarOf(leader);
-  sendSignal(sidecar, "SIGSTOP");
+  const thaw = cluster.freezeSidecarAndFailsafe(leader);
   await untilSuspended(cluster, leader);
   await cluster.untilStatus("the heartbeat timeout", ({ nodes }) => nodes.some(({ reachable }) => !reachable));
-  sendSignal(sidecar, "SIGCONT");
+  thaw();
   await expectKept();
 });
 
 test("a new sidecar takes over a suspended primary", GATE, async () => {
   const cluster = shared();
   const { leader, expectKept } = await openTransactions(cluster);
-  await cluster.killSidecar(leader);
+  await cluster.killSidecarAndFailsafe(leader);
   await untilSuspended(cluster, leader);
   cluster.start(leader);
   await expectKept();

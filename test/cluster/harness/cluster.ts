@@ -49,6 +49,13 @@ const STATUS_INTERVAL_MS = 200;
 const LOG_TAIL_LINES = 80;
 const PLAIN_TAIL_LINES = 10;
 
+function freeze(entries: readonly ProcEntry[]): () => void {
+  for (const entry of entries) sendSignal(entry, "SIGSTOP");
+  return () => {
+    for (const entry of entries) sendSignal(entry, "SIGCONT");
+  };
+}
+
 /**
  * A cluster in a temporary directory, with real sidecars (the built command) and real PostgreSQL servers. It has TLS
  * unless the plan has `tls: false`, and commands present the certificate of a running data member, as on its host.
@@ -240,6 +247,23 @@ export class TestCluster {
     await this.#untilExited(id);
   }
 
+  /** Includes those of earlier sidecars, which exit a few seconds after they have been replaced. */
+  failsafesOf(id: string): readonly ProcEntry[] {
+    return this.processesOf(id).filter(({ args }) => args.includes("quorate-failsafe"));
+  }
+
+  /** Kills the sidecar and its failsafe process, so that the fencing watchdog stops PostgreSQL. */
+  async killSidecarAndFailsafe(id: string): Promise<void> {
+    const sidecar = this.sidecarOf(id);
+    await killAll(() => [sidecar, ...this.failsafesOf(id)]);
+    await this.#untilExited(id);
+  }
+
+  /** Freezes the sidecar and its failsafe process. @returns a function that resumes them. */
+  freezeSidecarAndFailsafe(id: string): () => void {
+    return freeze([this.sidecarOf(id), ...this.failsafesOf(id)]);
+  }
+
   /** Stops the sidecar and returns its exit status. Only SIGTERM leaves PostgreSQL running. */
   async stopSidecar(id: string, signal: "SIGTERM" | "SIGINT" | "SIGHUP" = "SIGTERM"): Promise<string> {
     sendSignal(this.sidecarOf(id), signal);
@@ -248,11 +272,7 @@ export class TestCluster {
 
   /** Freezes all processes of a node to simulate a hung host. @returns a function that resumes them. */
   freezeNode(id: string): () => void {
-    const entries = this.processesOf(id);
-    for (const entry of entries) sendSignal(entry, "SIGSTOP");
-    return () => {
-      for (const entry of entries) sendSignal(entry, "SIGCONT");
-    };
+    return freeze(this.processesOf(id));
   }
 
   /** Kills only the postmaster. Its children and the sidecar must detect that. */

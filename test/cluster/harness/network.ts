@@ -185,6 +185,12 @@ export class TestNetwork {
         this.#dropPackets(link);
   }
 
+  /** Cuts all links between sidecars. Replication continues. */
+  blockSidecarPorts(): void {
+    const ports = this.cluster.plan.nodes.map(({ port }) => port);
+    for (const link of this.#links) if (ports.includes(link.to)) this.#dropPackets(link);
+  }
+
   /** Blocks connections from `from` to the PostgreSQL port of the given node, as a firewall would. */
   blockPostgresPort(from: string, { id, pgPort }: { readonly id: string; readonly pgPort: number }): void {
     for (const link of this.#links)

@@ -1,5 +1,4 @@
 import { describe, expect, test } from "vitest";
-import { sendSignal } from "../../../src/local_cluster/proc_files.js";
 import { changeMembership } from "../features/membership/harness/membership_request.js";
 import { HEAL_MS, type TestCluster } from "../harness/cluster.js";
 import { loadOn, sharedCluster } from "../harness/scenarios.js";
@@ -80,14 +79,14 @@ describe("a killed sidecar restarts while PostgreSQL keeps running", () => {
   });
 });
 
-describe("a sidecar is down for too long", () => {
+describe("a sidecar and its failsafe process are down for too long", () => {
   const shared = sharedCluster();
 
   test("the watchdog of a killed or frozen sidecar fences PostgreSQL, and the other nodes elect a leader", async () => {
     const cluster = shared();
     const load = await loadOn(cluster);
     const killed = await cluster.leader();
-    await cluster.killSidecar(killed);
+    await cluster.killSidecarAndFailsafe(killed);
     await waitFor(
       "the watchdog of the killed sidecar to fence PostgreSQL",
       HEAL_MS,
@@ -97,15 +96,14 @@ describe("a sidecar is down for too long", () => {
     cluster.start(killed);
     const { leader: frozen } = await cluster.untilHealthy();
     const before = postmasters(cluster)[frozen];
-    const sidecar = cluster.sidecarOf(frozen);
-    sendSignal(sidecar, "SIGSTOP");
+    const thaw = cluster.freezeSidecarAndFailsafe(frozen);
     await waitFor(
       "the watchdog of the frozen sidecar to fence PostgreSQL",
       HEAL_MS,
       () => cluster.postgresOf(frozen).length === 0,
     );
     await cluster.untilLeader([frozen]);
-    sendSignal(sidecar, "SIGCONT");
+    thaw();
     await load.stopAndVerify();
     expect(postmasters(cluster)[frozen]).not.toBe(before);
   });

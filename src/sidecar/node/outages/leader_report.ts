@@ -9,6 +9,7 @@ import { mustFenceWithinMs } from "../../../core/term/lease_deadlines.js";
 import { reportsFailingProbe } from "../../../core/view/health.js";
 import { knownLeader } from "../../../core/view/leaders.js";
 import { rejectsClients } from "../../../core/view/leadership.js";
+import { unsupervisedLeader } from "../../../core/view/unsupervised.js";
 import type { Lsn } from "../../../core/wal/lsn.js";
 
 export interface LeaderReport {
@@ -33,6 +34,11 @@ export function leaderReport(state: State): LeaderReport | null {
   const known = knownLeader(state);
   if (known === null) return null;
   const isSelf = known.leader === config.self;
+  const { leader: unsupervised, receivedMs = 0 } = unsupervisedLeader(state) ?? {};
+  if (unsupervised === known.leader) {
+    const serves = { fault: null, isProbeFailing: false, waitingAt: null };
+    return { term: Number(known.term), isSelf, atMs: receivedMs, stamp: receivedMs, ...serves };
+  }
   const status = (isSelf ? volatile.published : lookUp(volatile.peers, known.leader))?.status;
   if (status?.established !== true || status.term !== known.term) return null;
   const atMs = isSelf ? lastGrantMs(state) : lastContactMsOf(volatile, known.leader);

@@ -8,6 +8,7 @@ import * as z from "zod";
 import type { State } from "../../../core/state/state.js";
 import { OUTAGE_REASONS } from "../../../core/status/outages.js";
 import { hasActiveLeader, isExpectedBack, knownLeader } from "../../../core/view/leaders.js";
+import { unsupervisedLeader } from "../../../core/view/unsupervised.js";
 import { errorMessage } from "../../../platform/errors.js";
 import { readIntactJsonFile, writeJsonFile } from "../../../platform/json_file.js";
 import { Periodic } from "../../../platform/periodic.js";
@@ -85,7 +86,8 @@ export class OutageService implements Service {
   unstored(state: State, isCached: boolean): UnstoredOutages {
     const { tracker } = this;
     const known = knownLeader(state);
-    const isReachable = known !== null && (hasActiveLeader(state) || isExpectedBack(state, known));
+    const isUnsupervised = unsupervisedLeader(state) !== null;
+    const isReachable = known !== null && (hasActiveLeader(state) || isExpectedBack(state, known) || isUnsupervised);
     const now = { nowMs: this.context.clock.nowMs(), unixMs: Date.now() };
     const isLeader = state.volatile.leading !== null;
     const pending = isLeader ? (tracker?.memory.pending ?? []) : [];

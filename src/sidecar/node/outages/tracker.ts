@@ -70,6 +70,8 @@ export class OutageTracker {
       this.suspendedMs = (this.suspendedMs ?? 0) + Math.round(now.nowMs - last.suspendedSinceMs);
     else if (report.stamp === last.stamp) return;
     if (report.suspendedSinceMs !== undefined) return this.suspended(report.term, report.suspendedSinceMs, now);
+    // The primary has kept its lease through a stall of this sidecar, whose observations are outdated.
+    if (report.isSelf && last !== null && report.atMs - last.atMs >= HANG_VISIBLE_MS) this.waiting = null;
     const hang = this.findHang(report);
     const reason = report.fault ?? hang?.reason;
     if (reason === undefined) this.serves(report, now);

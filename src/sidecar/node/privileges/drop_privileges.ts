@@ -15,7 +15,7 @@ import type { TlsFiles } from "../../../platform/tls/files.js";
 import type { TlsPaths } from "../../../platform/tls/material.js";
 import { PrivilegedTlsFiles } from "../../../platform/tls/privileged_files.js";
 import type { BinarySelection } from "../../../postgres/binaries/selection.js";
-import { httpHost, stopResponder } from "../restart_responder.js";
+import { httpHost, reclaimHttpPort } from "../http_port.js";
 import { StartRefused } from "../state.js";
 import { prepareNodeDirectories } from "./directories.js";
 import { canOpenAs, findNodeBinaries, findUnreadableFiles, resolveNodeUser } from "./node_user.js";
@@ -65,7 +65,7 @@ export async function dropPrivileges(
   const record = recordPath === null ? null : await openRecord(recordPath, user);
   const tlsFiles = node.tls === null ? null : await createPrivilegedTlsReader(node.tls, user);
   if ((node.http.port ?? FIRST_UNPRIVILEGED_PORT) < FIRST_UNPRIVILEGED_PORT)
-    await stopResponder(node, httpHost(node), (run) => asUser(user, run));
+    await reclaimHttpPort(node, httpHost(node), (run) => asUser(user, run));
   const ports = await openPorts(node, httpHost(node));
   switchUserPermanently(user);
   return { programs, tlsFiles, record, openPorts: ports };

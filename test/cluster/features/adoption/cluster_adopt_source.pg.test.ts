@@ -288,7 +288,7 @@ test("reports all blockers, survives interruptions, and leaves no slot when canc
   expect(states.join()).not.toContain('"source_copy_failed"');
 
   // The source removes WAL while one sidecar is down.
-  await cluster.killSidecar("n2");
+  await cluster.killSidecarAndFailsafe("n2");
   await untilTrue(old, "n1", `(${SLOTS}) = 2`);
   const segment = await old.queryValue("n1", "select pg_walfile_name(pg_current_wal_insert_lsn())");
   await waitForValue("the source to remove WAL", HEAL_MS, async () => {

@@ -1,4 +1,5 @@
 import { type ChildProcess, spawn } from "node:child_process";
+import { writeSync } from "node:fs";
 import { copyFile, mkdir, readFile, rename, symlink, writeFile } from "node:fs/promises";
 import { constants, uptime } from "node:os";
 import { join } from "node:path";
@@ -16,9 +17,9 @@ import {
 import {
   FencingWatchdog,
   type FencingWatchdogOptions,
-  watchPreviousWatchdog,
 } from "../../../../src/postgres/fencing_watchdog/fencing_watchdog.js";
-import { takeRestartRecord } from "../../../../src/postgres/fencing_watchdog/restart_record.js";
+import { watchPreviousWatchdog } from "../../../../src/postgres/fencing_watchdog/pid_file.js";
+import { readRestartRecord } from "../../../../src/postgres/fencing_watchdog/restart_record.js";
 import { WATCHDOG_ARGUMENTS } from "../../../../src/postgres/fencing_watchdog/watchdog_script.js";
 import { fence } from "../../../../src/postgres/server/fence.js";
 import { rememberPostmaster } from "../../../../src/postgres/server/postmaster_record.js";
@@ -97,6 +98,12 @@ async function ignores({ pid }: ChildProcess, signal: number): Promise<boolean> 
   return ((BigInt(`0x${ignored}`) >> BigInt(signal - 1)) & 1n) === 1n;
 }
 
+async function startWatchdog(options: FencingWatchdogOptions, renewal: WatchdogUpdate): Promise<FencingWatchdog> {
+  const watchdog = await FencingWatchdog.prepare(options);
+  await watchdog.arm(renewal);
+  return watchdog;
+}
+
 function isAlive(child: ChildProcess): boolean {
   return child.exitCode === null && child.signalCode === null;
 }
@@ -111,14 +118,15 @@ describe("fencing when the data directory is inaccessible", { ...NEEDS_LINUX, ti
     const elsewhere = await postgresIn(join(await tempDir(), "pgdata"));
     const options = optionsOf(dataDir, stateDir);
     if (when === "before") rememberPostmaster(dataDir, processes[0]);
-    const watchdog = await FencingWatchdog.start(options, {
+    const watchdog = await startWatchdog(options, {
       allowanceMs: 100_000,
       graceMs: 0,
       onExpiry: "fence",
       left: null,
+      plan: null,
     });
     rememberPostmaster(dataDir, processes[0]);
-    watchdog.renew({ allowanceMs: 50, graceMs: 0, onExpiry: "fence", left: null }, options.nowMs());
+    watchdog.renew({ allowanceMs: 50, graceMs: 0, onExpiry: "fence", left: null, plan: null }, options.nowMs());
     await expectExited(processes);
     watchdog.stop();
     expect(isAlive(elsewhere)).toBe(true);
@@ -274,11 +282,12 @@ describe("fencing watchdog", NEEDS_LINUX, () => {
       await writeFile(rc, "sleep 1000\n");
       vi.stubEnv("BASH_ENV", rc).stubEnv("HOME", stateDir).stubEnv("SHLVL", "0");
       const options = optionsOf(dataDir, stateDir);
-      const watchdog = await FencingWatchdog.start(options, {
+      const watchdog = await startWatchdog(options, {
         allowanceMs: 300,
         graceMs: 0,
         onExpiry: "fence",
         left: null,
+        plan: null,
       });
       vi.unstubAllEnvs();
       await ended;
@@ -293,18 +302,19 @@ describe("fencing watchdog", NEEDS_LINUX, () => {
       const [stateDir, dataDir] = [await tempDir(), join(await tempDir(), "pgdata")];
       const ended = [exitOf(await postgresIn(dataDir))];
       const options = optionsOf(dataDir, stateDir);
-      const watchdog = await FencingWatchdog.start(options, {
+      const watchdog = await startWatchdog(options, {
         allowanceMs: 50,
         graceMs: 0,
         onExpiry: "fence",
         left: null,
+        plan: null,
       });
       await Promise.all(ended);
       await expect.poll(() => watchdog.running, { interval: 5, timeout: DEADLINE_MS }).toBe(false);
       const again = exitOf(await postgresIn(dataDir));
-      watchdog.renew({ allowanceMs: null, graceMs: 0, onExpiry: "fence", left: null }, options.nowMs());
+      watchdog.renew({ allowanceMs: null, graceMs: 0, onExpiry: "fence", left: null, plan: null }, options.nowMs());
       expect(watchdog.running, "not restarted while the leader is being fenced").toBe(false);
-      watchdog.renew({ allowanceMs: 50, graceMs: 0, onExpiry: "fence", left: null }, options.nowMs());
+      watchdog.renew({ allowanceMs: 50, graceMs: 0, onExpiry: "fence", left: null, plan: null }, options.nowMs());
       expect(watchdog.running).toBe(true);
       await again;
       watchdog.stop();
@@ -323,22 +333,24 @@ describe("fencing watchdog", NEEDS_LINUX, () => {
       const stateDir = await tempDir();
       const warnings: string[] = [];
       const options = optionsOf(dataDir, stateDir, warnings);
-      const first = await FencingWatchdog.start(options, {
+      const first = await startWatchdog(options, {
         allowanceMs: 100_000,
         graceMs: 500,
         onExpiry: "fence",
         left: null,
+        plan: null,
       });
       const before = await watchPreviousWatchdog(stateDir);
       expect(before()).toBe(true);
-      const second = await FencingWatchdog.start(options, {
+      const second = await startWatchdog(options, {
         allowanceMs: 100_000,
         graceMs: 500,
         onExpiry: "fence",
         left: null,
+        plan: null,
       });
       while (before()) await delay(1);
-      second.renew({ allowanceMs: 200_000, graceMs: 500, onExpiry: "fence", left: null }, options.nowMs());
+      second.renew({ allowanceMs: 200_000, graceMs: 500, onExpiry: "fence", left: null, plan: null }, options.nowMs());
       expect(second.running).toBe(true);
       first.stop();
       second.stop();
@@ -361,8 +373,8 @@ describe("suspension", { ...NEEDS_LINUX, timeout: DEADLINE_MS }, () => {
     rememberPostmaster(dataDir, processes[0]);
     const warnings: string[] = [];
     const options = { ...optionsOf(dataDir, stateDir, warnings), suspendLimitMs };
-    const initial = { allowanceMs: 100_000, graceMs: 0, onExpiry: "suspend", left: null } as const;
-    const watchdog = await FencingWatchdog.start(options, initial);
+    const initial = { allowanceMs: 100_000, graceMs: 0, onExpiry: "suspend", left: null, plan: null } as const;
+    const watchdog = await startWatchdog(options, initial);
     onTestFinished(() => watchdog.stop());
     watchdog.setRole("primary");
     const renew = (update: Partial<WatchdogUpdate> = {}) => watchdog.renew({ ...initial, ...update }, options.nowMs());
@@ -389,7 +401,10 @@ describe("suspension", { ...NEEDS_LINUX, timeout: DEADLINE_MS }, () => {
     const { watchdog, renew, state, until } = await guardedPrimary(200);
     renew({ allowanceMs: 0, onExpiry: "hold" });
     await until("stopped");
-    watchdog.renew({ allowanceMs: 1_000, graceMs: 100, onExpiry: "suspend", left: null }, uptime() * 1000 - 2_000);
+    watchdog.renew(
+      { allowanceMs: 1_000, graceMs: 100, onExpiry: "suspend", left: null, plan: null },
+      uptime() * 1000 - 2_000,
+    );
     const seen = new Set<string>();
     // A process that has received SIGKILL appears to run while it exits.
     for (const end = performance.now() + 100; performance.now() < end; await delay(1)) seen.add(state().join());
@@ -428,7 +443,79 @@ describe("suspension", { ...NEEDS_LINUX, timeout: DEADLINE_MS }, () => {
     renew({ allowanceMs: 50, left });
     child.stdin?.end();
     await until(expected);
-    expect(await takeRestartRecord(stateDir, () => true)).toEqual(left);
+    expect(await readRestartRecord(stateDir, () => true)).toEqual(left);
+  });
+
+  describe("with a failsafe plan", () => {
+    const times = { allowanceMs: 0, lateWithinMs: 0, silentAfterMs: 0, intervalMs: 0 };
+    const plan = { role: "standby", key: "primary:2:0:n2,n3", term: 2n, ...times } as const;
+    const lease = { leaseMs: 1000, followers: [{ id: "n2", incarnation: "b" }] };
+    const left = { ...record, primary: { ...primary, replicationLease: lease } };
+    const prove = ({ proofs }: FencingWatchdog, key: string, forMs: number) =>
+      proofs?.write({ key, term: 2n, stampMs: 0, untilMs: uptime() * 1000 + forMs, ...lease }, null);
+
+    it.each(["stalled", "dead"])(
+      "a proof postpones the deadline of a %s sidecar, unless it is of another plan",
+      async (how) => {
+        const [proven, other] = [await guardedPrimary(), await guardedPrimary()];
+        prove(proven.watchdog, plan.key, 100_000);
+        prove(other.watchdog, "primary:2:0:n2", 100_000);
+        proven.renew({ allowanceMs: 1, left, plan });
+        other.renew({ allowanceMs: 300, left, plan });
+        if (how === "dead") for (const { child } of [proven, other]) started.push(child) && child.stdin?.end();
+        await other.until("stopped");
+        expect(proven.state()).toEqual(["running", "running"]);
+        if (how === "dead") expect(await readRestartRecord(proven.stateDir, () => true)).toEqual(left);
+      },
+    );
+
+    it("a proof expires, and a later one resumes nothing", async () => {
+      const [late, control] = [await guardedPrimary(), await guardedPrimary()];
+      prove(late.watchdog, plan.key, 200);
+      late.renew({ allowanceMs: 1, left, plan });
+      await late.until("stopped");
+      prove(late.watchdog, plan.key, 100_000);
+      control.renew({ allowanceMs: 400 });
+      await control.until("stopped");
+      expect(late.state()).toEqual(["stopped", "stopped"]);
+    });
+
+    it.each([
+      ["the plan is withdrawn", { allowanceMs: 1, plan: null }],
+      ["the sidecar has reported the expiry", { allowanceMs: 0, plan }],
+    ])("a proof does not count once %s", async (_, update) => {
+      const { watchdog, renew, until } = await guardedPrimary();
+      renew({ left, plan });
+      prove(watchdog, plan.key, 100_000);
+      renew({ left, ...update });
+      await until("stopped");
+    });
+
+    it("a partly written proof does not count", async () => {
+      const { watchdog, renew, until } = await guardedPrimary();
+      prove(watchdog, plan.key, 100_000);
+      writeSync(watchdog.proofs?.fd ?? -1, "9", 1);
+      writeSync(watchdog.proofs?.fd ?? -1, "0", 0);
+      expect(watchdog.newestProof()).toBeNull();
+      renew({ allowanceMs: 1, left, plan });
+      await until("stopped");
+    });
+
+    it("the next sidecar reads the same proofs, and removes the restart record only with its own watchdog", async () => {
+      const { watchdog, renew, child, stateDir } = await guardedPrimary();
+      started.push(child);
+      renew({ left, plan });
+      child.stdin?.end();
+      expect(await readRestartRecord(stateDir, () => true)).toEqual(left);
+      const next = await FencingWatchdog.prepare(optionsOf(join(await tempDir(), "pgdata"), stateDir));
+      onTestFinished(() => next.stop());
+      prove(watchdog, plan.key, 100_000);
+      expect(next.newestProof()).toMatchObject({ key: plan.key, term: 2n, ...lease });
+      expect(next.newestProof()).toBe(next.newestProof());
+      expect(await readRestartRecord(stateDir, () => false)).toEqual(left);
+      await next.arm({ allowanceMs: 100_000, graceMs: 0, onExpiry: "suspend", left, plan });
+      expect(await readRestartRecord(stateDir, () => false)).toBeNull();
+    });
   });
 
   it("without a watchdog, the sidecar suspends and resumes the server itself", async () => {

@@ -1,9 +1,9 @@
-import { access, mkdir, readFile, writeFile } from "node:fs/promises";
+import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import {
+  readRestartRecord,
   restartRecordPath,
-  takeRestartRecord,
   writeRestartRecord,
 } from "../../../../src/postgres/fencing_watchdog/restart_record.js";
 import { NEEDS_LINUX } from "../../../support/runner/skip.js";
@@ -21,26 +21,23 @@ async function writeSampleRecord(): Promise<{ stateDir: string; file: string }> 
 }
 
 describe("restart record", NEEDS_LINUX, () => {
-  it("is read once and removed, with its time rounded down", async () => {
-    const { stateDir, file } = await writeSampleRecord();
+  it("is read with its time rounded down", async () => {
+    const { stateDir } = await writeSampleRecord();
     const expected = { term: 7n, untilMs: 12_345, settled: { term: 7n, subterm: 2 } };
-    expect(await takeRestartRecord(stateDir, NO_WATCHDOG)).toEqual(expected);
-    expect(await takeRestartRecord(stateDir, NO_WATCHDOG)).toBeNull();
-    await expect(access(file)).rejects.toThrow("ENOENT");
+    expect(await readRestartRecord(stateDir, NO_WATCHDOG)).toEqual(expected);
   });
 
   it("is ignored after a reboot or if it is malformed", async () => {
     const { stateDir, file } = await writeSampleRecord();
     const record = JSON.parse(await readFile(file, "utf8")) as Record<string, unknown>;
     await writeFile(file, `${JSON.stringify({ ...record, boot_id: "00000000-0000-0000-0000-000000000000" })}\n`);
-    expect(await takeRestartRecord(stateDir, NO_WATCHDOG)).toBeNull();
+    expect(await readRestartRecord(stateDir, NO_WATCHDOG)).toBeNull();
     const wrong = [{ until_ms: "never" }, { settled: undefined }, { settled: ["7"] }, { term: 7 }, { term: "x" }];
     const texts = wrong.map((change) => `${JSON.stringify({ ...record, ...change })}\n`);
     // Without its newline the record is incomplete.
     for (const torn of ["", '{"boot_id":"', "null\n", "[\n", JSON.stringify(record), ...texts]) {
       await writeFile(file, torn);
-      expect(await takeRestartRecord(stateDir, NO_WATCHDOG), torn).toBeNull();
-      await expect(access(file)).rejects.toThrow("ENOENT");
+      expect(await readRestartRecord(stateDir, NO_WATCHDOG), torn).toBeNull();
     }
   });
 
@@ -50,14 +47,15 @@ describe("restart record", NEEDS_LINUX, () => {
     await writeFile(file, whole.slice(0, 10));
     let watchdogRunning = true;
     let checks = 0;
-    const taken = takeRestartRecord(stateDir, () => {
+    const taken = readRestartRecord(stateDir, () => {
       checks++;
       return watchdogRunning;
     });
     await expect.poll(() => checks).toBeGreaterThan(1);
     await writeFile(file, whole);
     expect(await taken).toMatchObject({ term: 7n });
-    const pending = takeRestartRecord(stateDir, () => watchdogRunning);
+    await writeFile(file, whole.slice(0, 10));
+    const pending = readRestartRecord(stateDir, () => watchdogRunning);
     watchdogRunning = false;
     expect(await pending).toBeNull();
   });

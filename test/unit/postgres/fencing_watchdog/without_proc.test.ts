@@ -12,10 +12,11 @@ vi.mock("../../../../src/platform/proc_table.js", async (original) => ({
 test("without /proc, the sidecar starts no watchdog, warns once, and fences when the lease expires", async () => {
   const [dir, warn, fence] = [await tempDir(), vi.fn(), vi.fn()];
   const user = { name: "nobody", uid: 0, gid: 0, drop: false };
-  const renewal = { allowanceMs: 1000, graceMs: 0, onExpiry: "suspend", left: null } as const;
+  const renewal = { allowanceMs: 1000, graceMs: 0, onExpiry: "suspend", left: null, plan: null } as const;
   let nowMs = 0;
   const options = { dataDir: dir, stateDir: dir, user, nowMs: () => nowMs, suspendLimitMs: 1000, warn, fence };
-  const watchdog = await FencingWatchdog.start(options, renewal);
+  const watchdog = await FencingWatchdog.prepare(options);
+  await watchdog.arm(renewal);
   watchdog.setRole("primary");
   for (; nowMs < 60_000; nowMs += 500) watchdog.renew(renewal, nowMs);
   expect(watchdog.running).toBe(false);

@@ -36,6 +36,7 @@ const firedInShop = async (scrapes: readonly string[], intervalS?: number) =>
 const DEGRADED: Record<keyof typeof DEGRADED_REASONS, readonly [Change, ...Change[]]> = {
   history_forked: [onStandby({ troubles: problems("history_forked") })],
   commits_discarded: [onStandby({ troubles: problems("commits_discarded") })],
+  primary_unsupervised: [{ unsupervised: { node: "n1", for_ms: 9000, failover_in_ms: null } }],
   paused: [{ paused: true }],
   member_unhealthy: [
     { nodes: [row("n1"), row("n2")] },

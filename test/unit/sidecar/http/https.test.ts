@@ -1,18 +1,21 @@
 import { execFile } from "node:child_process";
 import { once } from "node:events";
-import { mkdir } from "node:fs/promises";
+import { writeFile } from "node:fs/promises";
 import { connect } from "node:net";
+import { uptime } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { setImmediate as nextIteration } from "node:timers/promises";
 import { connect as connectTls } from "node:tls";
 import { promisify } from "node:util";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
-import { readEntry } from "../../../../src/local_cluster/proc_files.js";
+import type { Report } from "../../../../src/features/failsafe/instructions.js";
+import { FailsafeChild } from "../../../../src/features/failsafe/service/child.js";
+import { identify } from "../../../../src/platform/proc_table.js";
+import { ProofFile } from "../../../../src/postgres/fencing_watchdog/proof_file.js";
 import { type Https, TLS_HANDSHAKE } from "../../../../src/sidecar/http/https.js";
 import { RequestScheduler } from "../../../../src/sidecar/http/scheduling.js";
 import { HttpServer } from "../../../../src/sidecar/http/server.js";
-import { startResponder, stopResponder } from "../../../../src/sidecar/node/restart_responder.js";
 import { VIRTUAL_IP_CHECK } from "../../../../tools/reference/proxy_configs.js";
 import { needsPrograms } from "../../../deployment/packages/prerequisites.js";
 import { tempDir } from "../../../support/temp_dir.js";
@@ -21,7 +24,8 @@ import { get, webCertificate } from "./https_client.js";
 const host = "127.0.0.1";
 const certificate = await webCertificate();
 const { ca } = certificate;
-const body = "x".repeat(300_000);
+const member = { text: "x".repeat(300_000), quorate: {} };
+const body = JSON.stringify(member);
 
 async function serve(https: Https, { requestMs = 20_000, status = 200 } = {}) {
   const scheduler = new RequestScheduler();
@@ -41,19 +45,49 @@ async function serve(https: Https, { requestMs = 20_000, status = 200 } = {}) {
 
 async function respond(https: Https) {
   const { server, port } = await serve(https);
-  const node = { data_dir: await tempDir(), http: { host, port, https: "optional", cert: null, key: null } } as const;
-  await mkdir(join(node.data_dir, "state"));
-  const postmaster = { pid: process.pid, startTicks: String(readEntry(process.pid)?.startTicks) };
-  const options = { https, body, postmaster, passing: ["/primary", "/readiness?lag=1"], forMs: 60_000 };
-  await startResponder(node, server.socket ?? expect.fail("not listening"), options);
-  onTestFinished(() => stopResponder(node, host));
+  const portMarker = join(await tempDir(), "marker");
+  await writeFile(portMarker, "");
+  const user = { name: "", uid: 0, gid: 0, drop: false };
+  const proofs = ProofFile.create(user);
+  const node = {
+    cluster: "c",
+    id: "n1",
+    port: 0,
+    major: 15,
+    superuser: "",
+    replicationUser: "",
+    portMarker,
+    unitDirectory: null,
+  };
+  const postmaster = identify(process.pid) ?? expect.unreachable();
+  const checks = { isPrimary: true, passing: ["/primary", "/readiness?lag=1"], member, https };
+  const untilMs = uptime() * 1000 + 60_000;
+  await new Promise<void>((resolve, reject) => {
+    const onReport = (report: Report) => report === "has_socket" && resolve();
+    const child = new FailsafeChild(
+      { user, dataDir: "", proofFd: proofs.fd, onReport, onExit: reject },
+      {
+        node,
+        server: { postmaster, socketDir: "" },
+        watchdog: null,
+        plan: null,
+        isPrimary: true,
+        untilMs,
+        checks,
+        onExit: untilMs,
+      },
+    );
+    onTestFinished(() => child.kill());
+    child.send({}, server.socket ?? expect.fail("not listening"));
+  });
+  proofs.close();
   await server.close();
   return { port };
 }
 
 describe.each([
   ["the sidecar", serve],
-  ["the restart responder", respond],
+  ["the failsafe process", respond],
 ])("%s", (_, start) => {
   test("serves both protocols while HTTPS is optional", async () => {
     const { port } = await start({ required: false, certificate });

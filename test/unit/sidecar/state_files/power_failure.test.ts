@@ -13,8 +13,8 @@ import { locateNpmBinaries } from "../../../../src/postgres/binaries/npm_binarie
 import { writeAutoConf } from "../../../../src/postgres/data_directory/auto_conf.js";
 import { isRewindIncomplete, markRewindBegun } from "../../../../src/postgres/data_directory/data_dir.js";
 import { listPreviousData, markPreviousData } from "../../../../src/postgres/data_replacement/previous_data.js";
-import { watchPreviousWatchdog } from "../../../../src/postgres/fencing_watchdog/fencing_watchdog.js";
-import { takeRestartRecord } from "../../../../src/postgres/fencing_watchdog/restart_record.js";
+import { watchPreviousWatchdog } from "../../../../src/postgres/fencing_watchdog/pid_file.js";
+import { readRestartRecord } from "../../../../src/postgres/fencing_watchdog/restart_record.js";
 import { markDone } from "../../../../src/postgres/server/archive_status.js";
 import { sweepOrphans } from "../../../../src/postgres/server/fence.js";
 import { editedCopyOf, isEdited } from "../../../../src/postgres/server/generated_file.js";
@@ -134,7 +134,7 @@ test.each(SYNCED)("synced: %j", async (paths, write) => {
 const TOLERATED: readonly (readonly [string, string, (dir: string, path: string) => Promise<boolean>])[] = [
   ["quorate.lock", '{"pid":12', async (dir) => (await lockDirectory(dir)).kind === "locked"],
   ["fuse.json", '[{"pid":12', async (dir) => !(await watchPreviousWatchdog(dir))()],
-  ["postgres/departure.json", '{"boot_id":"1', async (dir) => (await takeRestartRecord(dir, () => false)) === null],
+  ["postgres/departure.json", '{"boot_id":"1', async (dir) => (await readRestartRecord(dir, () => false)) === null],
   [
     "postgres/postmaster.json",
     '{"pid":12',

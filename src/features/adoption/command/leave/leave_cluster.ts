@@ -23,7 +23,7 @@ import { isUnconfirmedCopy } from "../../../../postgres/backup_repository/owners
 import { readControlData } from "../../../../postgres/data_directory/control_data.js";
 import { hasData } from "../../../../postgres/data_directory/data_dir.js";
 import { findPostmaster } from "../../../../postgres/data_directory/postmaster_pid.js";
-import { watchPreviousWatchdog } from "../../../../postgres/fencing_watchdog/fencing_watchdog.js";
+import { endFailsafeProcess, watchPreviousWatchdog } from "../../../../postgres/fencing_watchdog/pid_file.js";
 import { fence } from "../../../../postgres/server/fence.js";
 import { wasStartedHere } from "../../../../postgres/server/postmaster_record.js";
 import type { SafeStartOptions } from "../../../../postgres/server/start_options.js";
@@ -132,7 +132,7 @@ async function convertToStandalone(
     const start = buildStartOptions(node, { binaries: () => binaries, user, dataDir, stateDir: directories.work });
     const running = request.dryRun
       ? ((await findPostmaster(dataDir))?.pid ?? null)
-      : await waitForPostgresExit(start, request);
+      : await waitForPostgresExit(start, directories.state, request);
     // The previous fencing watchdog polls this directory a few more times, and would kill the server started below.
     if (running === null) await waitForWatchdogExit(await watchPreviousWatchdog(directories.state));
     if (running !== null)
@@ -258,7 +258,11 @@ async function readDecided(work: string): Promise<"primary" | "standby" | null> 
 }
 
 /** Waits for PostgreSQL to exit, and returns its PID if it does not. Fences a server left by an interrupted run. */
-async function waitForPostgresExit(start: SafeStartOptions, { config, warn }: LeaveRequest): Promise<number | null> {
+async function waitForPostgresExit(
+  start: SafeStartOptions,
+  stateDir: string,
+  { config, warn }: LeaveRequest,
+): Promise<number | null> {
   const timeoutMs = postgresExitTimeoutMs(config.timings);
   let warned = false;
   for (const deadline = deadlineAfter(timeoutMs); ; await delay(POLL_INTERVAL_MS)) {
@@ -269,6 +273,7 @@ async function waitForPostgresExit(start: SafeStartOptions, { config, warn }: Le
         `waiting up to ${Math.ceil(timeoutMs / 1000)} s for the fencing watchdog to stop PostgreSQL (PID ${postmaster.pid})`,
       );
     warned = true;
+    await endFailsafeProcess(stateDir);
     if (await wasStartedHere(start, postmaster)) await fence({ dataDir: start.dataDir });
     else if (deadline.hasPassed()) return postmaster.pid;
   }

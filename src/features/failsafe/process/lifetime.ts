@@ -1,0 +1,65 @@
+/** Decides how long a failsafe process works after its sidecar has exited. */
+
+import { existsSync, type FSWatcher, watch } from "node:fs";
+import { errorMessage } from "../../../platform/errors.js";
+import { exists } from "../../../platform/exists.js";
+import { Periodic } from "../../../platform/periodic.js";
+import { isRunning } from "../../../platform/proc_table.js";
+import type { Instructions } from "../instructions.js";
+import type { Log } from "./log.js";
+import type { Responder } from "./responder.js";
+
+const CHECK_INTERVAL_MS = 250;
+/** systemd removes the unit's directory for a moment at each restart. */
+const UNIT_GONE_MS = 3_000;
+/** The time that the next sidecar's failsafe process gets to start. */
+const HANDOVER_MS = 3_000;
+
+export class Lifetime {
+  private unitSeenMs: number;
+  private watchdogSeenMs: number;
+  private watcher: FSWatcher | null = null;
+
+  constructor(
+    private readonly last: Instructions,
+    private readonly responder: Responder,
+    private readonly nowMs: () => number,
+    log: Log,
+  ) {
+    this.unitSeenMs = this.watchdogSeenMs = nowMs();
+    const onError = (error: unknown) => log("warn", `could not check for the next sidecar: ${errorMessage(error)}`);
+    const markerChecks = new Periodic(() => this.checkMarker(), { intervalMs: 2 * CHECK_INTERVAL_MS, onError }).start();
+    new Periodic(() => this.checkProcesses(), { intervalMs: CHECK_INTERVAL_MS, keepAlive: true }).start();
+    try {
+      if (responder.hasSocket)
+        this.watcher = watch(last.node.portMarker, () => void markerChecks.wake()).on("error", onError);
+    } catch (error) {
+      onError(error);
+    }
+    void markerChecks.run();
+    this.checkProcesses();
+  }
+
+  /** No proof may reach beyond this time. */
+  get endsAtMs(): number {
+    const { onExit, node } = this.last;
+    const plannedMs = typeof onExit === "number" ? onExit : null;
+    if (node.unitDirectory === null) return plannedMs ?? Number.POSITIVE_INFINITY;
+    return this.nowMs() < this.unitSeenMs + UNIT_GONE_MS ? Number.POSITIVE_INFINITY : (plannedMs ?? 0);
+  }
+
+  private async checkMarker(): Promise<void> {
+    if (!this.responder.hasSocket || (await exists(this.last.node.portMarker))) return;
+    this.responder.replaceSocket(null);
+    this.watcher?.close();
+  }
+
+  private checkProcesses(): void {
+    const { node, server, watchdog, onExit } = this.last;
+    const nowMs = this.nowMs();
+    if (node.unitDirectory !== null && existsSync(node.unitDirectory)) this.unitSeenMs = nowMs;
+    if (watchdog !== null && isRunning(watchdog)) this.watchdogSeenMs = nowMs;
+    const isReplaced = !this.responder.hasSocket && nowMs > this.watchdogSeenMs + HANDOVER_MS;
+    if (onExit === "stop" || server === null || !isRunning(server.postmaster) || isReplaced) process.exit(0);
+  }
+}

@@ -1,0 +1,69 @@
+/** Starts a failsafe process, and exchanges messages with it. */
+
+import { type ChildProcess, spawn } from "node:child_process";
+import { closeSync } from "node:fs";
+import type { Server } from "node:net";
+import { childEnvironment } from "../../../platform/child_environment.js";
+import { createMemoryFile } from "../../../platform/memory_file.js";
+import type { OsUser } from "../../../platform/os_user.js";
+import type { Instructions, Report } from "../instructions.js";
+import { SCRIPT } from "./script.js";
+
+/** These keep the process small. */
+const NODE_OPTIONS = ["--max-semi-space-size=1", "--v8-pool-size=1", "--max-lazy", "--no-opt"];
+
+export interface ChildOptions {
+  readonly user: OsUser;
+  /** Only identifies the node in `ps`. */
+  readonly dataDir: string;
+  readonly proofFd: number;
+  readonly onReport: (report: Report) => void;
+  readonly onExit: (cause: string) => void;
+}
+
+export class FailsafeChild {
+  private readonly child: ChildProcess;
+  /** The messages that have not been written to the channel yet. */
+  unsent = 0;
+
+  constructor({ user, dataDir, proofFd, onReport, onExit }: ChildOptions, first: Instructions) {
+    if (SCRIPT === null) throw new Error("dist/failsafe.cjs is missing from the installation");
+    // A pipe would need this process until the child has read everything.
+    const input = createMemoryFile("quorate-failsafe", SCRIPT, user);
+    const child = spawn(process.execPath, [...NODE_OPTIONS, "-", "quorate-failsafe", dataDir], {
+      detached: true,
+      ...(user.drop ? { uid: user.uid, gid: user.gid } : {}),
+      cwd: "/",
+      env: { ...childEnvironment(process.env), UV_THREADPOOL_SIZE: "2" },
+      stdio: [input, "ignore", "inherit", "ipc", proofFd],
+      serialization: "advanced",
+    });
+    closeSync(input);
+    this.child = child;
+    child.on("message", onReport);
+    child.on("error", (error) => onExit(error.message));
+    child.once("exit", (code, signal) => onExit(`it exited (${signal ?? `exit code ${code}`})`));
+    child.unref();
+    child.channel?.unref();
+    this.send(first);
+  }
+
+  /** @param socket is sent as a bare handle: Node.js would start to accept connections on a server that it receives. */
+  send(changes: Partial<Instructions>, socket?: Server): void {
+    const { child } = this;
+    if (!child.connected) return;
+    const handle = (socket as { readonly _handle?: Server } | undefined)?._handle;
+    this.unsent++;
+    // Sending fails only if the process has exited.
+    child.send(changes, handle, () => this.unsent--);
+  }
+
+  /** Leaves the process running. */
+  release(): void {
+    if (this.child.connected) this.child.disconnect();
+  }
+
+  kill(): void {
+    this.child.kill("SIGKILL");
+  }
+}
