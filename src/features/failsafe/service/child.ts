@@ -11,6 +11,8 @@ import { SCRIPT } from "./script.js";
 
 /** These keep the process small. */
 const NODE_OPTIONS = ["--max-semi-space-size=1", "--v8-pool-size=1", "--max-lazy", "--no-opt"];
+/** The PostgreSQL user may be unable to reach `process.execPath`, as in /root/.nvm, and an upgrade may have removed it. */
+const NODE_BINARY = "/proc/self/exe";
 
 export interface ChildOptions {
   readonly user: OsUser;
@@ -30,7 +32,9 @@ export class FailsafeChild {
     if (SCRIPT === null) throw new Error("dist/failsafe.cjs is missing from the installation");
     // A pipe would need this process until the child has read everything.
     const input = createMemoryFile("quorate-failsafe", SCRIPT, user);
-    const child = spawn(process.execPath, [...NODE_OPTIONS, "-", "quorate-failsafe", dataDir], {
+    const child = spawn(NODE_BINARY, [...NODE_OPTIONS, "-", "quorate-failsafe", dataDir], {
+      // The package scripts find the versions that are in use by this path.
+      argv0: process.execPath,
       detached: true,
       ...(user.drop ? { uid: user.uid, gid: user.gid } : {}),
       cwd: "/",
