@@ -1,6 +1,7 @@
 /** Decides how long a failsafe process works after its sidecar has exited. */
 
 import { existsSync, type FSWatcher, watch } from "node:fs";
+import { basename, dirname } from "node:path";
 import { errorMessage } from "../../../platform/errors.js";
 import { exists } from "../../../platform/exists.js";
 import { Periodic } from "../../../platform/periodic.js";
@@ -36,6 +37,7 @@ export class Lifetime {
     } catch (error) {
       onError(error);
     }
+    if (last.node.unitDirectory !== null) this.watchUnit(last.node.unitDirectory, onError);
     void markerChecks.run();
     this.checkProcesses();
   }
@@ -46,6 +48,17 @@ export class Lifetime {
     const plannedMs = typeof onExit === "number" ? onExit : null;
     if (node.unitDirectory === null) return plannedMs ?? Number.POSITIVE_INFINITY;
     return this.nowMs() < this.unitSeenMs + UNIT_GONE_MS ? Number.POSITIVE_INFINITY : (plannedMs ?? 0);
+  }
+
+  /** Polling would miss starts that fail within milliseconds, as when an upgrade has removed the command. */
+  private watchUnit(directory: string, onError: (error: unknown) => void): void {
+    try {
+      watch(dirname(directory), (_, name) => {
+        if (name === basename(directory)) this.unitSeenMs = this.nowMs();
+      }).on("error", onError);
+    } catch (error) {
+      onError(error);
+    }
   }
 
   private async checkMarker(): Promise<void> {
