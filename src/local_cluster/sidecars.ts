@@ -4,6 +4,7 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { ClusterPaths } from "./cluster_dir.js";
+import { readEntry } from "./proc_files.js";
 import { CLUSTER_DIR_VARIABLE } from "./processes.js";
 
 /** A `quorate run` process of a local cluster. */
@@ -39,13 +40,15 @@ export function startSidecar(
   extraArgs: readonly string[] = [],
   entryPoint: string = quorateCommand(),
 ): Sidecar {
+  // PostgreSQL outlives a killed sidecar only while this process exists to clean up.
+  const owner = `${process.pid}:${readEntry(process.pid)?.startTicks}`;
   const log = openSync(logFile(paths, id), "a");
   try {
     const child = spawn(process.execPath, [entryPoint, "run", "-c", paths.config, "--node", id, ...extraArgs], {
       cwd: paths.dir,
       detached: true,
       stdio: ["ignore", log, log],
-      env: { ...process.env, [CLUSTER_DIR_VARIABLE]: paths.dir },
+      env: { ...process.env, [CLUSTER_DIR_VARIABLE]: paths.dir, QUORATE_DEMO_OWNER: owner },
     });
     let exit: string | null = null;
     child.once("error", (error) => {

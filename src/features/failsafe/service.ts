@@ -15,6 +15,7 @@ import { portMarkerPath } from "../../sidecar/node/http_port.js";
 import type { DataNodeContext } from "../../sidecar/node/service.js";
 import { type Checks, type Instructions, type Report, type Server, silenceMs } from "./instructions.js";
 import { FailsafeChild } from "./service/child.js";
+import { ownerOf } from "./service/owner.js";
 
 const REFRESH_MS = 1_000;
 const RESTART_DELAY_MS = 5_000;
@@ -53,7 +54,7 @@ export class FailsafeService {
     const facts = {
       ...{ cluster: config.cluster, id: node.id, port, major: environment.programs.binaries.major },
       ...{ superuser: superuser.user, replicationUser: replication.user },
-      ...{ portMarker: portMarkerPath(node), unitDirectory: unitDirectory(process.env) },
+      ...{ portMarker: portMarkerPath(node), unitDirectory: unitDirectory(process.env), owner: ownerOf(process.env) },
     };
     const idle = { server: null, watchdog: null, plan: null, isPrimary: false, untilMs: 0, checks: null };
     this.last = { node: facts, ...idle, onExit: "crash" };

@@ -46,6 +46,7 @@ export class Lifetime {
   get endsAtMs(): number {
     const { onExit, node } = this.last;
     const plannedMs = typeof onExit === "number" ? onExit : null;
+    if (node.owner != null && !isRunning(node.owner)) return plannedMs ?? 0;
     if (node.unitDirectory === null) return plannedMs ?? Number.POSITIVE_INFINITY;
     return this.nowMs() < this.unitSeenMs + UNIT_GONE_MS ? Number.POSITIVE_INFINITY : (plannedMs ?? 0);
   }
