@@ -11,6 +11,7 @@ import { exists, readIfExists } from "../../platform/exists.js";
 import { chownToUser, type OsUser } from "../../platform/os_user.js";
 import { shellQuote } from "../../platform/shell_quote.js";
 import { type ExternalDir, listExternalDirs, tablespaceLink, WAL_LINK } from "./external_dirs.js";
+import { DamagedWal } from "./wal_damage.js";
 
 /** PostgreSQL stores a tablespace in a subdirectory named after its version. */
 export function isTablespaceVersionDir(name: string): boolean {
@@ -27,8 +28,11 @@ export async function checkDisksMounted(dataDir: string): Promise<void> {
   // A clone may lack a tablespace that was dropped during the copy. Its first start removes the link.
   if ((await readdir(dataDir)).includes("backup_label")) return;
   const missing = await findMissingDisk(dataDir);
-  if (missing !== null)
-    throw new CodedError("disk_missing", `could not start PostgreSQL: ${missing.reason}`, { hint: missing.hint });
+  if (missing === null) return;
+  const error = new CodedError("disk_missing", `could not start PostgreSQL: ${missing.reason}`, { hint: missing.hint });
+  // Unless it is a link, an empty pg_wal is usually the result of `rm -r pg_wal/*`, which a clone repairs.
+  const isEmptied = missing.isAbsent && missing.path === join(dataDir, WAL_LINK) && (await exists(missing.path));
+  throw isEmptied ? new DamagedWal("pg_wal is empty", error) : error;
 }
 
 interface DirectoryFault {

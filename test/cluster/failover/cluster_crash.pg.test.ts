@@ -143,6 +143,20 @@ describe("a process or node is killed under load", () => {
     await rm(`${pgdata}.damaged`, { recursive: true });
   });
 
+  test("follower's node, with an emptied pg_wal afterwards: reclones", async ({ expect }) => {
+    const cluster = shared();
+    const [victim = ""] = cluster.others(await cluster.leader());
+    const diagnosed = cluster.logEvents(victim, "wal_damaged").length;
+    await cluster.killNode(victim);
+    const pgdata = join(cluster.node(victim).dataDir, "pgdata");
+    for (const name of await readdir(join(pgdata, "pg_wal")))
+      await rm(join(pgdata, "pg_wal", name), { recursive: true });
+    cluster.start(victim);
+    await cluster.untilHealthy();
+    expect(cluster.logEvents(victim, "wal_damaged")).toHaveLength(diagnosed + 1);
+    await rm(`${pgdata}.damaged`, { recursive: true });
+  });
+
   test("follower's sidecar: commits continue, and after a restart it follows the same leader", async ({ expect }) => {
     const cluster = shared();
     const load = await loadOn(cluster, "saturating");

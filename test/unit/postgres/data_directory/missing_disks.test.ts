@@ -7,6 +7,7 @@ import {
   createMissingTablespaceDir,
   findMissingDisk,
 } from "../../../../src/postgres/data_directory/missing_disks.js";
+import { DamagedWal } from "../../../../src/postgres/data_directory/wal_damage.js";
 import { readLastRunLog } from "../../../../src/postgres/server/log_files.js";
 import { tempDir } from "../../../support/temp_dir.js";
 
@@ -52,6 +53,14 @@ describe("disk check before startup", () => {
     expect(await findMissingDisk(dataDir)).toMatchObject({ path: wal, isAbsent: true });
     await mkdir(join(wal, "archive_status"));
     expect(await findMissingDisk(dataDir)).toBeNull();
+  });
+
+  it("reports an emptied pg_wal that is not a link as damaged WAL", async () => {
+    const wal = join(dataDir, "pg_wal");
+    await rm(wal);
+    await expect(checkDisksMounted(dataDir)).rejects.toMatchObject({ code: "disk_missing" });
+    await mkdir(wal);
+    await expect(checkDisksMounted(dataDir)).rejects.toBeInstanceOf(DamagedWal);
   });
 
   it("finds the tablespaces of a restored backup in its tablespace_map", async () => {
