@@ -6,6 +6,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { isIP } from "node:net";
 import { homedir } from "node:os";
 import { join } from "node:path";
+import { lookUp } from "../../core/lookup.js";
 import { errorMessage } from "../../platform/errors.js";
 import {
   type Conninfo,
@@ -65,7 +66,7 @@ export function userParameters(text: string, env: NodeJS.ProcessEnv): Conninfo {
   const service = written.service ?? env.PGSERVICE;
   const given = without({ ...(service ? readService(service, env) : {}), ...written }, "service");
   const inherited = Object.entries(VARIABLES).flatMap(([key, name]) =>
-    env[name] && !(key in given) ? [[key, env[name]]] : [],
+    lookUp(env, name) && !Object.hasOwn(given, key) ? [[key, lookUp(env, name)]] : [],
   );
   const merged: Conninfo = { ...given, ...Object.fromEntries(inherited) };
   const sslmode = merged.sslmode ?? impliedSslMode(written, merged, env);
