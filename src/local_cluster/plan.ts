@@ -2,7 +2,6 @@ import { join } from "node:path";
 import { Document } from "yaml";
 import { type Policy, plainCopyCount, policyText } from "../core/ruleset/policy.js";
 import { readPolicy } from "../core/ruleset/read_policy.js";
-import { TLS_DIR, tlsPathsIn } from "../features/installation/layout.js";
 import type { ClusterPaths } from "./cluster_dir.js";
 
 /** With such a policy the nodes are spread over three zones, and the demo kills one zone. */
@@ -123,7 +122,7 @@ export function configText(plan: ClusterPlan): string {
       // The YAML library omits undefined values.
       labels: zone === undefined && region === undefined ? undefined : { zone, region },
       witness,
-      tls: plan.tls ? tlsPathsIn(join(TLS_DIR, "nodes", id)) : undefined,
+      tls: plan.tls ? certificateOf(id) : undefined,
       ...keys,
     },
   ]);
@@ -160,4 +159,9 @@ export function parsePolicy(text: string): Policy | null {
   if (!read.ok) return null;
   const { policy } = read;
   return policy === "majority" || plainCopyCount(policy) !== null || policyText(policy) === ZONES ? policy : null;
+}
+
+function certificateOf(id: string) {
+  const dir = join("quorate-tls", "nodes", id);
+  return { ca: join(dir, "ca.crt"), cert: join(dir, "tls.crt"), key: join(dir, "tls.key") };
 }
