@@ -1,3 +1,4 @@
+import { drawConfig, TRANSIENT_FAULTS, UNSUPERVISED_FAULTS } from "./schedule/config.js";
 import { availableParallelism } from "node:os";
 import { expect, test } from "vitest";
 import { byDepth } from "../support/depth.js";
@@ -28,6 +29,16 @@ const INTERRUPTED = [
 /** How many of the other required states may remain unreached. */
 const MISSED_MAX = byDepth(Math.floor(REQUIRED_STATES.length / 10), 0);
 
+/** A run has at most one transient fault, so a few hundred runs lack some kinds. Returns the next seed for each of those. */
+function seedsOfOtherTransientFaults(marks: Readonly<Record<string, number>>): number[] {
+  const missing = [...TRANSIENT_FAULTS, ...UNSUPERVISED_FAULTS].filter((fault) => !marks[`ridden_out ${fault}`]);
+  return missing.map((fault) => {
+    let seed = SEEDS + 1;
+    while (!drawConfig(seed).transientFaults.includes(fault)) seed++;
+    return seed;
+  });
+}
+
 test(`${SEEDS} random runs satisfy the invariants and the model, are deterministic, and reach the required states`, async ({
   signal,
 }) => {
@@ -40,7 +51,13 @@ test(`${SEEDS} random runs satisfy the invariants and the model, are determinist
   expect(twice).toBeGreaterThan(0);
   expect(marks.established).toBeGreaterThan(SEEDS / 2);
   expect(marks.write_acknowledged).toBeGreaterThan(SEEDS * 5);
-  const missed = unreachedStates(marks).filter((state) => !RARE.includes(state));
+  const reached = { ...marks };
+  for (const from of seedsOfOtherTransientFaults(marks)) {
+    const more = await runPool({ from, count: 1, untilMs: null, workers: 1, model, signal, progress: () => {} });
+    expect(more.violations, `reproduce with: npm run -s sim -- --seed ${from}`).toEqual([]);
+    Object.assign(reached, more.marks);
+  }
+  const missed = unreachedStates(reached).filter((state) => !RARE.includes(state));
   expect(missed.length, `not reached: ${missed.join(", ")}`).toBeLessThanOrEqual(MISSED_MAX);
   for (const mark of INTERRUPTED) expect(marks[mark] ?? 0, mark).toBeGreaterThanOrEqual(SEEDS / 100);
   if (model === null) return;
