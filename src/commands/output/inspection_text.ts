@@ -7,7 +7,7 @@ import type { Paint } from "../../cli/output/terminal.js";
 import { PARTITION_HINT } from "../../core/hints.js";
 import { operatorReason } from "../../core/messages/admin_requests.js";
 import { TRUNCATED } from "../../core/messages/wal_tail.js";
-import { outageLabel, outageLength, type ReportedOutage } from "../../core/status/outages.js";
+import { mergeSuspensions, outageLabel, outageLength, type ReportedOutage } from "../../core/status/outages.js";
 import { renderSilences } from "../../features/silences/text.js";
 import type { ExplainJson, HistoryJson } from "../../json_output/inspection_schemas.js";
 import type { RestoreRecordJson } from "../../json_output/restore.js";
@@ -48,7 +48,7 @@ export function renderHistory(history: HistoryJson): string {
     const before = restores.filter(({ term }) => term <= entry.term && term > (terms[index - 1]?.term ?? 0));
     return [...before.map(restoreRow), ...(before.at(-1)?.term === entry.term ? [] : [row]), ...changes];
   });
-  const outages = outagesOf(history).map(outageRow);
+  const outages = mergeSuspensions(outagesOf(history)).map(outageRow);
   const diverged = (history.diverged_wal ?? []).map(({ node, timeline, end_lsn, code, detail }) => [
     ...[node, String(timeline), end_lsn],
     ...(code === TRUNCATED ? ["truncation", detail] : ["rewind or clone", `${code}: ${detail}`]),
@@ -63,10 +63,10 @@ export function renderHistory(history: HistoryJson): string {
 const DIVERGED_HEAD = ["diverged node", "timeline", "end of WAL", "rejoins by", "detail"];
 const OUTAGE_HEAD = ["write outage", "from (UTC)", "until (UTC)", "ended in term"];
 
-function outageRow(outage: ReportedOutage): string[] {
+function outageRow({ count, ...outage }: ReportedOutage & { readonly count: number }): string[] {
   const time = (ms: number | null) => (ms === null ? "-" : formatTimestamp(new Date(ms).toISOString()));
   return [
-    `${outageLabel(outage)} ${outageLength(outage)}`,
+    `${outageLabel(outage)}${count > 1 ? ` ${count} times, in all` : ""} ${outageLength(outage)}`,
     time(outage.from_unix_ms),
     time(outage.to_unix_ms),
     String(outage.term ?? "-"),

@@ -90,6 +90,35 @@ export function distinctOutages(records: readonly OutageRecord[]): OutageRecord[
   return [...byKey.values()];
 }
 
+/** A suspension that begins within this time of the previous one's end belongs to the same run. */
+const RUN_GAP_MS = 10_000;
+
+/** Combines each run of suspensions in one term. Its durations are the sums. */
+export function mergeSuspensions(outages: readonly ReportedOutage[]): (ReportedOutage & { readonly count: number })[] {
+  const merged: (ReportedOutage & { readonly count: number })[] = [];
+  for (const next of outages) {
+    const last = merged.at(-1);
+    const isSameRun =
+      last?.suspended_ms !== undefined &&
+      next.suspended_ms !== undefined &&
+      next.to_unix_ms !== null &&
+      last.term === next.term &&
+      last.reason === next.reason &&
+      (next.from_unix_ms ?? Number.POSITIVE_INFINITY) - (last.to_unix_ms ?? 0) <= RUN_GAP_MS;
+    if (!isSameRun || last.duration_ms === null || next.duration_ms === null) merged.push({ ...next, count: 1 });
+    else
+      merged[merged.length - 1] = {
+        ...last,
+        to_unix_ms: next.to_unix_ms,
+        duration_ms: last.duration_ms + next.duration_ms,
+        suspended_ms: (last.suspended_ms ?? 0) + (next.suspended_ms ?? 0),
+        upper_bound: last.upper_bound || next.upper_bound,
+        count: last.count + 1,
+      };
+  }
+  return merged;
+}
+
 export function outageLabel({ reason }: ReportedOutage): string {
   return reason.replaceAll("_", " ");
 }
