@@ -36,7 +36,7 @@ const MAY_IMPORT = {
   "platform/tls": ["platform"],
   "platform/telemetry": ["core"],
   json_output: ["core"],
-  grpc: ["core", "platform/(deployment|tcp_probe|tls)"],
+  grpc: ["core", "platform/(deployment|progress|starvation|tcp_probe|tls)"],
   postgres: ["core", "no_debugger", "platform", "postgres/(backup_repository|data_replacement)"],
   "postgres/backup_repository": [
     "core/(wal|lookup|messages/(forks|postgres_facts)|ruleset/ruleset)",

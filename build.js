@@ -27,6 +27,7 @@ const LOCAL_MODULES = join(ROOT, "node_modules");
 const ENTRIES = {
   main: "main.ts",
   no_debugger: "no_debugger.ts",
+  raise_priority: "raise_priority.ts",
   base_backup_child: "postgres/clone/base_backup_child.ts",
   prewarm_child: "features/prewarm/prewarm_child.ts",
   watchdog: "postgres/fencing_watchdog/watchdog.sh",

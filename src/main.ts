@@ -39,7 +39,9 @@ const IDLE_RESOURCES: ReadonlySet<string> = new Set([...CONNECTION_RESOURCES, "T
 
 function onlyConnectionsRemain(): boolean {
   const active = process.getActiveResourcesInfo();
-  return CONNECTION_RESOURCES.some((name) => active.includes(name)) && active.every((name) => IDLE_RESOURCES.has(name));
+  // A sidecar's local sessions are pipes. A saturated server closes them late, and the next sidecar waits for this exit.
+  const isConnected = process.argv[2] === "run" || CONNECTION_RESOURCES.some((name) => active.includes(name));
+  return isConnected && active.every((name) => IDLE_RESOURCES.has(name));
 }
 
 /** Works from both src and dist, because package.json is in their parent directory. */

@@ -51,6 +51,7 @@ import {
   watchMembers,
 } from "./leader/leader.js";
 import { rollBackChangeToKeepLease, stepDownIfRemoved } from "./leader/lease.js";
+import { expireOverload, onStarved } from "./leader/overload.js";
 import {
   discountOwnStall,
   onPollAnswered,
@@ -184,6 +185,7 @@ export function step(before: State, event: Event, stamp: Stamp): { readonly stat
   trackOwnContact(ctx, before, event);
   trackMissedRenewals(ctx);
   discountOwnStall(ctx);
+  expireOverload(ctx);
   if (resetsBackoffs(event)) resetBackoffs(ctx);
   dispatch(ctx, event);
   runPhases(ctx, event);
@@ -356,6 +358,8 @@ function onPostgres(ctx: StepContext, report: PostgresReport | ProbeReport): voi
       return onWorkObserved(ctx, report.op, report.stalled);
     case "takeover_assessed":
       return onAssessed(ctx, report.assessment);
+    case "starved":
+      return onStarved(ctx, report);
     case "probed":
       return onProbed(ctx, report);
     case "followers_set":

@@ -1,7 +1,10 @@
 /** The pooler agent's client for one sidecar: it subscribes to routing updates and sends responses. */
+
 import type { Client, ClientReadableStream, StatusObject } from "@grpc/grpc-js";
 import { Metadata, status } from "@grpc/grpc-js";
 import { NO_POOLER_RESPONSE, type PoolerProblem, type PoolerResponse } from "../core/messages/poolers.js";
+import { cpuWaits } from "../platform/progress.js";
+import { STARVED_MAX_MS } from "../platform/starvation.js";
 import type { TlsMaterial } from "../platform/tls/material.js";
 import { HELD, ROUTE } from "./calls.js";
 import { callUnary, type Failure, failure, isNewFailure, isUnresolved, openChannel } from "./channel.js";
@@ -100,8 +103,13 @@ export class RouteClient {
       new Metadata(),
     );
     this.stream = stream;
+    const [openedMs, cpuWaitMs] = [performance.now(), cpuWaits(() => [process.pid])];
+    cpuWaitMs();
     this.timer = setTimeout(() => {
-      this.handleFailure({ kind: "lost", reason: `no heartbeat received for ${SILENCE_MS} ms` });
+      // On a saturated host, another attempt would only repeat the handshake.
+      const isConnecting = !this.isListening && performance.now() - openedMs < STARVED_MAX_MS;
+      if (isConnecting && cpuWaitMs() > SILENCE_MS / 4) this.timer?.refresh();
+      else this.handleFailure({ kind: "lost", reason: `no heartbeat received for ${SILENCE_MS} ms` });
     }, SILENCE_MS);
     stream.on("data", (bytes: Buffer) => {
       if (this.stream === stream) this.message(bytes);

@@ -1,6 +1,7 @@
 import * as z from "zod";
 import { backupStatusShape } from "./backup.js";
 import { regionsShape } from "./home_json.js";
+import { hostShape } from "./host.js";
 import { parts } from "./parts.js";
 import { restoredCopyShape } from "./restore.js";
 import { standbyCacheShape } from "./standby_cache.js";
@@ -346,6 +347,7 @@ export const statusShape = z.looseObject({
   restored_copies: z.array(restoredCopyShape).optional(),
   /** The standbys that prewarm their cache. A sidecar reports its own, and `quorate status` those of all nodes. */
   standby_caches: z.array(standbyCacheShape).optional(),
+  hosts: z.array(hostShape).optional(),
   blocked: z
     .looseObject({
       code: z.string(),

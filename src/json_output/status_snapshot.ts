@@ -24,6 +24,7 @@ import { TERM_NONE } from "../core/wal/position.js";
 import type { BackupStatusJson } from "./backup.js";
 import { forcedRemovalJson, isOutsideHistory } from "./fork_status.js";
 import { homeJson } from "./home_json.js";
+import type { HostJson } from "./host.js";
 import type { RestoredCopyJson } from "./restore.js";
 import type { StandbyCacheJson } from "./standby_cache.js";
 import { failoverEstimateJson, type ReplayRates, replayJson } from "./status/failover_estimate.js";
@@ -59,6 +60,7 @@ export interface SnapshotOptions {
   /** The last leader, if it has become a standalone primary. */
   readonly uninstalled?: string | undefined;
   readonly backup?: BackupStatusJson | undefined;
+  readonly host?: HostJson | undefined;
   readonly standbyCache?: StandbyCacheJson | undefined;
   readonly restoredCopy?: Pick<RestoredCopyJson, "copy" | "preparation"> | undefined;
 }
@@ -108,6 +110,7 @@ export function buildSnapshot(state: State, options: SnapshotOptions, rates: Rep
     ...backupJson(options),
     ...restoredCopiesJson(state.config.self, options),
     ...standbyCachesJson(options),
+    ...(options.host === undefined ? {} : { hosts: [options.host] }),
     lease: leaseJson(state),
     blocked: uninstalledJson(options) ?? blockedJson(state, observed, leader, effective),
     uri:

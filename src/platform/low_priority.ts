@@ -1,14 +1,12 @@
 /** Background work yields the CPU and the disk to PostgreSQL, but runs at full speed on an idle host. */
 
+import { childNiceIncrement } from "./priority.js";
+
 const NICENESS = 10;
 /** With autogroups, Linux shares the CPU between sessions first, and `nice` has an effect only within one. */
 const LOWER_SESSION = `{ echo ${NICENESS} >/proc/self/autogroup; } 2>/dev/null`;
-const LOWER_PROCESS = [
-  // The lowest best-effort priority; the idle class could starve. `-t` ignores a failure to set it.
-  'command -v ionice >/dev/null && set -- ionice -t -c 2 -n 7 "$@"',
-  `command -v nice >/dev/null && set -- nice -n ${NICENESS} "$@"`,
-  'exec "$@"',
-];
+/** The lowest best-effort priority; the idle class could starve. `-t` ignores a failure to set it. */
+const LOWER_IO = 'command -v ionice >/dev/null && set -- ionice -t -c 2 -n 7 "$@"';
 
 export type CommandLine = readonly [program: string, args: readonly string[]];
 
@@ -18,6 +16,7 @@ export type CommandLine = readonly [program: string, args: readonly string[]];
  * @param hasOwnSession whether it is spawned with `detached`. Otherwise its session is the sidecar's.
  */
 export function atLowPriority([program, args]: CommandLine, hasOwnSession: boolean): CommandLine {
-  const script = [...(hasOwnSession ? [LOWER_SESSION] : []), ...LOWER_PROCESS].join("; ");
+  const lowerCpu = `command -v nice >/dev/null && set -- nice -n ${childNiceIncrement() + NICENESS} "$@"`;
+  const script = [...(hasOwnSession ? [LOWER_SESSION] : []), LOWER_IO, lowerCpu, 'exec "$@"'].join("; ");
   return ["/bin/sh", ["-c", script, "sh", program, ...args]];
 }

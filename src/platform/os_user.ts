@@ -103,8 +103,8 @@ async function findUserByName(name: string): Promise<OsUser | null> {
   if (local !== undefined) return local;
   try {
     // `id` also finds users from a directory service, which are not in /etc/passwd.
-    const uid = await programOutput("id", ["-u", "--", name]);
-    const gid = await programOutput("id", ["-g", "--", name]);
+    const uid = await programOutput("id", ["-u", "--", name], { keepsPriority: true });
+    const gid = await programOutput("id", ["-g", "--", name], { keepsPriority: true });
     return { name, uid: Number(uid), gid: Number(gid), drop: true };
   } catch {
     return null;
@@ -158,7 +158,7 @@ const groupsByName = new Map<string, readonly number[]>();
 async function groupsOf({ name, gid }: OsUser): Promise<readonly number[]> {
   const cached = groupsByName.get(name);
   if (cached !== undefined) return cached;
-  const groups = await programOutput("id", ["-G", "--", name]).then(
+  const groups = await programOutput("id", ["-G", "--", name], { keepsPriority: true }).then(
     (stdout) => stdout.trim().split(" ").map(Number),
     () => [],
   );

@@ -36,6 +36,7 @@ interface ProcStat {
   readonly session: number;
   readonly flags: number;
   readonly cpuTicks: number;
+  readonly majorFaults: number;
   readonly startTicks: string;
 }
 
@@ -70,7 +71,8 @@ function readStat(pid: number): ProcStat | null {
   if (state === undefined || parent === undefined || startTicks === undefined) return null;
   const name = text.slice(text.indexOf("(") + 1, nameEnd);
   const cpuTicks = Number(fields[11]) + Number(fields[12]);
-  return { name, state, parent: Number(parent), session: Number(session), flags: Number(flags), cpuTicks, startTicks };
+  const ids = { parent: Number(parent), session: Number(session) };
+  return { name, state, ...ids, flags: Number(flags), cpuTicks, majorFaults: Number(fields[9]), startTicks };
 }
 
 /** An unreaped zombie, as in a container without an init process, still appears alive to kill(pid, 0). */
@@ -159,6 +161,11 @@ export function listChildren(pid: number): ProcessId[] {
   });
 }
 
+/** @param sinceMs in milliseconds since boot. */
+export function listStartedSince(sinceMs: number): number[] {
+  return HAS_PROC ? pids().filter((pid) => Number(readStat(pid)?.startTicks) * MS_PER_TICK >= sinceMs) : [];
+}
+
 /** Lists the children of these processes, their children, and so on. */
 export function listDescendants(roots: readonly number[]): number[] {
   if (!HAS_PROC) return [];
@@ -168,16 +175,31 @@ export function listDescendants(roots: readonly number[]): number[] {
   return [...found].filter((pid) => !roots.includes(pid));
 }
 
-export function listOwnThreads(): number[] {
-  return HAS_PROC ? readdirSync(`${PROC}/self/task`).map(Number) : [];
+/** Empty if the process has exited, and without /proc. */
+export function listThreads(pid: number): number[] {
+  try {
+    return readdirSync(`${PROC}/${pid}/task`).map(Number);
+  } catch (error) {
+    if (hasCode(error, "ENOENT", "ESRCH", "EACCES", "EPERM")) return [];
+    throw error;
+  }
 }
 
-export interface Usage {
+export function listOwnThreads(): number[] {
+  return listThreads(process.pid);
+}
+
+export interface Scheduling {
   /** As in `ps`: R is running or waiting for a CPU, D waiting for a disk, S sleeping, T stopped. */
   readonly state: string;
   readonly cpuMs: number;
   /** The time in the run queue. 0 if the kernel has no scheduler statistics. */
   readonly cpuWaitMs: number;
+  /** The pages that it had to read back from a file or from swap. */
+  readonly majorFaults: number;
+}
+
+export interface Usage extends Omit<Scheduling, "majorFaults"> {
   /** Read and written, also through the page cache. Null if the kernel does not show it to this user. */
   readonly ioBytes: number | null;
 }
@@ -185,18 +207,35 @@ export interface Usage {
 const MS_PER_TICK = 10;
 
 /** Takes a process or thread ID. Returns null if it has exited. */
-export function readUsage(id: number): Usage | null {
+export function readScheduling(id: number): Scheduling | null {
   const stat = readStat(id);
   if (stat === null || !isLive(stat)) return null;
   // Clock ticks miss the short runs between two disk requests, but not every kernel has scheduler statistics.
   const [ranNs = 0, waitedNs = 0] = (readProcFile(id, "schedstat") ?? "").split(" ").map(Number);
-  const [, read, written] = /^rchar: (\d+)\nwchar: (\d+)/.exec(readProcFile(id, "io") ?? "") ?? [];
   return {
     state: stat.state.toUpperCase(),
     cpuMs: ranNs / 1e6 || stat.cpuTicks * MS_PER_TICK,
     cpuWaitMs: waitedNs / 1e6,
-    ioBytes: read === undefined ? null : Number(read) + Number(written),
+    majorFaults: stat.majorFaults,
   };
+}
+
+/** Whether the process sleeps on a semaphore, as a backend does for a lightweight lock. False if the kernel hides that. */
+export function waitsOnSemaphore(pid: number): boolean {
+  return /futex|semtimedop/.test(readProcFile(pid, "wchan") ?? "");
+}
+
+/** Lists the other children of this process's parent. */
+export function listSiblings(pid: number): number[] {
+  const parent = readStat(pid)?.parent;
+  return parent === undefined ? [] : listChildren(parent).flatMap((child) => (child.pid === pid ? [] : child.pid));
+}
+
+export function readUsage(id: number): Usage | null {
+  const scheduling = readScheduling(id);
+  if (scheduling === null) return null;
+  const [, read, written] = /^rchar: (\d+)\nwchar: (\d+)/.exec(readProcFile(id, "io") ?? "") ?? [];
+  return { ...scheduling, ioBytes: read === undefined ? null : Number(read) + Number(written) };
 }
 
 export interface DataDirProcess extends ProcessId {

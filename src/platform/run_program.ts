@@ -1,9 +1,11 @@
 /** Runs a program to its end, without a shell. */
+
 import { type ChildProcess, type StdioOptions, spawn } from "node:child_process";
 import { createInterface } from "node:readline";
 import type { Readable } from "node:stream";
 import { hasCode } from "./errors.js";
 import { atLowPriority } from "./low_priority.js";
+import { withOrdinaryPriority } from "./priority.js";
 import { HAS_PROC } from "./proc_table.js";
 import { noteProcess, processProgress, watchProgress } from "./progress.js";
 
@@ -28,6 +30,8 @@ export interface ProgramOptions {
   readonly processGroup?: boolean;
   /** Lowers the CPU and I/O priority of the program and its children. */
   readonly lowPriority?: boolean | undefined;
+  /** Lets a short program inherit the raised priority of the sidecar. */
+  readonly keepsPriority?: boolean;
   /** Keeps only this many bytes from the end of the stream. By default, all. */
   readonly tailBytes?: { readonly stdout?: number; readonly stderr?: number };
   /** Receives the lines of the stream, which is then not collected. */
@@ -73,6 +77,7 @@ export async function runProgram(
     ? atLowPriority([program, args], options.processGroup === true)
     : [program, args];
   const child = spawn(file, words, { ...identity, cwd, env, stdio, detached: options.processGroup });
+  if (!options.lowPriority && !options.keepsPriority) withOrdinaryPriority(child);
   const stdout = collect(child.stdout, onLine?.stdout, tailBytes?.stdout);
   const stderr = collect(child.stderr, onLine?.stderr, tailBytes?.stderr);
   // A write fails if the program exits without reading its input. The exit status reports why.

@@ -1,7 +1,7 @@
 import type { LogEvent } from "../core/messages/effects.js";
 import type { OpId, PostgresAction, PostgresReport, RunningPostgres, ServerReport } from "../core/messages/postgres.js";
 import type { MigrationStatus, ReportProblems, RuleDigests, StartupData } from "../core/messages/postgres_facts.js";
-import type { ProbeReport } from "../core/messages/probes.js";
+import type { ProbeReport, StarvationReport } from "../core/messages/probes.js";
 import type { KeepPrevious } from "../core/messages/restore.js";
 import type { BootstrapCredentials } from "../core/ports.js";
 import type { Incarnation, NodeId } from "../core/ruleset/ruleset.js";
@@ -85,6 +85,7 @@ export interface LocalPostgresOptions {
     /** The role in which the server is currently probed, or null if it is not probed. */
     readonly probedAs: () => "primary" | "standby" | null;
     readonly report: (report: ProbeReport) => void;
+    readonly reportStarvation?: (report: StarvationReport) => void;
   };
   /** Returns a node's PostgreSQL major version, or null if it is unknown. */
   readonly versionOf?: (node: string) => number | null;

@@ -1,5 +1,5 @@
 import type { PostgresReport } from "../../src/core/messages/postgres.js";
-import { PROBE_PENDING_MS, type ProbeReport } from "../../src/core/messages/probes.js";
+import { PROBE_PENDING_MS, type ProbeReport, type StarvationReport } from "../../src/core/messages/probes.js";
 
 /** Parses `connect|flush ok|hangs|late|behind-checkpoint|fails ERROR`. */
 export function parseProbe([probe, outcome, ...error]: readonly string[]): ProbeReport {
@@ -23,4 +23,10 @@ export function parsePaths(words: readonly string[]): PostgresReport {
     nodes(sign).map((node) => ({ node, error: "", failsLogin: sign === "!", isPartial: sign === "~" })),
   );
   return { kind: "client_paths_observed", paths: { failed, passed: nodes("+") } };
+}
+
+export function parseStarvation([work]: readonly string[]): StarvationReport {
+  if (work !== "connect" && work !== "flush" && work !== "poll" && work !== "replication")
+    throw new Error(`unknown work ${work}`);
+  return { kind: "starved", work, shortage: "cpu" };
 }

@@ -12,7 +12,7 @@ import { leaseLine, watchdogLine } from "./lease_line.js";
 import { nodeLine, problemsLine, readsLine, rejoinLine, voteLine } from "./node_line.js";
 import { deliverPoolerResponses, routeLine } from "./poolers.js";
 import { RULESETS_DROPPED } from "./postgres_model.js";
-import { parsePaths, parseProbe } from "./probe_text.js";
+import { parsePaths, parseProbe, parseStarvation } from "./probe_text.js";
 import { declareOnlyInstance, relocate, switchToOtherCopy } from "./relocation.js";
 import { directoriesLine, requestRestore } from "./restore.js";
 import { ScriptedCluster } from "./scripted_cluster.js";
@@ -61,6 +61,7 @@ import { retentionText } from "./witness.js";
  *                                              report the result of a health probe
  *   paths N [-FAILED|!LOGIN_FAILED|~PARTLY_FAILED|+PASSED]...
  *                                              report the probes along a client's path
+ *   starved N connect|flush|poll|replication   report that the processes of this work wait for CPU time
  *   host-probed N LEADER accepted|refused      report a connection attempt of N to the PostgreSQL port of LEADER
  *   successor N                                a proxy reports to N that it routes writes to another node
  *   gone N                                     the last process of a killed PostgreSQL server has exited
@@ -494,6 +495,9 @@ export class Script {
       }
       case "probe":
         first().loop?.deliver({ kind: "postgres", report: parseProbe(args.slice(1)) });
+        return world.settle();
+      case "starved":
+        first().loop?.deliver({ kind: "postgres", report: parseStarvation(args.slice(1)) });
         return world.settle();
       case "paths":
         first().loop?.deliver({ kind: "postgres", report: parsePaths(args.slice(1)) });

@@ -85,6 +85,8 @@ export const LOG_EVENT_MEANINGS: Meanings = {
       "The PostgreSQL binaries come from npm. They receive no security updates and are not meant for production.",
     postgres_log:
       "A line of the PostgreSQL log, if `QUORATE_FORWARD_POSTGRES_LOG` is `on`, regardless of `log.level`. A line over 8 kB is cut off and has `truncated`.",
+    overloaded:
+      "The local PostgreSQL server responds slowly, because it waits for the resource in `shortage`: `cpu` or `memory`.",
     probe_failed: "A health probe of the local PostgreSQL server failed or timed out.",
     action_suspended:
       "A fault has returned after an automatic action against it, so the next one waits for `backoff_ms`. `code` names the fault.",

@@ -29,11 +29,13 @@ export function statusWithWarnings(
   const requests = responses.flatMap((response) => response.status?.orders ?? []);
   const copies = responses.flatMap((response) => response.status?.restored_copies ?? []);
   const caches = standbyCaches(responses);
+  const hosts = responses.flatMap((response) => response.status?.hosts ?? []);
   const nodes = status.nodes.map((node) => ({ ...node, quorate_version: quorateVersionOf(node, responses) }));
   return {
     ...status,
     restored_copies: copies.length === 0 ? undefined : copies,
     standby_caches: caches.length === 0 ? undefined : caches,
+    hosts: hosts.length === 0 ? undefined : hosts,
     nodes,
     orders: requests,
     warnings: [
@@ -42,6 +44,7 @@ export function statusWithWarnings(
       ...rulesetDriftWarnings(config, status),
       ...olderSidecarWarnings(config, nodes),
       ...replicationLeaseWarnings(nodes.filter(({ id }) => status.ruleset?.cohort.includes(id))),
+      ...detectWarnings(hosts),
       ...homeWarnings(status),
       ...takeoverWarnings(status),
       ...(tls === null ? localAuthWarnings(config, platform) : []),
@@ -140,6 +143,16 @@ function replicationTlsWarnings({ nodes }: StatusJson): string[] {
         "certificate with an RSA or ECDSA signature, or a valid one from the cluster's CA.",
     );
   return warnings;
+}
+
+/** All nodes need the same value, so the slowest host determines it. */
+function detectWarnings(hosts: NonNullable<StatusJson["hosts"]>): string[] {
+  const ms = Math.max(0, ...hosts.map(({ recommended_detect_ms }) => recommended_detect_ms ?? 0));
+  const slowest = hosts.find(({ recommended_detect_ms }) => recommended_detect_ms === ms);
+  if (slowest === undefined) return [];
+  return [
+    `the delays on ${slowest.node} need a longer failure detection timeout. Hint: set timings.detect to ${ms / 1000}s on all nodes.`,
+  ];
 }
 
 function slowDnsWarnings(): string[] {

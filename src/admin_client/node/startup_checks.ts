@@ -1,4 +1,4 @@
-import { constants, readFileSync } from "node:fs";
+import { constants } from "node:fs";
 import { access, mkdir, readdir } from "node:fs/promises";
 import { userInfo } from "node:os";
 import { join } from "node:path";
@@ -58,36 +58,4 @@ async function isNonEmpty(path: string): Promise<boolean> {
     (entries) => entries.length > 0,
     ({ code }: NodeJS.ErrnoException) => code !== "ENOENT" && code !== "ENOTDIR",
   );
-}
-
-/**
- * Container init processes, which only forward signals and exit with their child. There can be two: Docker's and the
- * image's.
- */
-const INIT_PROCESSES: readonly string[] = ["tini", "docker-init", "dumb-init", "catatonit"];
-
-export interface Parent {
-  readonly name: string;
-  /** 0 if the parent is outside the container's PID namespace. */
-  readonly ppid: number;
-}
-
-/** Whether this is the main process of a container, so that its exit kills all other processes there. */
-export function isContainerMainProcess(ppid = process.ppid, readProcess = readParent): boolean {
-  for (let pid = ppid; pid !== 0; ) {
-    const parent = readProcess(pid);
-    if (parent === null || !INIT_PROCESSES.includes(parent.name)) return false;
-    pid = parent.ppid;
-  }
-  return true;
-}
-
-function readParent(pid: number): Parent | null {
-  try {
-    const [, name = "", ppid = ""] = /\((.*)\) \S (\d+)/s.exec(readFileSync(`/proc/${pid}/stat`, "utf8")) ?? [];
-    return { name, ppid: Number(ppid) };
-  } catch {
-    // Only Linux has /proc, and only Linux has containers.
-    return null;
-  }
 }

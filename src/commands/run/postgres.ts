@@ -115,6 +115,7 @@ export function postgresOptions(wiring: Wiring): LocalPostgresOptions {
     health: {
       probedAs: () => core.read(probedAs),
       report: core.report,
+      reportStarvation: core.report,
     },
     versionOf: (id) => {
       const version = lookUp(core.state?.volatile.peers, id)?.status?.facts.postgresVersion ?? null;

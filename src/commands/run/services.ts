@@ -19,6 +19,7 @@ import { certificateExpiryService } from "../../sidecar/node/certificate_expiry.
 import { ClientRouting } from "../../sidecar/node/client_routing.js";
 import { DivergedWalService } from "../../sidecar/node/diverged_wal.js";
 import { startDnsMonitor } from "../../sidecar/node/dns_monitor.js";
+import { HostStatus } from "../../sidecar/node/host_status.js";
 import { startLeaderHostProbe } from "../../sidecar/node/leader_host_probe.js";
 import type { LocalNode } from "../../sidecar/node/local_node.js";
 import { OutageService } from "../../sidecar/node/outages/service.js";
@@ -45,12 +46,8 @@ export async function createServices(context: NodeContext, options: Options) {
   const { kubernetes, privileged } = options;
   const warn = (text: string, err?: unknown) => log.logger.warn({ err }, text);
   const settings: ReplicatedSettings = await ReplicatedSettings.open(context, (): LocalNode => local);
-  const backups = await BackupService.open(
-    context,
-    () => local.instance(),
-    settings,
-    () => local.slotReserveBytes?.() ?? 0,
-  );
+  const slotReserveBytes = (): number => local.slotReserveBytes?.() ?? 0;
+  const backups = await BackupService.open(context, () => local.instance(), settings, slotReserveBytes);
   const tls = certificates && (await ReplicationTls.open({ ...context, certificates, report: core.report, warn }));
   const adapterContext = { ...context, tls: tls ?? undefined, clients: new ClientRouting() };
   const { programs } = environment;
@@ -67,6 +64,8 @@ export async function createServices(context: NodeContext, options: Options) {
   const membership = new AutomaticMembership(context, options.failed);
   const role = () => (node.witness || local.instance() !== null ? core.read(dutyRoleOf) : null);
   const checks = await BackgroundChecks.open({ ...context, role, logger: log.logger });
+  const host = new HostStatus(context);
+  const nowMs = () => context.clock.nowMs();
   const outages = await OutageService.open(context, local);
 
   // These start before the sidecar answers health checks and reports that it is ready.
@@ -84,9 +83,7 @@ export async function createServices(context: NodeContext, options: Options) {
   const afterReady = withoutNull([
     membership,
     backgroundService("first", (loop) => startClientPathProbes(adapterContext, loop, local)),
-    backgroundService("first", (loop) =>
-      startLeaderHostProbe(loop, () => context.clock.nowMs(), peerAddressResolver(adapterContext)),
-    ),
+    backgroundService("first", (loop) => startLeaderHostProbe(loop, nowMs, peerAddressResolver(adapterContext))),
     backgroundService("before_switchover", (loop) =>
       positions.keepCurrent(() => [loop.state.durable, loop.state.volatile.postgres.known], positionsDuty),
     ),
@@ -115,11 +112,12 @@ export async function createServices(context: NodeContext, options: Options) {
     node.witness ? null : debianClusterService(context),
     node.witness ? null : new PrewarmService(context, local),
     failsafe,
+    host,
     // It stores only the duties that have been added.
     checks,
   ]);
-  const all = [...beforeReady, ...afterReady];
-  return { beforeReady, afterReady, all, local, failsafe, onDisk, settings, membership, restore, checks, outages };
+  const phases = { beforeReady, afterReady, all: [...beforeReady, ...afterReady] };
+  return { ...phases, local, failsafe, host, onDisk, settings, membership, restore, checks, outages };
 }
 
 function coreReadings({ core, clock }: NodeContext): Service {

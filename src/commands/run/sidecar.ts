@@ -37,7 +37,7 @@ import { checkDataDirLocation } from "../../sidecar/node/data_dir_checks.js";
 import { logStart, type NodeEnvironment, openEnvironment } from "../../sidecar/node/environment.js";
 import { HttpsCertificate } from "../../sidecar/node/https_certificate.js";
 import { JobRegistry } from "../../sidecar/node/jobs.js";
-import { LatencyMonitor, timedPorts } from "../../sidecar/node/latency_monitor.js";
+import { timedPorts } from "../../sidecar/node/latency_monitor.js";
 import type { ShutdownMode, Sidecar } from "../../sidecar/node/local_node.js";
 import { buildNodeReport } from "../../sidecar/node/node_report.js";
 import {
@@ -191,8 +191,8 @@ async function openHttpsCertificate({ node, environment, duties, log, problems }
 }
 
 function createPorts(
-  { config, node, environment, clock, problems, logEvent }: NodeContext,
-  { local, all, failsafe }: NodeServices,
+  { node, environment, clock, logEvent }: NodeContext,
+  { local, all, failsafe, host }: NodeServices,
   metrics: EventMetrics,
 ): Omit<Ports, "transport" | "fatal"> {
   const store = timedStore({ persist: environment.persist }, metrics);
@@ -208,7 +208,7 @@ function createPorts(
       newestProof: () => local.newestProof?.() ?? null,
       isFailsafeReady: () => failsafe?.isReady === true,
     },
-    ...timedPorts(clock, store, createLatencyMonitor(problems, config)),
+    ...timedPorts(clock, store, host.latency),
     eventLog: { logEvent },
     // A witness does not have all passwords, so it must not overwrite those of other nodes.
     credentials: () => (node.witness ? null : environment.credentials.current()),
@@ -305,10 +305,6 @@ async function stopAll(running: Running, mode: ShutdownMode): Promise<void> {
         log.logger.warn({ err }, "could not remove the sidecar's lock file; the next start will ignore it"),
       );
   }
-}
-
-function createLatencyMonitor({ report }: ProblemRegistry, { timings }: ClusterConfig): LatencyMonitor {
-  return new LatencyMonitor(timings.detect_ms, (detected) => report("slowness", detected));
 }
 
 function createRecentHistory(context: NodeContext, services: NodeServices): RecentHistory {

@@ -27,6 +27,7 @@ import { mustFenceWithinMs } from "../term/lease_deadlines.js";
 import { isCommitting } from "../view/advance.js";
 import { PROBE_KINDS, probedAs, probeProblem, refusesConnections } from "../view/health.js";
 import { isConnected, isRestartingPrimary, isSuspended } from "../view/leadership.js";
+import { isStarved } from "../view/overload.js";
 import { formatLsn } from "../wal/lsn.js";
 import { rollBackChange } from "./lease.js";
 
@@ -39,11 +40,15 @@ export function stepDownIfUnhealthy(ctx: StepContext): void {
     const { leading, progress } = ctx.volatile;
     const failure = progress.probes[probe];
     if (failure?.confirmed !== true || leading === null) continue;
-    if (probe === "connect" && isBusyWithClients(ctx, failure)) continue;
+    if (isProbeStarved(ctx, probe, failure) || (probe === "connect" && isBusyWithClients(ctx, failure))) continue;
     const fault = probe === "connect" && failure.error !== null ? "primary_unusable" : "primary_stalled";
     const options = { fault, isUnhealthy: true, needsRestart: failure.needsRestart } as const;
     stepDownIfReplaceable(ctx, leading, "probe_failed", probeProblem(probe, failure).text, options);
   }
+}
+
+function isProbeStarved(ctx: StepContext, probe: ProbeKind, { error, sinceMs, answeredMs }: ProbeFailure): boolean {
+  return error === null && isStarved(ctx.state(), probe, answeredMs ?? sinceMs);
 }
 
 /**
@@ -69,6 +74,7 @@ export function watchProgress(ctx: StepContext, isObserved: boolean): void {
     // The quorum LSN is unknown while PostgreSQL does not respond.
     const isBusy = isCommitting(ctx.state(), unresponsiveSinceMs);
     if (!hasPassed(ctx, unresponsiveSinceMs, isBusy ? busyStallMs : stallMs)) return;
+    if (isStarved(ctx.state(), "poll", unresponsiveSinceMs)) return;
     const unresponsiveMs = Math.round(ctx.nowMs - unresponsiveSinceMs);
     return stepDownIfReplaceable(
       ctx,
@@ -88,6 +94,7 @@ export function watchProgress(ctx: StepContext, isObserved: boolean): void {
   }
   if (hasPendingWal && progress.walWaitingSinceMs !== null) {
     if (!isObserved) return;
+    if (isStarved(ctx.state(), "replication", progress.walWaitingSinceMs)) return;
     const factor = stallFactor(ctx, leading, progress.walWaitingSinceMs);
     if (hasPassed(ctx, progress.walWaitingSinceMs, detectMs * factor))
       stepDownIfReplaceable(
@@ -337,6 +344,7 @@ export function watchProbes(ctx: StepContext): void {
       // The disk is slow, or the probe waits behind a huge record. Neither is a fault while the flush LSN advances.
       setFailure(ctx, probe, { ...failure, sinceMs: ctx.nowMs, flushLsn: ctx.postgres.flushLsn, confirmed: false });
     else if (!failure.confirmed && hasPassed(ctx, failure.sinceMs, ctx.config.timings.stallMs)) {
+      if (isProbeStarved(ctx, probe, failure)) continue;
       setFailure(ctx, probe, { ...failure, confirmed: true });
       const { code, text } = probeProblem(probe, failure);
       ctx.logEvent("error", "probe_failed", text, { probe, code });

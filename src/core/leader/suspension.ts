@@ -48,17 +48,26 @@ function reasonToFence(ctx: StepContext, leading: Leading): string | null {
   return `the suspension exceeded timings.suspend_limit (${ctx.config.timings.suspendLimitMs} ms)`;
 }
 
+/** Whether this sidecar was stalled or restarting during the lease that has expired. */
+function hasRequestedLate(ctx: StepContext, expiredMs: number): boolean {
+  const { leaseMs, leaseRenewMs } = ctx.config.timings;
+  const { requestedMs } = ctx.before.lease;
+  const { resumedMs = Number.NEGATIVE_INFINITY } = ctx.volatile.progress;
+  return requestedMs === null || expiredMs - requestedMs > 2 * leaseRenewMs || resumedMs > expiredMs - leaseMs;
+}
+
 function suspend(ctx: StepContext, leading: Leading, expiredMs: number): void {
   // A grant can also stop counting. The lease then held until the previous step.
   const sinceMs = ctx.before.leading === null ? expiredMs : Math.max(expiredMs, ctx.lastStepMs);
-  updateLeading(ctx, { suspension: { sinceMs, noticedMs: ctx.nowMs } });
+  const wasLate = hasRequestedLate(ctx, sinceMs);
+  updateLeading(ctx, { suspension: { sinceMs, noticedMs: ctx.nowMs, wasLate } });
   ctx.set({ lease: { ...ctx.volatile.lease, servesUntilMs: 0 } });
   const silent = missingGrantors(ctx, leaseRulesets(leading));
+  const cause = wasLate ? "because this sidecar was late" : `without a renewal from ${silent.join(" or ")}`;
   ctx.logEvent(
     "warn",
     "suspension_started",
-    `suspending PostgreSQL: the leader lease expired without a renewal from ${silent.join(" or ")}. Sessions stay ` +
-      "open, and continue if the lease is renewed.",
+    `suspending PostgreSQL: the leader lease expired ${cause}. Sessions stay open, and continue if the lease is renewed.`,
     { term: Number(leading.term), silent },
   );
 }

@@ -15,7 +15,7 @@ import type {
   RestartRecord,
   WalDamage,
 } from "./postgres_facts.js";
-import type { ClientPaths } from "./probes.js";
+import type { ClientPaths, StarvationReport } from "./probes.js";
 import type { SetRelayed } from "./relays.js";
 import type { TlsOffer } from "./replication_tls.js";
 import type { KeepPrevious, PromoteCopyReport, RestoreAction } from "./restore.js";
@@ -220,6 +220,7 @@ export type PostgresReport =
   | { readonly kind: "unanswered"; readonly ms: number }
   /** Unsolicited: PostgreSQL responds, but a lock on a catalog or a missing privilege has prevented an observation. */
   | { readonly kind: "poll_blocked" }
+  | StarvationReport
   /** Unsolicited: this operation has stopped advancing, or advances again. It counts as advancing until then. */
   | { readonly kind: "work_observed"; readonly op: OpId; readonly stalled: boolean };
 

@@ -26,6 +26,16 @@ export interface ProbeReport {
   readonly result: ProbeResult;
 }
 
+/** What the core waits for: a probe, a poll, or the walsenders of a primary and the walreceiver of a standby. */
+export type AwaitedWork = ProbeKind | "poll" | "replication";
+
+/** The kernel shows that a process of this work has just waited for CPU time or memory, and neither spins nor is stopped. */
+export interface StarvationReport {
+  readonly kind: "starved";
+  readonly work: AwaitedWork;
+  readonly shortage: "cpu" | "memory";
+}
+
 /** The interval between two probes, in ms. */
 export const PROBE_EVERY_MS = 1_000;
 /** A probe that has run for this long is reported as pending, in ms. */

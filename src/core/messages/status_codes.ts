@@ -156,6 +156,9 @@ export const STATUS_CODES = {
     // Any local user can cause it in /tmp, and it affects no failover.
     socket_dir_unusable: warning("Local clients cannot use one of the additional socket directories"),
     dns_slow: warning("DNS lookups are slow. Running sidecars use the last addresses"),
+    host_overloaded: warning(
+      "PostgreSQL responds slowly because it waits for CPU time or memory. That causes no failover",
+    ),
     slow_for_detect: warning("The host has had delays that are too long for `timings.detect`"),
 
     // Storage and limits

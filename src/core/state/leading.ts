@@ -1,6 +1,6 @@
 import type { CatchUpEnd, PromoteRequest } from "../messages/nodes.js";
 import type { OpId, WalSenderInfo } from "../messages/postgres.js";
-import type { ProbeKind } from "../messages/probes.js";
+import type { AwaitedWork, ProbeKind } from "../messages/probes.js";
 import type { RelayAssignment } from "../messages/relays.js";
 import type { NodeId, Ruleset, RulesetNumber } from "../ruleset/ruleset.js";
 import type { History } from "../wal/history.js";
@@ -69,6 +69,17 @@ export interface Suspension {
   readonly sinceMs: number;
   /** When the core first ran after that. The limit counts from here: a stalled sidecar could request no renewal. */
   readonly noticedMs: number;
+  /** This sidecar did not request a renewal in time, so the followers are not at fault. */
+  readonly wasLate?: boolean;
+}
+
+export interface Overload {
+  readonly shortage: "cpu" | "memory";
+  readonly sinceMs: number;
+  /** It has lasted without a pause for longer than a tolerated stall. */
+  readonly isLasting: boolean;
+  /** The last report for each kind of work. */
+  readonly reportedMs: Readonly<Partial<Record<AwaitedWork, number>>>;
 }
 
 export interface RecordFailure {
@@ -123,6 +134,8 @@ export interface Progress {
   readonly unusableSinceMs: number | null;
   /** The last time that the followers were blocked on their disks and could not receive WAL, or null. */
   readonly disksBusyMs: number | null;
+  /** Set while the local server waits for CPU time or memory, and shortly afterwards. */
+  readonly overload?: Overload | null;
   /** The end of this sidecar's last stall. */
   readonly resumedMs?: number;
   /** The last time that a renewal of the lease was overdue, or null. */

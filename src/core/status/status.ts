@@ -32,6 +32,7 @@ import { hasActiveLeader, suspectedTerm } from "../view/leaders.js";
 import { isSuspended, knownQuorumLsn, rejectsClients } from "../view/leadership.js";
 import { lostWalProblem, lostWalProblems } from "../view/lost_wal.js";
 import { FORCE_REMOVED_HINT, mayCoordinate, reachableMembers } from "../view/membership.js";
+import { isStarved } from "../view/overload.js";
 import { allPeerRecords, isFresh } from "../view/peers.js";
 import { currentPosition, pendingSettingsOf, postgresState } from "../view/postgres.js";
 import { regionEvidence } from "../view/region_evidence.js";
@@ -134,7 +135,7 @@ export function buildStatus(state: State, before?: NodeStatus): NodeStatus {
     knowsRegions: true,
     restoreTerm: durable.restoreTerm ?? TERM_NONE,
     interlocks: postgres.interlocks,
-    receiverBusy: postgres.streaming && postgres.receiverBusy,
+    receiverBusy: postgres.streaming && (postgres.receiverBusy || isStarved(state, "replication")),
     facts: reuseIfUnchanged(before?.facts, factsOf(state)),
   };
   const settings = pendingSettingsOf(postgres);

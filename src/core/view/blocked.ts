@@ -12,6 +12,7 @@ import type { NodeId } from "../ruleset/ruleset.js";
 import type { State } from "../state/state.js";
 import { TERM_NONE } from "../wal/position.js";
 import { AWAITS_ADOPTION, hasLostState, unmanagedNodes } from "./adoption.js";
+import { LATE_SIDECAR_HINT } from "./health.js";
 import { isFresh } from "./peers.js";
 import { postgresState } from "./postgres.js";
 
@@ -45,6 +46,7 @@ function describeBlocked(state: State, blocked: Blocked): Blocked {
   if (!WAITS_FOR_NODES.has(blocked.code)) return blocked;
   const reachable = blocked.missing.filter((id) => isReachable(state, id));
   if (reachable.length === 0) return blocked;
+  if (state.volatile.leading?.suspension?.wasLate === true) return { ...blocked, nextStep: LATE_SIDECAR_HINT };
   const unreachableIds = blocked.missing.filter((id) => !reachable.includes(id));
   const full = reachable.filter((id) => hasFullDisk(state, id));
   const alternative = unreachableIds.length === 0 ? "" : `or bring ${unreachableIds.join(" or ")} back online`;

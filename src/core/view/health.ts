@@ -10,6 +10,7 @@ import type { ProbeKind } from "../messages/probes.js";
 import type { ProbeFailure } from "../state/leading.js";
 import type { State } from "../state/state.js";
 import { isSuspended, isSwitchingOver } from "./leadership.js";
+import { overloadProblems } from "./overload.js";
 
 export const PROBE_KINDS: readonly ProbeKind[] = ["connect", "flush"];
 
@@ -56,6 +57,9 @@ export function refusesConnections({ volatile }: Pick<State, "volatile">): boole
   return connect?.confirmed === true && connect.error !== null;
 }
 
+export const LATE_SIDECAR_HINT =
+  "the leader's own sidecar was late in renewing the lease: check the CPU and memory of the leader's host";
+
 const SUSPENDED: Problem = {
   code: "primary_suspended",
   text: "the primary is suspended, because the leader lease has expired: all sessions wait",
@@ -63,11 +67,13 @@ const SUSPENDED: Problem = {
 };
 
 export function healthProblems({ volatile }: Pick<State, "volatile">): readonly Problem[] {
-  if (isSuspended({ volatile })) return [SUSPENDED];
-  return PROBE_KINDS.flatMap((kind) => {
+  if (isSuspended({ volatile }))
+    return [volatile.leading?.suspension?.wasLate === true ? { ...SUSPENDED, next: LATE_SIDECAR_HINT } : SUSPENDED];
+  const failures = PROBE_KINDS.flatMap((kind) => {
     const failure = volatile.progress.probes[kind];
     return failure?.confirmed === true ? [probeProblem(kind, failure)] : [];
   });
+  return [...failures, ...overloadProblems({ volatile })];
 }
 
 export function probeProblem(kind: ProbeKind, { error }: ProbeFailure): Problem {

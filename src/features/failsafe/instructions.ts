@@ -14,6 +14,8 @@ export interface NodeFacts {
   readonly portMarker: string;
   /** Exists while systemd runs or restarts the sidecar. Null without systemd. */
   readonly unitDirectory: string | null;
+  /** The sidecar's command line after the script, by which the next one is recognized. */
+  readonly sidecarArguments: string;
   /** The demo or test run that started the sidecar. Once both have exited, nothing else would stop PostgreSQL. */
   readonly owner?: ProcessId | null;
 }

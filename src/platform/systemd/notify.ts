@@ -48,7 +48,9 @@ export class ServiceManager {
     const { env, binary = "systemd-notify" } = this.options;
     const args = Object.entries(assignments).map(([name, value]) => `${name}=${value.replaceAll(/\s+/g, " ")}`);
     const options = { env: { PATH: env.PATH, NOTIFY_SOCKET: env.NOTIFY_SOCKET }, timeoutMs: SEND_DEADLINE_MS };
-    await programOutput(binary, args, options).catch((error: Error) => this.warnOnce(error));
+    await programOutput(binary, args, { ...options, keepsPriority: true }).catch((error: Error) =>
+      this.warnOnce(error),
+    );
   }
 
   /** Warns once. If the watchdog is enabled, systemd kills a sidecar whose notifications do not arrive. */

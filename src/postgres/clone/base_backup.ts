@@ -11,6 +11,7 @@ import { syncDirectory } from "../../platform/durable_files.js";
 import { errorMessage } from "../../platform/errors.js";
 import { exists } from "../../platform/exists.js";
 import { chownToUser, type OsUser } from "../../platform/os_user.js";
+import { withOrdinaryPriority } from "../../platform/priority.js";
 import { isMountPoint } from "../data_directory/data_dir.js";
 import { listExternalDirs, listOtherLinks } from "../data_directory/external_dirs.js";
 import { CLONE_LABEL } from "../data_directory/restored_backup.js";
@@ -235,12 +236,13 @@ const EXTENSION = extname(MODULE_PATH);
 const CHILD = join(dirname(MODULE_PATH), `base_backup_child${EXTENSION}`);
 
 function forkChild(): ChildProcess {
-  return fork(CHILD, [], {
+  const child = fork(CHILD, [], {
     cwd: dirname(MODULE_PATH),
     execArgv: EXTENSION === ".ts" ? ["--import", "tsx"] : [],
     env: { ...childEnvironment(process.env), UV_THREADPOOL_SIZE: CHILD_THREADS },
     stdio: ["ignore", "ignore", "inherit", "ipc"],
   });
+  return withOrdinaryPriority(child);
 }
 
 /** Whether this user can execute Node.js and read the child. A build includes its dependencies in the same directory. */

@@ -3,6 +3,7 @@
  *
  * They use their own timer and connections, because a hung disk may block the observer's session.
  */
+
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import {
@@ -14,6 +15,7 @@ import {
 } from "../../core/messages/probes.js";
 import { errorMessage } from "../../platform/errors.js";
 import { Periodic } from "../../platform/periodic.js";
+import { type StarvationProbe, starvationOf } from "../../platform/starvation.js";
 import type { LocalPostgresOptions } from "../local_options.js";
 import type { Instance } from "../server/instance.js";
 import type { Session } from "../session/session.js";
@@ -65,6 +67,8 @@ export class HealthProbes {
   /** The last connection attempt has not completed. */
   private isUnanswered = false;
   private lateAnswers = 0;
+  /** Kept until a login completes, so that the CPU time of a spinning process adds up. */
+  private loginStarvation: StarvationProbe | undefined;
   private isDuringCheckpoint = false;
   private logsConnections = false;
   private warned = "";
@@ -78,6 +82,7 @@ export class HealthProbes {
 
   /** Never rejects. */
   async run(): Promise<void> {
+    if (this.isUnanswered && !this.running.has("connect")) this.reportStarvation("connect", this.loginStarvation);
     if (this.isUnanswered && (await this.excuseLockWait())) return this.probeFlush(null);
     const connecting = performance.now() < this.nextConnectMs ? null : this.connect();
     await this.probeFlush(connecting);
@@ -116,8 +121,10 @@ export class HealthProbes {
     return this.runExclusive("connect", async () => {
       const startedMs = performance.now();
       this.isUnanswered = true;
-      const outcome = await this.reportingPending("connect", connectProbe(this.instance));
+      this.loginStarvation ??= this.instance.connector.loginStarvation(() => this.instance.backendPids);
+      const outcome = await this.reportingPending("connect", connectProbe(this.instance), this.loginStarvation);
       this.isUnanswered = outcome.kind === "unanswered";
+      if (!this.isUnanswered) this.loginStarvation = undefined;
       this.failures = outcome.kind === "failed" ? this.failures + 1 : 0;
       const isLogged =
         outcome.kind === "failed"
@@ -131,7 +138,7 @@ export class HealthProbes {
 
   private async flushIn(session: Session): Promise<void> {
     const probe = async () => ((await this.isFlushStalled(session)) ? writeWalRecord(session) : null);
-    await this.reportingPending("flush", probe());
+    await this.reportingPending("flush", probe(), starvationOfBackend(session));
     this.report("flush", OK);
   }
 
@@ -144,7 +151,10 @@ export class HealthProbes {
     if (this.running.has("flush") || !(await this.isFlushStalled(background))) return;
     await this.runExclusive("flush", async () => {
       const opened = this.logsConnections ? await this.connect() : null;
-      await this.reportingPending("flush", writeWalRecord(opened ?? background)).finally(() => this.close(opened));
+      const session = opened ?? background;
+      await this.reportingPending("flush", writeWalRecord(session), starvationOfBackend(session)).finally(() =>
+        this.close(opened),
+      );
       this.report("flush", OK);
     });
   }
@@ -188,13 +198,22 @@ export class HealthProbes {
    * Repeats the report, because the core discards it while the server is not being probed, as during a failed
    * switchover.
    */
-  private async reportingPending<T>(probe: ProbeKind, work: Promise<T>): Promise<T> {
-    const timer = new Periodic(() => this.report(probe, PENDING), { intervalMs: PROBE_PENDING_MS }).start();
+  private async reportingPending<T>(probe: ProbeKind, work: Promise<T>, starvation?: StarvationProbe): Promise<T> {
+    const report = () => {
+      this.reportStarvation(probe, starvation);
+      this.report(probe, PENDING);
+    };
+    const timer = new Periodic(report, { intervalMs: PROBE_PENDING_MS }).start();
     try {
       return await work;
     } finally {
       void timer.stop();
     }
+  }
+
+  private reportStarvation(work: ProbeKind, starvation: StarvationProbe | undefined): void {
+    const shortage = this.isCurrent() ? starvation?.() : null;
+    if (shortage != null) this.options.reportStarvation?.({ kind: "starved", work, shortage });
   }
 
   private async close(session: Session | null): Promise<void> {
@@ -215,4 +234,8 @@ export class HealthProbes {
     this.lateAnswers = this.instance.connector.budget.lateAnswers;
     return this.lateAnswers > before ? { answeredLate: true } : {};
   }
+}
+
+function starvationOfBackend({ backendPid }: Session): StarvationProbe {
+  return starvationOf(() => [backendPid]);
 }

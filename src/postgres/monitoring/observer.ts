@@ -11,6 +11,7 @@ import { readRulesets, readRulesetsVersion } from "../rulesets/ruleset_table.js"
 import type { Instance } from "../server/instance.js";
 import { isLockTimeout, isPermissionDenied } from "../session/runner.js";
 import type { StandbyPolls } from "./standby_polls.js";
+import { StarvationWatch } from "./starvation_watch.js";
 
 /** Checking a process takes about a microsecond, a hundredth of a query. */
 const PROCESS_POLL_MS = 5;
@@ -102,6 +103,7 @@ export class Observer {
   private wasStreaming = false;
   private watchWalsenders = false;
   private readonly connections = new WalsenderWatch(() => void this.poll());
+  private readonly starvation = new StarvationWatch((report) => this.report(report));
 
   constructor(
     current: () => Instance | null,
@@ -121,6 +123,8 @@ export class Observer {
   setPolling(intervalMs: number, role: "leader" | "follower" | "idle", watchWalsenders: boolean): void {
     if (intervalMs > DECISION_INTERVAL_MS) this.decisionSinceMs = null;
     else if (this.decisionSinceMs === null || role !== this.role) this.decisionSinceMs = performance.now();
+    if (role !== this.role) this.starvation.stop();
+    if (role !== this.role && role !== "idle") this.starvation.start();
     this.intervalMs = intervalMs;
     this.role = role;
     this.watchWalsenders = watchWalsenders;
@@ -137,6 +141,7 @@ export class Observer {
 
   stop(): void {
     this.role = "idle";
+    this.starvation.stop();
     this.standbyPolls?.reset();
     this.pause();
   }
@@ -184,7 +189,10 @@ export class Observer {
     const report = (outcome: PostgresReport) => {
       if (this.role === role && this.current() === instance) this.report(outcome);
     };
-    const late = setTimeout(() => report({ kind: "unanswered", ms: UNRESPONSIVE_MS }), UNRESPONSIVE_MS);
+    const late = setTimeout(() => {
+      this.starvation.poll = [instance.observer.backendPid];
+      report({ kind: "unanswered", ms: UNRESPONSIVE_MS });
+    }, UNRESPONSIVE_MS);
     try {
       return await (role === "leader" ? this.pollLeader(instance) : this.pollStandby(instance));
     } catch (error) {
@@ -194,17 +202,23 @@ export class Observer {
       throw error;
     } finally {
       clearTimeout(late);
+      this.starvation.poll = [];
     }
   }
 
   private async pollLeader(instance: Instance): Promise<Observation> {
     const view = await observeLeader(instance.observer);
     this.onLeaderView(instance, view);
-    return leaderObservation(instance, view);
+    const observation = leaderObservation(instance, view);
+    this.starvation.replication = observation.senders.map(({ pid }) => pid);
+    return observation;
   }
 
   private async pollStandby(instance: Instance): Promise<Observation | null> {
-    const poll = standbyObservation(instance, this.streamingCheck);
+    const poll = observeStandby(instance.observer).then((view) => {
+      this.starvation.replication = view.walreceiver === null ? [] : [view.walreceiver.pid];
+      return standbyObservation(instance, view, this.streamingCheck);
+    });
     const observation = await (this.standbyPolls?.watch(instance, poll) ?? poll);
     if (observation === null) return null;
     // The node is unchecked until it has compared its slots with those of the leader.
@@ -261,11 +275,11 @@ interface RulesetsCheck {
   unreported: readonly RulesetRecord[] | null;
 }
 
-async function standbyObservation(
+function standbyObservation(
   instance: Instance,
+  view: StandbyView,
   check: StreamingCheck,
-): Promise<Omit<Observation, "rulesets"> | null> {
-  const view = await observeStandby(instance.observer);
+): Omit<Observation, "rulesets"> | null {
   const flushLsn = standbyFlushLsn(view);
   if (flushLsn === LSN_ZERO) return null;
   return {

@@ -13,15 +13,17 @@ import type { History } from "../../core/wal/history.js";
 import { parseLsn } from "../../core/wal/lsn.js";
 import type { Term } from "../../core/wal/position.js";
 import { errorMessage } from "../../platform/errors.js";
-import { deadlineAfter, withTimeout } from "../../platform/polling.js";
+import { deadlineAfter } from "../../platform/polling.js";
 import { isStopped, type ProcessId } from "../../platform/proc_table.js";
+import { type Shortage, STARVED_MAX_MS, withTimeoutUnlessStarved } from "../../platform/starvation.js";
 import { readControlData } from "../data_directory/control_data.js";
 import { readHistory } from "../data_directory/history_file.js";
 import { watchPreviousWatchdog } from "../fencing_watchdog/pid_file.js";
 import { readRestartRecord } from "../fencing_watchdog/restart_record.js";
 import type { LocalPostgresOptions } from "../local_options.js";
 import { sendersOf, standbyFlushLsn } from "../monitoring/observer.js";
-import { createPostgresControl } from "../replication/local_control.js";
+import { identifySystem } from "../replication/connection.js";
+import { localReplicationTarget } from "../replication/local_control.js";
 import { observeLeader, observeStandby } from "../replication/observe.js";
 import type { Identity } from "../replication/revoke.js";
 import { readRulesets, untilNoOtherWriter } from "../rulesets/ruleset_table.js";
@@ -29,8 +31,11 @@ import { archiveCommandOf } from "../server/archiving.js";
 import { Instance } from "../server/instance.js";
 import { findReattachablePostmaster } from "../server/postmaster_record.js";
 import { conninfoValue } from "../session/conninfo.js";
+import { SIDECAR_ROLE } from "../session/local_connector.js";
+import { loginStarvation } from "../session/login_starvation.js";
 import { oneRow } from "../session/runner.js";
 import { firstHost } from "../session/server_address.js";
+import { PROBE_ROLE } from "../session/startup_probe.js";
 import { FLUSH_LSN, type FlushLsnRow, IN_RECOVERY, type InRecoveryRow } from "../sql/replication.js";
 
 /** A server started by an earlier sidecar of this node. It is left untouched until the core has decided on it. */
@@ -52,8 +57,11 @@ const RESUME_POLL_MS = 10;
 
 type FindOptions = Pick<LocalPostgresOptions, "self" | "start" | "idAt" | "warn">;
 
-/** A server that cannot be inspected within this time is fenced. */
+/** A server that cannot be inspected within this time is fenced, unless it waits for CPU time or memory. */
 const DEADLINE_MS = 5_000;
+const TIMED_OUT = `the server did not respond within ${DEADLINE_MS} ms`;
+/** A recorded primary may be serving clients, so it gets about as long as a login that hangs while commits succeed. */
+const PRIMARY_ATTEMPTS = 3;
 /** How much later than this sidecar the previous watchdog may detect the previous sidecar's death. */
 const RESTART_RECORD_TIMEOUT_MS = 300;
 
@@ -93,13 +101,19 @@ async function describe(postmaster: ProcessId, options: FindOptions): Promise<Fo
  */
 export async function inspectOnceResumed(
   { postmaster, facts }: RecordedInstance,
-  options: FindOptions,
+  options: FindOptions & Pick<LocalPostgresOptions, "report">,
   closing: AbortSignal,
 ): Promise<RunningInstance | string> {
-  for (; !closing.aborted; await delay(RESUME_POLL_MS)) {
+  for (let timeouts = 0; !closing.aborted; await delay(RESUME_POLL_MS)) {
     if (isStopped(postmaster)) continue;
-    const result = await inspectWithTimeout(postmaster, null, options);
+    const result = await inspectWithTimeout(postmaster, null, options, (shortage) =>
+      options.report({ kind: "starved", work: "poll", shortage }),
+    );
     if (typeof result === "string" && isStopped(postmaster)) continue;
+    if (result === TIMED_OUT && ++timeouts < PRIMARY_ATTEMPTS) {
+      options.warn(`could not inspect the running primary, and will try again: ${result}`, result);
+      continue;
+    }
     if (typeof result === "string" || (matchesRecord(result.facts, facts) && !closing.aborted)) return result;
     await result.instance.detach();
     return "the server's timeline, rulesets or settings have changed since the previous sidecar exited";
@@ -123,6 +137,7 @@ function inspectWithTimeout(
   postmaster: ProcessId,
   restartRecord: RestartRecord | null,
   options: FindOptions,
+  onShortage: (shortage: Shortage) => void = () => undefined,
 ): Promise<RunningInstance | string> {
   const { start } = options;
   let timedOut = false;
@@ -136,9 +151,15 @@ function inspectWithTimeout(
       return result;
     },
   );
-  return withTimeout(inspection.catch(errorMessage), DEADLINE_MS, () => {
+  const probe = loginStarvation(postmaster.pid, [SIDECAR_ROLE, start.hba.superuser, PROBE_ROLE]);
+  const starvation = () => {
+    const shortage = probe();
+    if (shortage !== null) onShortage(shortage);
+    return shortage;
+  };
+  return withTimeoutUnlessStarved(inspection.catch(errorMessage), DEADLINE_MS, starvation, () => {
     timedOut = true;
-    return `the server did not respond within ${DEADLINE_MS} ms`;
+    return TIMED_OUT;
   });
 }
 
@@ -148,10 +169,13 @@ async function inspectInstance(
   options: FindOptions,
 ): Promise<RunningInstance | string> {
   const { session, running } = instance;
-  const access = await instance.connector.probe();
+  // The caller limits the whole inspection.
+  const access = await instance.connector.probe(STARVED_MAX_MS);
   if (access.kind === "unknown")
     return `could not determine whether the server accepts client connections: ${access.reason}`;
-  const identity = await createPostgresControl(instance).identify();
+  const identity = await instance.connector.tryLogins(({ role }) =>
+    identifySystem({ ...localReplicationTarget(instance, role), connectTimeoutMs: STARVED_MAX_MS }),
+  );
   const { in_recovery } = await oneRow<InRecoveryRow>(session, IN_RECOVERY);
   if (!in_recovery && access.kind === "open" && !(await hasConfiguredArchiveCommand(instance, options)))
     return "the server is not archiving yet, or uses a different archive_command";

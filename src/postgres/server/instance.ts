@@ -38,6 +38,8 @@ export interface InstanceOptions {
 
 /** How long a shutdown may make no progress. */
 export const STOP_DEADLINE_MS = 10_000;
+/** On a saturated host, a backend needs long to exit. The next sidecar need not wait for that. */
+const BACKEND_EXIT_MS = 500;
 /** After losing a session, wait this long for the postmaster's exit to be reported before reconnecting. */
 const SESSION_GRACE_MS = 50;
 /** A running server that rejects the sidecar for this long is treated as down. */
@@ -140,7 +142,7 @@ export class Instance extends EventEmitter<{ gone: [string]; reachable: [boolean
   /** Closes the sessions and leaves PostgreSQL running for the next sidecar. */
   async detach(): Promise<void> {
     this.closing = true;
-    await this.closeSessions();
+    await withTimeout(this.closeSessions(), BACKEND_EXIT_MS, () => undefined);
   }
 
   /** Why the server is down, or null while it runs. */
@@ -339,6 +341,7 @@ function createConnector({ start, superuser, warn }: InstanceOptions, running: R
     port: start.port,
     major: start.binaries.major,
     superuser,
+    postmaster: process.pid,
     warn,
     withRole,
   });

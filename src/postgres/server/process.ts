@@ -8,6 +8,7 @@ import { postgresEnvironment } from "../../platform/child_environment.js";
 import { atLowPriority } from "../../platform/low_priority.js";
 import type { OsUser } from "../../platform/os_user.js";
 import { chownToUser, spawnIdentity } from "../../platform/os_user.js";
+import { withOrdinaryPriority } from "../../platform/priority.js";
 import { noteProcess, noteProgress } from "../../platform/progress.js";
 import type { Binaries } from "../binaries/binaries.js";
 
@@ -54,7 +55,7 @@ function spawnPrivately(binary: string, options: SpawnPostgresOptions, logFd: nu
   // The child inherits the umask and spawn has no option for it, so change it for this call only.
   const umaskBefore = process.umask(0o077);
   try {
-    return spawn(program, args, {
+    const child = spawn(program, args, {
       ...spawnIdentity(options.user),
       // In its own session, PostgreSQL outlives the sidecar and does not receive Ctrl-C from the terminal.
       detached: true,
@@ -62,6 +63,7 @@ function spawnPrivately(binary: string, options: SpawnPostgresOptions, logFd: nu
       env: postgresEnvironment(process.env),
       stdio: ["ignore", logFd, logFd],
     });
+    return options.lowPriority ? child : withOrdinaryPriority(child);
   } finally {
     process.umask(umaskBefore);
   }

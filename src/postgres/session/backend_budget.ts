@@ -1,6 +1,7 @@
 /** Limits the backends that a sidecar occupies on one server: docs/development/postgres.md#connection-budget */
 
-import { deadlineAfter, pollUntil, withTimeout } from "../../platform/polling.js";
+import { deadlineAfter, pollUntil } from "../../platform/polling.js";
+import { type StarvationProbe, withTimeoutUnlessStarved } from "../../platform/starvation.js";
 
 /**
  * `optional` work can be skipped or retried. `essential` sessions are those that an election, a health probe or a
@@ -26,6 +27,8 @@ export interface Login<T> {
   readonly target: string;
   readonly priority: Priority;
   readonly timeoutMs: number;
+  /** Extends the timeout. */
+  readonly starvation?: StarvationProbe | undefined;
   /** Must have no timeout of its own. After `abandoned` it must not keep the process alive. */
   readonly open: (abandoned: AbortSignal) => Promise<T>;
   readonly close: (opened: T) => unknown;
@@ -57,7 +60,7 @@ export class BackendBudget {
    * a closed socket. So the socket stays open after the timeout, and the login counts until the server responds.
    * @throws the same error as the driver after the timeout.
    */
-  async login<T>({ target, priority, timeoutMs, open, close }: Login<T>): Promise<T> {
+  async login<T>({ target, priority, timeoutMs, starvation, open, close }: Login<T>): Promise<T> {
     const deadline = deadlineAfter(timeoutMs);
     const waiting = () => [...this.abandoned].filter((each) => each.target === target).length;
     if (priority === "optional" && (waiting() > 0 || this.abandoned.size >= ABANDONED_MAX))
@@ -65,7 +68,7 @@ export class BackendBudget {
     if (!(await pollUntil(deadline, POLL_MS, () => waiting() < ABANDONED_MAX))) throw timeoutError();
     const abandon = new AbortController();
     const opening = open(abandon.signal);
-    return withTimeout(opening, Math.max(deadline.remainingMs(), POLL_MS), () => {
+    return withTimeoutUnlessStarved(opening, Math.max(deadline.remainingMs(), POLL_MS), starvation, () => {
       const entry = { target };
       this.abandoned.add(entry);
       abandon.abort();

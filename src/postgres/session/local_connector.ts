@@ -8,11 +8,13 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import { errorMessage, hasCode } from "../../platform/errors.js";
+import type { StarvationProbe } from "../../platform/starvation.js";
 import { BackendBudget, type Priority } from "./backend_budget.js";
 import { terminateIdleSessions } from "./idle_sessions.js";
+import { loginStarvation } from "./login_starvation.js";
 import { ScramRequired } from "./scram_client.js";
 import { Session, type SessionOptions } from "./session.js";
-import { type ProbeResponse, probe } from "./startup_probe.js";
+import { PROBE_ROLE, type ProbeResponse, probe } from "./startup_probe.js";
 
 /** The superuser for the sidecar's sessions. It has no password. */
 export const SIDECAR_ROLE = "quorate_sidecar";
@@ -28,6 +30,8 @@ export interface LoginTarget {
 
 export interface LocalConnectorOptions extends Pick<SessionOptions, "socketDir" | "port" | "major"> {
   readonly superuser: string;
+  /** The PID of the postmaster. With it, a login does not time out while the server waits for CPU time or memory. */
+  readonly postmaster?: number;
   /** The only database to try. */
   readonly onlyDatabase?: string | undefined;
   readonly warn: (text: string, cause: unknown) => void;
@@ -90,10 +94,10 @@ export class LocalConnector {
   /** Opens a session. If all connection slots are in use, the longest-idle client sessions are terminated. */
   async open(overrides: OpenOptions = {}): Promise<Session> {
     const { socketDir, port, major } = this.options;
+    const starvation = overrides.priority === "optional" ? undefined : this.loginStarvation();
+    const server = { socketDir, port, major, budget: this.budget, starvation };
     const open = () =>
-      this.tryLogins(({ role, database }) =>
-        Session.open({ socketDir, port, major, budget: this.budget, superuser: role, database, ...overrides }),
-      );
+      this.tryLogins(({ role, database }) => Session.open({ ...server, superuser: role, database, ...overrides }));
     for (let attempt = 1; ; attempt++) {
       try {
         return await open();
@@ -103,6 +107,13 @@ export class LocalConnector {
         await delay(FREE_SLOT_WAIT_MS);
       }
     }
+  }
+
+  /** A new probe, for one wait. @param established the backends of sessions that have logged in. */
+  loginStarvation(established?: () => readonly number[]): StarvationProbe | undefined {
+    const { postmaster, superuser } = this.options;
+    if (postmaster === undefined) return undefined;
+    return loginStarvation(postmaster, [SIDECAR_ROLE, superuser, PROBE_ROLE], established);
   }
 
   /** Logs in as a non-superuser. SET ROLE would not be enough, since code running in the session can undo it. */
@@ -117,10 +128,10 @@ export class LocalConnector {
    * Probes client access. If all connection slots are in use, the result is inconclusive, so an idle session is
    * terminated first.
    */
-  async probe(): Promise<ProbeResponse> {
+  async probe(timeoutMs = PROBE_TIMEOUT_MS): Promise<ProbeResponse> {
     const { socketDir, port } = this.options;
     for (let attempt = 1; ; attempt++) {
-      const probeResult = await probe({ host: socketDir, port }, PROBE_TIMEOUT_MS);
+      const probeResult = await probe({ host: socketDir, port }, timeoutMs, this.loginStarvation());
       const full = probeResult.kind === "unknown" && probeResult.code === TOO_MANY_CONNECTIONS;
       if (!full || attempt > FREE_SLOT_ATTEMPTS_MAX) return probeResult;
       await this.freeConnectionSlots(attempt);

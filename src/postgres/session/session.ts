@@ -1,6 +1,7 @@
 import { EventEmitter } from "node:events";
 import { Client } from "pg";
 import { errorMessage, hasCode } from "../../platform/errors.js";
+import type { StarvationProbe } from "../../platform/starvation.js";
 import { SETTINGS_LOAD } from "../sql/configuration.js";
 import {
   IN_RECOVERY,
@@ -50,6 +51,8 @@ export interface SessionOptions {
   /** `on` by default. */
   readonly synchronousCommit?: "on" | "local";
   readonly connectTimeoutMs?: number;
+  /** Extends that timeout. */
+  readonly starvation?: StarvationProbe | undefined;
   /** Unlimited by default. */
   readonly lockTimeoutMs?: number;
   /** Unlimited by default. */
@@ -112,6 +115,7 @@ export class Session extends EventEmitter<{ lost: [Error]; denied: [] }> {
         target: database,
         priority: options.priority ?? "essential",
         timeoutMs: options.connectTimeoutMs ?? LOGIN_TIMEOUT_MS,
+        starvation: options.starvation,
         open: (abandoned) => {
           abandoned.addEventListener("abort", () => socketOf(client).unref());
           return client.connect().catch(closeAndThrow);

@@ -2,7 +2,9 @@
  * Sends a startup packet as a client would and reads the first response. A reload of pg_hba.conf reports no result, so
  * this is how the sidecar verifies client access: docs/development/postgres.md#client-access
  */
-import { connect } from "node:net";
+
+import { connect, type Socket } from "node:net";
+import { type StarvationProbe, withTimeoutUnlessStarved } from "../../platform/starvation.js";
 import { socketFile } from "./socket_dir.js";
 
 /** A host that starts with `/` is a socket directory, as in libpq. */
@@ -37,27 +39,32 @@ const AUTHENTICATION_SASL = 10;
 const RESPONSE_BYTES_MAX = 16_384;
 
 /** Never rejects. Failures yield `unknown`. */
-export async function probe(target: ProbeTarget, timeoutMs: number): Promise<ProbeResponse> {
-  const response = await exchange(target, startupPacket(), timeoutMs);
-  if (response.kind !== "unknown" || response.code !== TOO_MANY_CONNECTIONS) return response;
-  // The same hba lines apply to a logical replication connection, but `max_connections` does not.
-  return exchange(target, startupPacket("replication\0database\0"), timeoutMs);
-}
-
-function exchange(target: ProbeTarget, packet: Buffer, timeoutMs: number): Promise<ProbeResponse> {
-  return new Promise((done) => {
+export async function probe(
+  target: ProbeTarget,
+  timeoutMs: number,
+  starvation?: StarvationProbe,
+): Promise<ProbeResponse> {
+  const attempt = async (packet: Buffer) => {
     const socket = target.host.startsWith("/")
       ? connect({ path: socketFile(target.host, target.port) })
       : connect({ host: target.host, port: target.port });
-    const deadline = setTimeout(
-      () => finish({ kind: "unknown", reason: `no response within ${timeoutMs} ms`, timedOut: true }),
-      timeoutMs,
+    const timedOut = (): ProbeResponse => ({
+      kind: "unknown",
+      reason: `no response within ${timeoutMs} ms`,
+      timedOut: true,
+    });
+    return withTimeoutUnlessStarved(exchange(socket, packet), timeoutMs, starvation, timedOut).finally(() =>
+      socket.destroy(),
     );
-    const finish = (response: ProbeResponse): void => {
-      clearTimeout(deadline);
-      socket.destroy();
-      done(response);
-    };
+  };
+  const response = await attempt(startupPacket());
+  if (response.kind !== "unknown" || response.code !== TOO_MANY_CONNECTIONS) return response;
+  // The same hba lines apply to a logical replication connection, but `max_connections` does not.
+  return attempt(startupPacket("replication\0database\0"));
+}
+
+function exchange(socket: Socket, packet: Buffer): Promise<ProbeResponse> {
+  return new Promise((finish) => {
     let received = Buffer.alloc(0);
     socket.on("connect", () => socket.write(packet));
     socket.on("data", (chunk) => {

@@ -12,6 +12,7 @@ import { isCommitting } from "../../core/view/advance.js";
 import { refusesConnections } from "../../core/view/health.js";
 import { knownLeader } from "../../core/view/leaders.js";
 import { isSwitchingOver, maySuspend } from "../../core/view/leadership.js";
+import { isStarved } from "../../core/view/overload.js";
 import type { History } from "../../core/wal/history.js";
 import type { Snapshot } from "../../json_output/status_snapshot.js";
 
@@ -88,7 +89,9 @@ export function buildView(state: State, { nowMs, observedAgoMs }: ViewTime, clus
       alive:
         postgres.process === "running" &&
         postgres.sql === "accepted" &&
-        (observedAgoMs <= observedMaxMs(state) || isCommitting(state, nowMs - observedAgoMs)) &&
+        (observedAgoMs <= observedMaxMs(state) ||
+          isCommitting(state, nowMs - observedAgoMs) ||
+          isStarved(state, "poll", nowMs - observedAgoMs)) &&
         !refusesConnections(state),
       // During a switchover, report client access as closed before PostgreSQL confirms it.
       clientAccessOpen: postgres.clientAccess === "open" && !isSwitchingOver(state),

@@ -31,6 +31,12 @@ export class LatencyMonitor {
     private readonly report: (problems: readonly Problem[]) => void,
   ) {}
 
+  /** Null unless the problem is reported. */
+  get recommendedDetectMs(): number | null {
+    if (this.delays.length < DELAYS_MIN) return null;
+    return 1000 * Math.ceil((Math.max(...this.delays.map(({ ms }) => ms)) * DETECT_DIVISOR) / 1000);
+  }
+
   record(what: DelayKind, ms: number, nowMs: number): void {
     const recent = this.delays.filter(({ atMs }) => nowMs - atMs < WINDOW_MS);
     const isLate = ms >= this.detectMs / DETECT_DIVISOR;
@@ -44,15 +50,12 @@ export class LatencyMonitor {
 function slowHostProblem(detectMs: number, delays: readonly Delay[]): Problem {
   const worst = delays.reduce((a, b) => (b.ms > a.ms ? b : a));
   const seconds = (ms: number) => `${Math.max(0.1, Math.ceil(ms / 100) / 10)} s`;
-  const suggestedSeconds = Math.ceil((worst.ms * DETECT_DIVISOR) / 1000);
   return {
     code: "slow_for_detect",
     text:
       `host is too slow for a failure detection timeout of ${seconds(detectMs)}: ${worst.what} took ` +
       `${seconds(worst.ms)}`,
-    next:
-      `provide a faster disk or more CPU time, or set timings.detect to ${suggestedSeconds}s on all nodes, to avoid ` +
-      "unnecessary failovers",
+    next: "provide a faster disk or more CPU time, or raise timings.detect, to avoid unnecessary failovers",
   };
 }
 

@@ -1,5 +1,7 @@
+import { execFileSync } from "node:child_process";
 import { accessSync, constants, existsSync, mkdirSync, readFileSync, rmdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { identify } from "../../../src/platform/proc_table.js";
 
 const V2_CONTROLLERS = "/sys/fs/cgroup/cgroup.subtree_control";
 const IS_V2 = existsSync(V2_CONTROLLERS);
@@ -56,5 +58,20 @@ function moveToRootGroup(pid: string): void {
   } catch (error) {
     // The process has exited in the meantime.
     if ((error as NodeJS.ErrnoException).code !== "ESRCH") throw error;
+  }
+}
+
+/** Restricts a process and its future children to these CPUs. */
+export function pinToCpu(pid: number, cpus: string): void {
+  unlessExited(pid, () =>
+    execFileSync("taskset", ["--all-tasks", "--cpu-list", "--pid", cpus, `${pid}`], { stdio: "pipe" }),
+  );
+}
+
+export function unlessExited(pid: number, action: () => unknown): void {
+  try {
+    action();
+  } catch (error) {
+    if (identify(pid) !== null) throw error;
   }
 }

@@ -9,6 +9,7 @@ import { isRunning } from "../../../platform/proc_table.js";
 import type { Instructions } from "../instructions.js";
 import type { Log } from "./log.js";
 import type { Responder } from "./responder.js";
+import { Successor } from "./successor.js";
 
 const CHECK_INTERVAL_MS = 250;
 /** systemd removes the unit's directory for a moment at each restart. */
@@ -20,6 +21,7 @@ export class Lifetime {
   private unitSeenMs: number;
   private watchdogSeenMs: number;
   private watcher: FSWatcher | null = null;
+  private readonly successor: Successor;
 
   constructor(
     private readonly last: Instructions,
@@ -28,6 +30,7 @@ export class Lifetime {
     log: Log,
   ) {
     this.unitSeenMs = this.watchdogSeenMs = nowMs();
+    this.successor = new Successor(last.node.sidecarArguments, nowMs());
     const onError = (error: unknown) => log("warn", `could not check for the next sidecar: ${errorMessage(error)}`);
     const markerChecks = new Periodic(() => this.checkMarker(), { intervalMs: 2 * CHECK_INTERVAL_MS, onError }).start();
     new Periodic(() => this.checkProcesses(), { intervalMs: CHECK_INTERVAL_MS, keepAlive: true }).start();
@@ -45,7 +48,7 @@ export class Lifetime {
   /** No proof may reach beyond this time. */
   get endsAtMs(): number {
     const { onExit, node } = this.last;
-    const plannedMs = typeof onExit === "number" ? onExit : null;
+    const plannedMs = typeof onExit === "number" ? Math.max(onExit, this.successor.untilMs) : null;
     if (node.owner != null && !isRunning(node.owner)) return plannedMs ?? 0;
     if (node.unitDirectory === null) return plannedMs ?? Number.POSITIVE_INFINITY;
     return this.nowMs() < this.unitSeenMs + UNIT_GONE_MS ? Number.POSITIVE_INFINITY : (plannedMs ?? 0);
@@ -73,6 +76,7 @@ export class Lifetime {
     const nowMs = this.nowMs();
     if (node.unitDirectory !== null && existsSync(node.unitDirectory)) this.unitSeenMs = nowMs;
     if (watchdog !== null && isRunning(watchdog)) this.watchdogSeenMs = nowMs;
+    if (typeof onExit === "number" && node.unitDirectory === null) this.successor.check(nowMs);
     const isReplaced = !this.responder.hasSocket && nowMs > this.watchdogSeenMs + HANDOVER_MS;
     if (onExit === "stop" || server === null || !isRunning(server.postmaster) || isReplaced) process.exit(0);
   }

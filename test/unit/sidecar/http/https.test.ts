@@ -58,6 +58,7 @@ async function respond(https: Https) {
     replicationUser: "",
     portMarker,
     unitDirectory: null,
+    sidecarArguments: "run",
   };
   const postmaster = identify(process.pid) ?? expect.unreachable();
   const checks = { isPrimary: true, passing: ["/primary", "/readiness?lag=1"], member, https };

@@ -15,9 +15,10 @@ test("reports the host as too slow for timings.detect after three delays, until 
     {
       code: "slow_for_detect",
       text: expect.stringMatching(/writing the state file.*2\.1 s/),
-      next: expect.stringMatching(/timings\.detect.*\b9s/),
+      next: expect.stringMatching(/timings\.detect/),
     },
   ]);
+  expect(monitor.recommendedDetectMs).toBe(9000);
   monitor.record("writing the state file", 2, 601_500);
-  expect(problems).toEqual([]);
+  expect([problems, monitor.recommendedDetectMs]).toEqual([[], null]);
 });

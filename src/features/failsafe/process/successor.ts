@@ -1,0 +1,38 @@
+/** Watches one sidecar exit and the next one start, which can take long on a saturated host. */
+import { identify, isRunning, listStartedSince, readScheduling, title } from "../../../platform/proc_table.js";
+import { STARVED_MAX_MS } from "../../../platform/starvation.js";
+
+/** A start that has neither run nor waited for a CPU or a disk for this long has stopped. */
+const IDLE_MS = 3_000;
+/** This process may learn of the sidecar's exit after the next one has been started. */
+const EXIT_NOTICED_MS = 2_000;
+
+/** As `TimeoutStopSec` of the systemd unit. */
+const EXIT_MAX_MS = 30_000;
+
+/** Null if the sidecar had exited before this process was loaded. */
+const SIDECAR = title(process.ppid)?.includes(" run ") === true ? identify(process.ppid) : null;
+
+export class Successor {
+  private cpuMs = new Map<number, number>();
+  /** PostgreSQL may run until this time, because a start has advanced. */
+  untilMs = 0;
+
+  constructor(
+    private readonly sidecarArguments: string,
+    private readonly exitedMs: number,
+  ) {}
+
+  check(nowMs: number): void {
+    if (nowMs > this.exitedMs + STARVED_MAX_MS) return;
+    if (nowMs < this.exitedMs + EXIT_MAX_MS && SIDECAR !== null && isRunning(SIDECAR)) this.untilMs = nowMs + IDLE_MS;
+    const before = this.cpuMs;
+    this.cpuMs = new Map();
+    for (const pid of listStartedSince(this.exitedMs - EXIT_NOTICED_MS)) {
+      const now = title(pid)?.endsWith(` ${this.sidecarArguments}`) ? readScheduling(pid) : null;
+      if (now === null) continue;
+      this.cpuMs.set(pid, now.cpuMs);
+      if (now.state === "R" || now.state === "D" || now.cpuMs !== before.get(pid)) this.untilMs = nowMs + IDLE_MS;
+    }
+  }
+}

@@ -1,0 +1,33 @@
+/** Finds out whether a login to the local server waits for CPU time or memory. */
+import { listChildren, title } from "../../platform/proc_table.js";
+import { StarvationMeter, type StarvationProbe, shortageOf } from "../../platform/starvation.js";
+
+/** A postmaster accepts a connection and forks in about a millisecond. */
+const POSTMASTER_COMPUTES_MAX_MS = 20;
+
+/**
+ * A login waits for the postmaster, and then for a backend whose PID the client learns only at the end. Any backend that
+ * has no title yet, or that of a local session of these roles, may be that one. A hung postmaster outweighs them all.
+ * @param established the backends of sessions that are known to have logged in.
+ */
+export function loginStarvation(
+  postmaster: number,
+  roles: readonly string[],
+  established: () => readonly number[] = () => [],
+): StarvationProbe {
+  const [parent, backends] = [new StarvationMeter(POSTMASTER_COMPUTES_MAX_MS), new StarvationMeter()];
+  let known = new Set<number>();
+  const mayBeOwn = (pid: number) => {
+    const text = title(pid) ?? "";
+    if (!text.startsWith("postgres: ")) return true;
+    return text.includes("[local]") && roles.some((role) => text.includes(` ${role} `));
+  };
+  return () => {
+    const children = listChildren(postmaster).map(({ pid }) => pid);
+    const hasForked = children.some((pid) => !known.has(pid));
+    known = new Set(children);
+    const first = parent.sample([postmaster], hasForked);
+    const others = backends.sample(children.filter((pid) => !established().includes(pid) && mayBeOwn(pid)));
+    return first.includes("hung") ? null : shortageOf([...first, ...others]);
+  };
+}
