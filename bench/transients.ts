@@ -1,6 +1,8 @@
 import { existsSync } from "node:fs";
+import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { findBinary } from "../src/local_cluster/pgbouncer.js";
+import { canLimitCpu } from "../test/cluster/harness/cpu_quota.js";
 import { type Bench, describeMachine, runBench } from "./bench.js";
 import { loadBuild } from "./build.js";
 import { choicesFlag, flag, integerFlag, UsageError } from "./options.js";
@@ -33,6 +35,9 @@ async function measure(bench: Bench) {
     throw new UsageError("--topology needs --systems quorate.");
   if (systems.includes("patroni") && steps.some(({ event }) => event === "switchover"))
     throw new UsageError("--events switchover needs --systems quorate.");
+  const isOverload = steps.some(({ event }) => EVENTS[event].overload !== undefined);
+  if (isOverload && ((settings.parallel && systems.length > 1) || !canLimitCpu() || availableParallelism() < 2))
+    throw new UsageError("the events busy-* need --parallel off, two cores and the cgroup controller cpu.");
   requireBinaries(bench, systems, settings.virtual_ip);
   const patroni = systems.includes("patroni") ? await patroniVersion() : null;
   const series: Series[] = [];
@@ -92,7 +97,7 @@ function requireBinaries({ binaries }: Bench, systems: readonly SystemName[], vi
 await runBench(
   {
     systems: SELECTABLE.join(","),
-    events: EVENT_NAMES.filter((event) => EVENTS[event].seconds.length > 0).join(","),
+    events: EVENT_NAMES.filter((event) => EVENTS[event].seconds.length > 0 && !EVENTS[event].overload).join(","),
     rounds: "1",
     rate: "20",
     seed: "1",

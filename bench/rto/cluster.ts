@@ -39,6 +39,7 @@ const LOG_LINES = 20;
 export const SETTINGS = {
   ...LOW_MEMORY_SETTINGS,
   shared_buffers: "128MB",
+  max_connections: "200",
   max_wal_size: "64GB",
   checkpoint_timeout: "60min",
   // No segment is recycled in a new cluster. Filling each with zeros first would double the disk writes.

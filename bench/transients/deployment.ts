@@ -14,6 +14,7 @@ import { firstRow, type NamespaceCluster, type Node, type Topology } from "../rt
 import { SUBNET } from "../rto/network.js";
 import { initializePgbench } from "../rto/pgbench.js";
 import { Freezer } from "./freezer.js";
+import { HostCpus } from "./host_cpus.js";
 import type { Path } from "./report.js";
 import type { Setup, System } from "./systems.js";
 
@@ -49,6 +50,7 @@ const addressOf = ({ host, pgPort }: Node): Address => ({ host: host.address, po
 /** One system with its proxies and tables, which lasts for many rounds. */
 export class Deployment {
   readonly freezer = new Freezer();
+  readonly cpus = new HostCpus();
   readonly down = new Set<Node>();
   readonly services: Services;
   readonly #proxies = new Map<Path, string>();
@@ -130,6 +132,7 @@ export class Deployment {
     await this.services.kill();
     for (const node of this.cluster.nodes) await this.#kill(node);
     await this.freezer.remove();
+    this.cpus.release();
     await this.cluster.destroy(logDir);
   }
 

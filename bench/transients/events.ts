@@ -6,7 +6,39 @@ export interface Event {
   readonly seconds: readonly number[];
   /** False if the event needs a sidecar or a failover. */
   readonly onPlain: boolean;
+  readonly overload?: Overload;
 }
+
+export interface Overload {
+  /** On each saturated host. */
+  readonly sessions: (typeof SESSIONS)[number];
+  /** `restart` and `kill` saturate the primary, and end its sidecar meanwhile. */
+  readonly on: keyof typeof OVERLOADS;
+}
+
+export const OVERLOAD_S = 15;
+const SESSIONS = [10, 25, 50, 150] as const;
+const OVERLOADS = {
+  primary: "on the primary",
+  restart: "and a planned restart of the leader's sidecar",
+  kill: "and a kill of the leader's sidecar",
+  standbys: "on each standby",
+};
+
+const OVERLOAD_EVENTS = Object.fromEntries(
+  SESSIONS.flatMap((sessions) =>
+    Object.entries(OVERLOADS).map(([on, text]): [string, Event] => {
+      const onPlain = on === "primary" || on === "standbys";
+      const overload = { sessions, on: on as Overload["on"] };
+      return [
+        `busy-${sessions}-${on}`,
+        { title: `${sessions} busy sessions ${text}`, seconds: [OVERLOAD_S], onPlain, overload },
+      ];
+    }),
+  ),
+) as Record<OverloadName, Event>;
+
+export type OverloadName = `busy-${Overload["sessions"]}-${Overload["on"]}`;
 
 const UP_TO_5 = [5, 1, 2, 5, 3];
 /** Longer than Quorate's default failure detection timeout, and shorter than Patroni's. */
@@ -14,8 +46,7 @@ const BEYOND_DETECT = [2, 5, 3];
 /** The longest random delay before an event, so that it does not always hit the same phase of the timers. */
 const PHASE_MS = 500;
 
-/** The values of `--events`. */
-export const EVENTS = {
+const FAULT_EVENTS = {
   outage: { title: "all hosts lose each other, up to 5 s", seconds: UP_TO_5, onPlain: true },
   "standbys-paused": { title: "all standbys pause, up to 5 s", seconds: UP_TO_5, onPlain: true },
   repeated: { title: "three outages, up to 5 s", seconds: UP_TO_5, onPlain: true },
@@ -37,7 +68,17 @@ export const EVENTS = {
   switchover: { title: "switchover", seconds: [], onPlain: false },
 } satisfies Record<string, Event>;
 
-export type EventName = keyof typeof EVENTS;
+export type FaultName = keyof typeof FAULT_EVENTS;
+export type EventName = FaultName | OverloadName;
+/** The values of `--events`. */
+export const EVENTS: Readonly<Record<EventName, Event>> = { ...FAULT_EVENTS, ...OVERLOAD_EVENTS };
+
+/** The event that plain PostgreSQL runs for comparison. */
+export function baselineOf(event: EventName): EventName {
+  const { overload, onPlain } = EVENTS[event];
+  return overload === undefined || onPlain ? event : `busy-${overload.sessions}-primary`;
+}
+
 export const EVENT_NAMES = Object.keys(EVENTS) as EventName[];
 
 export interface Step {

@@ -2,15 +2,21 @@ import { readEntry, sendSignal } from "../../src/local_cluster/proc_files.js";
 import type { Node } from "../rto/cluster.js";
 import { SUBNET } from "../rto/network.js";
 import type { Deployment, Roles } from "./deployment.js";
-import type { EventName } from "./events.js";
+import { EVENTS, type EventName, type FaultName } from "./events.js";
+import { overload } from "./overload.js";
 
 export interface Fault {
   begin(): unknown;
   end(): unknown;
 }
 
+export function prepareFault(event: EventName, deployment: Deployment, roles: Roles): Fault | Promise<Fault> {
+  const load = EVENTS[event].overload;
+  return load === undefined ? FAULTS[event as FaultName](deployment, roles) : overload(deployment, roles, load);
+}
+
 /** Each function only prepares its fault. */
-export const FAULTS: Readonly<Record<EventName, (deployment: Deployment, roles: Roles) => Fault | Promise<Fault>>> = {
+export const FAULTS: Readonly<Record<FaultName, (deployment: Deployment, roles: Roles) => Fault | Promise<Fault>>> = {
   outage,
   repeated: outage,
   "standby-down": outage,

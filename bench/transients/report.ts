@@ -1,6 +1,6 @@
 import { formatUsage, type ProcessUsage } from "../process_usage.js";
 import { quantile } from "../statistics.js";
-import { EVENT_NAMES, EVENTS, type Step } from "./events.js";
+import { baselineOf, EVENT_NAMES, EVENTS, type Step } from "./events.js";
 import type { SystemName } from "./systems.js";
 
 const WRITE_PATHS = ["direct", "haproxy", "pooler", "virtual-ip"] as const;
@@ -71,7 +71,8 @@ export function describeRound({ system, event, round, outcome, failure }: Round)
 export function excessOverPlain(rounds: readonly Round[], all: readonly Round[]): readonly number[] {
   return rounds.flatMap((round) => {
     const plain = all.filter(
-      ({ system, event, seconds }) => system === "plain" && event === round.event && seconds === round.seconds,
+      ({ system, event, seconds }) =>
+        system === "plain" && event === baselineOf(round.event) && seconds === round.seconds,
     );
     const baseline = quantile(valuesOf(plain, longestWait), 0.5);
     return baseline === null || round.system === "plain"

@@ -6,7 +6,7 @@ import { startPgbench } from "../rto/pgbench.js";
 import { Clients, COMMIT_LIMIT_MS } from "./clients.js";
 import type { Deployment, Roles } from "./deployment.js";
 import type { Step } from "./events.js";
-import { FAULTS, type Fault } from "./faults.js";
+import { type Fault, prepareFault } from "./faults.js";
 import type { Outcome } from "./report.js";
 
 /** Sessions are observed at least this long after an event, because a failure detector or a proxy may react late. */
@@ -25,11 +25,11 @@ export async function measureRound(
 ): Promise<{ outcome: Outcome; after: Roles }> {
   const { cluster } = deployment;
   const { bench } = cluster;
-  const fault = await FAULTS[step.event](deployment, before);
+  const fault = await prepareFault(step.event, deployment, before);
   const clients = new Clients(bench);
   const pgbench = startPgbench(bench, before.primary, rate);
   try {
-    await connectClients(clients, deployment, before);
+    await connectClients(clients, deployment, before, step);
     await pause(step.phase_ms, bench.signal);
     ensure(pgbench.problem() === null, `${pgbench.problem()}`);
 
@@ -78,11 +78,13 @@ async function failsafeUsage({ cluster }: Deployment, { primary }: Roles, { seco
   return pids.length === 0 ? undefined : processUsage(pids, seconds - 2 * USAGE_MARGIN_S, cluster.bench.signal);
 }
 
-async function connectClients(clients: Clients, deployment: Deployment, roles: Roles): Promise<void> {
+async function connectClients(clients: Clients, deployment: Deployment, roles: Roles, { event }: Step): Promise<void> {
   const uris = deployment.primaryUris(roles);
   for (const [path, uri] of uris) clients.addWriter(path, uri);
   await clients.committing();
-  for (const [path, uri] of uris) await clients.hold(path, "transaction", uri, "begin; insert into written values (0)");
+  // A switchover waits for the transactions of a pooler.
+  for (const [path, uri] of uris.filter(([each]) => each !== "pooler" || event !== "switchover"))
+    await clients.hold(path, "transaction", uri, "begin; insert into written values (0)");
   // Without a snapshot, so that no recovery conflict ends the session.
   for (const node of roles.standbys) await clients.hold("standby", node.id, deployment.standbyUri(node), "begin");
 }
