@@ -12,6 +12,7 @@ const DECODER = "src/core/hints.ts";
 const MAY_DECODE = [
   "src/features/backup/decide/problems.ts",
   "src/features/backup/service/test_schedule.ts",
+  "src/features/regions/decide/unread_sources.ts",
   "src/features/upgrade/command/backups.ts",
 ];
 
