@@ -26,7 +26,9 @@ export class ServerGuard {
     const { config, node, environment, clock, log } = context;
     const { dataDir, stateDir, user } = environment;
     const watchdog = await FencingWatchdog.prepare({
-      ...{ dataDir, stateDir, user },
+      dataDir,
+      stateDir,
+      user,
       nowMs: () => clock.nowMs(),
       warn: (text, err) => log.logger.warn({ err }, text),
       suspendLimitMs: coreTimings(config.timings.detect_ms, node.timings.suspend_limit_ms).suspendLimitMs,

@@ -52,13 +52,16 @@ export class FailsafeService {
     const { config, node, environment, duties } = context;
     const { port, superuser, replication } = node.postgres;
     const facts = {
-      ...{ cluster: config.cluster, id: node.id, port, major: environment.programs.binaries.major },
-      ...{
-        superuser: superuser.user,
-        replicationUser: replication.user,
-        sidecarArguments: process.argv.slice(2).join(" "),
-      },
-      ...{ portMarker: portMarkerPath(node), unitDirectory: unitDirectory(process.env), owner: ownerOf(process.env) },
+      cluster: config.cluster,
+      id: node.id,
+      port,
+      major: environment.programs.binaries.major,
+      superuser: superuser.user,
+      replicationUser: replication.user,
+      sidecarArguments: process.argv.slice(2).join(" "),
+      portMarker: portMarkerPath(node),
+      unitDirectory: unitDirectory(process.env),
+      owner: ownerOf(process.env),
     };
     const idle = { server: null, watchdog: null, plan: null, isPrimary: false, untilMs: 0, checks: null };
     this.last = { node: facts, ...idle, onExit: "crash" };

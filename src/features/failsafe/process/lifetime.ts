@@ -5,7 +5,7 @@ import { basename, dirname } from "node:path";
 import { errorMessage } from "../../../platform/errors.js";
 import { exists } from "../../../platform/exists.js";
 import { Periodic } from "../../../platform/periodic.js";
-import { isRunning } from "../../../platform/proc_table.js";
+import { isRunning, listStartedSince, title } from "../../../platform/proc_table.js";
 import type { Instructions } from "../instructions.js";
 import type { Log } from "./log.js";
 import type { Responder } from "./responder.js";
@@ -16,12 +16,15 @@ const CHECK_INTERVAL_MS = 250;
 const UNIT_GONE_MS = 3_000;
 /** The time that the next sidecar's failsafe process gets to start. */
 const HANDOVER_MS = 3_000;
+/** The next sidecars may crash before they have such a process, or be too old for one. */
+const HANDOVER_MAX_MS = 60_000;
 
 export class Lifetime {
   private unitSeenMs: number;
   private watchdogSeenMs: number;
   private watcher: FSWatcher | null = null;
   private readonly successor: Successor;
+  private readonly startedMs: number;
 
   constructor(
     private readonly last: Instructions,
@@ -30,6 +33,7 @@ export class Lifetime {
     log: Log,
   ) {
     this.unitSeenMs = this.watchdogSeenMs = nowMs();
+    this.startedMs = nowMs() - process.uptime() * 1000;
     this.successor = new Successor(last.node.sidecarArguments, nowMs());
     const onError = (error: unknown) => log("warn", `could not check for the next sidecar: ${errorMessage(error)}`);
     const markerChecks = new Periodic(() => this.checkMarker(), { intervalMs: 2 * CHECK_INTERVAL_MS, onError }).start();
@@ -71,13 +75,23 @@ export class Lifetime {
     this.watcher?.close();
   }
 
+  /** A process that cannot prove the lease exits with its sidecar, so one that has lasted can take over. */
+  private hasHandedOver(nowMs: number): boolean {
+    const unguardedMs = nowMs - this.watchdogSeenMs;
+    if (unguardedMs <= HANDOVER_MS) return false;
+    const own = ` quorate-failsafe ${process.argv.at(-1)}`;
+    const recent = listStartedSince(nowMs - HANDOVER_MS);
+    const isNext = (pid: number) => pid !== process.pid && !recent.includes(pid) && title(pid)?.endsWith(own) === true;
+    return unguardedMs > HANDOVER_MAX_MS || listStartedSince(this.startedMs).some(isNext);
+  }
+
   private checkProcesses(): void {
     const { node, server, watchdog, onExit } = this.last;
     const nowMs = this.nowMs();
     if (node.unitDirectory !== null && existsSync(node.unitDirectory)) this.unitSeenMs = nowMs;
     if (watchdog !== null && isRunning(watchdog)) this.watchdogSeenMs = nowMs;
     if (typeof onExit === "number" && node.unitDirectory === null) this.successor.check(nowMs);
-    const isReplaced = !this.responder.hasSocket && nowMs > this.watchdogSeenMs + HANDOVER_MS;
+    const isReplaced = !this.responder.hasSocket && this.hasHandedOver(nowMs);
     if (onExit === "stop" || server === null || !isRunning(server.postmaster) || isReplaced) process.exit(0);
   }
 }

@@ -56,7 +56,11 @@ export class Responder {
     if (open === null) return;
     let address: AddressInfo | string | null = null;
     const server = new HttpServer({
-      ...{ host: "", port: 0, open, https, scheduler },
+      host: "",
+      port: 0,
+      open,
+      https,
+      scheduler,
       handleRequest: (request) => this.respond(request, address),
       log: { warn: (message) => log("warn", message), info: (message) => log("info", message) },
     });
