@@ -18,6 +18,7 @@ async function unsupervisedUnderLoad(cluster: TestCluster) {
   return begun;
 }
 
+// Follows admin_client/analysis/unsupervised.ts: failover
 async function failOverOnRequest(cluster: TestCluster) {
   const begun = await unsupervisedUnderLoad(cluster);
   expect(await quorate(["failover", "--yes", "-c", cluster.home.config])).toMatchObject({ code: 0 });

@@ -1,4 +1,3 @@
-// Follows features/regions/service/last_copy/disks.ts: install
 import { existsSync } from "node:fs";
 import { mkdir, rename, rm, symlink } from "node:fs/promises";
 import { join } from "node:path";
