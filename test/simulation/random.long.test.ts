@@ -1,4 +1,3 @@
-import { drawConfig, TRANSIENT_FAULTS, UNSUPERVISED_FAULTS } from "./schedule/config.js";
 import { availableParallelism } from "node:os";
 import { expect, test } from "vitest";
 import { byDepth } from "../support/depth.js";
@@ -6,6 +5,7 @@ import { REQUIRED_STATES, unreachedStates } from "./checks/coverage.js";
 import { modelForTests } from "./refinement/test_model.js";
 import { verdictCounts } from "./refinement/verdict.js";
 import { runPool } from "./running/pool.js";
+import { drawConfig, TRANSIENT_FAULTS, UNSUPERVISED_FAULTS } from "./schedule/config.js";
 
 const model = await modelForTests();
 

@@ -193,7 +193,11 @@ async function examine({ binDir, source, user, major: requiredMajor }: ExamineOp
 /** Runs the binary to get its version. @throws if it cannot be run or is not PostgreSQL. */
 export async function versionOf(binary: string, user?: OsUser): Promise<Pick<Binaries, "version" | "major">> {
   // Root must not run a binary that the PostgreSQL user could have replaced.
-  const stdout = await programOutput(binary, ["--version"], { user, timeoutMs: VERSION_TIMEOUT_MS, keepsPriority: true });
+  const stdout = await programOutput(binary, ["--version"], {
+    user,
+    timeoutMs: VERSION_TIMEOUT_MS,
+    keepsPriority: true,
+  });
   const version = /\(PostgreSQL\) (\d+(?:\.\d+)?)/.exec(stdout)?.[1];
   if (version === undefined) throw new Error(`unexpected version output ${JSON.stringify(stdout.trim())}`);
   return { version, major: Number.parseInt(version, 10) };

@@ -10,7 +10,9 @@ const TIMEOUT_MS = 10_000;
 
 /** @throws if the installation has no pg_config, like the one from npm. */
 export async function pgConfig({ binDir }: Binaries, option: string): Promise<string> {
-  return (await programOutput(join(binDir, "pg_config"), [option], { env: {}, timeoutMs: TIMEOUT_MS, keepsPriority: true })).trim();
+  return (
+    await programOutput(join(binDir, "pg_config"), [option], { env: {}, timeoutMs: TIMEOUT_MS, keepsPriority: true })
+  ).trim();
 }
 
 /** Where the module for these binaries belongs, whether or not it is installed. */
