@@ -3,6 +3,7 @@
  * from a git URL. It is plain JavaScript because it must also run after `npm ci --omit=dev`, which omits the compiler.
  */
 import { spawnSync } from "node:child_process";
+import { createHash } from "node:crypto";
 import {
   chmodSync,
   copyFileSync,
@@ -16,6 +17,7 @@ import {
   rmSync,
   writeFileSync,
 } from "node:fs";
+import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
@@ -27,7 +29,8 @@ const LOCAL_MODULES = join(ROOT, "node_modules");
 const ENTRIES = {
   main: "main.ts",
   no_debugger: "no_debugger.ts",
-  raise_priority: "raise_priority.ts",
+  start: "start.ts",
+  fill_compile_cache: "fill_compile_cache.ts",
   base_backup_child: "postgres/clone/base_backup_child.ts",
   prewarm_child: "features/prewarm/prewarm_child.ts",
   watchdog: "postgres/fencing_watchdog/watchdog.sh",
@@ -69,6 +72,45 @@ async function compile(modules) {
 }
 
 /**
+ * An `import` of a built-in module evaluates all its exports, and `node:http` then loads an HTTP client. This plugin
+ * evaluates only those that are used.
+ */
+const requiredBuiltins = {
+  name: "required-builtins",
+  setup({ onResolve, onLoad }) {
+    onResolve({ filter: /^node:/ }, ({ path, kind }) =>
+      kind === "import-statement" ? { path, namespace: "builtin" } : undefined,
+    );
+    onLoad({ filter: /./, namespace: "builtin" }, ({ path }) => {
+      const names = Object.keys(createRequire(import.meta.url)(path));
+      const exports = names.map((name) => `export const ${name} = /* @__PURE__ */ (() => $module.${name})();`);
+      return { contents: `const $module = require("${path}"); export default $module; ${exports.join("")}` };
+    });
+  },
+};
+
+/** Bundles the command into one function for src/compile_cache.ts, because V8 exposes its cache only for scripts. */
+async function bundleProgram(build, common, outdir) {
+  const contents = `if (isWarmUp) await import("./warm_up.ts");
+    else await import("./no_debugger.ts"), await import("./raise_priority.ts"), await import("./main.ts");`;
+  const { outputFiles } = await build({
+    ...common,
+    stdin: { contents, resolveDir: join(ROOT, "src") },
+    define: { ...common.define, "import.meta.url": "moduleUrl" },
+    supported: { "dynamic-import": false },
+    format: "esm",
+    minifyWhitespace: true,
+    lineLimit: 200,
+    write: false,
+  });
+  // The bundler leaves such characters in regular expressions. One of them would double the size of the source in memory.
+  const ascii = outputFiles[0].text.replace(/[\u0100-\uffff]/g, (c) => `\\u${c.charCodeAt(0).toString(16).padStart(4, "0")}`);
+  const program = `(async function (require, moduleUrl, isWarmUp) { "use strict";\n${ascii}})\n`;
+  writeFileSync(join(outdir, "program.js"), program);
+  return createHash("sha256").update(program).digest("hex").slice(0, 16);
+}
+
+/**
  * Bundles the modules, including dependencies, into a few files: loading hundreds of them took longer than most commands.
  * No module is duplicated, so module state is shared. All files are in one directory, so relative paths work from any of them.
  */
@@ -88,13 +130,16 @@ async function bundle(modules, outdir = DIST) {
       Response: "undefined",
       BUILT_FROM: JSON.stringify(JSON.stringify(sourceCommit(ROOT, process.env))),
     },
+    plugins: [requiredBuiltins],
     logLevel: "warning",
   };
   // The sidecar passes this script to Node.js as its input, so it can import no other file.
   const failsafe = { entryPoints: ["src/features/failsafe/failsafe_child.ts"], outfile: join(outdir, "failsafe.cjs") };
   await build({ ...common, ...failsafe, format: "cjs", minifyWhitespace: true });
+  const programHash = await bundleProgram(build, common, outdir);
   return build({
     ...common,
+    define: { ...common.define, PROGRAM_HASH: JSON.stringify(programHash) },
     entryPoints: Object.entries(ENTRIES).map(([out, path]) => ({ out, in: join("src", path) })),
     outdir,
     loader: { ".sh": "copy" },
@@ -155,6 +200,7 @@ if (process.argv[2] === "--bundle") {
   const hasTools = ["typescript", "esbuild"].every((name) => existsSync(join(LOCAL_MODULES, name)));
   if (hasTools) await compile(LOCAL_MODULES);
   else await compileWithTemporaryTools();
+  run(process.execPath, [join(DIST, "fill_compile_cache.js")]);
   writeManPage();
   if (isGlobalFromGit) replaceLinkToClone();
 }

@@ -3,9 +3,7 @@ import { fileURLToPath } from "node:url";
 
 /** The CLI entry point. Prints a hint instead of a stack trace if the checkout is not built or dependencies are missing. */
 try {
-  await import("../dist/no_debugger.js");
-  await import("../dist/raise_priority.js");
-  await import("../dist/main.js");
+  await import("../dist/start.js");
 } catch (error) {
   if (error?.code !== "ERR_MODULE_NOT_FOUND") throw error;
   const rootDir = fileURLToPath(new URL("..", import.meta.url));

@@ -19,10 +19,7 @@ export function buildApplication(dir: string): Application {
   writeFile(join(dir, "package.json"), `${JSON.stringify({ name: "quorate", version: VERSION, type: "module" })}\n`);
   // Without the interpreter line, which would run the node in PATH.
   writeFile(join(dir, "dist/main.js"), readText(dir, "dist/main.js").replace(/^#!.*\n/, ""));
-  writeFile(
-    join(dir, "bin/quorate.js"),
-    'await import("../dist/no_debugger.js");\nawait import("../dist/raise_priority.js");\nawait import("../dist/main.js");\n',
-  );
+  writeFile(join(dir, "bin/quorate.js"), 'await import("../dist/start.js");\n');
   for (const name of ["Makefile", "quorate_commit_guard.c"])
     writeFile(join(dir, "commit_guard", name), readText(ROOT, "commit_guard", name));
   // The launcher starts this name, so hints in messages call the command `quorate`.

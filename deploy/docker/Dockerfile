@@ -47,6 +47,7 @@ RUN install -d -o postgres -g 0 -m 775 /var/lib/quorate /var/lib/postgresql /var
  && for name in quorate psql pgbouncer; do ln -s ../lib/quorate-launcher "/usr/local/bin/$name"; done
 COPY deploy/docker/launcher.sh /usr/local/lib/quorate-launcher
 COPY --from=package /program/lib /usr/local/lib
+RUN node /usr/local/lib/node_modules/quorate/dist/fill_compile_cache.js
 ENV QUORATE_IMAGE_POSTGRES=${POSTGRES} QUORATE_FORWARD_POSTGRES_LOG=on
 # Numeric, so that Kubernetes can verify runAsNonRoot.
 USER 999

@@ -27,6 +27,8 @@ activate_version() {
   new=$(mktemp -d "$lib/versions/@VERSION@.XXXXXX")
   cp -al "$lib/package/." "$new"
   chmod 755 "$new"
+  "$new/runtime/bin/node" "$new/dist/fill_compile_cache.js" ||
+    echo "warning: could not fill the compile cache. Quorate works without it, but starts more slowly." >&2
   # After a power loss, the link must not point to an incomplete directory.
   find "$new" "$lib/versions" -type d -exec sync {} +
   ln -sfn "versions/${new##*/}" "$lib/current.new"

@@ -4,7 +4,7 @@
  */
 import { getPriority, setPriority } from "node:os";
 import { hasCpuCgroup, usesAutogroups } from "./cgroup.js";
-import { HAS_PROC, listDescendants, listThreads } from "./proc_table.js";
+import { HAS_PROC, listNewDescendants, listThreads } from "./proc_table.js";
 
 const RAISED = -20;
 const NOT_PERMITTED_OR_GONE = ["EACCES", "EPERM", "ESRCH"];
@@ -42,7 +42,7 @@ export function withOrdinaryPriority<Child extends { readonly pid?: number | und
   const [{ pid }, nice] = [child, childNice];
   if (pid === undefined || nice === null) return child;
   renice(pid, nice);
-  for (const thread of [pid, ...listDescendants([pid])].flatMap(listThreads)) renice(thread, nice);
+  for (const thread of [pid, ...listNewDescendants(pid)].flatMap(listThreads)) renice(thread, nice);
   return child;
 }
 

@@ -168,8 +168,21 @@ export function listStartedSince(sinceMs: number): number[] {
 
 /** Lists the children of these processes, their children, and so on. */
 export function listDescendants(roots: readonly number[]): number[] {
+  return HAS_PROC ? descendantsAmong(pids(), roots) : [];
+}
+
+/** Like `listDescendants` for a process that has just been started, which needs no scan of the older ones. */
+export function listNewDescendants(root: number): number[] {
   if (!HAS_PROC) return [];
-  const all = pids().map((pid) => ({ pid, parent: readStat(pid)?.parent }));
+  const last = Number(readFileSync(`${PROC}/loadavg`, "latin1").split(" ").at(-1));
+  if (last === root) return [];
+  // Process IDs wrap around, and some container runtimes report a constant.
+  const all = pids();
+  return descendantsAmong(last > root ? all.filter((pid) => pid > root) : all, [root]);
+}
+
+function descendantsAmong(candidates: readonly number[], roots: readonly number[]): number[] {
+  const all = candidates.map((pid) => ({ pid, parent: readStat(pid)?.parent }));
   const found = new Set(roots);
   for (const each of found) for (const { pid, parent } of all) if (parent === each) found.add(pid);
   return [...found].filter((pid) => !roots.includes(pid));

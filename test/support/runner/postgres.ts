@@ -6,6 +6,8 @@ import type { TestProject } from "vitest/node";
 
 export function setup({ config }: TestProject): void {
   if (isBuildStale(config.root)) execFileSync(process.execPath, ["build.js"], { cwd: config.root, stdio: "inherit" });
+  // The build may have used another version of Node.js.
+  execFileSync(process.execPath, ["dist/fill_compile_cache.js"], { cwd: config.root, stdio: "inherit" });
 }
 
 function isBuildStale(root: string): boolean {
