@@ -104,7 +104,10 @@ async function bundleProgram(build, common, outdir) {
     write: false,
   });
   // The bundler leaves such characters in regular expressions. One of them would double the size of the source in memory.
-  const ascii = outputFiles[0].text.replace(/[\u0100-\uffff]/g, (c) => `\\u${c.charCodeAt(0).toString(16).padStart(4, "0")}`);
+  const ascii = outputFiles[0].text.replace(
+    /[\u0100-\uffff]/g,
+    (c) => `\\u${c.charCodeAt(0).toString(16).padStart(4, "0")}`,
+  );
   const program = `(async function (require, moduleUrl, isWarmUp) { "use strict";\n${ascii}})\n`;
   writeFileSync(join(outdir, "program.js"), program);
   return createHash("sha256").update(program).digest("hex").slice(0, 16);

@@ -3,8 +3,8 @@ import ts from "typescript";
 import { findDynamicKeyReads } from "./dynamic_keys.js";
 
 /**
- * `npm run check:types`: lists the type errors, and the reads by dynamic key in src that bypass `lookUp`, and exits with 1 if
- * there are any. Both need the types of every expression, so they share one program.
+ * `npm run check:lookups`: lists the reads by dynamic key in src that bypass `lookUp`, and exits with 1 if there are any. It
+ * needs the compiler API of TypeScript 6.
  */
 const root = fileURLToPath(new URL("../../", import.meta.url));
 const configHost = { ...ts.sys, onUnRecoverableConfigFileDiagnostic: () => undefined };
@@ -13,14 +13,12 @@ if (config === undefined) throw new Error("could not read tsconfig.json");
 const host = ts.createCompilerHost(config.options);
 // As in tsc.
 host.jsDocParsingMode = ts.JSDocParsingMode.ParseForTypeErrors;
-const program = ts.createProgram(config.fileNames, config.options, host, undefined, config.errors);
+const sources = config.fileNames.filter((file) => file.startsWith(`${root}src/`));
+const program = ts.createProgram(sources, config.options, host);
 
-const errors = ts.getPreEmitDiagnostics(program);
-process.stderr.write(ts.formatDiagnostics(errors, host));
 const violations = findDynamicKeyReads(program, root);
 if (violations.length > 0) {
   const hint = "An external key may be `constructor`. Use lookUp(record, name) from src/core/lookup.ts.";
   process.stderr.write(`${violations.join("\n")}\n${hint}\n`);
-}
-if (errors.length + violations.length > 0) process.exitCode = 1;
-else process.stdout.write(`no type errors or unchecked dynamic key lookups in ${config.fileNames.length} files\n`);
+  process.exitCode = 1;
+} else process.stdout.write(`no unchecked dynamic key lookups in ${sources.length} files\n`);
