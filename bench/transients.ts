@@ -2,14 +2,15 @@ import { existsSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { findBinary } from "../src/local_cluster/pgbouncer.js";
-import { canLimitCpu } from "../test/cluster/harness/cpu_quota.js";
+import { CpuQuota, canLimitCpu } from "../test/cluster/harness/cpu_quota.js";
 import { type Bench, describeMachine, runBench } from "./bench.js";
 import { loadBuild } from "./build.js";
 import { choicesFlag, flag, integerFlag, UsageError } from "./options.js";
 import { missingBinaries, patroniVersion } from "./patroni.js";
 import { TOPOLOGIES } from "./rto/cluster.js";
 import { createBridge } from "./rto/network.js";
-import { EVENT_NAMES, EVENTS, planSteps, type Step } from "./transients/events.js";
+import { EVENT_NAMES, EVENTS, type EventName, planSteps, type Step } from "./transients/events.js";
+import { canLimitMemory } from "./transients/memory_pressure.js";
 import { type Round, renderRounds } from "./transients/report.js";
 import { Series } from "./transients/series.js";
 import { SYSTEMS, type SystemName } from "./transients/systems.js";
@@ -17,6 +18,10 @@ import { SYSTEMS, type SystemName } from "./transients/systems.js";
 /** Measures whether the primary and its sessions survive short disturbances, and what lasting faults cost in return. */
 
 const SELECTABLE: readonly SystemName[] = ["quorate", "plain", "patroni"];
+
+function isShortFault(event: EventName): boolean {
+  return EVENTS[event].seconds.length > 0 && EVENTS[event].overload === undefined && event !== "memory";
+}
 
 async function measure(bench: Bench) {
   const { flags } = bench;
@@ -38,6 +43,9 @@ async function measure(bench: Bench) {
   const isOverload = steps.some(({ event }) => EVENTS[event].overload !== undefined);
   if (isOverload && ((settings.parallel && systems.length > 1) || !canLimitCpu() || availableParallelism() < 2))
     throw new UsageError("the events busy-* need --parallel off, two cores and the cgroup controller cpu.");
+  if (steps.some(({ event }) => event === "memory") && ((settings.parallel && systems.length > 1) || !canLimitMemory()))
+    throw new UsageError("the event memory needs --parallel off, and the controllers memory and blkio of cgroup v1.");
+  if (isOverload) joinCpuCgroup();
   requireBinaries(bench, systems, settings.virtual_ip);
   const patroni = systems.includes("patroni") ? await patroniVersion() : null;
   const series: Series[] = [];
@@ -57,6 +65,13 @@ async function measure(bench: Bench) {
   if (rounds.some(({ outcome }) => outcome === undefined || outcome.lost > 0)) process.exitCode = 1;
   const machine = describeMachine(bench.binaries);
   return { schema: "quorate.bench/1", bench: "transients", machine, patroni, settings, rounds };
+}
+
+/** A sidecar checks at its start whether priorities have an effect, which is before its host gets a cgroup of its own. */
+function joinCpuCgroup(): void {
+  const group = new CpuQuota("bench", availableParallelism());
+  group.add(process.pid);
+  process.once("exit", () => group.release());
 }
 
 function stepsFor(system: SystemName, steps: readonly Step[]): readonly Step[] {
@@ -97,7 +112,7 @@ function requireBinaries({ binaries }: Bench, systems: readonly SystemName[], vi
 await runBench(
   {
     systems: SELECTABLE.join(","),
-    events: EVENT_NAMES.filter((event) => EVENTS[event].seconds.length > 0 && !EVENTS[event].overload).join(","),
+    events: EVENT_NAMES.filter(isShortFault).join(","),
     rounds: "1",
     rate: "20",
     seed: "1",

@@ -15,6 +15,7 @@ import { SUBNET } from "../rto/network.js";
 import { initializePgbench } from "../rto/pgbench.js";
 import { Freezer } from "./freezer.js";
 import { HostCpus } from "./host_cpus.js";
+import { MemoryPressure } from "./memory_pressure.js";
 import type { Path } from "./report.js";
 import type { Setup, System } from "./systems.js";
 
@@ -51,6 +52,7 @@ const addressOf = ({ host, pgPort }: Node): Address => ({ host: host.address, po
 export class Deployment {
   readonly freezer = new Freezer();
   readonly cpus = new HostCpus();
+  readonly memory = new MemoryPressure();
   readonly down = new Set<Node>();
   readonly services: Services;
   readonly #proxies = new Map<Path, string>();
@@ -58,7 +60,7 @@ export class Deployment {
 
   constructor(
     readonly cluster: NamespaceCluster,
-    private readonly build: Build,
+    readonly build: Build,
   ) {
     this.services = new Services(cluster.home);
   }
@@ -133,6 +135,7 @@ export class Deployment {
     for (const node of this.cluster.nodes) await this.#kill(node);
     await this.freezer.remove();
     this.cpus.release();
+    this.memory.release();
     await this.cluster.destroy(logDir);
   }
 

@@ -62,6 +62,7 @@ const FAULT_EVENTS = {
   "grpc-blocked": { title: "sidecars' port blocked on all hosts, 60 s", seconds: [60], onPlain: false },
   "primary-cut-long": { title: "primary's host cut off, 2 to 5 s", seconds: BEYOND_DETECT, onPlain: true },
   "primary-paused-long": { title: "primary's host paused, 2 to 5 s", seconds: BEYOND_DETECT, onPlain: true },
+  memory: { title: "little memory for file pages on the primary, 30 s", seconds: [30], onPlain: true },
   crash: { title: "host crash", seconds: [], onPlain: false },
   partition: { title: "primary's host cut off, lasting", seconds: [], onPlain: false },
   isolation: { title: "leader cut off from its peers only, lasting", seconds: [], onPlain: false },

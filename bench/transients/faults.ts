@@ -35,6 +35,7 @@ export const FAULTS: Readonly<Record<FaultName, (deployment: Deployment, roles: 
     begin: () => Promise.all(nodes.map(({ host }) => host.blockPorts(system.sidecar?.ports ?? []))),
     end: () => Promise.all(nodes.map(({ host }) => host.unblock())),
   }),
+  memory: (deployment, roles) => deployment.memory.prepare(deployment, roles),
   switchover: ({ system }, { primary }) => ({ begin: () => system.switchOver?.(primary), end: () => undefined }),
   crash: (deployment, { primary }) => ({ begin: () => deployment.crash(primary), end: () => deployment.bootCrashed() }),
   partition: (_, { primary }) => dropPackets([primary], [SUBNET]),
