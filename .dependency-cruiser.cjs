@@ -294,7 +294,7 @@ const MAY_SPAWN = [
   // Processes that must outlive their parent.
   "postgres/private_server/launch|features/failsafe/service/child|features/pooler/service/guard",
   // Processes that exchange messages with their parent.
-  "platform/root_shell|postgres/clone/base_backup",
+  "platform/(root_shell|server_priority)|postgres/clone/base_backup",
   // The daemons of local clusters.
   "local_cluster/(pgbouncer|sidecars|testing/(pooler|pooler_main|supervisor))",
 ];

@@ -186,6 +186,15 @@ function writeManPage() {
   writeFileSync(join(DIST, "quorate.1"), stdout);
 }
 
+/** Optional: a sidecar without this addon runs, and reports that its memory is not locked. */
+function compileMemoryLock() {
+  if (process.platform !== "linux") return;
+  const args = ["-O2", "-shared", "-fPIC", "-o", "memory_lock.node", "memory_lock.c"];
+  const { status, error, stderr } = spawnSync("cc", args, { cwd: join(ROOT, "memory_lock"), encoding: "utf8" });
+  if (status !== 0 && error?.code !== "ENOENT")
+    process.stderr.write(`warning: could not compile memory_lock.c:\n${stderr}`);
+}
+
 const isGlobalFromGit = process.env.npm_config_global === "true" && ROOT.includes(join("_cacache", "tmp", "git-clone"));
 // Both npm processes run this script. The one that prepares the clone runs first and sets this variable.
 const runsAgainLater = isGlobalFromGit && process.env._PACOTE_NO_PREPARE_ !== undefined;
@@ -203,6 +212,7 @@ if (process.argv[2] === "--bundle") {
   const hasTools = ["typescript", "esbuild"].every((name) => existsSync(join(LOCAL_MODULES, name)));
   if (hasTools) await compile(LOCAL_MODULES);
   else await compileWithTemporaryTools();
+  compileMemoryLock();
   run(process.execPath, [join(DIST, "fill_compile_cache.js")]);
   writeManPage();
   if (isGlobalFromGit) replaceLinkToClone();

@@ -1,6 +1,11 @@
-/** Compiles the commit guard for each major version of PostgreSQL: docs/development/releasing.md#the-commit-guard */
+/**
+ * Compiles the commit guard for each major version of PostgreSQL (docs/development/releasing.md#the-commit-guard), and the
+ * addon that locks memory.
+ */
+
 import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { MEMORY_LOCK_ADDON } from "../src/platform/memory_lock.js";
 import { MODULE_NAME, prebuiltName } from "../src/postgres/commit_guard/location.js";
 import { VERSIONS } from "../src/postgres/versions.js";
 import { readElf } from "./elf.js";
@@ -21,6 +26,15 @@ export interface Modules {
   readonly omissions: readonly string[];
 }
 
+function compilerFor(arch: Architecture): string {
+  return process.arch === ARCHITECTURES[arch].node ? "gcc" : `${ARCHITECTURES[arch].rpm}-linux-gnu-gcc`;
+}
+
+function requireGlibc(path: string, glibc: string): void {
+  const { glibcMinor } = readElf(path);
+  if (glibcMinor > Number(glibc.split(".")[1])) throw new BuildError(`the module needs glibc 2.${glibcMinor}`);
+}
+
 export class ModuleBuilder {
   /** Without a network, only the first download waits for its timeout. */
   private downloadError: BuildError | null = null;
@@ -33,8 +47,7 @@ export class ModuleBuilder {
   /** @param glibc the oldest version that the package supports. */
   build(arch: Architecture, glibc: string, majors = VERSIONS.map(({ major }) => major)): Modules {
     const files = new Map<string, string>();
-    const isNative = process.arch === ARCHITECTURES[arch].node;
-    const compiler = isNative ? "gcc" : `${ARCHITECTURES[arch].rpm}-linux-gnu-gcc`;
+    const compiler = compilerFor(arch);
     if (!isInstalled(compiler))
       return { files, omissions: [`no commit guard for ${arch}: could not find ${compiler} in PATH`] };
     const omissions: string[] = [];
@@ -44,8 +57,7 @@ export class ModuleBuilder {
         const headers = this.findHeaders(major);
         if (headers === null) continue;
         this.compile(compiler, headers, path);
-        const { glibcMinor } = readElf(path);
-        if (glibcMinor > Number(glibc.split(".")[1])) throw new BuildError(`the module needs glibc 2.${glibcMinor}`);
+        requireGlibc(path, glibc);
         files.set(prebuiltName(major), path);
       } catch (error) {
         if (!(error instanceof BuildError)) throw error;
@@ -53,6 +65,18 @@ export class ModuleBuilder {
       }
     }
     return { files, omissions };
+  }
+
+  addMemoryLock({ files, omissions }: Modules, arch: Architecture, glibc: string): Modules {
+    const compiler = compilerFor(arch);
+    if (!isInstalled(compiler))
+      return { files, omissions: [...omissions, `no memory lock for ${arch}: could not find ${compiler} in PATH`] };
+    const path = join(this.work, arch, MEMORY_LOCK_ADDON);
+    mkdirSync(dirname(path), { recursive: true });
+    // With _GNU_SOURCE, sscanf would need glibc 2.38.
+    run(compiler, ["-O2", "-Wall", "-fPIC", ...LINKER_FLAGS, "-o", path, "memory_lock/memory_lock.c"]);
+    requireGlibc(path, glibc);
+    return { files: new Map([...files, [MEMORY_LOCK_ADDON, path]]), omissions };
   }
 
   /** PGXS is of no use here: it needs a complete installation, and selects the compiler of its architecture. */

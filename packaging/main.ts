@@ -96,7 +96,7 @@ runMain(() => {
     const date = sourceDate();
     const builder = new ModuleBuilder(join(work, "modules"));
     for (const { arch, runtime } of targets) {
-      const modules = builder.build(arch, runtime.glibc);
+      const modules = builder.addMemoryLock(builder.build(arch, runtime.glibc), arch, runtime.glibc);
       if (options.requireCommitGuard && modules.omissions.length > 0)
         throw new BuildError(modules.omissions.join("\n"));
       for (const omission of modules.omissions) process.stderr.write(`warning: ${omission}\n`);

@@ -10,6 +10,11 @@ export const hostShape = z.looseObject({
    * - `none`: the sidecar lacks the privilege, or a CPU cgroup.
    */
   cpu_protection: z.string(),
+  /** Whether walsenders, the walreceiver and the sidecar's sessions have a higher priority than other backends. */
+  replication_raised: z.boolean(),
+  /** Whether the sidecar's program code is locked in memory, and why not. */
+  memory_locked: z.boolean(),
+  memory_lock_error: z.string().nullable(),
   /** Negative if the OOM killer avoids the sidecar. Null if unknown. */
   oom_score_adj: z.number().nullable(),
   /** The failure detection timeout that recent delays call for. Null if the configured one is sufficient. */

@@ -35,6 +35,7 @@ import { HttpListener } from "../../sidecar/http/listener.js";
 import { CoreAccess } from "../../sidecar/node/core_access.js";
 import { checkDataDirLocation } from "../../sidecar/node/data_dir_checks.js";
 import { logStart, type NodeEnvironment, openEnvironment } from "../../sidecar/node/environment.js";
+import { lockSidecarCode } from "../../sidecar/node/host_status.js";
 import { HttpsCertificate } from "../../sidecar/node/https_certificate.js";
 import { JobRegistry } from "../../sidecar/node/jobs.js";
 import { timedPorts } from "../../sidecar/node/latency_monitor.js";
@@ -72,6 +73,7 @@ export async function prepareSidecar(
   options: SidecarOptions,
 ): Promise<() => Promise<Sidecar>> {
   setProcessName("quorate");
+  lockSidecarCode();
   await checkDataDirLocation(node);
   const privileged = await dropPrivileges(config, node, options.record);
   let available = privileged;

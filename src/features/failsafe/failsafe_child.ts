@@ -1,5 +1,7 @@
 /** The entry point of the failsafe process. */
+
 import { logSignalAsJson } from "../../no_debugger.js";
+import { lockProgramCode } from "../../platform/memory_lock.js";
 import { setProcessName } from "../../platform/process_name.js";
 import type { Instructions, Report } from "./instructions.js";
 import { Failsafe } from "./process/failsafe.js";
@@ -14,6 +16,8 @@ function report(message: Report): void {
 }
 
 process.once("message", (first: Instructions) => {
+  // For the time without a sidecar. The sidecar's status shows why this would fail.
+  if (first.node.memoryLock !== undefined) lockProgramCode(first.node.memoryLock);
   const failsafe = new Failsafe(first, report);
   process.on("message", (changes: Partial<Instructions>, socket) =>
     failsafe.receive(changes, socket as SocketHandle | undefined),

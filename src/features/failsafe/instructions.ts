@@ -16,6 +16,8 @@ export interface NodeFacts {
   readonly unitDirectory: string | null;
   /** The sidecar's command line after the script, by which the next one is recognized. */
   readonly sidecarArguments: string;
+  /** The addon that locks program code in memory. */
+  readonly memoryLock?: string;
   /** The demo or test run that started the sidecar. Once both have exited, nothing else would stop PostgreSQL. */
   readonly owner?: ProcessId | null;
 }
@@ -57,9 +59,10 @@ export interface Instructions {
  * - `proof`: the file has a new one.
  * - `needs_socket`: the process accepts HTTP connections, and needs another copy of the socket before it can stop.
  * - `has_socket`: it has received the socket.
+ * - A number: the process ID of its new backend.
  * - An object: whether it could keep the current plan.
  */
-export type Report = "proof" | "needs_socket" | "has_socket" | { readonly error: string | null };
+export type Report = "proof" | "needs_socket" | "has_socket" | number | { readonly error: string | null };
 
 /** A single node's commits wait for this long, and for a login, when its sidecar stalls. */
 const SELF_ACK_SILENCE_MS = 150;

@@ -9,8 +9,10 @@ import type { Duty } from "../../platform/duties.js";
 import { errorMessage } from "../../platform/errors.js";
 import { Periodic } from "../../platform/periodic.js";
 import { deadlineAfter, pollUntil } from "../../platform/polling.js";
+import { raiseServerProcess } from "../../platform/server_priority.js";
 import { unitDirectory } from "../../platform/systemd/stop.js";
 import type { FencingWatchdog } from "../../postgres/fencing_watchdog/fencing_watchdog.js";
+import { MEMORY_LOCK_PATH } from "../../sidecar/node/host_status.js";
 import { portMarkerPath } from "../../sidecar/node/http_port.js";
 import type { DataNodeContext } from "../../sidecar/node/service.js";
 import { type Checks, type Instructions, type Report, type Server, silenceMs } from "./instructions.js";
@@ -61,6 +63,7 @@ export class FailsafeService {
       sidecarArguments: process.argv.slice(2).join(" "),
       portMarker: portMarkerPath(node),
       unitDirectory: unitDirectory(process.env),
+      memoryLock: MEMORY_LOCK_PATH,
       owner: ownerOf(process.env),
     };
     const idle = { server: null, watchdog: null, plan: null, isPrimary: false, untilMs: 0, checks: null };
@@ -176,6 +179,7 @@ export class FailsafeService {
   private onReport(report: Report): void {
     const { loop } = this.context.core;
     if (typeof report === "object") this.error = report.error;
+    else if (typeof report === "number") raiseServerProcess(report);
     else if (report === "has_socket") this.hasSocket = true;
     else if (this.isStopped) return;
     else if (report === "proof") loop.deliver({ kind: "tick" });

@@ -210,13 +210,14 @@ export class Observer {
     const view = await observeLeader(instance.observer);
     this.onLeaderView(instance, view);
     const observation = leaderObservation(instance, view);
-    this.starvation.replication = observation.senders.map(({ pid }) => pid);
+    const walsenders = observation.senders.map(({ pid }) => pid);
+    this.starvation.observed(instance.observer.backendPid, walsenders);
     return observation;
   }
 
   private async pollStandby(instance: Instance): Promise<Observation | null> {
     const poll = observeStandby(instance.observer).then((view) => {
-      this.starvation.replication = view.walreceiver === null ? [] : [view.walreceiver.pid];
+      this.starvation.observed(instance.observer.backendPid, view.walreceiver === null ? [] : [view.walreceiver.pid]);
       return standbyObservation(instance, view, this.streamingCheck);
     });
     const observation = await (this.standbyPolls?.watch(instance, poll) ?? poll);

@@ -1,6 +1,8 @@
-/** Reports the processes that an observation or replication needs if they wait for CPU time or memory. */
+/** Raises the priority of the processes that polls and replication need, and reports if they are starved nevertheless. */
+
 import type { StarvationReport } from "../../core/messages/probes.js";
 import { Periodic } from "../../platform/periodic.js";
+import { raiseServerProcess } from "../../platform/server_priority.js";
 import { SAMPLE_INTERVAL_MS, starvationOf } from "../../platform/starvation.js";
 
 /** Has its own timer, because polls are slow exactly when this matters. */
@@ -8,7 +10,8 @@ export class StarvationWatch {
   /** The backend of a poll that is late. */
   poll: readonly number[] = [];
   /** The members' walsenders or the walreceiver, as last observed. */
-  replication: readonly number[] = [];
+  private replication: readonly number[] = [];
+  private raised: readonly number[] = [];
   private readonly probes = { poll: starvationOf(() => this.poll), replication: starvationOf(() => this.replication) };
   private readonly samples = new Periodic(() => this.sample(), { intervalMs: SAMPLE_INTERVAL_MS });
 
@@ -16,6 +19,13 @@ export class StarvationWatch {
 
   start(): void {
     this.samples.start();
+  }
+
+  /** Called after each poll. */
+  observed(pollBackend: number, replication: readonly number[]): void {
+    const needed = [pollBackend, ...replication];
+    for (const pid of needed) if (!this.raised.includes(pid)) raiseServerProcess(pid);
+    [this.replication, this.raised] = [replication, needed];
   }
 
   stop(): void {

@@ -1,15 +1,30 @@
 import { existsSync, readFileSync } from "node:fs";
+import { fileURLToPath } from "node:url";
+import { lockProgramCode, MEMORY_LOCK_ADDON } from "../../platform/memory_lock.js";
 import { cpuProtection } from "../../platform/priority.js";
+import { canRaiseServerProcesses } from "../../platform/server_priority.js";
 import { LatencyMonitor } from "./latency_monitor.js";
 import type { NodeContext, Service } from "./service.js";
 
 const OOM_SCORE_ADJ = "/proc/self/oom_score_adj";
+
+/** All built modules are directly in dist. */
+export const MEMORY_LOCK_PATH = fileURLToPath(new URL(`../${MEMORY_LOCK_ADDON}`, import.meta.url));
+
+let memoryLockError: string | null = "not attempted";
+
+/** Must be called before root privileges are dropped. */
+export function lockSidecarCode(): void {
+  memoryLockError = lockProgramCode(MEMORY_LOCK_PATH);
+}
 
 /** Reports how this sidecar is protected from the load on its host, and the delays that it has had nevertheless. */
 export class HostStatus implements Service {
   readonly latency: LatencyMonitor;
   private readonly protection = {
     cpu_protection: cpuProtection(),
+    memory_locked: memoryLockError === null,
+    memory_lock_error: memoryLockError,
     oom_score_adj: existsSync(OOM_SCORE_ADJ) ? Number(readFileSync(OOM_SCORE_ADJ, "utf8")) : null,
   };
 
@@ -20,6 +35,7 @@ export class HostStatus implements Service {
 
   status() {
     const { recommendedDetectMs: recommended_detect_ms } = this.latency;
-    return { host: { node: this.context.node.id, ...this.protection, recommended_detect_ms } };
+    const current = { replication_raised: canRaiseServerProcesses(), recommended_detect_ms };
+    return { host: { node: this.context.node.id, ...this.protection, ...current } };
   }
 }

@@ -59,8 +59,15 @@ test("the sidecar has priority, and keeps its term through a restart and a crash
   expect(niceOf([cluster.sidecarOf(leader), watchdog, ...cluster.failsafesOf(leader)])).toEqual([-20]);
   expect(niceOf(cluster.postgresOf(leader).slice(0, 3))).toEqual([0]);
   expect((await statusOf(cluster)).hosts).toMatchObject(
-    cluster.ids.map((node) => ({ node, cpu_protection: "raised" })),
+    cluster.ids.map((node) => ({ node, cpu_protection: "raised", replication_raised: true, memory_locked: true })),
   );
+  const titled = (id: string, name: string) =>
+    cluster.postgresOf(id).filter(({ args }) => args.join(" ").includes(name));
+  const replication = [
+    ...titled(leader, "walsender"),
+    ...cluster.others(leader).flatMap((id) => titled(id, "walreceiver")),
+  ];
+  expect(niceOf(replication)).toEqual([-10]);
 
   const endLoad = await saturate(cluster, leader);
   for (const end of [() => cluster.stopSidecar(leader), () => cluster.killSidecar(leader)]) {

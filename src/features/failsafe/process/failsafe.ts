@@ -46,6 +46,7 @@ export class Failsafe {
   private attemptedMs = Number.NEGATIVE_INFINITY;
   private provenUntilMs = 0;
   private loggedMs = Number.NEGATIVE_INFINITY;
+  private backendPid: number | undefined;
   private error: string | null | undefined;
 
   constructor(
@@ -183,6 +184,9 @@ export class Failsafe {
     if (!isAcknowledging) this.selfAck?.abort();
     if (this.isSilent) return;
     await this.track(async () => this.last.plan?.role === "primary" && connection?.open());
+    const backendPid = connection?.session?.backendPid;
+    if (backendPid !== undefined && backendPid !== this.backendPid) this.report(backendPid);
+    this.backendPid = backendPid;
   }
 
   private async track(work: () => Promise<unknown>): Promise<void> {

@@ -9,6 +9,7 @@ import { type FileHandle, open } from "node:fs/promises";
 import type { ClusterConfig, NodeConfig } from "../../../config/cluster_config.js";
 import { findInaccessibleDirectory, type OsUser } from "../../../platform/os_user.js";
 import { findUnsafeComponent, isProtectedFrom } from "../../../platform/path_safety.js";
+import { startPriorityHelper } from "../../../platform/server_priority.js";
 import { shellQuote } from "../../../platform/shell_quote.js";
 import { asUser, switchUserPermanently } from "../../../platform/switch_user.js";
 import type { TlsFiles } from "../../../platform/tls/files.js";
@@ -67,6 +68,7 @@ export async function dropPrivileges(
   if ((node.http.port ?? FIRST_UNPRIVILEGED_PORT) < FIRST_UNPRIVILEGED_PORT)
     await reclaimHttpPort(node, httpHost(node), (run) => asUser(user, run));
   const ports = await openPorts(node, httpHost(node));
+  if (!node.witness) startPriorityHelper(user);
   switchUserPermanently(user);
   return { programs, tlsFiles, record, openPorts: ports };
 }

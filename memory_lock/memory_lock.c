@@ -1,0 +1,50 @@
+/*
+ * A Node.js addon that keeps the program code of its process in memory: docs/development/detection.md#overload. Loading it
+ * is its whole interface. It locks everything or nothing, so VmLck in /proc/self/status shows the result.
+ *
+ * mlockall() is of no use: V8 reserves gigabytes of address space, and could not release locked pages of its heap.
+ */
+#include <fcntl.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/mman.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+/* MLOCK_ONFAULT. A process uses less than half of the Node.js binary. */
+#define ONLY_USED_PAGES 1
+
+static bool lock_mapped_files(void) {
+  FILE *maps = fopen("/proc/self/maps", "re");
+  if (maps == NULL) return false;
+  bool locked = true;
+  char *line = NULL, access[5];
+  size_t size = 0;
+  unsigned long start, end, inode;
+  while (locked && getline(&line, &size, maps) > 0) {
+    if (sscanf(line, "%lx-%lx %4s %*s %*s %lu", &start, &end, access, &inode) != 4) locked = false;
+    else if (inode != 0 && access[0] == 'r' && access[1] == '-')
+      locked = syscall(SYS_mlock2, start, end - start, ONLY_USED_PAGES) == 0;
+  }
+  free(line);
+  fclose(maps);
+  return locked;
+}
+
+/* A page that one process has locked stays in memory for all, so this protects the fencing watchdog. */
+static bool lock_bash(void) {
+  int file = open("/bin/bash", O_RDONLY | O_CLOEXEC);
+  if (file < 0) return true;
+  off_t size = lseek(file, 0, SEEK_END);
+  void *pages = size > 0 ? mmap(NULL, size, PROT_READ, MAP_PRIVATE, file, 0) : MAP_FAILED;
+  close(file);
+  return pages != MAP_FAILED && mlock(pages, size) == 0;
+}
+
+/* The entry point of Node-API. Both parameters are opaque pointers, so this needs no header. */
+void *napi_register_module_v1(void *env, void *exports) {
+  (void)env;
+  if (!lock_mapped_files() || !lock_bash()) munlockall();
+  return exports;
+}

@@ -1,0 +1,41 @@
+/**
+ * Raises the priority of the server processes that commits and the lease depend on: docs/development/detection.md#overload.
+ * The sidecar loses that privilege with root, so a helper keeps it. `LimitNICE` would give it to all of PostgreSQL.
+ */
+import { spawn } from "node:child_process";
+import type { Socket } from "node:net";
+import { childEnvironment } from "./child_environment.js";
+import { cpuProtection } from "./priority.js";
+
+/** Ten times the share of an ordinary backend. */
+const NICE = "-10";
+const ONLY_SYS_NICE = ["--clear-groups", "--inh-caps=+sys_nice", "--ambient-caps=+sys_nice", "--no-new-privs"];
+
+/** The helper's input, one process ID per line. The helper exits at its end. */
+let requests: Socket | null = null;
+
+/** Must be called as root. Without `setpriv` or the capability, `canRaiseServerProcesses` becomes false. */
+export function startPriorityHelper({ uid, gid }: { readonly uid: number; readonly gid: number }): void {
+  if (cpuProtection() !== "raised") return;
+  const renice = ["xargs", "--no-run-if-empty", "--max-args=1", "renice", NICE, "-p"];
+  const helper = spawn("setpriv", [`--reuid=${uid}`, `--regid=${gid}`, ...ONLY_SYS_NICE, ...renice], {
+    cwd: "/",
+    env: childEnvironment(process.env),
+    // `renice` prints each change, and fails for a process that has exited.
+    stdio: ["pipe", "ignore", "ignore"],
+  });
+  const ended = () => {
+    requests = null;
+  };
+  requests = (helper.stdin as Socket).on("error", ended).unref();
+  helper.on("error", ended).on("exit", ended).unref();
+}
+
+export function canRaiseServerProcesses(): boolean {
+  return requests !== null;
+}
+
+export function raiseServerProcess(pid: number): void {
+  // To `renice`, 0 means its own process.
+  if (pid > 0) requests?.write(`${pid}\n`);
+}
