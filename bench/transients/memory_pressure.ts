@@ -1,10 +1,13 @@
 /** Leaves the primary's host little memory for file pages, and few reads per second to bring them back. */
+
 import { execFile } from "node:child_process";
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmdirSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
 import { readEntry, sendSignal } from "../../src/local_cluster/proc_files.js";
 import { pause, until } from "../../src/local_cluster/waiting.js";
+import { hasCode } from "../../src/platform/errors.js";
+import { Periodic } from "../../src/platform/periodic.js";
 import { unlessExited } from "../../test/cluster/harness/cpu_quota.js";
 import { MB } from "../rto/bulk_load.js";
 import type { Node } from "../rto/cluster.js";
@@ -13,6 +16,7 @@ import type { Fault } from "./faults.js";
 
 const [MEMORY, BLKIO] = ["/sys/fs/cgroup/memory", "/sys/fs/cgroup/blkio"];
 const FILE_PAGES_BYTES = 20 * MB;
+const ADJUST_INTERVAL_MS = 100;
 const READS_PER_SECOND = 3000;
 /** Unlike the directory of the clusters, this is on a disk. */
 const DISK = "/var/tmp";
@@ -36,13 +40,29 @@ export class MemoryPressure {
     await this.#restartWithOwnFiles(deployment, primary);
     await pause(SETTLE_MS, deployment.cluster.bench.signal);
     const { dev } = statSync(DISK);
-    const limit = (bytes: number, reads: number) => {
+    const throttle = (reads: number) =>
       writeFileSync(join(blkio, "blkio.throttle.read_iops_device"), `${(dev >> 8) & 0xfff}:${dev & 0xff} ${reads}`);
-      writeFileSync(join(memory, "memory.limit_in_bytes"), `${bytes}`);
-    };
+    const limit = (bytes: number) => writeFileSync(join(memory, "memory.limit_in_bytes"), `${bytes}`);
+    // The limit follows the processes' own use. One that outruns it waits for the next adjustment, and is not killed.
+    writeFileSync(join(memory, "memory.oom_control"), "1");
+    let failure: unknown = null;
+    const adjustments = new Periodic(() => limit(unreclaimableBytes(memory) + FILE_PAGES_BYTES), {
+      intervalMs: ADJUST_INTERVAL_MS,
+      // The kernel refuses a lower limit if it cannot reclaim enough at once.
+      onError: (error) => (failure ??= hasCode(error, "EBUSY") ? null : error),
+    });
     return {
-      begin: () => limit(unreclaimableBytes(memory) + FILE_PAGES_BYTES, READS_PER_SECOND),
-      end: () => limit(-1, 0),
+      begin() {
+        throttle(READS_PER_SECOND);
+        adjustments.start();
+      },
+      async end() {
+        await adjustments.stop();
+        limit(-1);
+        throttle(0);
+        if (failure !== null) throw failure;
+        if (deployment.system.sidecar?.pid(primary) === null) throw new Error("the leader's sidecar has exited");
+      },
     };
   }
 

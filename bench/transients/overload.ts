@@ -45,8 +45,10 @@ async function restartSidecar({ system, cluster, cpus }: Deployment, node: Node,
   const entry = readEntry(sidecar.pid(node) ?? 0);
   if (entry === null) throw new Error(`the sidecar of ${node.id} is not running`);
   const isRaised = getPriority(entry.pid) === UNIT.nice;
+  const fromMs = performance.now();
   sendSignal(entry, how === "kill" ? "SIGKILL" : "SIGTERM");
   await until(() => sidecar.pid(node) === null || null, { what: "the sidecar to exit", deadlineMs: 60_000, signal });
+  cluster.bench.log(`the sidecar of ${node.id} exited after ${Math.round(performance.now() - fromMs)} ms`);
   await pause(UNIT.restartMs, signal);
   await sidecar.start(node);
   const pid = sidecar.pid(node) ?? 0;
