@@ -8,6 +8,6 @@ export function setProcessName(name: string): void {
   try {
     writeFileSync("/proc/self/comm", name);
   } catch {
-    // /proc is missing or read-only. Nothing depends on the name.
+    // /proc is missing or read-only. An old failsafe process then runs for longer.
   }
 }

@@ -8,7 +8,7 @@ import { Failsafe } from "./process/failsafe.js";
 import type { SocketHandle } from "./process/responder.js";
 
 logSignalAsJson();
-setProcessName("quorate-failsafe");
+setProcessName("quorate-start");
 
 /** Sending fails only once the sidecar has exited, which `disconnect` reports. */
 function report(message: Report): void {

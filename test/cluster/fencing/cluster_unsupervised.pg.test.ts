@@ -1,10 +1,14 @@
 /** PostgreSQL stays in service while its sidecars are dead, stalled or cut off from each other. */
+
 import { describe, expect, test } from "vitest";
+import { READY_NAME } from "../../../src/features/failsafe/process/lifetime.js";
 import { sendSignal } from "../../../src/local_cluster/proc_files.js";
+import { readProcess } from "../../../src/platform/proc_table.js";
 import { TestCluster } from "../harness/cluster.js";
 import { quorate } from "../harness/command.js";
 import { TestNetwork } from "../harness/network.js";
 import { dedicatedCluster, sharedCluster } from "../harness/scenarios.js";
+import { waitForValue } from "../harness/waiting.js";
 import { beginUnderLoad, check, get, outlastLease, outlastWatchdog, POLL, statusOf } from "./unsupervised.js";
 
 describe("three nodes", () => {
@@ -105,6 +109,25 @@ describe("three nodes", () => {
       await cluster.killSidecar(leader);
     }
     await outlastLease();
+    cluster.start(leader);
+    await expectUnnoticed();
+  });
+
+  test("the old failsafe process continues while the next one is still starting", async () => {
+    const cluster = shared();
+    const { leader, expectUnnoticed } = await beginUnderLoad(cluster);
+    const old = cluster.failsafesOf(leader).map(({ pid }) => pid);
+    await cluster.killSidecar(leader);
+    cluster.start(leader);
+    const started = () => cluster.failsafesOf(leader).find(({ pid }) => !old.includes(pid));
+    const next = await waitForValue("the next failsafe process", POLL.timeout, started, 5);
+    sendSignal(next, "SIGSTOP");
+    // On a fast machine, it may have finished starting.
+    if (readProcess(next.pid)?.name === READY_NAME) sendSignal(next, "SIGKILL");
+    await cluster.killSidecar(leader);
+    await outlastLease();
+    await outlastLease();
+    sendSignal(next, "SIGKILL");
     cluster.start(leader);
     await expectUnnoticed();
   });

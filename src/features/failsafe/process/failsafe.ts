@@ -8,12 +8,13 @@ import type { FailsafeProof } from "../../../core/messages/failsafe.js";
 import { errorMessage } from "../../../platform/errors.js";
 import { Periodic } from "../../../platform/periodic.js";
 import { identify, isRunning } from "../../../platform/proc_table.js";
+import { setProcessName } from "../../../platform/process_name.js";
 import { PROOF_FD, ProofFile } from "../../../postgres/fencing_watchdog/proof_file.js";
 import { SystemClock } from "../../../sidecar/event_loop/clock.js";
 import { type Instructions, type Report, silenceMs } from "../instructions.js";
 import { certainlyFails, failingResponse, passingResponse, type Situation } from "./checks.js";
 import { ServerConnection } from "./connection.js";
-import { Lifetime } from "./lifetime.js";
+import { Lifetime, READY_NAME } from "./lifetime.js";
 import { createLog, type Log } from "./log.js";
 import { Prover } from "./prover.js";
 import { Responder, type SocketHandle } from "./responder.js";
@@ -193,6 +194,7 @@ export class Failsafe {
     const error = await work().then(() => null, errorMessage);
     if (error === this.error) return;
     this.error = error;
+    if (error === null) setProcessName(READY_NAME);
     if (error !== null && this.isSilent)
       this.log("warn", `could not keep PostgreSQL in service without its sidecar: ${error}`);
     this.report({ error });

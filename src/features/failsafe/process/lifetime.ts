@@ -5,16 +5,19 @@ import { basename, dirname } from "node:path";
 import { errorMessage } from "../../../platform/errors.js";
 import { exists } from "../../../platform/exists.js";
 import { Periodic } from "../../../platform/periodic.js";
-import { isRunning, listStartedSince, title } from "../../../platform/proc_table.js";
+import { isRunning, listStartedSince, readProcess } from "../../../platform/proc_table.js";
 import type { Instructions } from "../instructions.js";
 import type { Log } from "./log.js";
 import type { Responder } from "./responder.js";
 import { Successor } from "./successor.js";
 
+/** A failsafe process takes this name once it can prove the lease, which shows its predecessor that it may exit. */
+export const READY_NAME = "quorate-failsaf";
+
 const CHECK_INTERVAL_MS = 250;
 /** systemd removes the unit's directory for a moment at each restart. */
 const UNIT_GONE_MS = 3_000;
-/** The time that the next sidecar's failsafe process gets to start. */
+/** The next sidecar sends its failsafe process the current instructions meanwhile. */
 const HANDOVER_MS = 3_000;
 /** The next sidecars may crash before they have such a process, or be too old for one. */
 const HANDOVER_MAX_MS = 60_000;
@@ -75,13 +78,13 @@ export class Lifetime {
     this.watcher?.close();
   }
 
-  /** A process that cannot prove the lease exits with its sidecar, so one that has lasted can take over. */
   private hasHandedOver(nowMs: number): boolean {
     const unguardedMs = nowMs - this.watchdogSeenMs;
     if (unguardedMs <= HANDOVER_MS) return false;
-    const own = ` quorate-failsafe ${process.argv.at(-1)}`;
-    const recent = listStartedSince(nowMs - HANDOVER_MS);
-    const isNext = (pid: number) => pid !== process.pid && !recent.includes(pid) && title(pid)?.endsWith(own) === true;
+    const isNext = (pid: number) => {
+      const other = pid === process.pid ? null : readProcess(pid);
+      return other?.name === READY_NAME && other.args.at(-1) === process.argv.at(-1);
+    };
     return unguardedMs > HANDOVER_MAX_MS || listStartedSince(this.startedMs).some(isNext);
   }
 
