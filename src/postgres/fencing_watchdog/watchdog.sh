@@ -21,6 +21,9 @@
 
 # Log rotation often sends this signal to a whole service.
 trap '' USR1
+# The failsafe process sends this signal repeatedly while the next sidecar is starting.
+starting_until=0
+trap 'starting_until=$(( now + 3000 ))' USR2
 
 data_dir=$1
 record_file=$2
@@ -222,7 +225,14 @@ expire() {
 }
 
 # ---- The end of the sidecar ----
-# Neither function returns. The next sidecar kills this process when it takes over.
+# These functions do not return. The next sidecar kills this process when it takes over.
+
+expire_until_fenced() {
+  while :; do
+    expire "$1"
+    wait_without_sidecar $(( now + 100 ))
+  done
+}
 
 sidecar_died() {
   local reason="the sidecar exited unexpectedly"
@@ -235,19 +245,21 @@ sidecar_died() {
   # The trailing newline marks the record as complete.
   [[ $record != - ]] && { printf '%s\n' "$record" > "$record_file"; } 2>/dev/null &
   wait_for_deadline
-  while :; do
-    expire "$reason"
-    wait_without_sidecar $(( now + 100 ))
-  done
+  expire_until_fenced "$reason"
 }
 
-# Fences at time $1.
+# Fences at time $1. If the next sidecar is still starting then, suspending gives it the CPU and the suspension limit.
 sidecar_detached() {
   read_uptime
   [[ -n $suspended && $role == primary ]] && (( now < until )) && resume_server
   until=$1
   wait_for_deadline
-  fence_server "the sidecar did not restart in time"
+  local reason="the sidecar did not restart in time"
+  if (( now < starting_until )) && [[ $record == *: && ( $action == suspend || $action == hold ) ]]; then
+    action=suspend fence_at=''
+    expire_until_fenced "$reason"
+  fi
+  fence_server "$reason"
 }
 
 # ---- Main loop ----

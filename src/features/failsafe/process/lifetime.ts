@@ -5,7 +5,7 @@ import { basename, dirname } from "node:path";
 import { errorMessage } from "../../../platform/errors.js";
 import { exists } from "../../../platform/exists.js";
 import { Periodic } from "../../../platform/periodic.js";
-import { isRunning, listStartedSince, readProcess } from "../../../platform/proc_table.js";
+import { isRunning, listStartedSince, readProcess, signal } from "../../../platform/proc_table.js";
 import type { Instructions } from "../instructions.js";
 import type { Log } from "./log.js";
 import type { Responder } from "./responder.js";
@@ -93,7 +93,8 @@ export class Lifetime {
     const nowMs = this.nowMs();
     if (node.unitDirectory !== null && existsSync(node.unitDirectory)) this.unitSeenMs = nowMs;
     if (watchdog !== null && isRunning(watchdog)) this.watchdogSeenMs = nowMs;
-    if (typeof onExit === "number" && node.unitDirectory === null) this.successor.check(nowMs);
+    // See `sidecar_detached` in watchdog.sh.
+    if (typeof onExit === "number" && this.successor.check(nowMs) && watchdog !== null) signal(watchdog, "SIGUSR2");
     const isReplaced = !this.responder.hasSocket && this.hasHandedOver(nowMs);
     if (onExit === "stop" || server === null || !isRunning(server.postmaster) || isReplaced) process.exit(0);
   }

@@ -23,16 +23,20 @@ export class Successor {
     private readonly exitedMs: number,
   ) {}
 
-  check(nowMs: number): void {
-    if (nowMs > this.exitedMs + STARVED_MAX_MS) return;
+  /** @returns whether a new process has advanced. */
+  check(nowMs: number): boolean {
+    if (nowMs > this.exitedMs + STARVED_MAX_MS) return false;
     if (nowMs < this.exitedMs + EXIT_MAX_MS && SIDECAR !== null && isRunning(SIDECAR)) this.untilMs = nowMs + IDLE_MS;
     const before = this.cpuMs;
     this.cpuMs = new Map();
+    let hasAdvanced = false;
     for (const pid of listStartedSince(this.exitedMs - EXIT_NOTICED_MS)) {
       const now = title(pid)?.endsWith(` ${this.sidecarArguments}`) ? readScheduling(pid) : null;
       if (now === null) continue;
       this.cpuMs.set(pid, now.cpuMs);
-      if (now.state === "R" || now.state === "D" || now.cpuMs !== before.get(pid)) this.untilMs = nowMs + IDLE_MS;
+      hasAdvanced ||= now.state === "R" || now.state === "D" || now.cpuMs !== before.get(pid);
     }
+    if (hasAdvanced) this.untilMs = nowMs + IDLE_MS;
+    return hasAdvanced;
   }
 }
