@@ -446,6 +446,26 @@ describe("suspension", { ...NEEDS_LINUX, timeout: DEADLINE_MS }, () => {
     expect(await readRestartRecord(stateDir, () => true)).toEqual(left);
   });
 
+  it.each([
+    [true, { ...record, primary }, "stopped"],
+    [false, { ...record, primary }, "exited"],
+    [true, record, "exited"],
+  ])(
+    "an overdue restart suspends only for a starting sidecar that can take over (%#)",
+    async (starts, left, expected) => {
+      const { watchdog, renew, until, child } = await guardedPrimary();
+      started.push(child);
+      // The watchdog has installed its signal handlers once it has acted.
+      renew({ allowanceMs: 20 });
+      await until("stopped");
+      renew({ left });
+      await until("running");
+      if (starts) child.kill("SIGUSR2");
+      watchdog.detach(0);
+      await until(expected);
+    },
+  );
+
   describe("with a failsafe plan", () => {
     const times = { allowanceMs: 0, lateWithinMs: 0, silentAfterMs: 0, intervalMs: 0 };
     const plan = { role: "standby", key: "primary:2:0:n2,n3", term: 2n, ...times } as const;
