@@ -22,7 +22,7 @@ export async function createDataNode(
   backups: BackupService,
   restart: () => void,
 ) {
-  const { environment, core, clock, log } = context;
+  const { environment, core, log } = context;
   const source: SourceService = await SourceService.open(context, {
     restart,
     inspect: () => adopted.inspectForRequest(),
@@ -44,8 +44,6 @@ export async function createDataNode(
     isUnknownData,
   );
   const onDisk = adopted.isUnmanaged ? await inspectUnmanaged(adopted, isUnknownData) : await postgres.inspect();
-  // Health checks must not fail until the first poll of a server that has just responded.
-  if (onDisk.running !== null) core.observedMs = clock.nowMs();
   const local: LocalNode = {
     port: adopted,
     onDisk: { ...onDisk, isAssessed: true },

@@ -10,8 +10,9 @@ import type { Loop } from "../event_loop/loop.js";
  * the adapters find on disk, and the transport on the RPCs of the services.
  */
 export class CoreAccess {
-  /** When PostgreSQL last responded. */
-  observedMs = Number.NEGATIVE_INFINITY;
+  private respondedMs = Number.NEGATIVE_INFINITY;
+  /** From taking over a running primary until its first poll. The inspection in between has its own limit. */
+  private isInspecting = false;
   private started: { readonly loop: Loop; readonly transport: Transport } | null = null;
 
   constructor(private readonly clock: Pick<ClockPort, "nowMs">) {}
@@ -22,7 +23,14 @@ export class CoreAccess {
    */
   start(loop: Loop, transport: Transport, running: RunningPostgres | null): void {
     this.started = { loop, transport };
+    if (running !== null) this.respondedMs = this.clock.nowMs();
+    this.isInspecting = running?.as.kind === "primary";
     loop.start(running);
+  }
+
+  /** When PostgreSQL last responded. A slow inspection must not fail the health checks, because a proxy would end sessions. */
+  get observedMs(): number {
+    return this.isInspecting ? this.clock.nowMs() : this.respondedMs;
   }
 
   /** Null before the first step. */
@@ -51,7 +59,9 @@ export class CoreAccess {
   }
 
   readonly report = (report: Extract<Event, { kind: "postgres" }>["report"]): void => {
-    if (report.kind === "observed") this.observedMs = this.clock.nowMs();
+    const endsInspection = this.isInspecting && (report.kind === "unanswered" || report.kind === "exited");
+    if (report.kind === "observed" || endsInspection)
+      [this.respondedMs, this.isInspecting] = [this.clock.nowMs(), false];
     this.deliver({ kind: "postgres", report });
   };
 
