@@ -13,18 +13,21 @@ export const CURRENT_IMAGE = "quorate-test:today";
 export const RELEASED_IMAGE = "quorate-test:released";
 
 const KEPT = { deleteOnExit: false };
+/** An interrupted run leaves stopped containers. */
+const EVEN_IF_USED = { force: true };
 
 /** Builds the current image, and removes the previous images. Its build stage stays in Docker's cache. */
 export async function buildCurrentImage(): Promise<void> {
   const { dockerode } = (await getContainerRuntimeClient()).container;
   const idOf = async (name: string) => (await dockerode.listImages({ filters: { reference: [name] } }))[0]?.Id;
   // The released image is based on the current one, so it must be removed first.
-  if ((await idOf(RELEASED_IMAGE)) !== undefined) await dockerode.getImage(RELEASED_IMAGE).remove();
+  if ((await idOf(RELEASED_IMAGE)) !== undefined) await dockerode.getImage(RELEASED_IMAGE).remove(EVEN_IF_USED);
   const before = await idOf(CURRENT_IMAGE);
   await GenericContainer.fromDockerfile(ROOT, "deploy/docker/Dockerfile")
     .withBuildArgs(BUILD_ARGS)
     .build(CURRENT_IMAGE, KEPT);
-  if (before !== undefined && before !== (await idOf(CURRENT_IMAGE))) await dockerode.getImage(before).remove();
+  if (before !== undefined && before !== (await idOf(CURRENT_IMAGE)))
+    await dockerode.getImage(before).remove(EVEN_IF_USED);
 }
 
 /** Builds the images, and removes the previous images with the same names. */
