@@ -18,5 +18,5 @@ postgres:
   settings:
     shared_buffers: "1GB" # A comment.
 `;
-const result = await loadConfig({ file: "/etc/quorate/quorate.yaml", text, env: {}, secrets: "skip" });
+const result = await loadConfig({ file: "/quorate.yaml", text, env: {}, secrets: "skip" });
 if (result.kind === "refused") throw new Error(`the example is invalid: ${JSON.stringify(result.problems)}`);
