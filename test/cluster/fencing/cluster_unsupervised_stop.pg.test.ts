@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { mkdirSync, rmdirSync } from "node:fs";
 import { chmod, copyFile, mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { describe, expect, onTestFinished, type TestContext, test } from "vitest";
+import { describe, expect, onTestFinished, type TestContext, test, vi } from "vitest";
 import { destroyLocalCluster } from "../../../src/local_cluster/cleanup.js";
 import { clusterPathsAt } from "../../../src/local_cluster/cluster_dir.js";
 import { sendSignal } from "../../../src/local_cluster/proc_files.js";
@@ -101,6 +101,9 @@ test("the failsafe process starts although only root can reach the Node.js binar
   const directory = join(await tempDir(), "private");
   await mkdir(directory, { mode: 0o700 });
   await copyFile(process.execPath, join(directory, "node"));
+  // conda-forge's Node.js finds its libraries relative to the binary.
+  vi.stubEnv("LD_LIBRARY_PATH", join(process.execPath, "../../lib"));
+  onTestFinished(() => void vi.unstubAllEnvs());
   await wrap(cluster, "n1", { binary: join(directory, "node") });
   cluster.startAll();
   await cluster.untilHealthy();
