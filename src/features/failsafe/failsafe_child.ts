@@ -16,7 +16,7 @@ function report(message: Report): void {
 }
 
 process.once("message", (first: Instructions) => {
-  // For the time without a sidecar. The sidecar's status shows why this would fail.
+  // For the time without a sidecar. This needs the unit's LimitMEMLOCK, and a failure is not reported.
   if (first.node.memoryLock !== undefined) lockProgramCode(first.node.memoryLock);
   const failsafe = new Failsafe(first, report);
   process.on("message", (changes: Partial<Instructions>, socket) =>
