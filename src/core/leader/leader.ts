@@ -123,6 +123,7 @@ export function onObserved(ctx: StepContext, observation: Observation): void {
   const counted = countedFollowers(ctx, leading, senders);
   updateLeading(ctx, {
     senders: reuseIfEqual(leading.senders, senders),
+    awaitsPoll: false,
     counted,
     flushLsn: observation.flushLsn,
     quorumLsn: quorum,

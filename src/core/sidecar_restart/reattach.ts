@@ -16,7 +16,7 @@ import { compact, effectiveRulesetsOf } from "../ruleset/effective_rulesets.js";
 import type { NodeId, Ruleset } from "../ruleset/ruleset.js";
 import { compareNumbers, memberOf } from "../ruleset/ruleset.js";
 import type { Leading } from "../state/leading.js";
-import type { StepContext } from "../state/step_context.js";
+import { type StepContext, updateLeading } from "../state/step_context.js";
 import { initialLeaderState } from "../term/leadership.js";
 import { inheritHonored } from "../term/replication_lease.js";
 import { onRunningStandby } from "../term/wal_receipt.js";
@@ -62,6 +62,7 @@ export function onRunningServer(ctx: StepContext, server: RunningPostgres): void
     senders,
     rulesets: null,
   });
+  if (senders.length === 0) updateLeading(ctx, { awaitsPoll: true });
 }
 
 /** The checks that apply to both leaders and followers. Returns the reason not to reattach, or null. */

@@ -151,6 +151,7 @@ export function copyLeading(l: Leading, change: Partial<Leading>): Leading {
     recordFailure: l.recordFailure,
     decidedMarker: l.decidedMarker,
     senders: l.senders,
+    awaitsPoll: l.awaitsPoll,
     relays: l.relays,
     recalled: l.recalled,
     flushLsn: l.flushLsn,

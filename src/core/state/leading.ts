@@ -43,6 +43,8 @@ export interface Leading extends LeaderRulesetState {
    */
   readonly decidedMarker: "none" | "writing" | Lsn | "durable" | "lost";
   readonly senders: Readonly<Record<NodeId, SenderState>>;
+  /** The sidecar has reattached by its restart record, and has no facts about the standbys until its first poll. */
+  readonly awaitsPoll: boolean;
   readonly relays: readonly RelayAssignment[];
   /** The nodes whose relay was withdrawn recently. */
   readonly recalled: readonly { readonly node: NodeId; readonly atMs: number }[];

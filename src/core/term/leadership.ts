@@ -88,6 +88,7 @@ export function initialLeaderState(
     recordFailure: null,
     decidedMarker: "none",
     senders: {},
+    awaitsPoll: false,
     relays: [],
     recalled: [],
     flushLsn: LSN_ZERO,

@@ -89,10 +89,7 @@ function connectedTo(ctx: StepContext, leading: Leading): ReadonlySet<NodeId> {
 export function waitsForQuorum(ctx: StepContext): Blocked | null {
   const { leading } = ctx.volatile;
   if (leading?.stage !== "established") return null;
-  if (isQuorumConnected(ctx, leading)) return null;
-  // A sidecar that has taken the primary over by its restart record has not observed the standbys yet.
-  const isReattaching = leading.establishedMs === leading.startedMs && leading.sweepAtMs !== null;
-  if (isReattaching && !hasPassed(ctx, leading.startedMs, ctx.config.timings.detectMs / 2)) return null;
+  if (leading.awaitsPoll || isQuorumConnected(ctx, leading)) return null;
   const rulesets = withLiveIncarnations(leading.effectiveRulesets, leading.liveIncarnations);
   const connected = connectedTo(ctx, leading);
   const missing = followersOf(rulesets, ctx.self).filter((id) => !connected.has(id));

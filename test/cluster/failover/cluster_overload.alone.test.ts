@@ -3,15 +3,15 @@
  * within a host, so no other cluster may use that CPU.
  */
 import { readFile } from "node:fs/promises";
-import { getPriority } from "node:os";
+import { getPriority, setPriority } from "node:os";
 import { expect, onTestFinished, type TestContext, test } from "vitest";
 import { connect, disconnect } from "../../../src/local_cluster/client.js";
 import { HOST } from "../../../src/local_cluster/plan.js";
 import { sendSignal } from "../../../src/local_cluster/proc_files.js";
 import { listThreads } from "../../../src/platform/proc_table.js";
-import { beginUnderLoad, POLL, statusOf } from "../fencing/unsupervised.js";
+import { beginUnderLoad, isFailsafeReady, POLL, statusOf } from "../fencing/unsupervised.js";
 import { HEAL_MS, TestCluster } from "../harness/cluster.js";
-import { CpuQuota, canLimitCpu, pinToCpu } from "../harness/cpu_quota.js";
+import { CpuQuota, canLimitCpu, pinToCpu, unlessExited } from "../harness/cpu_quota.js";
 import { dedicatedCluster } from "../harness/scenarios.js";
 import { DEFAULT_TIMINGS } from "../harness/timings.js";
 
@@ -51,7 +51,7 @@ async function saturate(cluster: TestCluster, id: string) {
 
 test("the sidecar has priority, and keeps its term through a restart and a crash", async (context) => {
   const { cluster, start } = await startInCgroups(context);
-  const { leader, expectUnnoticed } = await beginUnderLoad(cluster);
+  const { leader, checker, expectUnnoticed } = await beginUnderLoad(cluster);
   const niceOf = (entries: readonly { pid: number }[]) => [
     ...new Set(entries.flatMap(({ pid }) => listThreads(pid)).map((thread) => getPriority(thread))),
   ];
@@ -71,14 +71,18 @@ test("the sidecar has priority, and keeps its term through a restart and a crash
 
   const endLoad = await saturate(cluster, leader);
   for (const end of [() => cluster.stopSidecar(leader), () => cluster.killSidecar(leader)]) {
-    const reports = () => cluster.logEvents(leader, "overloaded").length;
-    await expect.poll(reports, POLL).toBeGreaterThan(0);
-    const before = reports();
+    const reattaches = () => cluster.logEvents(leader, "adopted").length;
+    const before = reattaches();
     await end();
     start(leader);
     pinToCpu(cluster.sidecarOf(leader).pid, "0");
-    await expect.poll(reports, POLL).toBeGreaterThan(before);
+    await expect.poll(reattaches, POLL).toBeGreaterThan(before);
+    await expect.poll(() => isFailsafeReady(cluster, leader), POLL).toBe(true);
+    await checker.untilCommitOn([leader]);
   }
+  // As on a node that cannot raise them.
+  for (const { pid } of cluster.postgresOf(leader)) unlessExited(pid, () => setPriority(pid, 0));
+  await expect.poll(() => cluster.logEvents(leader, "overloaded").length, POLL).toBeGreaterThan(0);
   await endLoad();
   await expectUnnoticed();
 });

@@ -22,6 +22,10 @@ export async function get(cluster: TestCluster, id: string, path: string): Promi
   return (await fetch(`http://${HOST}:${cluster.node(id).httpPort}${path}`)).text();
 }
 
+export async function isFailsafeReady(cluster: TestCluster, id: string): Promise<boolean> {
+  return /^quorate_failsafe_ready{.*} 1$/m.test(await get(cluster, id, "/metrics"));
+}
+
 export async function statusOf(cluster: TestCluster) {
   const { code, stdout } = await quorate(["status", "-c", cluster.home.config, "-o", "json"]);
   return { code, ...JSON.parse(stdout) };
@@ -31,7 +35,7 @@ export async function statusOf(cluster: TestCluster) {
 export async function beginUnderLoad(cluster: TestCluster) {
   const { leader, term, nodes } = await cluster.untilHealthy();
   const hasStarted = ({ id, role }: (typeof nodes)[number]) =>
-    role === "witness" || get(cluster, id, "/metrics").then((text) => /^quorate_failsafe_ready{.*} 1$/m.test(text));
+    role === "witness" || isFailsafeReady(cluster, id);
   await expect.poll(async () => (await Promise.all(nodes.map(hasStarted))).every(Boolean), POLL).toBe(true);
   const checker = await ReadWriteChecker.start(cluster, leader);
   onTestFinished(() => checker.stop());

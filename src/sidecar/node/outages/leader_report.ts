@@ -42,7 +42,8 @@ export function leaderReport(state: State): LeaderReport | null {
   const status = (isSelf ? volatile.published : lookUp(volatile.peers, known.leader))?.status;
   if (status?.established !== true || status.term !== known.term) return null;
   const atMs = isSelf ? lastGrantMs(state) : lastContactMsOf(volatile, known.leader);
-  const { flushLsn, quorumLsn } = status;
+  const { flushLsn } = status;
+  const quorumLsn = volatile.leading?.awaitsPoll === true ? null : status.quorumLsn;
   return {
     term: Number(known.term),
     isSelf,
