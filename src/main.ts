@@ -111,6 +111,7 @@ process.exitCode = await runCli(
     commandModule(["adopt"], async () => (await import("./features/adoption/command.js")).registerAdopt),
     commandModule(["backup"], async () => (await import("./features/backup/command.js")).registerBackup),
     commandModule(["restore"], async () => (await import("./features/restore/command.js")).registerRestore),
+    commandModule(["open-snapshot"], async () => (await import("./features/regions/command.js")).registerOpenSnapshot),
     commandModule(["upgrade"], async () => (await import("./features/upgrade/command.js")).registerUpgrade),
     commandModule(["fetch-wal"], loadFetchWal),
     commandModule(["restart"], async () => (await import("./commands/restart.js")).registerRestart),

@@ -1,4 +1,4 @@
-/** The sections `backup` and `restore_from` of the schema in schema.ts. */
+/** The sections `backup`, `restore_from` and `masking` of the schema in schema.ts. */
 
 import * as z from "zod";
 import { TOOLS } from "../postgres/backup_repository/settings.js";
@@ -209,6 +209,13 @@ export const restoreFrom = z.strictObject(
     stanza: key(stanza, "Name of the other cluster in its repository. Required for `pgbackrest`."),
   },
   SECTION_ERROR,
+);
+
+const MASKING_HINT = "list files for each database, as in `shop: [mask.sql]`";
+export const masking = z.record(
+  z.string(),
+  z.array(path(MASKING_HINT), { error: invalidValue("a list of files", MASKING_HINT) }),
+  { error: invalidValue("a map of databases", MASKING_HINT) },
 );
 
 export type FileBackup = z.output<typeof backup>;

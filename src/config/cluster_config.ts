@@ -72,6 +72,12 @@ export interface HttpConfig {
 }
 
 /** The resolved configuration of one node, from node-level keys, top-level keys and defaults. */
+export interface MaskingFile {
+  readonly database: string;
+  readonly role: string | null;
+  readonly file: string;
+}
+
 export interface NodeConfig {
   readonly id: string;
   readonly host: string;
@@ -98,6 +104,8 @@ export interface NodeConfig {
   /** Top-level sections, so they are the same on all data nodes. Undefined if absent, and on a witness. */
   readonly backup?: BackupConfig | undefined;
   readonly restore_from?: RepositoryConfig | undefined;
+  /** The SQL files to run on a copy, in order. Without a role, the superuser runs them. */
+  readonly masking?: readonly MaskingFile[] | undefined;
   readonly timings: Timings;
   /** Shell commands, or null if not configured. */
   readonly callbacks: Readonly<Record<"on_role_change" | "on_start" | "on_stop", string | null>>;

@@ -19,11 +19,14 @@ export function reportedNode(node: NodeConfig) {
 /** An absent section becomes null, because a missing key means that the other side's version does not have it. */
 export function comparableValues(config: ClusterConfig, redact: Redact): unknown {
   const { file: _, shared: __, automatic = null, kubernetes = null, regions = null, ...values } = config;
-  const nodes = values.nodes.map(reportedNode).map(({ backup = null, restore_from = null, ...node }) => ({
-    ...node,
-    backup: backup && { second: null, ...backup },
-    restore_from,
-  }));
+  const nodes = values.nodes
+    .map(reportedNode)
+    .map(({ backup = null, restore_from = null, masking = null, ...node }) => ({
+      ...node,
+      backup: backup && { second: null, ...backup },
+      restore_from,
+      masking,
+    }));
   return JSON.parse(JSON.stringify({ ...values, nodes, automatic, kubernetes, regions }), (_, value) =>
     typeof value === "string" ? redact(value) : value,
   );

@@ -50,6 +50,7 @@ function kindOf(path: Path): Kind {
   if (block === "labels") return "label";
   if (block === "postgres" && (key === "settings" || key === "hba" || key === "ident")) return "postgres";
   if (path.length === 3 && key === "commands" && path[2] !== "not_found_code") return "postgres";
+  if (path.length === 3 && block === "masking") return "path";
   if (path.length === 1 && block === "cluster") return "name";
   if (path.length === 2 && key === "stanza") return "name";
   return PATHS.has(String(path.at(-1))) || BACKUP_PATH.test(path.join(".")) ? "path" : "other";

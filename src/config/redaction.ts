@@ -111,6 +111,7 @@ const NODE: Allowlist = {
   rejoin: { max_rate_kb_per_s: "all", at_once: "all", keep_wal_kb: "all", truncate: "all" },
   backup: { ...BACKUP, second: BACKUP },
   restore_from: REPOSITORY,
+  masking: "all",
   // Shows which events have a callback, but not the commands.
   callbacks: {},
   timings: "all",

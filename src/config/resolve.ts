@@ -7,7 +7,7 @@ import type { ClusterConfig, NodeConfig, RejoinConfig } from "./cluster_config.j
 import { credentials } from "./cluster_config.js";
 import { DETECT_DEFAULT_MS, deriveTimings } from "./derive.js";
 import { sameAddress } from "./hosts.js";
-import { resolveBackup, resolveRepository } from "./resolve_backup.js";
+import { resolveBackup, resolveMasking, resolveRepository } from "./resolve_backup.js";
 import type { FileConfig, FileNode } from "./schema.js";
 
 export const DEFAULT_PORT = 7432;
@@ -76,7 +76,7 @@ export function resolveNode(file: string, top: FileConfig, id: string, passwords
     return credentials(user, read?.password ?? null, read?.file);
   };
   const postgresDataDir = node.postgres?.data_dir ?? top.postgres?.data_dir;
-  const { backup, restore_from, cluster = "" }: FileConfig = node.witness === true ? {} : top;
+  const { backup, restore_from, masking, cluster = "" }: FileConfig = node.witness === true ? {} : top;
   const absolute = (path: string) => resolvePath(file, path);
   return {
     id,
@@ -112,6 +112,7 @@ export function resolveNode(file: string, top: FileConfig, id: string, passwords
     rejoin: rejoinOf(top, node),
     backup: backup && resolveBackup(backup, cluster, absolute),
     restore_from: restore_from && resolveRepository(restore_from, cluster, absolute),
+    masking: masking && resolveMasking(masking, absolute),
     timings: deriveTimings(
       node.timings?.detect ?? top.timings?.detect ?? DETECT_DEFAULT_MS,
       node.timings?.suspend_limit ?? top.timings?.suspend_limit,

@@ -1,4 +1,5 @@
 /** Applies the defaults of `backup` and `restore_from`. backup_checks.ts reports missing keys. */
+
 import { posix } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import {
@@ -9,6 +10,7 @@ import {
   TOOLS,
 } from "../postgres/backup_repository/settings.js";
 import { DEFAULT_FULL_BACKUPS, DEFAULT_SCHEDULE, type FileBackup, type FileRepository } from "./backup_schema.js";
+import type { MaskingFile } from "./cluster_config.js";
 
 type Absolute = (path: string) => string;
 
@@ -35,6 +37,13 @@ export function resolveBackup(section: FileBackup, cluster: string, absolute: Ab
     repository: isSameLocation && repository.kind === "config_file" ? { ...repository, only: repo } : repository,
   });
   return { ...numbered(first, 1), second: numbered(second, 2) };
+}
+
+export function resolveMasking(section: Readonly<Record<string, readonly string[]>>, absolute: Absolute) {
+  return Object.entries(section).flatMap(([target, files]) => {
+    const [, role = null, database = target] = /^([^@]+)@(.+)$/.exec(target) ?? [];
+    return files.map((file): MaskingFile => ({ database, role, file: absolute(file) }));
+  });
 }
 
 function resolveOne(section: FileBackup, cluster: string, absolute: Absolute): BackupConfig {

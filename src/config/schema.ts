@@ -1,6 +1,6 @@
 import * as z from "zod";
 import { automatic, kubernetes } from "./automation_schema.js";
-import { BACKUP_KEYS, backup, restoreFrom } from "./backup_schema.js";
+import { BACKUP_KEYS, backup, masking, restoreFrom } from "./backup_schema.js";
 import { key } from "./key.js";
 import { identLines, pastedLines, socketDirs } from "./local_access_schema.js";
 import { regions } from "./regions_schema.js";
@@ -408,6 +408,10 @@ export const fileSchema = z.strictObject(
     restore_from: key(
       restoreFrom,
       "Another cluster's repository, from which `quorate restore` makes a copy. It is only read.",
+    ),
+    masking: key(
+      masking,
+      "SQL files for each `DATABASE` or `ROLE@DATABASE`. They run in this order on each copy that `restore_from` or `quorate open-snapshot` makes, before it accepts connections.",
     ),
     automatic: key(automatic, "Changes that the sidecars apply without a command. Set them on every host."),
     kubernetes: key(kubernetes, "Objects in the pod's namespace. The Helm chart sets this section."),

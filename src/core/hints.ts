@@ -7,8 +7,12 @@ export const PARTITION_HINT = "a network partition gives the same status, so che
 export function lastCopyHint(node: string): string {
   return (
     `keep this data, and bring the other nodes back online; ${PARTITION_HINT}. If they are permanently lost, run ` +
-    `\`quorate force-remove --keep ${node}\`, which shows the possible data loss first`
+    `\`quorate force-remove --keep ${node}\`, which shows the possible data loss first. ${snapshotHint(node)}`
   );
+}
+
+export function snapshotHint(node: string): string {
+  return `If this is a snapshot for tests, give it another cluster name, and run \`quorate open-snapshot ${node}\``;
 }
 
 /** For data that a clone must replace. In Kubernetes, the dry run prints the kubectl commands if its checks pass. */

@@ -169,7 +169,8 @@ export const LOG_EVENT_MEANINGS: Meanings = {
     clone_failed: "A clone failed.",
     clone_unfit: "A completed clone was discarded because it does not cover the node's previous WAL position.",
     clone_waits_for_region: "A clone waits for another node of the same region, so that the data crosses regions once.",
-    last_copy_opened: "`quorate force-remove --keep` has made this node the only member. Replaced files are in `kept`.",
+    last_copy_opened:
+      "`quorate force-remove --keep` or `quorate open-snapshot` has made this node the only member. Replaced files are in `kept`.",
     rejoin_requested: "`quorate readmit` restarts the sidecar as a new incarnation. The old data directory is kept.",
     recovery_deferred: "A former primary stays stopped until it has a later timeline history, or an election needs it.",
     wal_truncated: "A former primary has discarded its unacknowledged WAL. A copy is in the directory `kept`.",

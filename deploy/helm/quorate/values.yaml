@@ -103,6 +103,10 @@ backup: {}
 # The keys are those of backup, without schedule, retention, replicas and second. stanza is required.
 restoreFrom: {}
 
+# SQL for each DATABASE or ROLE@DATABASE, which runs on a copy before it accepts connections. It is stored in a ConfigMap.
+# Example: { shop: "update customers set email = id || '@example.com'" }. See docs/operations/staging.md.
+masking: {}
+
 # Set it to reinstall a lost release from backup: the new pods wait for quorate restore. Remove it afterwards.
 waitForRestore: false
 

@@ -71,6 +71,7 @@ const TAKES_NODE = new Set([
   "maintenance",
   "uninstall",
   "force-remove",
+  "open-snapshot",
   "readmit",
 ]);
 const NODE_BY_OPTION = new Set(["run", "password", "history"]);

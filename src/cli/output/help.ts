@@ -15,7 +15,7 @@ const GROUPS: readonly (readonly [heading: string, commands: readonly string[]])
   ["Configure:", ["config", "reload", "restart", "policy", "tls", "commit-guard", "kubernetes"]],
   ["Switch over and fail over:", ["switchover", "failover", "maintenance", "pause", "resume", "cancel"]],
   ["Add and remove nodes:", ["join", "remove", "reinit", "uninstall"]],
-  ["Back up, restore and upgrade:", ["backup", "restore", "fetch-wal", "upgrade", "migrate"]],
+  ["Back up, restore and upgrade:", ["backup", "restore", "open-snapshot", "fetch-wal", "upgrade", "migrate"]],
   ["Recover from quorum loss:", ["force-remove", "lost-commits", "readmit"]],
   ["About Quorate:", ["version", "help", "man", "completion"]],
 ];

@@ -17,6 +17,7 @@ import { ReplayStaleness } from "../../sidecar/event_loop/replay_staleness.js";
 import { BackgroundChecks, dutyRoleOf } from "../../sidecar/node/background_checks.js";
 import { certificateExpiryService } from "../../sidecar/node/certificate_expiry.js";
 import { ClientRouting } from "../../sidecar/node/client_routing.js";
+import { clusterNameService } from "../../sidecar/node/cluster_name.js";
 import { DivergedWalService } from "../../sidecar/node/diverged_wal.js";
 import { startDnsMonitor } from "../../sidecar/node/dns_monitor.js";
 import { HostStatus } from "../../sidecar/node/host_status.js";
@@ -111,6 +112,7 @@ export async function createServices(context: NodeContext, options: Options) {
     backgroundService("first", () => startDnsMonitor(context)),
     node.witness ? null : debianClusterService(context),
     node.witness ? null : new PrewarmService(context, local),
+    clusterNameService(context, local),
     failsafe,
     host,
     // It stores only the duties that have been added.

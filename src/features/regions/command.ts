@@ -1,5 +1,6 @@
 import { type Command, Option } from "commander";
 import { CONFIG_OPTION_HELP } from "../../admin_client/configuration/lookup.js";
+import type { Cluster } from "../../admin_client/context.js";
 import { CommandFailed, EXIT } from "../../admin_client/errors.js";
 import { requireClientTlsForNode } from "../../admin_client/sidecars/certificates.js";
 import { DEFAULT_REASON, requestCause } from "../../admin_client/sidecars/requests.js";
@@ -12,7 +13,8 @@ import { requireKnownNodes } from "../membership/decide.js";
 import { forceRemove } from "./command/force_removal.js";
 import { type LostOptions, runLost } from "./command/lost.js";
 import { rejoin } from "./command/rejoin/rejoin.js";
-import { formatForceRemoval, formatRejoin } from "./text.js";
+import type { OpenSnapshotJson } from "./schema.js";
+import { formatForceRemoval, formatOpenSnapshot, formatRejoin } from "./text.js";
 
 const GIVE_UP_EXAMPLES = `
 Examples:
@@ -29,6 +31,7 @@ reachable, another member does not respond, or a normal election is possible.
 --keep needs only the node's data directory and its running sidecar. It first replays any later WAL from the archive
 and the reachable nodes, and then force-removes all other members. It is implied if no remaining data node can vote, or
 if the archive continues the WAL of the only remaining member. If it is interrupted, run it again.
+The node takes over the cluster's repository and subscriptions. For a staging copy, use quorate open-snapshot instead.
 
 Exit codes: 0 success, 1 no node removed or outcome unknown (see the message), 3 no sidecar responded,
 4 refused with no changes, 130 interrupted (the message states whether the request continues).`;
@@ -37,6 +40,7 @@ interface ForceRemoveOptions extends CommonOptions {
   readonly policy?: string;
   readonly keep?: string;
   readonly skipArchive?: boolean;
+  readonly assumeLost?: boolean;
   readonly allowInconsistent?: boolean;
   readonly deadline: string;
   readonly reason: string;
@@ -60,6 +64,7 @@ export function registerForceRemove(program: Command, context: CliContext): void
       ),
     )
     .option("--skip-archive", "do not read the WAL archive")
+    .option("--assume-lost", "continue although the archive may still advance, or the data has another cluster name")
     .option("--allow-inconsistent", "with --keep, open data whose WAL ends before it is consistent")
     .option("--dry-run", "show the possible data loss without making changes")
     .option("-y, --yes", "skip the confirmation prompt; required without a terminal")
@@ -98,6 +103,44 @@ function parsePolicyOption(text: string) {
   const read = readPolicy(text);
   if (read.ok) return read.policy;
   throw new CommandFailed(EXIT.usage, "invalid_policy", `invalid --policy ${text}: ${read.message}`);
+}
+
+const SNAPSHOT_EXAMPLES = `
+Examples:
+  quorate open-snapshot s1 --dry-run   show the last commit and the masking files, without making changes
+  quorate open-snapshot s1 --yes       open the copy, and skip the prompt
+
+Put a snapshot of another cluster's data directory in the place of this node's, and start its sidecar. The cluster must
+have another name than the original. The copy gets new passwords for Quorate's roles, and loses its replication slots.
+Its subscriptions are disabled. The files in the key masking run before anyone can connect. If the command fails or is
+interrupted, the copy stays closed: run it again.
+
+Exit codes: 0 success, 1 failed (see the message), 3 no sidecar responded, 4 refused with no changes, 130 interrupted.`;
+
+type SnapshotOptions = CommonOptions & Pick<ForceRemoveOptions, "allowInconsistent" | "dryRun" | "yes" | "reason">;
+
+export function registerOpenSnapshot(program: Command, context: CliContext): void {
+  const command = program
+    .command("open-snapshot")
+    .argument("<id>", "node that has the snapshot")
+    .description("open a snapshot of another cluster as an independent copy, such as for staging")
+    .option("--allow-inconsistent", "open data whose WAL ends before it is consistent")
+    .option("--dry-run", "show the plan without making changes")
+    .option("-y, --yes", "skip the confirmation prompt; required without a terminal")
+    .option("--reason <text>", "reason to record in the logs and the history", DEFAULT_REASON)
+    .addHelpText("after", SNAPSHOT_EXAMPLES);
+  addCommonOptions(command, "node whose certificate to use").action((keep: string, options: SnapshotOptions) => {
+    requireNodeName(keep);
+    const request = { ...options, keep, asCopy: true, nodes: [], policy: null, deadlineMs: 0 };
+    const execute = async (cluster: Cluster): Promise<OpenSnapshotJson | null> => {
+      const json = await forceRemove(context, cluster, request);
+      if (json === null) return null;
+      const { ok, dry_run, asked, leader, term, took_ms, refusal, reason, last_copy: plan = null, next_step } = json;
+      const outcome = { ok, dry_run, asked, leader, term, took_ms, refusal, reason, plan, next_step };
+      return { schema: "quorate.open_snapshot/1", ...outcome };
+    };
+    return runOperation(context, options, { execute, render: formatOpenSnapshot });
+  });
 }
 
 const LOST_EXAMPLES = `

@@ -1,4 +1,4 @@
-/** The JSON of `quorate force-remove`. That of `lost` and `rejoin` is in schema/. */
+/** The JSON of `quorate force-remove` and `open-snapshot`. That of `lost` and `rejoin` is in schema/. */
 
 import * as z from "zod";
 import { refusal } from "../../json_output/operation_schemas.js";
@@ -60,3 +60,10 @@ export const forceRemovalShape = z.looseObject({
 });
 
 export type ForceRemovalJson = z.infer<typeof forceRemovalShape>;
+
+/** `quorate open-snapshot -o json`: exit code 0 if `ok`, 4 with a refusal, else 1. */
+export const openSnapshotShape = forceRemovalShape
+  .omit({ nodes: true, plan: true, missing_after: true, last_copy: true })
+  .extend({ schema: z.literal("quorate.open_snapshot/1"), plan: lastCopyPlanShape.nullable() });
+
+export type OpenSnapshotJson = z.infer<typeof openSnapshotShape>;

@@ -26,6 +26,7 @@ export function regionsService(
   const lastCopy = new LastCopyService(context, wal, restart);
   return {
     start: () => lastCopy.start(),
+    afterStep: (state) => lastCopy.afterStep(state),
     rpcs: [
       handleRpc(
         LAST_COPY_RPC,

@@ -12,7 +12,7 @@ import { type ForceRemovalPlan, joinNames, type PlanJson } from "./decide/force_
 import type { RejoinPlan } from "./decide/rejoin.js";
 import type { LostRow, LostTransaction } from "./schema/lost.js";
 import type { RejoinJson } from "./schema/rejoin.js";
-import type { ForceRemovalJson } from "./schema.js";
+import type { ForceRemovalJson, OpenSnapshotJson } from "./schema.js";
 import { formatSources } from "./text/last_copy.js";
 
 type Table = LostTransaction["tables"][number];
@@ -142,6 +142,14 @@ export function formatForceRemoval(json: ForceRemovalJson): string {
       ? "no acknowledged commit is missing"
       : `${formatMissingAfter(missing_after)}\nif the removed nodes return, quorate lost-commits lists the missing commits`;
   return `${leaderText} (took ${took_ms} ms)\n${loss}\nnext: ${next_step}`;
+}
+
+export function formatOpenSnapshot(json: OpenSnapshotJson): string {
+  const { ok, leader, term, refusal, reason, took_ms, dry_run, next_step } = json;
+  if (!ok) return refusal === null ? `${reason}` : formatRefusal(refusal);
+  if (dry_run) return "dry run: nothing was changed";
+  const next = next_step == null ? "" : `\nnext: ${next_step}`;
+  return `${leader} is the leader of the copy in term ${term} (took ${took_ms} ms)${next}`;
 }
 
 export function formatRejoinPlan({ leader, nodes, remaining, cloneBytes, change }: RejoinPlan): string {

@@ -29,11 +29,15 @@ export type Planned = { readonly plan: CommitPlan } | { readonly refusal: Refusa
 
 const refuse = (...args: Parameters<typeof newRefusal>): Planned => ({ refusal: newRefusal(...args) });
 
-/** @param only restricts the candidates to these nodes, and to those with this copy. */
+/** @param only restricts the candidates to these nodes, and to those with this copy. `masks`: the file has `masking`. */
 export function planCommit(
   action: CommitAction,
   responses: readonly StateResponse[],
-  only: { readonly nodes?: readonly string[] | undefined; readonly copyId?: string | undefined },
+  only: {
+    readonly nodes?: readonly string[] | undefined;
+    readonly copyId?: string | undefined;
+    readonly masks?: boolean;
+  },
   now: Date,
 ): Planned {
   const older = responses.filter((each) => each.state === null && each.isOlder).map(({ id }) => id);
@@ -50,7 +54,7 @@ export function planCommit(
   );
   const silent = responses.filter(({ state }) => state === null).map(({ id }) => id);
   const facts = { states, offered, current: current?.database ?? null, silent, until: now.toISOString() };
-  return action === "commit" ? planRestore(facts) : planUndo(facts);
+  return action === "commit" ? planRestore(facts, only.masks === true) : planUndo(facts);
 }
 
 interface Facts {
@@ -62,7 +66,7 @@ interface Facts {
   readonly until: string;
 }
 
-function planRestore(facts: Facts): Planned {
+function planRestore(facts: Facts, masks: boolean): Planned {
   const { states, offered, silent } = facts;
   const copy = offered.find((state) => state.copy !== null)?.copy;
   if (copy == null)
@@ -87,6 +91,16 @@ function planRestore(facts: Facts): Planned {
   const reviews = offered.flatMap((state) => (state.is_empty === isEmpty ? (state.copy ?? []) : []));
   const refusal = reviews.find((each) => each.refusal != null)?.refusal;
   if (refusal) return { refusal };
+  const having = (code: string) => states.filter(({ copy }) => copy?.notes?.some((note) => note.code === code));
+  const masked = having("masking");
+  const unmasked = having("copy_of_other_cluster").flatMap((state) => (masked.includes(state) ? [] : [state.node]));
+  if (unmasked.length > 0 && (masks || masked.length > 0))
+    return refuse(
+      "masking_not_loaded",
+      `${unmasked.join(" and ")} would open the copy without masking it`,
+      "set masking on every node, and run quorate reload --all",
+      unmasked,
+    );
   return {
     plan: {
       action: "commit",

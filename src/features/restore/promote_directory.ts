@@ -40,7 +40,7 @@ export interface Promotion {
   /** Called before the first change that cannot be reverted. */
   readonly beforePromotion: () => Promise<void>;
   /** Writes to the promoted server. @param forkedAt the end of the parent timeline. */
-  readonly write: (session: Session, history: History, forkedAt: Position) => Promise<void>;
+  readonly write: (session: Session, history: History, forkedAt: Position, server: PrivateServer) => Promise<void>;
 }
 
 export interface PromotedDirectory {
@@ -127,7 +127,7 @@ async function promoteAndWrite(server: PrivateServer, promotion: Promotion): Pro
       await session.close();
       session = await server.connect({ database: MAIN_DATABASE });
     }
-    await promotion.write(session, verified.history, end);
+    await promotion.write(session, verified.history, end, server);
     return verified.history;
   } finally {
     await session.close();

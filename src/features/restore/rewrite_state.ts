@@ -86,6 +86,9 @@ export interface Rewrite {
  */
 const DISABLE_SUBSCRIPTIONS = "update pg_subscription set subenabled = false where subenabled returning subname::text";
 
+/** For a copy. Without a slot name, DROP SUBSCRIPTION leaves the publisher's slot alone, and ENABLE fails. */
+export const DETACH_SUBSCRIPTIONS = "update pg_subscription set subenabled = false, subslotname = null";
+
 export async function rewriteState(session: SqlRunner, rewrite: Rewrite): Promise<void> {
   await localTransaction(session, () =>
     withoutEventTriggers(session, async () => {
@@ -97,6 +100,11 @@ export async function rewriteState(session: SqlRunner, rewrite: Rewrite): Promis
       await insertRestore(session, { ...rewrite.restore, subscriptions: disabled.map(({ subname }) => subname) });
     }),
   );
+}
+
+/** After masking, which may have reset the passwords of all roles. */
+export function repairRoles(session: SqlRunner, rewrite: Pick<Rewrite, "roles" | "credentials">): Promise<unknown> {
+  return localTransaction(session, () => withoutEventTriggers(session, () => rewriteRoles(session, rewrite)));
 }
 
 /** These fire in spite of session_replication_role, and `event_triggers = off` exists only from PostgreSQL 17 on. */

@@ -88,6 +88,7 @@ export class RestoreService implements Service {
     const recovery = new ClusterRecovery(context, instance, backups, settings);
     const options = {
       ...postgres,
+      node,
       restoredCopy: this.copy,
       afterPrivatePromotion: recovery.afterPrivatePromotion,
       isRestoreSettled: () => core.read(isRestoreSettled) === true,

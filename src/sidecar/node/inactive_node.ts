@@ -17,6 +17,7 @@ import { ifExists } from "../../platform/exists.js";
 import { readJsonFile, writeJsonFile } from "../../platform/json_file.js";
 import type { OsUser } from "../../platform/os_user.js";
 import { hasData } from "../../postgres/data_directory/data_dir.js";
+import { isUnfinishedCopy } from "../../postgres/data_directory/origin.js";
 import { isCredentialFileCorrupt } from "../state_files/credential_file.js";
 import { durableCodec } from "../state_files/durable_codec.js";
 import type { Reserve } from "../state_files/reserve.js";
@@ -46,6 +47,7 @@ export async function whyInactive(node: NodeConfig, stateDir: string, dataDir: s
     return null;
   }
   const nextStep = lastCopyHint(node.id);
+  if (await isUnfinishedCopy(dataDir)) return unfinishedCopy(node.id);
   if (marker.kind !== "missing") {
     const reason = "the recovery of this node as the last copy has not finished";
     return { code: RECOVERY_PENDING, reason, nextStep, incarnation: marker.value?.incarnation };
@@ -58,6 +60,14 @@ export async function whyInactive(node: NodeConfig, stateDir: string, dataDir: s
     code: STATE_DAMAGED,
     reason: `${join(stateDir, isTorn ? STATE_FILE_NAME : "credentials.json")} is corrupt`,
     nextStep,
+  };
+}
+
+export function unfinishedCopy(node: string): AdoptionBlocker {
+  return {
+    code: RECOVERY_PENDING,
+    reason: "quorate open-snapshot has not finished, so this copy may be unmasked",
+    nextStep: `run \`quorate open-snapshot ${node}\` again`,
   };
 }
 
@@ -119,6 +129,6 @@ export async function replaceState(
 }
 
 async function removeMarker(stateDir: string): Promise<void> {
-  await rm(join(stateDir, RECOVERY_MARKER));
+  await rm(join(stateDir, RECOVERY_MARKER), { force: true });
   await syncDirectory(stateDir);
 }

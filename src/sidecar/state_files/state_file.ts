@@ -86,7 +86,8 @@ export class StateFile<T> {
           : "";
       return refuse(
         "foreign",
-        `${message}. Hint: correct data_dir, cluster or --node, or move that directory aside and keep it.${renameHint}`,
+        `${message}. Hint: correct data_dir, cluster or --node, or move that directory aside and keep it. To open a ` +
+          `snapshot as a copy, move only ${this.#options.directory} aside, and run quorate open-snapshot.${renameHint}`,
       );
     }
     await this.#prepareDirectory();

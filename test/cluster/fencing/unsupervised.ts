@@ -34,8 +34,7 @@ export async function statusOf(cluster: TestCluster) {
 /** Waits for a healthy cluster whose failsafe processes have started, and starts clients on it. */
 export async function beginUnderLoad(cluster: TestCluster) {
   const { leader, term, nodes } = await cluster.untilHealthy();
-  const hasStarted = ({ id, role }: (typeof nodes)[number]) =>
-    role === "witness" || isFailsafeReady(cluster, id);
+  const hasStarted = ({ id, role }: (typeof nodes)[number]) => role === "witness" || isFailsafeReady(cluster, id);
   await expect.poll(async () => (await Promise.all(nodes.map(hasStarted))).every(Boolean), POLL).toBe(true);
   const checker = await ReadWriteChecker.start(cluster, leader);
   onTestFinished(() => checker.stop());

@@ -378,6 +378,17 @@ describe("the Helm chart", needsPrograms("helm"), () => {
     expect((await configOf(shared)).nodes[0]?.backup?.second?.repository).toMatchObject({ only: 2 });
   });
 
+  test("mounts the masking SQL where the configuration names it", async () => {
+    const masking = { "app@shop": "update people\nset email = '{{ }}';", postgres: "alter role app password null" };
+    const objects = render({ restoreFrom: { s3: S3, stanza: "shop" }, masking });
+    const files = (await configOf(objects)).nodes[0]?.masking ?? [];
+    const textOf = (file: string) => objects["ConfigMap/pg"].data[file.replace("/etc/quorate/", "")];
+    expect(files.map(({ role, database, file }) => [role, database, textOf(file)])).toEqual([
+      ["app", "shop", masking["app@shop"]],
+      [null, "postgres", masking.postgres],
+    ]);
+  });
+
   test("mounts the claim of restoreFrom read-only", async () => {
     const objects = render({ backup: { existingClaim: "a" }, restoreFrom: { existingClaim: "b", stanza: "shop" } });
     const { backup, restore_from } = (await configOf(objects)).nodes[0]!;

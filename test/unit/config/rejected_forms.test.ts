@@ -202,7 +202,7 @@ const REJECTED: readonly (readonly [text: string, location: string, message: str
   [
     `default: { port: 1 }\n${VALID_CONFIG}`,
     "1:1 default",
-    "unknown key; valid keys here are data_dir, port, postgres, http, tls, rejoin, callbacks, timings, log, cluster, nodes, policy, regions, insecure, single_node, founded, adopt, backup, restore_from, automatic, kubernetes",
+    "unknown key; valid keys here are data_dir, port, postgres, http, tls, rejoin, callbacks, timings, log, cluster, nodes, policy, regions, insecure, single_node, founded, adopt, backup, restore_from, masking, automatic, kubernetes",
   ],
   [
     withLine("kubernetes: { service: pg-rw, config_map: pg }"),

@@ -23,6 +23,9 @@
 }}
 {{- with .Values.backup }}{{ $_ := set $config "backup" (include "quorate.repository" (list . "backup") | fromJson) }}{{ end }}
 {{- with .Values.restoreFrom }}{{ $_ := set $config "restore_from" (include "quorate.repository" (list . "restore-from") | fromJson) }}{{ end }}
+{{- range $index, $target := keys (.Values.masking | default dict) | sortAlpha }}
+  {{- $_ := set $config "masking" (set ($config.masking | default dict) $target (list (printf "/etc/quorate/masking-%d.sql" $index))) }}
+{{- end }}
 {{- if ne ((.Values.https).mode | default "disabled") "disabled" }}
   {{- $own := dict "cert" "/run/quorate/https/tls.crt" "key" "/run/quorate/https/tls.key" }}
   {{- $_ := set $config "http" (set (ternary dict $own (empty .Values.https.existingSecret)) "https" .Values.https.mode) }}

@@ -5,6 +5,9 @@ metadata: {{- include "quorate.metadata" (list . $name "database") | nindent 2 }
 data:
   quorate.yaml: |
     {{- include "quorate.config" . | nindent 4 }}
+  {{- range $index, $target := keys (.Values.masking | default dict) | sortAlpha }}
+  masking-{{ $index }}.sql: {{ get $.Values.masking $target | toJson }}
+  {{- end }}
 ---
 # The sidecars record the bootstrap here. The manifest has no data, so that no upgrade or sync removes the record.
 apiVersion: v1

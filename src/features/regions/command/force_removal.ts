@@ -21,7 +21,7 @@ import { sendBackupRequest } from "../../backup/client.js";
 import { requireKnownNodes } from "../../membership/decide.js";
 import { checkNamedNodes, type ForceRemovalPlan, planForceRemoval } from "../decide/force_removal.js";
 import { bestCopy } from "../decide/last_copy.js";
-import type { NodeReport } from "../schema/last_copy.js";
+import type { NodeReport, Obstacle } from "../schema/last_copy.js";
 import type { ForceRemovalJson } from "../schema.js";
 import { formatSources, unusedWalWarnings } from "../text/last_copy.js";
 import { formatForceRemovalPlan } from "../text.js";
@@ -31,6 +31,8 @@ import { findMissingAfter, later } from "./lost/missing_after.js";
 interface ForceRemovalOptions extends LastCopyOptions {
   readonly keep?: string;
   readonly allowInconsistent?: boolean;
+  /** With `keep`: for `quorate open-snapshot`. */
+  readonly asCopy?: boolean;
   readonly nodes: readonly string[];
   readonly policy: Policy | null;
   /** The node that receives the request. */
@@ -126,6 +128,11 @@ async function removeAllBut(removal: Removal, id: string): Promise<ForceRemovalJ
   if (outcome?.leader == null) return outcome && { ...emptyResult(options), ...outcome };
   const time = outcome.last_copy?.missing_after ?? null;
   const gone = membersOf(cluster.config.nodes).flatMap((each) => (each.id === id ? [] : [each.id]));
+  if (options.asCopy === true) {
+    const next_step =
+      gone.length === 0 ? null : `start ${gone.join(" and ")} without data, and run quorate join for each`;
+    return { ...emptyResult(options), ...outcome, next_step };
+  }
   const steps = [
     ...(node.observer ? [`delete \`observer\` from ${id} in the configuration files`] : []),
     node.backup === undefined ? "take a backup" : "run quorate backup now --type full",
@@ -136,13 +143,13 @@ async function removeAllBut(removal: Removal, id: string): Promise<ForceRemovalJ
 }
 
 /**
- * An election uses only the WAL of nodes. Returns the node whose WAL the archive continues further, and null if
- * interrupted by Ctrl-C. A comparison that fails must not prevent the recovery.
+ * An election uses only the WAL of nodes. Returns the node whose WAL the archive continues further, evidence of a
+ * running primary, or null if interrupted by Ctrl-C. A comparison that fails must not prevent the recovery.
  */
 async function showSources(
   { context, cluster, options, reports }: Removal,
   plan: ForceRemovalPlan,
-): Promise<string | undefined | null> {
+): Promise<string | Obstacle | undefined | null> {
   const voters = dataVoters(reports);
   const best = bestCopy(voters);
   if (best === undefined || reports.some(({ obstacle }) => obstacle?.code === "not_needed")) return undefined;
@@ -157,6 +164,7 @@ async function showSources(
     );
     return undefined;
   }
+  if (compared.obstacle?.code === "original_running") return compared.obstacle;
   const own = best.wal?.last_commit ?? "";
   const isContinued = compared.sources.some(
     ({ kind, use, last_commit }) => kind === "archive" && use === "used" && (last_commit ?? "") > own,
@@ -197,7 +205,9 @@ async function removeByElection(removal: Removal): Promise<ForceRemovalJson | nu
   const head = emptyResult(options);
   if (!planned.ok) return { ...head, refusal: planned.refusal };
   const continued = planned.plan.json.lost_with.length === 0 ? undefined : await showSources(removal, planned.plan);
-  if (continued !== undefined) return continued === null ? null : removeAllBut(removal, continued);
+  if (typeof continued === "string") return removeAllBut(removal, continued);
+  if (continued !== undefined)
+    return continued && { ...head, refusal: newRefusal(continued.code, continued.reason, continued.next_step) };
   const plan = await withMissingAfter({ config, tls }, planned.plan);
   if (plan.json.stranded !== undefined) warnOfRestores(removal);
   const isApproved = await approvePlan(context, options, formatForceRemovalPlan(plan), typeNodeNames(nodes));

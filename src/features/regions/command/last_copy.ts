@@ -21,7 +21,7 @@ import {
   type Obstacle,
 } from "../schema/last_copy.js";
 import type { ForceRemovalJson } from "../schema.js";
-import { formatLastCopyPlan } from "../text/last_copy.js";
+import { formatLastCopyPlan, formatSnapshotPlan } from "../text/last_copy.js";
 
 const REQUEST_MS = 30_000;
 const POLL_MS = 200;
@@ -31,6 +31,7 @@ const ARCHIVE_MS = 120_000;
 
 export interface LastCopyOptions extends ApprovalOptions {
   readonly skipArchive?: boolean;
+  readonly assumeLost?: boolean;
   readonly deadlineMs: number;
   readonly reason: string;
 }
@@ -84,13 +85,14 @@ export async function compareSources(
   context: CliContext,
   cluster: Cluster,
   node: NodeConfig,
-  { skipArchive, deadlineMs }: LastCopyOptions,
+  { skipArchive, assumeLost, deadlineMs }: LastCopyOptions,
 ): Promise<LastCopyPlanJson | null> {
   const request = {
     kind: "plan",
     plan: randomUUID(),
     verifies: false,
     archive_ms: skipArchive ? 0 : deadlineMs,
+    assumes_lost: assumeLost,
   } as const;
   const result = await follow(context, cluster, node, request);
   return result.kind === "planned" ? result.plan : null;
@@ -129,17 +131,28 @@ export async function keepLastCopy(
   context: CliContext,
   cluster: Cluster,
   survivor: Survivor,
-  options: LastCopyOptions & { readonly acceptsInconsistent: boolean },
+  options: LastCopyOptions & { readonly acceptsInconsistent: boolean; readonly asCopy?: boolean },
 ): Promise<LastCopyOutcome | null> {
   const { node } = survivor;
+  const { asCopy = false, assumeLost } = options;
   const plan = randomUUID();
-  const archive_ms = options.skipArchive ? 0 : Math.max(ARCHIVE_MS, options.deadlineMs);
-  const planned = await follow(context, cluster, node, { kind: "plan", plan, verifies: true, archive_ms });
+  const archive_ms = options.skipArchive || asCopy ? 0 : Math.max(ARCHIVE_MS, options.deadlineMs);
+  const request = {
+    kind: "plan",
+    plan,
+    verifies: true,
+    archive_ms,
+    as_copy: asCopy,
+    assumes_lost: assumeLost,
+  } as const;
+  const planned = await follow(context, cluster, node, request);
   if (planned.kind !== "planned") return null;
-  const obstacle = planned.plan.obstacle ?? (await findMissedSource(cluster, survivor, planned.plan));
+  const obstacle =
+    planned.plan.obstacle ??
+    (asCopy ? requireCopyPlan(planned.plan) : await findMissedSource(cluster, survivor, planned.plan));
   const last_copy = { ...planned.plan, obstacle };
   const { inconsistent } = last_copy;
-  const command = `quorate force-remove --keep ${node.id}`;
+  const command = `quorate ${asCopy ? "open-snapshot" : "force-remove --keep"} ${node.id}`;
   if (obstacle !== null)
     return { ok: false, last_copy, refusal: newRefusal(obstacle.code, obstacle.reason, obstacle.next_step) };
   if (inconsistent !== null && !options.acceptsInconsistent) {
@@ -151,16 +164,14 @@ export async function keepLastCopy(
     };
   }
   const name = cluster.config.cluster;
-  const question = `to confirm that no other node runs or will run as primary, type the name of the cluster (${name}):`;
-  if (
-    !(await approvePlan(context, options, formatLastCopyPlan(last_copy), {
-      question,
-      accepts: (typed) => typed === name,
-    }))
-  )
+  const claim = asCopy ? "this data is only a copy" : "no other node runs or will run as primary";
+  const question = `to confirm that ${claim}, type the name of the cluster (${name}):`;
+  const text = asCopy ? formatSnapshotPlan(last_copy, name) : formatLastCopyPlan(last_copy, node);
+  if (!(await approvePlan(context, options, text, { question, accepts: (typed) => typed === name })))
     return { ok: true, last_copy };
   const startedMs = performance.now();
-  const cause = operatorCause(`forced removal of all members but ${node.id}`, requestCause(context, options.reason));
+  const what = asCopy ? "opening of a snapshot" : `forced removal of all members but ${node.id}`;
+  const cause = operatorCause(what, requestCause(context, options.reason));
   const result = await follow(context, cluster, node, { kind: "open", plan, cause }, { kind: "progress" });
   if (result.kind === "working") {
     context.stderr.write(`the recovery continues on ${node.id}; quorate status shows its progress\n`);
@@ -174,6 +185,12 @@ export async function keepLastCopy(
       ? `could not recover the data of ${node.id}: ${result.message}. No data was deleted. Hint: fix the cause, and run ${command} again.`
       : `${node.id} is now the only member, but does not accept clients yet. Hint: check quorate status.`;
   return { ...common, ok: false, reason };
+}
+
+function requireCopyPlan({ node, copy }: LastCopyPlanJson): Obstacle | null {
+  if (copy !== undefined) return null;
+  const reason = `${node} runs a version of Quorate before 0.7.0, which cannot open a snapshot as a copy`;
+  return { code: "earlier_version", reason, next_step: `upgrade Quorate on ${node}` };
 }
 
 function untilLeading({ config, tls }: Cluster, node: NodeConfig): Promise<number | undefined> {

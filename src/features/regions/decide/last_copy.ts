@@ -128,3 +128,17 @@ export function removalRecords(
     { number, state: "proposed", ruleset, writtenBy: member.id, ...(forceRemoved.length > 0 && { forceRemoved }) },
   ];
 }
+
+/** An idle leader writes once a minute, and the archiver needs a moment. */
+const IDLE_WRITE_MS = 65_000;
+const ARCHIVE_TIMEOUT_DEFAULT_MS = 60_000;
+/** A real disaster waits no longer, whatever `archive_timeout` is. */
+const ARCHIVE_INTERVAL_MAX_MS = 150_000;
+
+/** The longest time between two archived segments of a running cluster. */
+export function archiveIntervalMs(settings: Readonly<Record<string, string>>): number {
+  const [, text] = Object.entries(settings).find(([name]) => name.toLowerCase() === "archive_timeout") ?? [];
+  const [, count, unit] = /^(\d+)\s*(s|min)?$/.exec(text ?? "") ?? [];
+  const timeoutMs = text === undefined ? ARCHIVE_TIMEOUT_DEFAULT_MS : Number(count) * (unit === "min" ? 60_000 : 1000);
+  return timeoutMs > 0 ? Math.min(ARCHIVE_INTERVAL_MAX_MS, IDLE_WRITE_MS + timeoutMs) : ARCHIVE_INTERVAL_MAX_MS;
+}

@@ -61,6 +61,8 @@ export const lastCopyPlanShape = z.looseObject({
   inconsistent: z.string().nullable(),
   /** Why the plan cannot be executed, or null. */
   obstacle: obstacle.nullable(),
+  /** Only for `quorate open-snapshot`. `masking` describes the files, and is null without any. */
+  copy: z.looseObject({ masking: z.string().nullable() }).optional(),
 });
 
 const request = z.discriminatedUnion("kind", [
@@ -74,6 +76,10 @@ const request = z.discriminatedUnion("kind", [
     verifies: z.boolean(),
     /** How long a repository may take for its first response. 0 leaves the archive out. */
     archive_ms: count,
+    /** For `quorate open-snapshot`. A sidecar before 0.7.0 ignores it, and returns a plan without `copy`. */
+    as_copy: z.boolean().optional(),
+    /** Omits the checks for a running original. */
+    assumes_lost: z.boolean().optional(),
   }),
   z.object({ kind: z.literal("open"), plan: z.string(), cause: z.string() }),
   z.object({ kind: z.literal("progress") }),

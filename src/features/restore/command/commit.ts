@@ -62,7 +62,8 @@ export async function commitRestore(
   refuseIfUninstalled(statuses);
   const head = { schema: "quorate.restore_commit/1" as const, action, dry_run: dryRun, ...UNCHANGED, took_ms: 0 };
   const unplanned = { ...head, asked: null, target: null, discarded: null, notes: [] };
-  const planned = planCommit(action, responses, options, new Date());
+  const masks = config.nodes.some(({ masking = [] }) => masking.length > 0);
+  const planned = planCommit(action, responses, { ...options, masks }, new Date());
   if ("refusal" in planned) return { ...unplanned, refusal: planned.refusal };
   const { plan } = planned;
   const cause = requestCause(context, options.reason);

@@ -36,6 +36,8 @@ export interface ArchivedRange extends WalExtent {
 
 export interface ArchiveSurvey {
   readonly highestTimeline: Term;
+  /** The highest name. Null in an empty archive. */
+  readonly lastSegment: string | null;
   /** The end of the archive. If the directory cannot reach it, also the furthest WAL that it can reach. */
   readonly ranges: readonly ArchivedRange[];
 }
@@ -74,7 +76,7 @@ export async function surveyArchive(survey: Survey, firstResponseMs: number): Pr
     if (hasGap && next > first) ranges.push(await inspectRange(survey, history, next - 1n));
     if (isContinuation) break;
   }
-  return { highestTimeline: highestTimelineOf([{ value: timelines }]), ranges };
+  return { highestTimeline: highestTimelineOf([{ value: timelines }]), lastSegment: names.at(-1) ?? null, ranges };
 }
 
 function nameIn(history: History, number: bigint, size: bigint): string {

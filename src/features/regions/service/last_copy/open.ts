@@ -2,6 +2,7 @@
  * Promotes the node's data directory on a private server, and makes the node the only member in it. The next sidecar
  * then elects itself as any single member does: docs/development/membership.md#opening-the-last-copy
  */
+
 import { mkdtemp, readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { membersOf } from "../../../../config/cluster_config.js";
@@ -11,6 +12,7 @@ import { formatLsn, type Lsn, parseLsn } from "../../../../core/wal/lsn.js";
 import { syncDirectory } from "../../../../platform/durable_files.js";
 import { removeRecoverySettings } from "../../../../postgres/clone/history_files.js";
 import { clearRewindMarker } from "../../../../postgres/data_directory/data_dir.js";
+import { finishCopy } from "../../../../postgres/data_directory/origin.js";
 import { clearRecoveryMarker } from "../../../../postgres/data_directory/restored_backup.js";
 import { hex } from "../../../../postgres/data_directory/segment_name.js";
 import { keptPath } from "../../../../postgres/data_replacement/kept_data.js";
@@ -26,6 +28,7 @@ import { rewriteRoles, withoutEventTriggers } from "../../../restore/rewrite_sta
 import { removalRecords } from "../../decide/last_copy.js";
 import { readOwnWal } from "./own_wal.js";
 import { keepWalFiles, type Recovery, recoverWal } from "./recover_wal.js";
+import { prepareSnapshot, writeAsCopy } from "./snapshot.js";
 
 const FENCE_GRACE_MS = 2_000;
 
@@ -38,12 +41,14 @@ export async function openLastCopy(opening: Opening): Promise<void> {
   const { context, start, plan, job, incarnation } = opening;
   const { dataDir, user } = start;
   const { term } = plan;
+  const isCopy = plan.json.copy !== undefined;
   job.progress("stopping PostgreSQL");
   await fence({ dataDir, graceMs: FENCE_GRACE_MS });
   await killPrivateServer(dataDir);
   const keptDir = await mkdtemp(keptPath(context.node.data_dir, "before_last_copy", `${term}.`));
   await syncDirectory(context.node.data_dir);
   const recovery = { ...opening, keptDir };
+  if (isCopy) await prepareSnapshot(start);
   job.progress("verifying the WAL");
   const found = await readOwnWal(dataDir);
   const { end } = await recoverWal(recovery, found);
@@ -54,7 +59,7 @@ export async function openLastCopy(opening: Opening): Promise<void> {
     dir: dataDir,
     position: end,
     isExact: false,
-    keepsSlots: true,
+    keepsSlots: !isCopy,
     term,
     signal: job.signal,
     onProgress: () => undefined,
@@ -62,17 +67,20 @@ export async function openLastCopy(opening: Opening): Promise<void> {
       job.progress(`promoting to timeline ${term}`);
       job.passPointOfNoReturn("the data directory is being promoted");
     },
-    write: async (session, history) => {
+    write: async (session, history, ...rest) => {
       await skipWalUpTo(session, found.consistentAt);
-      await writeRemoval(session, opening, history);
+      if (isCopy) await writeAsCopy(opening)(session, history, ...rest);
+      else await writeRemoval(session, opening, history);
     },
   });
   if (plan.json.sources.some(({ kind, use }) => kind === "archive" && use === "diverged"))
     await setOlderWalAside(recovery);
   await clearRewindMarker(dataDir);
   await clearRecoveryMarker(dataDir);
+  if (isCopy) await finishCopy(dataDir);
   await replaceState(context, { incarnation, systemIdentifier, term, keptDir });
-  const text = `promoted the data directory to timeline ${term}, and force-removed all other members. Replaced files are in ${keptDir}`;
+  const effect = isCopy ? "made it an independent copy" : "force-removed all other members";
+  const text = `promoted the data directory to timeline ${term}, and ${effect}. Replaced files are in ${keptDir}`;
   context.logEvent({
     kind: "note",
     level: "warn",

@@ -1,4 +1,5 @@
 /** Compares all reachable sources of WAL with this node's data directory. Changes nothing. */
+
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { NO_RESPONSE } from "../../../../admin_client/sidecars/json_request.js";
@@ -21,6 +22,7 @@ import { timelineOfHistoryFile } from "../../../../postgres/data_directory/histo
 import type { SafeStartOptions } from "../../../../postgres/server/start_options.js";
 import type { Job } from "../../../../sidecar/node/jobs.js";
 import type { NodeContext } from "../../../../sidecar/node/service.js";
+import { reviewMasking } from "../../../restore/masking.js";
 import { bestCopy, endOf, relationOf, type WalExtent } from "../../decide/last_copy.js";
 import { findUnreadSource, type RespondingNode } from "../../decide/unread_sources.js";
 import type { LastCopyPlanJson, NodeReport, Obstacle, SourceJson } from "../../schema/last_copy.js";
@@ -28,7 +30,9 @@ import { type ArchivedRange, surveyArchive } from "./archive_sources.js";
 import { compareWithOwn } from "./comparison.js";
 import { findDiskObstacle } from "./disks.js";
 import { askPeer, lastCommitOf, readPeerSegment } from "./node_sources.js";
+import { type ArchiveState, checkDataIsOwn, watchArchives } from "./original.js";
 import { describeShortWal, type OwnWal, readOwnWal } from "./own_wal.js";
+import { checkSnapshot } from "./snapshot.js";
 
 /** Listing or fetching segments takes longer than the first response. */
 const SILENCE_FACTOR = 3;
@@ -41,6 +45,8 @@ export interface LastCopyPlan {
   readonly archive: (ArchivedRange & { readonly repository: ReadOnlyRepository }) | null;
   readonly peer: (WalExtent & { readonly node: NodeConfig }) | null;
   readonly knownMembers: readonly NodeIdentity[];
+  /** The archives that must not advance until the plan is executed. */
+  readonly stillArchives: readonly ArchiveState[];
 }
 
 interface Planning {
@@ -50,18 +56,24 @@ interface Planning {
   readonly job: Job;
   readonly verifies: boolean;
   readonly archiveMs: number;
+  readonly asCopy: boolean;
+  readonly assumesLost: boolean;
+  /** Since its start, this sidecar has reached a leader, so it is no snapshot that was booted elsewhere. */
+  readonly hasSeenLeader: boolean;
 }
 
 export async function planLastCopy(planning: Planning): Promise<LastCopyPlan> {
-  const { context, start, self, job, verifies } = planning;
-  const missingDisk = await findDiskObstacle(start);
-  if (missingDisk !== null) return refusedPlan(self, self.obstacle ?? missingDisk);
+  const { context, start, self, job, verifies, asCopy, assumesLost, hasSeenLeader } = planning;
+  const unusable =
+    (await findDiskObstacle(start)) ??
+    (await (asCopy ? checkSnapshot(context, start, job.signal) : checkDataIsOwn(context, assumesLost)));
+  if (unusable !== null) return refusedPlan(self, self.obstacle ?? unusable);
   job.progress(`reading the WAL of ${self.node}`);
   const own = await readOwnWal(start.dataDir, verifies);
   job.progress("reading the WAL archive (--skip-archive omits it)");
   const archives = await compareArchives(planning, own);
   job.progress("comparing the WAL of the other nodes");
-  const peers = await comparePeers(planning, own, archives.used);
+  const peers = asCopy ? NO_PEERS : await comparePeers(planning, own, archives.used);
   const sources = [await describeOwn(planning, own), ...archives.sources, ...peers.sources];
   const reports = [self, ...peers.reports];
   const reached = (peers.used ?? archives.used ?? own).end;
@@ -70,6 +82,8 @@ export async function planLastCopy(planning: Planning): Promise<LastCopyPlan> {
   const times = sources.flatMap(({ use, last_commit }) =>
     use === "kept" || use === "used" ? (last_commit ?? []) : [],
   );
+  const stillArchives = assumesLost ? [] : archives.states;
+  const mayBeRunning = !hasSeenLeader || (verifies && archives.isAhead);
   const json = {
     node: self.node,
     sources,
@@ -78,16 +92,22 @@ export async function planLastCopy(planning: Planning): Promise<LastCopyPlan> {
     obstacle:
       findPlanObstacle(planning, reports) ??
       findUnreadSource(self, sources, peers.responding) ??
-      (isShort && !own.hasCheckpoint ? cannotOpen(start, own) : null),
+      (isShort && !own.hasCheckpoint ? cannotOpen(start, own) : null) ??
+      (mayBeRunning ? await watchArchives(context, stillArchives, job) : null),
+    copy: asCopy ? { masking: await reviewMasking(context.node) } : undefined,
   };
   const local = (await readdir(join(start.dataDir, "pg_wal"))).flatMap((name) => timelineOfHistoryFile(name) ?? []);
   const known = [archives.highest, own.end.timeline, ...local, ...reports.map((each) => BigInt(each.highest_term))];
   // The lost nodes may have archived timelines that no source shows, or may still be running.
-  const leaps = !archives.areAllRead || context.config.nodes.some((node) => regionOf(node) !== null);
+  // A copy without a repository leaves timelines to its original, so that `restore_from` can refresh it.
+  const hasRegions = context.config.nodes.some((node) => regionOf(node) !== null);
+  const leaps = asCopy ? start.repository === undefined : !archives.areAllRead || hasRegions;
   const term = known.reduce((a, b) => (a > b ? a : b)) + 1n + (leaps ? FORCED_PROMOTION_LEAP : 0n);
   const knownMembers = reports.flatMap(({ members }) => members);
-  return { json, term, archive: archives.used, peer: peers.used, knownMembers };
+  return { json, term, archive: archives.used, peer: peers.used, knownMembers, stillArchives };
 }
+
+const NO_PEERS = { used: null, reports: [], responding: [], sources: [] };
 
 function refusedPlan({ node, wal }: NodeReport, obstacle: Obstacle): LastCopyPlan {
   const own = {
@@ -99,7 +119,7 @@ function refusedPlan({ node, wal }: NodeReport, obstacle: Obstacle): LastCopyPla
     detail: null,
   } as const;
   const json = { node, sources: [own], missing_after: null, inconsistent: null, obstacle };
-  return { json, term: TERM_NONE, archive: null, peer: null, knownMembers: [] };
+  return { json, term: TERM_NONE, archive: null, peer: null, knownMembers: [], stillArchives: [] };
 }
 
 const positionJson = ({ timeline, lsn }: Position) => ({ timeline: Number(timeline), lsn: formatLsn(lsn) });
@@ -123,6 +143,7 @@ async function compareArchives({ start, job: { signal }, archiveMs, verifies }: 
     config.repo === undefined ? "archive" : `archive repo${config.repo}`;
   const ranges: NonNullable<LastCopyPlan["archive"]>[] = [];
   const failed: SourceJson[] = [];
+  const states: ArchiveState[] = [];
   let highest = 0n;
   // An election needs no archive, so a repository that hangs after its first response must not prevent it.
   const limitMs = verifies ? Number.POSITIVE_INFINITY : SILENCE_FACTOR * archiveMs;
@@ -132,6 +153,9 @@ async function compareArchives({ start, job: { signal }, archiveMs, verifies }: 
         surveyArchive({ start, repository, own, signal: watched }, archiveMs),
       );
       ranges.push(...survey.ranges.map((range) => ({ ...range, repository })));
+      const { lastSegment } = survey;
+      if (lastSegment !== null)
+        states.push({ repository, lastSegment, lastCommit: survey.ranges[0]?.lastCommit ?? null });
       if (survey.highestTimeline > highest) highest = survey.highestTimeline;
     } catch (error) {
       signal.throwIfAborted();
@@ -153,6 +177,8 @@ async function compareArchives({ start, job: { signal }, archiveMs, verifies }: 
   return {
     used,
     highest,
+    states,
+    isAhead: ranges.some(({ relation }) => relation !== "covered"),
     sources: [...sources, ...failed],
     areAllRead: repositories.length > 0 && failed.length === 0,
   };

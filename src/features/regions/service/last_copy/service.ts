@@ -1,4 +1,6 @@
-/** The sidecar's side of `quorate force-remove --keep`. */
+/** The sidecar's side of `quorate force-remove --keep` and `quorate open-snapshot`. */
+
+import type { State } from "../../../../core/state/state.js";
 import { includesNode } from "../../../../core/view/forks.js";
 import { knownMembers } from "../../../../core/view/membership.js";
 import { standingOf } from "../../../../core/view/standing.js";
@@ -15,6 +17,7 @@ import type { LocalWal } from "../lost_wal/local_wal.js";
 import { findDiskObstacle } from "./disks.js";
 import { readOwnPiece, reportNode } from "./node_sources.js";
 import { type Opening, openLastCopy } from "./open.js";
+import { checkArchiveIsStill } from "./original.js";
 import { type LastCopyPlan, planLastCopy } from "./plan.js";
 
 const RESULT_WAIT_MS = 1_000;
@@ -39,6 +42,7 @@ export class LastCopyService {
   private readonly replacedPlans = new Set<string>();
   private opening: Job | null = null;
   private served: LocalWal | null = null;
+  private hasSeenLeader = false;
 
   /** @param restart restarts the sidecar within this process. Does nothing during a reload or a shutdown. */
   constructor(
@@ -58,6 +62,10 @@ export class LastCopyService {
     this.opening
       .run((job) => openLastCopy({ ...request, context, job, start: this.startOptions() }))
       .then(this.restart, (err: unknown) => context.log.logger.error({ err }, "could not recover the last copy"));
+  }
+
+  afterStep({ volatile }: State): void {
+    this.hasSeenLeader ||= volatile.leaderSeenMs === null;
   }
 
   async close(): Promise<void> {
@@ -123,7 +131,8 @@ export class LastCopyService {
         return { kind: "working", progress: "canceling the previous comparison" };
       }
       const job = context.jobs.add(new Job({ description: "comparison of the sources of WAL", isCheck: true }));
-      const options = { context, job, verifies: request.verifies, archiveMs: request.archive_ms };
+      const { verifies, archive_ms: archiveMs, as_copy: asCopy = false, assumes_lost: assumesLost = false } = request;
+      const options = { context, job, verifies, archiveMs, asCopy, assumesLost, hasSeenLeader: this.hasSeenLeader };
       const work = async () =>
         planLastCopy({ ...options, start: this.startOptions(), self: await reportNode(context, this.wal) });
       this.planning = { request, job, plan: job.run(work) };
@@ -145,7 +154,10 @@ export class LastCopyService {
     const plan = await planning.plan;
     // The prompt may have been open for a long time.
     const obstacle =
-      plan.json.obstacle ?? findObstacle(core.loop.state) ?? (await findDiskObstacle(this.startOptions()));
+      plan.json.obstacle ??
+      (await checkArchiveIsStill(this.context, plan.stillArchives)) ??
+      findObstacle(core.loop.state) ??
+      (await findDiskObstacle(this.startOptions()));
     if (obstacle !== null) throw new CodedError(obstacle.code, obstacle.reason, { hint: obstacle.next_step });
     const incarnation = this.chooseIncarnation();
     await markRecoveryPending(environment, incarnation);

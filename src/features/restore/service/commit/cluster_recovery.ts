@@ -26,6 +26,9 @@ import { storedConfigurationIn } from "../../../backup/annotations.js";
 import type { BackupService } from "../../../backup/service.js";
 import type { ReplicatedSettings } from "../../../settings/service.js";
 import { checkOriginalHasStopped, type RecoveryRefusal } from "../../decide/interlocks.js";
+import { reviewMasking } from "../../masking.js";
+import { checkOwnArchiveIsEmpty } from "../../own_archive.js";
+import { DETACH_SUBSCRIPTIONS } from "../../rewrite_state.js";
 import type { ReadyCopy } from "../copy/restored_copy.js";
 
 const PROGRESS_INTERVAL_MS = 500;
@@ -51,9 +54,6 @@ interface PromotedRestore {
   readonly onProgress: () => void;
 }
 
-/** Without a slot name, DROP SUBSCRIPTION leaves the publisher's slot alone, and ENABLE fails. */
-const DETACH_SUBSCRIPTIONS = "update pg_subscription set subenabled = false, subslotname = null";
-
 export class ClusterRecovery {
   private readonly repositories: Repositories;
 
@@ -72,7 +72,7 @@ export class ClusterRecovery {
     try {
       if (isEmpty) return await this.reviewBootstrap(copy, signal);
       return copy.isForeign
-        ? { notes: this.copyNotes(), refusal: await this.checkRefresh(copy) }
+        ? { notes: await this.copyNotes(), refusal: await this.checkRefresh(copy) }
         : { notes: [], refusal: null };
     } catch (error) {
       const { reason, hint: nextStep = "fix the cause, then retry" } = errorParts(error);
@@ -158,14 +158,14 @@ export class ClusterRecovery {
 
   private async reviewBootstrap(copy: Copy, signal: AbortSignal): Promise<RecoveryReview> {
     const obstacle = copy.isForeign
-      ? await this.checkOwnArchiveIsEmpty(signal)
+      ? await checkOwnArchiveIsEmpty(this.repositories, signal)
       : checkOriginalHasStopped(this.backups.archiveGrewAgoMs());
     if (obstacle !== null) return { notes: [], refusal: obstacle };
     const { recovered } = await this.recover(copy.isForeign, null, signal);
     if (recovered.kind === "refused") return { notes: [], refusal: recovered };
     const { user, password } = this.context.node.postgres.superuser;
     const notes = [
-      ...(copy.isForeign ? this.copyNotes() : await this.recentWalNotes(copy, signal)),
+      ...(copy.isForeign ? await this.copyNotes() : await this.recentWalNotes(copy, signal)),
       ...recovered.notes,
       {
         code: "superuser_password",
@@ -175,11 +175,12 @@ export class ClusterRecovery {
     return { notes, refusal: null };
   }
 
-  private copyNotes(): RecoveryNote[] {
+  private async copyNotes(): Promise<RecoveryNote[]> {
+    const masking = await reviewMasking(this.context.node);
     const text =
       `${describeRepository(this.sourceOf(true).config)} is only read. Subscriptions are disabled and lose their slot ` +
-      "names; foreign servers and scheduled jobs still point to the original's targets";
-    return [{ code: "copy_of_other_cluster", text }];
+      `names${masking === null ? "; foreign servers and scheduled jobs still point to the original's targets" : ""}`;
+    return [{ code: "copy_of_other_cluster", text }, ...(masking === null ? [] : [{ code: "masking", text: masking }])];
   }
 
   private async recentWalNotes({ lastCommit }: Copy, signal: AbortSignal): Promise<RecoveryNote[]> {
@@ -191,18 +192,6 @@ export class ClusterRecovery {
       `the original cluster may still be running: the archive has WAL from ${formatDuration(Math.max(0, agoMs))} ago. ` +
       "Make sure that it is stopped, or two clusters write to one archive";
     return [{ code: "original_may_run", text }];
-  }
-
-  /** The WAL of an earlier copy may have the same names as the original's, with other contents. */
-  private async checkOwnArchiveIsEmpty(signal: AbortSignal): Promise<RecoveryRefusal | null> {
-    for (const repository of ownRepositories(this.repositories))
-      if ((await repository.list(signal))?.archive != null)
-        return {
-          code: "repository_not_empty",
-          reason: `a copy needs an empty repository of its own, but ${describeRepository(repository.config)} has WAL`,
-          nextStep: "set backup to an unused stanza or repository on every node, and run quorate reload --all",
-        };
-    return null;
   }
 
   private async checkRefresh({ dir, position }: Copy): Promise<RecoveryRefusal | null> {

@@ -3,9 +3,10 @@
  * clones of the other nodes: docs/development/postgres.md#committing-a-restore
  */
 
+import type { NodeConfig } from "../../../../config/cluster_config.js";
 import type { OpId, PostgresReport } from "../../../../core/messages/postgres.js";
 import type { PromoteCopy, RestoreSource, SwapCopy } from "../../../../core/messages/restore.js";
-import { contains, type History } from "../../../../core/wal/history.js";
+import { contains } from "../../../../core/wal/history.js";
 import type { Position, Term } from "../../../../core/wal/position.js";
 import { errorMessage } from "../../../../platform/errors.js";
 import { exists } from "../../../../platform/exists.js";
@@ -13,10 +14,10 @@ import { readDataMajorVersion } from "../../../../postgres/binaries/selection.js
 import { readHistory } from "../../../../postgres/data_directory/history_file.js";
 import { swapMarkerPath } from "../../../../postgres/data_replacement/swap.js";
 import type { LocalPostgresOptions, RestoreHost, Restores } from "../../../../postgres/local_options.js";
-import type { Session } from "../../../../postgres/session/session.js";
 import { Job } from "../../../../sidecar/node/jobs.js";
-import { type PromotedDirectory, promoteDirectory } from "../../promote_directory.js";
-import { type ClusterRows, NO_CLUSTER_ROWS, readClusterRows, rewriteState } from "../../rewrite_state.js";
+import { maskCopy } from "../../masking.js";
+import { type PromotedDirectory, type Promotion as Promoting, promoteDirectory } from "../../promote_directory.js";
+import { type ClusterRows, NO_CLUSTER_ROWS, readClusterRows, repairRoles, rewriteState } from "../../rewrite_state.js";
 import type { ClusterRecovery } from "./cluster_recovery.js";
 import { PreviousDataManager } from "./previous_data_manager.js";
 import { RestoreSources, type TakenSource } from "./sources.js";
@@ -25,6 +26,7 @@ export interface CommitterOptions extends LocalPostgresOptions {
   readonly restoredCopy: RestoreSources["copies"];
   /** Runs on the promoted directory of a restore, before it replaces the node's data. A rejection ends the restore. */
   readonly afterPrivatePromotion: ClusterRecovery["afterPrivatePromotion"];
+  readonly node: Pick<NodeConfig, "id" | "masking">;
   /** Whether this node's data continues an established leader's history from after the last attempt to restore. */
   readonly isRestoreSettled: () => boolean;
 }
@@ -49,7 +51,9 @@ export class RestoreCommitter implements Restores {
     private readonly host: () => RestoreHost,
   ) {
     this.previous = new PreviousDataManager(options, host);
-    this.sources = new RestoreSources(options.start, options.restoredCopy, this.previous, () => host().instance());
+    const { start, restoredCopy, node } = options;
+    const isMasked = (node.masking?.length ?? 0) > 0;
+    this.sources = new RestoreSources(start, restoredCopy, this.previous, () => host().instance(), isMasked);
   }
 
   /** Runs in the background, and reports the outcome to the core. */
@@ -136,7 +140,7 @@ export class RestoreCommitter implements Restores {
     const current = bootstrap ? await credentials.ensure() : credentials.current();
     if (current === null) throw new Error("this node has not received the cluster's passwords");
     const passwords = { ...current, replicationGenerated: credentials.replicationGenerated };
-    const write = async (session: Session, history: History, position: Position) => {
+    const write: Promoting["write"] = async (session, history, position, server) => {
       const holders = replaced?.holders ?? [];
       const restore = {
         term,
@@ -158,6 +162,11 @@ export class RestoreCommitter implements Restores {
         signal,
         onProgress,
       });
+      if (source.isForeign !== true) return;
+      await maskCopy(this.options.node, server, onProgress).catch((error: unknown) => {
+        throw new Error(`${errorMessage(error)}. Hint: correct the file, and repeat quorate restore with --to.`);
+      });
+      await repairRoles(session, { roles: start.hba, credentials: passwords });
     };
     const beforePromotion = () => source.markPromoting(term);
     return promoteDirectory({ ...source, start, term, signal, onProgress, beforePromotion, write });

@@ -39,9 +39,10 @@ export interface TakenSource extends FoundSource {
 export class RestoreSources {
   constructor(
     private readonly start: SafeStartOptions,
-    readonly copies: Pick<RestoredCopy, "ready" | "take" | "release">,
+    readonly copies: Pick<RestoredCopy, "ready" | "take" | "release" | "discard">,
     private readonly previous: PreviousDataManager,
     private readonly instance: () => Instance | null,
+    private readonly isMasked = false,
   ) {}
 
   /** @throws with the reason if this node has no such directory. */
@@ -97,7 +98,10 @@ export class RestoreSources {
     const offers: LocalCopy[] = [];
     const copy = this.copies.ready();
     const forks = history.ancestors.map(({ timeline, end }) => ({ timeline, lsn: end }));
-    if (copy !== null && forks.some((fork) => comparePositions(fork, copy.position) === 0))
+    const isCommitted = copy !== null && forks.some((fork) => comparePositions(fork, copy.position) === 0);
+    // A standby that starts from it would show the original rows until it has replayed the masking.
+    if (isCommitted && copy.isForeign && this.isMasked) await this.copies.discard("the leader has masked its copy");
+    else if (isCommitted)
       offers.push({
         name: "the restored copy",
         dir: copy.dir,

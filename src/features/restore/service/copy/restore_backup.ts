@@ -1,4 +1,5 @@
 /** Restores a base backup next to the node's data, for a private server to replay, and removes such a directory. */
+
 import { accessSync, constants, readdirSync } from "node:fs";
 import { readdir, rm, symlink } from "node:fs/promises";
 import { basename, dirname, isAbsolute, join } from "node:path";
@@ -6,9 +7,7 @@ import { syncDirectory } from "../../../../platform/durable_files.js";
 import { CodedError } from "../../../../platform/errors.js";
 import { exists } from "../../../../platform/exists.js";
 import type { OsUser } from "../../../../platform/os_user.js";
-import { recordOriginalCommand } from "../../../../postgres/backup_repository/ownership.js";
 import type { ReadOnlyRepository, Tablespace, Transfer } from "../../../../postgres/backup_repository/repository.js";
-import { readAutoConf, writeAutoConf } from "../../../../postgres/data_directory/auto_conf.js";
 import {
   type ExternalDir,
   isInside,
@@ -23,7 +22,7 @@ import { isTablespacesDir, newTablespacesDir } from "../../../../postgres/data_r
 import { removeIfEmpty } from "../../../../postgres/data_replacement/part_exchange.js";
 import { killPrivateServer } from "../../../../postgres/private_server/launch.js";
 import { makeOwnDirectory, RESTORED_SUBDIR_PREFIX } from "../../../../postgres/private_server/tablespaces.js";
-import { archiveCommandOf } from "../../../../postgres/server/archiving.js";
+import { removeInheritedParameters } from "../../inherited_parameters.js";
 
 export interface RestoreBackupOptions extends Transfer {
   readonly repository: ReadOnlyRepository;
@@ -36,13 +35,6 @@ export interface RestoreBackupOptions extends Transfer {
   /** The data directory that the result may replace, whose disks it uses. With null, everything is next to `dir`. */
   readonly nodeDataDir: string | null;
 }
-
-/** Parameters with which the backed-up node, or the tool, reached other servers and the archive. */
-const REMOVED_PARAMETERS = [
-  ...["primary_conninfo", "primary_slot_name", "archive_command", "synchronized_standby_slots"],
-  ...["restore_command", "recovery_end_command", "archive_cleanup_command", "recovery_target"],
-  ...["action", "inclusive", "lsn", "name", "time", "timeline", "xid"].map((name) => `recovery_target_${name}`),
-];
 
 /** The result has no link to anything that another server uses. After a failure nothing is left. */
 export async function restoreBackup(options: RestoreBackupOptions): Promise<void> {
@@ -66,9 +58,7 @@ export async function restoreBackup(options: RestoreBackupOptions): Promise<void
     await checkLinks(dir, parts);
     // PostgreSQL would replace the links with those that this file lists.
     await rm(join(dir, "tablespace_map"), { force: true });
-    const original = options.isForeign === true ? archiveCommandOf(await readAutoConf(dir)) : null;
-    if (original !== null) await recordOriginalCommand(dir, original, user);
-    await writeAutoConf(dir, Object.fromEntries(REMOVED_PARAMETERS.map((name) => [name, null])), user);
+    await removeInheritedParameters(dir, user, options.isForeign === true);
     const wal = own.find(({ link, path }) => link === WAL_LINK && !isInside(path, nodeDataDir));
     if (wal !== undefined) await linkWal(dir, join(wal.path, subdirectory), user);
     await makeOwnDirectory(join(dir, WAL_LINK, "archive_status"), user);

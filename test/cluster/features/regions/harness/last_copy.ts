@@ -65,6 +65,8 @@ async function runAndLose(cluster: TestCluster): Promise<LostCluster> {
   await cluster.queryValue(leader, ADD_ROWS);
   for (const id of cluster.ids) await untilRows(cluster, id, ROWS.all);
   await cluster.killNodes(cluster.ids);
+  // The operator begins some minutes after the loss. staging.pg.test.ts has one who begins at once.
+  await promisify(execFile)("find", [path("repository"), "-exec", "touch", "-d", "5 minutes ago", "{}", "+"]);
   for (const name of [...cluster.ids, "repository", "logs", "quorate.yaml"])
     await copy(path(name), path(`${name}.saved`));
   const attach = async (id: string, disk: string = id) => {

@@ -1,6 +1,11 @@
 import { describe, expect, test } from "vitest";
 import type { RulesetRecord } from "../../../../../src/core/ruleset/ruleset.js";
-import { bestCopy, relationOf, removalRecords } from "../../../../../src/features/regions/decide/last_copy.js";
+import {
+  archiveIntervalMs,
+  bestCopy,
+  relationOf,
+  removalRecords,
+} from "../../../../../src/features/regions/decide/last_copy.js";
 import type { NodeReport } from "../../../../../src/features/regions/schema/last_copy.js";
 
 /** Timeline 1, and each later one, ends at the next LSN of the list. */
@@ -20,6 +25,17 @@ test.for([
   { other: [12n, 60n], relation: "diverged" },
 ])("a source whose timelines end at $other is $relation", ({ other, relation }) => {
   expect(relationOf(extent(10n, 50n), extent(...other))).toBe(relation);
+});
+
+test.for([
+  [undefined, 125],
+  ["3s", 68],
+  ["10", 75],
+  ["1min", 125],
+  ["1h", 150],
+  ["0", 150],
+] as const)("with archive_timeout %s, a silent archive is watched for up to %i s", ([timeout, seconds]) => {
+  expect(archiveIntervalMs(timeout === undefined ? {} : { archive_timeout: timeout })).toBe(seconds * 1000);
 });
 
 describe("the best copy", () => {

@@ -55,6 +55,21 @@ describe("the plan of a commit", () => {
   const leader = node("n2", { leads_term: 4, database: database({ logical_slots: ["cdc"], subscriptions: ["in"] }) });
   const states = [node("n1", { database: database({ physical_slots: ["own"] }) }), leader, node("n3", { copy: null })];
 
+  test.for([
+    { loaded: [], masks: true, missing: ["n1", "n2"] },
+    { loaded: ["n2"], masks: false, missing: ["n1"] },
+    { loaded: ["n1", "n2"], masks: true, missing: undefined },
+    { loaded: [], masks: false, missing: undefined },
+  ])("refuses a copy that $missing would not mask", ({ loaded, masks, missing }) => {
+    const responses = ["n1", "n2"].map((id) => {
+      const codes = ["copy_of_other_cluster", ...(loaded.some((each) => each === id) ? ["masking"] : [])];
+      return { id, state: node(id, { copy: { ...COPY, notes: codes.map((code) => ({ code, text: "" })) } }) };
+    });
+    expect(planCommit("commit", responses, { masks }, NOW)).toMatchObject(
+      missing === undefined ? { plan: { action: "commit" } } : { refusal: { code: "masking_not_loaded", missing } },
+    );
+  });
+
   test("prefers the leader, and lists what is discarded on any node", () => {
     expect(plan("commit", states)).toMatchObject({
       plan: {

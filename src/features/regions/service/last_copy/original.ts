@@ -1,0 +1,82 @@
+/** Finds evidence that the node is a copy of a cluster that still runs: docs/development/membership.md#opening-the-last-copy */
+import { setTimeout as delay } from "node:timers/promises";
+import { snapshotHint } from "../../../../core/hints.js";
+import { abortAfter } from "../../../../platform/polling.js";
+import type { ReadOnlyRepository } from "../../../../postgres/backup_repository/repository.js";
+import { describeRepository } from "../../../../postgres/backup_repository/settings.js";
+import { isUnfinishedCopy, readClusterName } from "../../../../postgres/data_directory/origin.js";
+import { unfinishedCopy } from "../../../../sidecar/node/inactive_node.js";
+import type { Job } from "../../../../sidecar/node/jobs.js";
+import type { NodeContext } from "../../../../sidecar/node/service.js";
+import { archiveIntervalMs } from "../../decide/last_copy.js";
+import type { Obstacle } from "../../schema/last_copy.js";
+
+const POLL_MS = 2_000;
+const LISTING_MS = 10_000;
+const IF_LOST = "If the original is lost for good, add --assume-lost";
+
+export async function checkDataIsOwn({ config, node, environment }: NodeContext, assumesLost: boolean) {
+  if (await isUnfinishedCopy(environment.dataDir)) {
+    const { reason, nextStep } = unfinishedCopy(node.id);
+    return { code: "unfinished_copy", reason, next_step: nextStep };
+  }
+  const name = await readClusterName(environment.dataDir);
+  if (assumesLost || name === null || name === config.cluster || environment.durable.hadData) return null;
+  return {
+    code: "other_cluster",
+    reason: `the data of ${node.id} is from cluster ${name}, whose subscriptions ${config.cluster} would take over`,
+    next_step: `to make an independent copy, run quorate open-snapshot ${node.id}. ${IF_LOST}`,
+  };
+}
+
+export interface ArchiveState {
+  readonly repository: ReadOnlyRepository;
+  readonly lastSegment: string;
+  /** Of the last archived transaction. */
+  readonly lastCommit: string | null;
+}
+
+/** A repository that has become unreadable proves nothing, and must not prevent a recovery. */
+export async function checkArchiveIsStill(
+  { node, log }: NodeContext,
+  archives: readonly ArchiveState[],
+  signal = new AbortController().signal,
+): Promise<Obstacle | null> {
+  for (const { repository, lastSegment } of archives) {
+    const segments = await repository.segments(abortAfter(LISTING_MS, signal)).catch((err: unknown) => {
+      log.logger.warn({ err }, "could not check whether the WAL archive still advances");
+      return [];
+    });
+    const now = segments.at(-1) ?? "";
+    if (now > lastSegment)
+      return {
+        code: "original_running",
+        reason: `a primary is still running: it has just added segment ${now} to ${describeRepository(repository.config)}`,
+        next_step: `stop that primary, or restore the connection to it. ${snapshotHint(node.id)}. ${IF_LOST}`,
+      };
+  }
+  return null;
+}
+
+/** Waits until the archive advances, or its last segment is older than that of a running cluster can be. */
+export async function watchArchives(context: NodeContext, archives: readonly ArchiveState[], job: Job) {
+  const intervalMs = archiveIntervalMs(context.node.postgres.settings);
+  const remaining = async ({ repository, lastCommit }: ArchiveState) => {
+    const archivedMs = await repository.lastArchivedMs?.(abortAfter(LISTING_MS, job.signal)).catch((err: unknown) => {
+      context.log.logger.warn({ err }, "could not read the time of the last archived segment");
+      return null;
+    });
+    // A commit reaches the archive later than its time shows.
+    const sinceMs = archivedMs ?? (lastCommit === null ? Date.now() : Date.parse(lastCommit) + intervalMs / 2);
+    return Math.min(intervalMs, sinceMs + intervalMs - Date.now());
+  };
+  const untilMs = performance.now() + Math.max(0, ...(await Promise.all(archives.map(remaining))));
+  while (performance.now() < untilMs) {
+    const seconds = Math.ceil((untilMs - performance.now()) / 10_000) * 10;
+    job.progress(`checking for up to ${seconds} s that no primary still archives (--assume-lost omits this)`);
+    await delay(POLL_MS, undefined, { signal: job.signal });
+    const obstacle = await checkArchiveIsStill(context, archives, job.signal);
+    if (obstacle !== null) return obstacle;
+  }
+  return null;
+}
