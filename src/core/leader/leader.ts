@@ -94,7 +94,7 @@ export function onRecordWritten(ctx: StepContext, lsn: Lsn): void {
 }
 
 /** Handles the followers' flush positions as observed on the primary. */
-export function onObserved(ctx: StepContext, observation: Observation): void {
+export function onObserved(ctx: StepContext, observation: Observation, awaitsPoll = false): void {
   const { leading } = ctx.volatile;
   if (leading === null || leading.stage === "promoting") return;
   const senders: Record<NodeId, SenderState> = {};
@@ -123,7 +123,7 @@ export function onObserved(ctx: StepContext, observation: Observation): void {
   const counted = countedFollowers(ctx, leading, senders);
   updateLeading(ctx, {
     senders: reuseIfEqual(leading.senders, senders),
-    awaitsPoll: false,
+    awaitsPoll,
     counted,
     flushLsn: observation.flushLsn,
     quorumLsn: quorum,

@@ -16,7 +16,7 @@ import { compact, effectiveRulesetsOf } from "../ruleset/effective_rulesets.js";
 import type { NodeId, Ruleset } from "../ruleset/ruleset.js";
 import { compareNumbers, memberOf } from "../ruleset/ruleset.js";
 import type { Leading } from "../state/leading.js";
-import { type StepContext, updateLeading } from "../state/step_context.js";
+import type { StepContext } from "../state/step_context.js";
 import { initialLeaderState } from "../term/leadership.js";
 import { inheritHonored } from "../term/replication_lease.js";
 import { onRunningStandby } from "../term/wal_receipt.js";
@@ -52,17 +52,8 @@ export function onRunningServer(ctx: StepContext, server: RunningPostgres): void
   if (as.kind !== "primary") return;
   const { flushLsn } = server;
   const { syncStandbyNames, senders } = as;
-  onObserved(ctx, {
-    flushLsn,
-    replayLsn: null,
-    postmasterPid,
-    streaming: false,
-    receiverBusy: false,
-    syncStandbyNames,
-    senders,
-    rulesets: null,
-  });
-  if (senders.length === 0) updateLeading(ctx, { awaitsPoll: true });
+  const unknown = { replayLsn: null, streaming: false, receiverBusy: false, rulesets: null };
+  onObserved(ctx, { ...unknown, flushLsn, postmasterPid, syncStandbyNames, senders }, senders.length === 0);
 }
 
 /** The checks that apply to both leaders and followers. Returns the reason not to reattach, or null. */

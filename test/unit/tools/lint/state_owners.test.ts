@@ -32,7 +32,7 @@ const OWNERS: Readonly<Record<string, string>> = {
     leading.liveIncarnations leading.decidedMarker leading.recalled leading.relays
     leading.number leading.promotedMs leading.quorumLsn leading.refusedSinceMs leading.replaceAtMs leading.effectiveRulesets
     leading.ruleset leading.senders leading.served leading.serving leading.stage leading.subterm leading.sweepAtMs
-    leading.syncStandbyNames leading.systemIdentifier leading.voidWritten leading.suspension`,
+    leading.syncStandbyNames leading.systemIdentifier leading.voidWritten leading.suspension leading.awaitsPoll`,
   operations:
     "durable.adopting durable.pause durable.stoppedTerm volatile.leaderTransfer volatile.restart volatile.restore",
   retention: "durable.removedNodes durable.settledRestore",
