@@ -24,7 +24,7 @@ export const membershipShape = z.looseObject({
     .nullable(),
   /** Why a proposed change is not in effect, or why its outcome is unknown. */
   reason: z.string().nullable(),
-  /** On success, how to update the configuration files. */
+  /** On success, how to update the configuration files. Null if they need no change. */
   next_step: z.string().nullable().optional(),
 });
 

@@ -1,4 +1,6 @@
 import * as z from "zod";
+import { LAG_CAUGHT_UP_BYTES } from "../../core/limits.js";
+import type { StatusJson } from "../../json_output/schemas.js";
 import { formatBytes, formatDuration } from "../../platform/format.js";
 
 /** Progress of a rejoining node, as displayed by `status`, `watch` and `explain`. */
@@ -51,4 +53,26 @@ function formatProgress(method: "stream" | "rewind" | "clone", work: Work): stri
     ...(left_ms === null ? [] : [`${formatDuration(left_ms)} remaining`]),
   ];
   return `${parts.join(", ")}: ${work.reason}`;
+}
+
+/** What a joining node is doing, or null once it has caught up. `step` changes with each percent of a clone. */
+export function joinProgress({ nodes }: StatusJson, id: string): { line: string; step?: string } | null {
+  const node = nodes.find((each) => each.id === id);
+  if (node?.reachable !== true) return { line: `waiting for the sidecar of ${id} to respond` };
+  const { method, percent, work } = rejoinSchema.safeParse(node.rejoin).data ?? {};
+  if (work != null && percent != null) {
+    const { phase, bytes, total_bytes, left_ms, attempt } = work;
+    const total = total_bytes === null ? "" : ` of ${formatBytes(total_bytes)}`;
+    const parts = [
+      phase === "copying" && bytes !== null ? `${formatBytes(bytes)}${total}` : phase.replaceAll("_", " "),
+      ...(left_ms === null ? [] : [`${formatDuration(left_ms)} remaining`]),
+      ...(attempt > 1 ? [`attempt ${attempt}`] : []),
+    ];
+    const line = `${method === "rewind" ? "rewinding" : "cloning"} ${id}: ${parts.join(", ")}`;
+    return { line, step: `${attempt} ${phase} ${total_bytes === null ? bytes : percent}` };
+  }
+  if (node.streaming !== true)
+    return { line: `waiting for ${id} to start streaming${node.why_not === null ? "" : `: ${node.why_not}`}` };
+  const lag = node.lag_bytes ?? 0;
+  return lag > LAG_CAUGHT_UP_BYTES ? { line: `${id} is catching up: ${formatBytes(lag)} behind` } : null;
 }

@@ -7,7 +7,8 @@ import type { AdminRequestReply, AdminRequestTarget } from "../../grpc/admin_req
 import type { MembershipJson } from "../../json_output/membership.js";
 import type { StatusJson } from "../../json_output/schemas.js";
 import { deadlineAfter } from "../../platform/polling.js";
-import { rejoinProgress } from "../analysis/rejoin_progress.js";
+import { unavailableMembers } from "../analysis/pending_settings.js";
+import { joinProgress } from "../analysis/rejoin_progress.js";
 import { type AdminContext, type Cluster, stderrLines } from "../context.js";
 import { CommandFailed, EXIT } from "../errors.js";
 import { refusalJson, withHint } from "../refusal.js";
@@ -115,18 +116,21 @@ async function sendWithProgress(
     const status = finished.signal.aborted
       ? null
       : mostCurrentStatus(await fetchAllStatuses(config, tls, finished.signal));
-    if (!finished.signal.aborted) print(formatProgress(status, joiningNode));
+    const { line, step } = changeProgress(status, joiningNode);
+    if (!finished.signal.aborted) print(line, step);
   }
   return reply;
 }
 
-function formatProgress(status: StatusJson | null, joiningNode: string | null): string {
-  const change = status?.change;
-  if (change == null) return "";
-  const { line } = rejoinProgress(status?.nodes.find(({ id }) => id === joiningNode)?.rejoin);
-  return [`${change.stage}${change.waits_for === null ? "" : `: ${change.waits_for}`}`, line]
-    .filter((part) => part !== null)
-    .join("; ");
+/** The leader's reason for waiting is omitted while it only follows from the state of the joining node. */
+export function changeProgress(status: StatusJson | null, joiningNode: string | null): { line: string; step?: string } {
+  if (status?.change == null) return { line: "" };
+  const { stage, waits_for } = status.change;
+  const line = `${stage}${waits_for === null ? "" : `: ${waits_for}`}`;
+  const joining = stage === "waiting" && joiningNode !== null ? joinProgress(status, joiningNode) : null;
+  if (joining === null) return { line };
+  const isMemberDown = status.nodes.some(({ id, reachable }) => !reachable && status.ruleset?.cohort.includes(id));
+  return !isMemberDown && unavailableMembers(status).length === 0 ? joining : { line: `${joining.line}; ${line}` };
 }
 
 export const EMPTY_CHANGE_OUTCOME = { ok: false, number: null, refusal: null, reason: null };

@@ -27,7 +27,7 @@ Examples:
                                               repeat the command
 
 The configuration file on the new host must list all nodes; the other files need not list the new node yet. The command
-finally prints what to add to all files. A wiped member rejoins automatically. Ctrl-C or quorate cancel cancels a
+finally prints what the files lack. A wiped member rejoins automatically. Ctrl-C or quorate cancel cancels a
 pending request. A name that is in no configuration file and unknown to all nodes is refused immediately.`,
   wait: "5m",
 };

@@ -1,6 +1,8 @@
 /** Adds or removes a member, after checking its name and the consequences. */
 
+import * as z from "zod";
 import { bootstrappedHint } from "../../../admin_client/analysis/warnings.js";
+import { fetchRunningConfig } from "../../../admin_client/configuration/running_config.js";
 import { requireConfirmation } from "../../../admin_client/confirmation.js";
 import type { AdminContext, Cluster } from "../../../admin_client/context.js";
 import { confirmLosses, refuseUnfitSuccessors } from "../../../admin_client/leadership/consent.js";
@@ -14,6 +16,8 @@ import { fetchAllStatuses, mostCurrentStatus } from "../../../admin_client/sidec
 import { hasPostgres } from "../../../core/status/cluster_state.js";
 import { ADMIN_CALLS, sendAdminRequest } from "../../../grpc/admin_request_client.js";
 import type { MembershipJson } from "../../../json_output/membership.js";
+import type { StatusJson } from "../../../json_output/schemas.js";
+import { inKubernetes } from "../../../platform/deployment.js";
 import { isMember, refuseUnknownNode } from "../decide.js";
 import { consequencesOfRemoval } from "../text/changes.js";
 import { checkAutomaticMembership } from "./automatic_guard.js";
@@ -77,7 +81,7 @@ async function requestMembershipChange(
   const changeResponse = await requestRulesetChange(context, {
     ...change,
     description: `${verb === "join" ? "add" : "remove"} ${node}`,
-    joiningNode: node,
+    joiningNode: verb === "join" ? node : null,
     send: (to, signal) => sendAdminRequest(to, ADMIN_CALLS.changeCohort, request, signal),
   });
   if (changeResponse === null) return null;
@@ -86,13 +90,38 @@ async function requestMembershipChange(
 }
 
 /** Sidecars never edit configuration files, and wiped nodes with stale files could bootstrap a second cluster. */
-async function configUpdateHint({ config, tls }: MembershipChange): Promise<string> {
-  const status = mostCurrentStatus(await fetchAllStatuses(config, tls));
+async function configUpdateHint(change: MembershipChange): Promise<string | null> {
+  const status = mostCurrentStatus(await fetchAllStatuses(change.config, change.tls));
   const memberIds = status?.ruleset?.cohort ?? [];
   const entries = memberIds.map((id) => {
     const node = status?.nodes.find((entry) => entry.id === id);
     return node === undefined ? id : `${id} (${node.host}${hasPostgres(node) ? "" : ", witness: true"})`;
   });
+  if (change.verb === "join" && status !== null) {
+    const files = await Promise.all(memberIds.map((id) => loadedFile(change, status, id)));
+    const steps = memberIds.flatMap((member, index) => {
+      const lacking = files.filter(({ lists }) => !lists(member)).map(({ id }) => id);
+      return lacking.length === 0 ? [] : [`add ${entries[index]} to the configuration file of ${lacking.join(", ")}`];
+    });
+    if (inKubernetes()) return steps.length === 0 ? null : `${bootstrappedHint()}: ${entries.join(", ")}`;
+    const unset = files.filter(({ founded }) => !founded).map(({ id }) => id);
+    if (unset.length > 0)
+      steps.push(`set \`founded: true\` on ${unset.join(", ")}, so that wiped nodes cannot bootstrap a second cluster`);
+    return steps.length === 0 ? null : `${steps.join("; ")}; then reload the nodes`;
+  }
   if (entries.length === 1) entries.push("with `single_node: true`");
   return `${bootstrappedHint()}${entries.length === 0 ? "" : `: ${entries.join(", ")}`}`;
+}
+
+const fileShape = z.object({ founded: z.boolean(), nodes: z.array(z.object({ id: z.string() })) });
+
+/** What a member has loaded. If that is unknown, its file is assumed to lack only the joining node. */
+async function loadedFile({ config, tls, node: joining }: MembershipChange, status: StatusJson, id: string) {
+  const node = config.nodes.find((each) => each.id === id);
+  const reply = node && (await fetchRunningConfig(config, node, tls));
+  const { data } = fileShape.safeParse(reply?.ok ? reply.running.values : null);
+  const bootstrapNodes = status.nodes.find((each) => each.id === id)?.founds;
+  const listed = data?.nodes.map((each) => each.id) ?? bootstrapNodes;
+  const lists = (member: string) => member === id || (listed?.includes(member) ?? member !== joining);
+  return { id, lists, founded: data?.founded ?? bootstrapNodes == null };
 }

@@ -27,7 +27,8 @@ export function consequencesOfRemoval(status: StatusJson, id: string): string[] 
 export function formatMembershipChange(verb: "join" | "remove", json: MembershipJson): string {
   const { ok, node, took_ms, next_step, refusal, reason } = json;
   if (!ok) return describeChangeFailure({ refusal, reason });
-  return `${node} is ${verb === "join" ? "now" : "no longer"} a member (took ${took_ms} ms)\nnext: ${next_step}`;
+  const next = next_step == null ? "" : `\nnext: ${next_step}`;
+  return `${node} is ${verb === "join" ? "now" : "no longer"} a member (took ${took_ms} ms)${next}`;
 }
 
 export function formatPolicyChange({ ok, dry_run, plan, refusal, reason, took_ms, next_step }: PolicyJson): string {

@@ -54,8 +54,16 @@ const CANCELLED: ChangeResult = {
   refusal: { code: "cancelled", reason: "taken back", missing: [], nextStep: "" },
 };
 
+const RUNNING = {
+  schema: "quorate.configuration/1",
+  file: "/f",
+  read_at: "2027-01-01T00:00:00Z",
+  changed_since: false,
+};
+const fileWith = (founded: boolean, ...ids: string[]) => ({ founded, nodes: ids.map((id) => ({ id })) });
+
 /** Starts fake sidecars n1 to n3, led by n1. With `staysPending`, n1 leaves requests pending until they are cancelled. */
-async function cluster(overrides: Partial<StatusJson> = {}, staysPending = false) {
+async function cluster(overrides: Partial<StatusJson> = {}, staysPending = false, loaded?: (id: string) => object) {
   const ports = await freePorts(3);
   const nodes = ports.map(
     (port, i) => `  n${i + 1}: { host: 127.0.0.1, port: ${port}, postgres: { port: ${50 + i} } }`,
@@ -73,6 +81,7 @@ async function cluster(overrides: Partial<StatusJson> = {}, staysPending = false
       peers: [],
       snapshot: () =>
         JSON.stringify({ ...statusOf(overrides), orders: staysPending && id === "n1" ? [PENDING_REQUEST] : [] }),
+      ...(loaded && { configuration: async () => JSON.stringify({ ...RUNNING, node: id, values: loaded(id) }) }),
       deliver: (arrival) => {
         if (arrival.kind === "change_ruleset") {
           const { call, request } = arrival;
@@ -114,10 +123,22 @@ describe("quorate join", () => {
     const nodes = statusOf({}, { n3: { role: "witness", wal_from: "0/1000000" } }).nodes;
     const { file } = await cluster({ nodes });
     const { code, stdout } = await run("join", "n3", "-c", file);
-    expect([code, stdout]).toEqual([
-      0,
-      expect.stringMatching(/n2 \(10\.0\.0\.1\), n3 \(10\.0\.0\.1, witness: true\)$/m),
-    ]);
+    expect([code, stdout]).toEqual([0, expect.stringMatching(/n3 \(10\.0\.0\.1, witness: true\).* n1, n2;/)]);
+  });
+
+  test("has no hint if every file is complete", async () => {
+    const { file } = await cluster({}, false, () => fileWith(true, "n1", "n2", "n3", "n4"));
+    expect(JSON.parse((await run("join", "n3", "-c", file, "--json")).stdout)).toMatchObject({
+      ok: true,
+      next_step: null,
+    });
+    expect((await run("join", "n3", "-c", file)).stdout.trim().split("\n")).toHaveLength(1);
+  });
+
+  test("advises only what each file lacks", { tags: ["wording"] }, async () => {
+    const loaded = (id: string) => (id === "n1" ? fileWith(true, "n1", "n2") : fileWith(id === "n3", "n1", "n2", "n3"));
+    const { stdout } = await run("join", "n3", "-c", (await cluster({}, false, loaded)).file);
+    expect(stdout).toContain("next: add n3 (10.0.0.1) to the configuration file of n1; set `founded: true` on n2, so");
   });
 
   test("Ctrl-C cancels the request", async () => {
