@@ -177,7 +177,8 @@ function formatAllResults({ nodes, switchover }: ReloadAllJson, { automatic }: C
   ].join("\n");
 }
 
-function nodeResultLines({ node, changed, pending, postgres_restarted, refusal, reason }: NodeReloadResult): string[] {
+function nodeResultLines(result: NodeReloadResult): string[] {
+  const { node, changed, changed_keys = [], pending, postgres_restarted, refusal, reason } = result;
   if (refusal !== null)
     return [
       `${node} refused the reload and keeps its current configuration: ${refusal.reason}`,
@@ -188,7 +189,7 @@ function nodeResultLines({ node, changed, pending, postgres_restarted, refusal, 
   const unchangedNote = changed.length > 0 || pending.length > 0 ? "" : "; no changes";
   return [
     `${node} reloaded its configuration${postgres}${unchangedNote}`,
-    ...changed.map(({ path, from, to }) => `  applied: ${path}: ${to ?? "(not set)"}, was ${from ?? "(not set)"}`),
+    ...changed_keys.map(({ key, from, to }) => `  applied: ${key}: ${to ?? "(not set)"}, was ${from ?? "(not set)"}`),
     ...(pending.length > 0 ? [`  pending restart: ${formatPendingSettings(pending)}`] : []),
   ];
 }

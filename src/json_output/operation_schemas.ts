@@ -150,6 +150,10 @@ export const reloadAllShape = z.looseObject({
       ok: z.boolean(),
       /** The changes that were applied. Values are JSON text, or null if absent. */
       changed: z.array(z.looseObject({ path: z.string(), from: z.string().nullable(), to: z.string().nullable() })),
+      /** Since 0.7.0, if `ok`: the same changes in the notation of quorate.yaml, without values that may be secret. */
+      changed_keys: z
+        .array(z.looseObject({ key: z.string(), from: z.string().nullable(), to: z.string().nullable() }))
+        .optional(),
       /** Parameters that take effect at the next PostgreSQL restart. */
       pending: z.array(pendingSetting),
       postgres_restarted: z.boolean(),

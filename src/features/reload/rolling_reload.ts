@@ -19,6 +19,8 @@ import {
   noSidecarAnswered,
 } from "../../admin_client/sidecars/status_query.js";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
+import { ConfigSource } from "../../config/source.js";
+import { readText } from "../../config/text.js";
 import { SIDECAR_CALLS, sendAdminRequest } from "../../grpc/admin_request_client.js";
 import type { HandoverJson, ReloadAllJson } from "../../json_output/operation_schemas.js";
 import type { StatusJson } from "../../json_output/schemas.js";
@@ -26,6 +28,7 @@ import { inKubernetes } from "../../platform/deployment.js";
 import { deadlineAfter, pollUntil } from "../../platform/polling.js";
 import type { TlsMaterial } from "../../platform/tls/material.js";
 import { diffDocuments } from "../settings/decide.js";
+import { changedKeys } from "./changed_keys.js";
 
 /** The sidecar responds only after PostgreSQL has validated all parameters. */
 const RESPONSE_TIMEOUT_MS = 60_000;
@@ -210,7 +213,10 @@ async function reloadNode(
       file_differs,
       reason: "the reload changed nothing, and this node's file differs from the local one",
     };
-  return { ...result, file_differs, ok: true };
+  const read = file_differs ? null : await readText(config.file);
+  const source = read?.kind === "read" ? new ConfigSource(config.file, read.text) : null;
+  const changed_keys = changedKeys(id, values, after.values, source).filter(({ key }) => !notApplied.has(key));
+  return { ...result, changed_keys, file_differs, ok: true };
 }
 
 function unsupportedVersionMessage({ id, host }: NodeConfig): string {

@@ -1,7 +1,10 @@
+import { appendFile } from "node:fs/promises";
 import { Server, ServerCredentials, type sendUnaryData } from "@grpc/grpc-js";
 import { expect, onTestFinished, test } from "vitest";
 import { registerReload } from "../../../src/commands/reload.js";
+import { loadConfig } from "../../../src/config/load.js";
 import type { ReloadResult } from "../../../src/core/messages/admin_requests.js";
+import { configurationText } from "../../../src/features/reload/reloadable.js";
 import { ADMIN_QUERIES } from "../../../src/grpc/calls.js";
 import { PROTOCOL } from "../../../src/grpc/envelope.js";
 import { reloadAllShape } from "../../../src/json_output/operation_schemas.js";
@@ -81,4 +84,35 @@ test.each(["n1", "--all --force"])("rejects --switchover with %s", async (more) 
   const { file } = await servedCluster();
   const argv = ["reload", "--switchover", "-c", file, ...more.split(" ")];
   expect((await cli(argv, [registerReload(async () => null)])).code).toBe(64);
+});
+
+test("prints the keys of the file, and keeps the resolved values in `changed`", async () => {
+  const { file, serve } = await servedCluster();
+  const load = async (atMs: number) => {
+    const read = await loadConfig({ file, env: {}, secrets: "skip" });
+    if (read.kind !== "loaded") throw new Error(JSON.stringify(read.problems));
+    return configurationText(read.config, "n2", { atMs, failed: null });
+  };
+  const before = await load(1000);
+  await appendFile(file, "rejoin: { keep_wal: 8GB }\n");
+  const after = await load(2000);
+  let running = before;
+  const reload = async (): Promise<ReloadResult> => {
+    running = after;
+    return { kind: "begun" };
+  };
+  // Without a ruleset, the command does not wait for the check of the parameters.
+  const snapshot = () => JSON.stringify(statusOf({ ruleset: null }));
+  await serve("n2", { snapshot, configuration: async () => running, reload });
+  const run = (...more: string[]) => {
+    running = before;
+    return cli(["reload", "n2", "--in-place", "-c", file, ...more], [registerReload(async () => null)]);
+  };
+  expect((await run()).stdout).toMatch(/rejoin\.keep_wal: 8GB.* 4GB$/m);
+  expect(reloadAllShape.parse(JSON.parse((await run("--json")).stdout)).nodes).toMatchObject([
+    {
+      changed: [{ path: "rejoin.keep_wal_kb", from: "4194304", to: "8388608" }],
+      changed_keys: [{ key: "rejoin.keep_wal", from: "4GB", to: "8GB" }],
+    },
+  ]);
 });
