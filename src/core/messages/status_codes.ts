@@ -317,6 +317,7 @@ export const STATUS_CODES = {
     kubernetes_forbidden: degraded("The API server denies a request of the pod's service account"),
     kubernetes_object_missing: degraded("A required Kubernetes object does not exist"),
     kubernetes_rejected: degraded("A Kubernetes object could not be read or updated for another reason"),
+    kubernetes_node_shared: warning("All data pods run on one Kubernetes node"),
     service_stale: degraded("The leader cannot point the Service's EndpointSlice to itself"),
     all_volumes_lost: degraded("The cluster was bootstrapped, but no node has its data any more"),
     configuration_refused: degraded("In Kubernetes, the sidecar cannot restart for the bootstrap: its file is invalid"),

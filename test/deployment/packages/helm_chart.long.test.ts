@@ -78,13 +78,24 @@ describe("the Helm chart", needsPrograms("helm"), () => {
     expect(imagesOfChart(CHART)).toEqual([imageOf(LOCAL_NAME, major)]);
   });
 
-  test("its notes name each CPU limit of a member", async () => {
-    // `helm template` does not print the notes.
+  /** `helm template` does not print the notes. */
+  async function notesRenderer(): Promise<(values: object) => string> {
     const chart = await tempDir();
     cpSync(CHART, chart, { recursive: true });
     const notes = 'kind: Notes\nmetadata: { name: pg }\ntext: {{ include "quorate/templates/NOTES.txt" . | toJson }}';
     writeFileSync(`${chart}/templates/printed_notes.yaml`, notes);
-    const limits = (values: object) => render(values, chart)["Notes/pg"].text.match(/\S+(?=\.limits\.cpu)/g);
+    return (values) => render(values, chart)["Notes/pg"].text;
+  }
+
+  test("its notes name minNodes if several members may share a Kubernetes node", async () => {
+    const notes = await notesRenderer();
+    const named = [{}, { minNodes: 3 }, { replicas: 1 }].map((values) => notes(values).includes("minNodes"));
+    expect(named).toEqual([true, false, false]);
+  });
+
+  test("its notes name each CPU limit of a member", async () => {
+    const notes = await notesRenderer();
+    const limits = (values: object) => notes(values).match(/\S+(?=\.limits\.cpu)/g);
     const resources = { limits: { cpu: "100m" } };
     expect(limits({ resources, witness: { enabled: true, resources } })).toEqual(["resources", "witness.resources"]);
     expect(limits({ resources: { limits: { memory: "1Gi" } }, witness: { resources } })).toBeNull();

@@ -47,6 +47,7 @@ export function nodeStateOf(state: State, role: Role | null, { nodes }: Pick<Clu
     areAllEmpty:
       nodes.every(({ id, witness }) => witness || isEmpty(statusOfNode(id))) &&
       peers.every((peer) => peer.witness !== undefined || isEmpty(peer)),
+    hasOneVersion: peers.every(({ facts }) => facts.quorateVersion === config.quorateVersion),
   };
 }
 

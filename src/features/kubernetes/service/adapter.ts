@@ -15,12 +15,14 @@ import {
 import { EndpointSlice } from "./endpoint_slice.js";
 import { Failures } from "./failures.js";
 import type { AdapterContext, NodeState } from "./node_state.js";
+import { checkPlacement } from "./placement.js";
 import { Reconciler } from "./reconciler.js";
 
 const ROLE_LABEL = "quorate/role";
 const LABEL_RESYNC_MS = 30_000;
 /** How often an empty node checks whether the bootstrap record has been removed. */
 const RECORD_POLL_MS = 2_000;
+const PLACEMENT_POLL_MS = 30_000;
 const RETRY_MS = 1_000;
 const SLICE_RETRY_MS = 300;
 const TIMEOUTS = {
@@ -50,12 +52,16 @@ const UNKNOWN: NodeState = {
   areAllEmpty: false,
 };
 
+/** An older sidecar would treat the warning's code as degraded. */
+const reportsPlacement = ({ role, hasOneVersion }: NodeState) => role === "primary" && hasOneVersion === true;
+
 export class KubernetesAdapter {
   private state = UNKNOWN;
   private readonly timeouts: typeof TIMEOUTS;
   private readonly slice: Reconciler;
   private readonly label: Reconciler;
   private readonly bootstrap: Reconciler;
+  private readonly placement: Reconciler;
   private hasRecorded = false;
   private lookup: RecordLookup | null;
   private isDataLost = false;
@@ -89,6 +95,9 @@ export class KubernetesAdapter {
       RETRY_MS,
       () => `the label ${ROLE_LABEL} of this pod may be outdated`,
     );
+    // A pod that is being replaced has no placement. The other passes report a failure of the API server.
+    const onResult = (error: unknown) => error === null || report("kubernetes_placement", []);
+    this.placement = new Reconciler({ pass: () => this.reportPlacement(), retryMs: PLACEMENT_POLL_MS, onResult });
   }
 
   get isStalled(): boolean {
@@ -105,6 +114,7 @@ export class KubernetesAdapter {
     if (hasChanged(leadsTerm) && !this.options.node.witness) void this.slice.trigger();
     if (hasChanged(({ role }) => role)) void this.label.trigger();
     if (hasChanged((s) => s.isBootstrapped) || hasChanged((s) => s.isNew)) void this.bootstrap.trigger();
+    if (hasChanged(reportsPlacement)) void this.placement.trigger();
     this.reportDataLoss();
   }
 
@@ -112,6 +122,7 @@ export class KubernetesAdapter {
   async stop(withdraws: boolean): Promise<void> {
     this.isStopping = true;
     this.bootstrap.close();
+    this.placement.close();
     if (withdraws) {
       this.state = { ...this.state, role: "none" };
       const passes = [this.label, ...(this.options.node.witness ? [] : [this.slice])].map((task) => task.trigger());
@@ -122,6 +133,12 @@ export class KubernetesAdapter {
     this.slice.close();
     this.label.close();
     this.options.api.close();
+  }
+
+  private async reportPlacement(): Promise<number | null> {
+    const reports = reportsPlacement(this.state);
+    this.options.report("kubernetes_placement", reports ? await checkPlacement(this.options) : []);
+    return reports ? PLACEMENT_POLL_MS : null;
   }
 
   private async reconcileLabel(): Promise<number | null> {

@@ -17,6 +17,8 @@ export interface NodeState {
   readonly isNew: boolean;
   /** Every configured data node is reachable, and none has data. */
   readonly areAllEmpty: boolean;
+  /** Every reachable sidecar runs the same version of Quorate as this one. */
+  readonly hasOneVersion?: boolean;
 }
 
 export interface AdapterContext {

@@ -97,3 +97,15 @@ test("all volumes count as lost only if every data node is reachable and no node
   expect(areAllEmpty({ n2: { unmanaged: hasData as NonNullable<NodeStatus["unmanaged"]> } })).toBe(false);
   expect(areAllEmpty({ n2: {}, unlisted: hasData })).toBe(false);
 });
+
+test("a peer with another version of Quorate is detected", () => {
+  const fresh = freshState();
+  const state = { ...fresh, config: { ...fresh.config, quorateVersion: "0.7.0" } };
+  const own = statusOf(state);
+  const hasOneVersion = (quorateVersion: string) => {
+    const n2 = { id: "n2", connected: true, seen: null, status: { ...own, facts: { ...own.facts, quorateVersion } } };
+    const withPeer = { ...state, volatile: { ...state.volatile, peers: { n2 } } } as unknown as State;
+    return nodeStateOf(withPeer, "primary", CONFIG).hasOneVersion;
+  };
+  expect(["0.7.0", "0.6.0"].map(hasOneVersion)).toEqual([true, false]);
+});

@@ -1,10 +1,12 @@
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import type { NodeConfig } from "../../../../../src/config/cluster_config.js";
 import type { Problem } from "../../../../../src/core/messages/postgres_facts.js";
+import { isOnlyWarning } from "../../../../../src/core/messages/status_codes.js";
 import { type AdapterOptions, KubernetesAdapter } from "../../../../../src/features/kubernetes/service/adapter.js";
 import { lookUpRecord, recordBootstrap } from "../../../../../src/features/kubernetes/service/bootstrap_record.js";
 import { EndpointSlice } from "../../../../../src/features/kubernetes/service/endpoint_slice.js";
 import type { NodeState } from "../../../../../src/features/kubernetes/service/node_state.js";
+import { checkPlacement } from "../../../../../src/features/kubernetes/service/placement.js";
 import {
   endpointsOf,
   installRelease,
@@ -219,6 +221,46 @@ test("a witness writes nothing", async () => {
   adapter.update({ ...REPLICA, role: "witness", isBootstrapped: false });
   await adapter.stop(true);
   expect(mock.requests).toEqual([]);
+});
+
+describe("data pods on one Kubernetes node", () => {
+  const LEADER = { ...primary(2n), hasOneVersion: true };
+
+  async function sharedNode() {
+    const mock = await release();
+    mock.patch("pods", "pg-1", { spec: { nodeName: "worker-0" } });
+    return { mock, ...(await podOn(mock, "pg-0", { timeouts: { lastingMs: 0 } })) };
+  }
+
+  test.for([
+    ["it steps down", { ...LEADER, role: "replica" }],
+    ["another version runs", { ...LEADER, hasOneVersion: false }],
+  ] as const)("are a warning of the primary until %s", async ([, state]) => {
+    const { adapter, codes, problems } = await sharedNode();
+    adapter.update(LEADER);
+    await expect.poll(codes).toEqual(["kubernetes_node_shared"]);
+    expect(problems().every(isOnlyWarning)).toBe(true);
+    adapter.update(state);
+    await expect.poll(codes).toEqual([]);
+  });
+
+  test("are not reported for a single data node, a pending pod or another node", async () => {
+    const { mock, options } = await sharedNode();
+    const nodes = NODES.filter(({ id }) => id !== "pg-1");
+    expect(await checkPlacement({ ...options, config: { nodes, founded: false } })).toEqual([]);
+    for (const nodeName of [null, "worker-1"]) {
+      mock.patch("pods", "pg-1", { spec: { nodeName } });
+      expect(await checkPlacement(options)).toEqual([]);
+    }
+  });
+
+  test("cause no problem while a pod is missing", async () => {
+    const { mock, adapter, codes } = await sharedNode();
+    mock.delete("pods", "pg-1");
+    adapter.update(LEADER);
+    await expect.poll(() => mock.requests.filter(({ name }) => name === "pg-1").length).toBeGreaterThan(2);
+    expect(codes()).toEqual([]);
+  });
 });
 
 describe("a failure", () => {
