@@ -9,6 +9,7 @@ import { loadText } from "./config_text.js";
 import { HEAD, rulesetOver, survivalRow } from "./durability_docs.js";
 
 const PAGE = readFileSync(new URL("../../../docs/concepts/durability.md", import.meta.url), "utf8");
+const EQUIVALENTS = readFileSync(new URL("../../../docs/reference/equivalents.md", import.meta.url), "utf8");
 const NODES = ["a1", "a2", "b1", "b2", "c1", "c2"].map(
   (id, i) => `  ${id}: { host: 10.0.0.${i + 1}, labels: { zone: ${id.charAt(0)} } }`,
 );
@@ -22,7 +23,7 @@ function policyOf(text: string): Policy {
 const cells = (row: string) => row.split(/ ?\| ?/).slice(1, -1);
 /** `| Raft | \`majority\` | why |` */
 const SYSTEMS = new Map(
-  [...PAGE.matchAll(/^\| ([^|]+) \| `([^`|]+)` \| [^|]+ \|$/gm)].map(([, name = "", policy = ""]) => [name, policy]),
+  [...EQUIVALENTS.matchAll(/^\| ([^|]+) \| `([^`|]+)` \| [^|]+ \|$/gm)].map(([, name = "", form = ""]) => [name, form]),
 );
 
 /** Returns each row of a fault tolerance table, with the policy from the preceding YAML block or heading. */
