@@ -1,6 +1,6 @@
 /*
  * Keeps a cancelled or terminated commit waiting for synchronous replication:
- * docs/development/postgres.md#commit-guard
+ * docs/development/replication.md#commit-guard
  *
  * PostgreSQL reports a WARNING just before it abandons that wait. The
  * transaction is then still invisible and holds its locks, so a log hook can

@@ -12,7 +12,7 @@ export const PENDING_CALLS_MAX = 16;
 /**
  * Maximum amount by which a single node may raise the highest term. A node that was down falls this far behind only
  * after three days of continuously failing elections, at one per minute. A promotion creates a file for each skipped
- * timeline, which for this many takes a fraction of a second (docs/development/postgres.md#choosing-the-timeline).
+ * timeline, which for this many takes a fraction of a second (docs/development/promotion.md#choosing-the-timeline).
  */
 export const TERM_LEAP_MAX = 5000n;
 

@@ -1,6 +1,6 @@
 /**
  * PostgreSQL spreads the first checkpoint after a promotion over minutes. The leader forces it only for a node that
- * needs it, because commits wait behind its writes on a slow disk (docs/development/postgres.md#promotion).
+ * needs it, because commits wait behind its writes on a slow disk (docs/development/promotion.md#promotion).
  */
 
 import type { NodeStatus } from "../messages/nodes.js";

@@ -1,7 +1,7 @@
 /**
  * A replication slot that a follower maintains for another member in case it is elected
- * (docs/development/postgres.md#replication-slots). It retains the WAL for a member that is down during a failover. No
- * decision depends on these slots: a missing or lost one only causes a clone.
+ * (docs/development/replication.md#replication-slots). It retains the WAL for a member that is down during a failover.
+ * No decision depends on these slots: a missing or lost one only causes a clone.
  */
 
 import { lookUp } from "../lookup.js";

@@ -1,4 +1,6 @@
-/** Whether this node is a delayed observer, and the related problems: docs/development/postgres.md#delayed-observers */
+/**
+ * Whether this node is a delayed observer, and the related problems: docs/development/promotion.md#delayed-observers
+ */
 
 import { lookUp } from "../lookup.js";
 import type { Problem } from "../messages/postgres_facts.js";

@@ -3,7 +3,7 @@ import { formatLsn, LSN_ZERO } from "./lsn.js";
 
 /**
  * The number of an election, and the timeline of the leader that won it. PostgreSQL stores a timeline as int4, so terms
- * stay below 2^31 (docs/development/postgres.md#choosing-the-timeline).
+ * stay below 2^31 (docs/development/promotion.md#choosing-the-timeline).
  */
 export type Term = bigint;
 

@@ -1,5 +1,5 @@
 /**
- * Appends the leader's WAL to a stopped data directory: docs/development/postgres.md#clones-without-a-base-backup
+ * Appends the leader's WAL to a stopped data directory: docs/development/clones.md#clones-without-a-base-backup
  *
  * The connections use the clone's application name and no slot, so they never count toward a quorum.
  */

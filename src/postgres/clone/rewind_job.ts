@@ -1,5 +1,5 @@
 /**
- * Runs pg_rewind on a stopped data directory: docs/development/postgres.md#pg_rewind
+ * Runs pg_rewind on a stopped data directory: docs/development/clones.md#pg_rewind
  *
  * A durable marker exists from before the first change until PostgreSQL has started and reached consistency. The pages
  * that pg_rewind copies may need later WAL than it copied, so this first start streams from the source, under a name

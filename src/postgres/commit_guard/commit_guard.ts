@@ -1,4 +1,4 @@
-/** Decides whether the node's server loads the commit guard: docs/development/postgres.md#commit-guard */
+/** Decides whether the node's server loads the commit guard: docs/development/replication.md#commit-guard */
 import { lookUp } from "../../core/lookup.js";
 import type { Problem } from "../../core/messages/postgres_facts.js";
 import { deadlineAfter, withTimeout } from "../../platform/polling.js";

@@ -1,6 +1,6 @@
 /**
  * Detects unmounted or unwritable disks before PostgreSQL starts:
- * docs/development/postgres.md#tablespaces-and-wal-directories
+ * docs/development/clones.md#tablespaces-and-wal-directories
  */
 
 import { access, constants, mkdir, readdir, stat } from "node:fs/promises";

@@ -1,4 +1,4 @@
-/** Ends the WAL of a restored copy at its recovery target: docs/development/postgres.md#committing-a-restore */
+/** Ends the WAL of a restored copy at its recovery target: docs/development/backups.md#committing-a-restore */
 import { readdir, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { formatPosition, type Position, type Term } from "../../core/wal/position.js";

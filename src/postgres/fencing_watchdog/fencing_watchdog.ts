@@ -2,7 +2,7 @@
  * The fencing watchdog: a child process that stops PostgreSQL if this sidecar dies, or hangs for longer than PostgreSQL
  * may run without it. It also writes the restart record when the sidecar dies. It outlives the sidecar, and the next
  * sidecar replaces it. See docs/development/leases.md#fencing-watchdog for when it fires, and
- * docs/development/postgres.md#fencing-watchdog for the implementation.
+ * docs/development/server.md#fencing-watchdog for the implementation.
  *
  * Either process suspends a primary whose lease has expired, but only the watchdog resumes it. A sidecar that stalled
  * between its decision and SIGCONT would otherwise resume a server that has been replaced.

@@ -1,7 +1,7 @@
 /**
  * Shortens the first checkpoint after a promotion, which PostgreSQL spreads over minutes. Until it ends, a user's own
  * pgBackRest fails. An immediate checkpoint cannot be slowed down again, and would block commits on a slow disk, so
- * `checkpoint_completion_target` is lowered in steps instead: docs/development/postgres.md#promotion
+ * `checkpoint_completion_target` is lowered in steps instead: docs/development/promotion.md#promotion
  */
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";

@@ -246,7 +246,7 @@ export class ServerLifecycle extends EventEmitter<{ gone: [string]; over: []; re
 
   /**
    * Resolves once a server that `request` promotes accepts SQL. If it locks the sidecar out, it is restarted to restore
-   * the sidecar's role: docs/development/postgres.md#lockout
+   * the sidecar's role: docs/development/sessions.md#lockout
    */
   async promoteStarting(server: StartingServer, request: () => Promise<void>): Promise<void> {
     this.primaryRestart = new AbortController();

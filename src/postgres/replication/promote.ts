@@ -1,6 +1,6 @@
 /**
  * Promotes a revoked standby to the timeline of its term, and verifies the result:
- * docs/development/postgres.md#promotion
+ * docs/development/promotion.md#promotion
  */
 
 import { open, rm } from "node:fs/promises";
@@ -145,7 +145,7 @@ const TAKE_OIDS = `
 /**
  * A crashed primary can have files in the next range of OIDs, and its replay would take them for those of a relation
  * that this server creates. One more OID reserves this server's own range before any client uses it:
- * docs/development/postgres.md#leftover-relation-files
+ * docs/development/promotion.md#leftover-relation-files
  */
 async function skipOidRange(session: SqlRunner): Promise<void> {
   await session.query(TAKE_OIDS, [OIDS_PER_RECORD + 1]);

@@ -1,6 +1,6 @@
 /**
  * Stops a standby from receiving WAL and determines its final position:
- * docs/development/postgres.md#stopping-replication and docs/development/postgres.md#the-final-position
+ * docs/development/promotion.md#stopping-replication and docs/development/promotion.md#the-final-position
  */
 
 import { RECLONE_HINT } from "../../core/hints.js";

@@ -1,6 +1,6 @@
 /**
  * Manages the followers' physical slots. A slot allows one connection, so no follower counts twice. It also retains WAL
- * for a follower that is down: docs/development/postgres.md#replication-slots
+ * for a follower that is down: docs/development/replication.md#replication-slots
  */
 
 import { followerOf } from "../../core/quorum/sync_standby_names.js";

@@ -1,6 +1,6 @@
 /**
  * Changes `synchronous_standby_names` and confirms that the new value is in effect:
- * docs/development/postgres.md#changing-synchronous_standby_names
+ * docs/development/promotion.md#changing-synchronous_standby_names
  */
 import { randomBytes } from "node:crypto";
 import { type Deadline, deadlineAfter, poll } from "../../platform/polling.js";

@@ -1,6 +1,6 @@
 /**
  * Restores the sidecar's role in single-user mode, which needs no role that can log in:
- * docs/development/postgres.md#lockout
+ * docs/development/sessions.md#lockout
  */
 import { randomBytes } from "node:crypto";
 import { rm } from "node:fs/promises";

@@ -1,6 +1,6 @@
 /**
  * The ruleset table, which the leader writes and every node reads. Each function handles users locking, dropping or
- * modifying it: docs/development/postgres.md#rulesets-in-the-wal
+ * modifying it: docs/development/replication.md#rulesets-in-the-wal
  */
 
 import { compareNumbers, type NodeId, type Ruleset, type RulesetRecord } from "../../core/ruleset/ruleset.js";

@@ -1,6 +1,6 @@
 /**
  * Controls client access through a managed pg_hba.conf and a reload. While access is closed, only the sidecar and the
- * followers can connect. Each change is verified by connecting as a client: docs/development/postgres.md#client-access
+ * followers can connect. Each change is verified by connecting as a client: docs/development/sessions.md#client-access
  */
 
 import { readFile } from "node:fs/promises";
@@ -79,7 +79,7 @@ function peerLines(superuser: string, clientAccess: HbaOptions["clientAccess"]):
   ];
 }
 
-/** For a sidecar that is locked out: docs/development/postgres.md#lockout */
+/** For a sidecar that is locked out: docs/development/sessions.md#lockout */
 function rulesetReadersLine({ replicationUser, hasPublicSocket }: HbaOptions): string {
   const method = hasPublicSocket === true ? `peer map=${SIDECAR_MAP}` : "trust";
   return `local postgres ${quoteRole(replicationUser)},${quoteRole(FEED_ROLE)} ${method}`;

@@ -1,6 +1,6 @@
 /**
  * Fences PostgreSQL by terminating every process of a data directory, whichever sidecar started it. Also implements a
- * clean shutdown and cleanup after a kill. docs/development/postgres.md#fencing
+ * clean shutdown and cleanup after a kill. docs/development/server.md#fencing
  */
 
 import { execFile } from "node:child_process";

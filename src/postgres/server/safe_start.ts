@@ -1,4 +1,4 @@
-/** The only code that starts the node's server: docs/development/postgres.md#safe-start */
+/** The only code that starts the node's server: docs/development/server.md#safe-start */
 
 import { open, readFile, rm } from "node:fs/promises";
 import { join, resolve } from "node:path";
@@ -78,7 +78,7 @@ const PROBE_TIMEOUT_MS = 10_000;
  * client can read or write, even if the directory belonged to a primary or crashed during promotion. Rejects if a
  * server is already running there. After a failed start no process is left running.
  *
- * The only exception is `asPrimary`: docs/development/postgres.md#lowering-parameters
+ * The only exception is `asPrimary`: docs/development/server.md#lowering-parameters
  */
 export async function safeStart(options: SafeStartOptions): Promise<Started> {
   options.fenced?.throwIfAborted();

@@ -1,6 +1,6 @@
 /**
  * Builds the server's command line. Mandatory parameters go there, because neither ALTER SYSTEM nor a reload can
- * override it: docs/development/postgres.md#managed-parameters
+ * override it: docs/development/server.md#managed-parameters
  */
 
 import { release } from "node:os";

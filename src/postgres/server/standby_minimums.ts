@@ -1,6 +1,6 @@
 /**
  * A hot standby needs `max_connections` and four related parameters at least as high as they were when its WAL was
- * written: docs/development/postgres.md#lowering-parameters
+ * written: docs/development/server.md#lowering-parameters
  */
 
 import { lookUp } from "../../core/lookup.js";

@@ -1,6 +1,6 @@
 /**
  * Writes streamed WAL into a running standby's `pg_wal`, as its walreceiver would:
- * docs/development/postgres.md#replay-lag
+ * docs/development/promotion.md#replay-lag
  */
 import { constants } from "node:fs";
 import { copyFile, type FileHandle, open, rename, rm } from "node:fs/promises";

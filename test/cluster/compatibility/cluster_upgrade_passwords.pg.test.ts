@@ -1,4 +1,4 @@
-/** Version 0.5.0 normalized every password: docs/development/postgres.md#password-normalization */
+/** Version 0.5.0 normalized every password: docs/development/sessions.md#password-normalization */
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { Client } from "pg";

@@ -3,7 +3,7 @@ import type { World } from "../world/world.js";
 
 /**
  * How long a frozen server may serve reads after resuming, before it can be fenced
- * (docs/development/postgres.md#fencing).
+ * (docs/development/server.md#fencing).
  */
 const THAW_US = 31_000;
 

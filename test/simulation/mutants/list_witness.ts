@@ -23,7 +23,7 @@ export const WITNESS_MUTANTS: readonly Mutant[] = [
     file: "src/core/leader/change/target_ruleset.ts",
     find: "      ...(witness ? { witness } : {}),\n",
     replace: "",
-    why: "The ruleset flags each witness, because only then do leaders before 0.3.0 send it rulesets through the WAL (docs/development/postgres.md#rulesets-without-sql)",
+    why: "The ruleset flags each witness, because only then do leaders before 0.3.0 send it rulesets through the WAL (docs/development/replication.md#rulesets-without-sql)",
     script: "witness_joins.txt",
   },
   {

@@ -5,7 +5,7 @@ import type { State } from "../../../src/core/state/state.js";
 import type { Machine } from "./machine.js";
 import type { Rng } from "./prng.js";
 
-/** Time that the watchdog needs to kill PostgreSQL, in microseconds (docs/development/postgres.md#fencing-watchdog). */
+/** Time that the watchdog needs to kill PostgreSQL, in microseconds (docs/development/server.md#fencing-watchdog). */
 const KILL_US = [1_000, 20_000] as const;
 /** Time that it needs to read a new deadline, or to run again after the machine was frozen. */
 const WAKE_US = 1_000;

@@ -404,7 +404,7 @@ export class Operations extends RevocationOperations {
         });
       };
       // No commit may be released by a mix of the old and new setting
-      // (docs/development/postgres.md#changing-synchronous_standby_names).
+      // (docs/development/promotion.md#changing-synchronous_standby_names).
       put(BARRIER, () => {
         // The sidecar writes a small record, which every follower acknowledges.
         put(parseSyncStandbyNames(text), () => postgres.replication.requestStatusUpdates());

@@ -34,7 +34,7 @@ export function parseSyncStandbyNames(text: string): SyncStandbyNames {
  * A model of PostgreSQL, including its pitfalls:
  * - The insert, flush and replay positions differ. Unflushed WAL may or may not survive a crash.
  * - After a crash, commits that were waiting for a quorum are visible (docs/development/postgres.md#trap-14).
- * - It always starts as a standby that rejects clients (docs/development/postgres.md#safe-start), with exactly its
+ * - It always starts as a standby that rejects clients (docs/development/server.md#safe-start), with exactly its
  *   flushed WAL.
  */
 export class Postgres {
@@ -92,7 +92,7 @@ export class Postgres {
   thawedUs = Number.NEGATIVE_INFINITY;
   /**
    * The term of sessions that outlived a killed postmaster and can still read
-   * (docs/development/postgres.md#process-management).
+   * (docs/development/server.md#process-management).
    */
   orphansOf: bigint | null = null;
   private flushing = false;

@@ -142,7 +142,7 @@ export class Replication {
 
   /**
    * Stops the walreceiver permanently. Its last bytes are still flushed and reported
-   * (docs/development/postgres.md#stopping-replication).
+   * (docs/development/promotion.md#stopping-replication).
    */
   stopReceiving(): void {
     this.target = null;

@@ -7,7 +7,7 @@ import { commonAncestor, historyOf, holds, positionOf, recordsBetween } from "./
 
 /**
  * Base duration of a rewind: comparing source and target, and the minimum copy
- * (docs/development/postgres.md#pg_rewind).
+ * (docs/development/clones.md#pg_rewind).
  */
 const BASE_US = [50_000, 1_500_000] as const;
 const RECORD_US = 4_000;

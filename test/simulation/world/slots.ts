@@ -30,7 +30,7 @@ export class Slots {
     return lsn >= (this.removedBelow.get(id) ?? 0);
   }
 
-  /** WAL that a follower still needs is removed, and its slot is lost (docs/development/postgres.md#replication-slots). */
+  /** WAL that a follower still needs is removed, and its slot is lost (docs/development/replication.md#replication-slots). */
   lose(id: string): void {
     const { self } = this;
     if (self.flushed === null || !this.slots.delete(id)) return;
