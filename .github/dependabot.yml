@@ -1,0 +1,52 @@
+# docs/development/releasing.md#dependencies
+version: 2
+updates:
+  - package-ecosystem: npm
+    directory: /
+    schedule:
+      interval: weekly
+    commit-message:
+      prefix: deps
+    groups:
+      npm-minor:
+        update-types: [minor, patch]
+    ignore:
+      # Their next major versions do not support Node.js 20.
+      - { dependency-name: commander, update-types: ["version-update:semver-major"] }
+      - { dependency-name: dependency-cruiser, update-types: ["version-update:semver-major"] }
+      - { dependency-name: testcontainers, update-types: ["version-update:semver-major"] }
+      - { dependency-name: vitest, update-types: ["version-update:semver-major"] }
+      # Version 3 needs Node.js 20.19, and Quorate runs on 20.11.
+      - { dependency-name: "@peculiar/x509", update-types: ["version-update:semver-major"] }
+      # These types must match commander, and the oldest supported Node.js.
+      - { dependency-name: "@commander-js/extra-typings", update-types: ["version-update:semver-major"] }
+      - { dependency-name: "@types/node", update-types: ["version-update:semver-major"] }
+      # typescript stays at 6 for the tools that need the compiler's API. The alias typescript-7 checks the types.
+      - { dependency-name: typescript, update-types: ["version-update:semver-major"] }
+      # Existing data opens only with its own major version of PostgreSQL.
+      - { dependency-name: "@embedded-postgres/*", versions: [">=19.0.0-0"] }
+
+  - package-ecosystem: github-actions
+    directories: [/, /.github/actions/*]
+    schedule:
+      interval: weekly
+    commit-message:
+      prefix: ci
+    groups:
+      actions-minor:
+        update-types: [minor, patch]
+
+  - package-ecosystem: docker
+    directories: [/deploy/docker, /deploy/docker/haproxy, /test/deployment/hosts]
+    schedule:
+      interval: weekly
+    commit-message:
+      prefix: docker
+    groups:
+      docker-minor:
+        update-types: [minor, patch]
+    ignore:
+      # Another glibc may sort text differently, which would corrupt existing indexes.
+      - { dependency-name: debian, update-types: ["version-update:semver-major"] }
+      # The image has the major version that the packages bundle: packaging/metadata.ts
+      - { dependency-name: node, update-types: ["version-update:semver-major"] }
