@@ -70,6 +70,22 @@ jobs:
           postgres: 18
       - run: npm run -s ${{ matrix.script }}
 
+  # npm audit reads package-lock.json, so nothing is installed.
+  advisories:
+    name: Security advisories
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
+    steps:
+      - uses: actions/checkout@v6
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 24
+      - name: Packages that Quorate ships, at any severity
+        run: npm audit --omit=dev --audit-level=low
+      - name: All packages, at high or critical severity
+        if: ${{ !cancelled() }}
+        run: npm audit --audit-level=high
+
   kubernetes:
     name: Kubernetes
     # The runner's image includes kind, kubectl and Helm.
