@@ -68,7 +68,7 @@ export function registerReload(restartReason: (node: NodeConfig) => Promise<stri
     const command = program
       .command("reload")
       .argument("[node]", "node name (default: the local node)")
-      .description("reload the configuration of a node without restarting PostgreSQL")
+      .description("reload the configuration of a node; only a few changes restart PostgreSQL")
       .option("--all", "reload every node, each from its own file")
       .addOption(
         new Option("--switchover", "with --all: switch over if the leader would have to restart PostgreSQL").conflicts(

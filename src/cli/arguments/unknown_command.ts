@@ -12,7 +12,7 @@ const WATCH = "quorate watch shows the status continuously";
 const history = () =>
   `quorate history lists leader changes and their causes; ${inKubernetes() ? "kubectl logs POD" : "journalctl -u quorate"} shows the sidecar log`;
 const RELOAD =
-  "quorate reload --all applies each host's configuration file without restarting PostgreSQL; quorate restart " +
+  "quorate reload --all applies each host's configuration file; quorate restart " +
   "--all --pending then applies parameters that require a restart";
 const join = () =>
   inKubernetes() ? "helm upgrade with a higher `replicas` adds nodes" : "quorate join NODE adds a node to the cluster";
