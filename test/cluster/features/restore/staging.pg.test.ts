@@ -23,7 +23,7 @@ import {
 import { pgdataOf } from "../regions/harness/last_copy.js";
 
 const RESTORE = ["restore", "--to", "latest", "--commit", "--yes"];
-const PLAN = { walSegment: "1MB", settings: { archive_timeout: "2s" } };
+const PLAN = { walSegment: "1MB", settings: { archive_timeout: "10s" } };
 const SCHEMA = `create role app login; create table people (id serial, email text default 'secret');
   alter table people owner to app; insert into people select generate_series(-5000, -1)`;
 const MASK = "update people set email = id || '@example.com'";
@@ -40,7 +40,7 @@ async function run(cluster: TestCluster, ...args: string[]) {
 function repeat(step: () => Promise<unknown>): () => Promise<void> {
   let isRunning = true;
   const done = (async () => {
-    for (; isRunning; await delay(200)) await step();
+    for (; isRunning; await delay(400)) await step();
   })();
   return () => {
     isRunning = false;
@@ -80,7 +80,7 @@ describe("a copy of a running cluster", await needsRepository("directory"), () =
     await production.queryValue("n1", SCHEMA);
     await production.queryValue(
       "n1",
-      "create subscription s connection 'host=127.0.0.1 port=1' publication p with (connect = false)",
+      "create subscription s connection 'host=127.0.0.1 port=1' publication p with (connect = false, synchronous_commit = on)",
     );
     await production.queryValue("n1", "alter subscription s enable");
     await production.queryValue("n1", "select pg_create_physical_replication_slot('own')");
@@ -121,7 +121,8 @@ describe("a copy of a running cluster", await needsRepository("directory"), () =
     let rows = 0;
     for (const round of ["restore", "first refresh", "second refresh"]) {
       await repository.archiveAll("n1");
-      expect(await run(staging, ...RESTORE), round).toMatchObject({ ok: true });
+      const result = await run(staging, ...RESTORE);
+      expect(result, `${round}: ${JSON.stringify(result)}`).toMatchObject({ ok: true });
       const { leader } = await staging.untilHealthy();
       const found = Number(await staging.queryValue(leader, "table masked; select count(*) from people"));
       expect(found).toBeGreaterThan(rows);
@@ -133,6 +134,7 @@ describe("a copy of a running cluster", await needsRepository("directory"), () =
 
   test("opens from a snapshot only as a masked copy, also after a failure and a power loss", async (context) => {
     const staging = await withSnapshot(context, 2, "staging");
+    staging.runCommandsOn("n1");
     await setSection(staging, "backup", { ...repository.section, stanza: "tested", schedule: "off" });
     const setMask = await addMasking(staging);
     staging.startAll();
@@ -141,7 +143,9 @@ describe("a copy of a running cluster", await needsRepository("directory"), () =
     const keep = async () => (await run(staging, "force-remove", "--keep", "n1", "--yes")).refusal?.code;
     const open = () => run(staging, "open-snapshot", "n1", "--yes");
     expect(await keep()).toBe("other_cluster");
-    expect(JSON.stringify(await open())).toContain("repository_not_owned");
+    expect((await open()).refusal.code).toBe("masking_unreadable");
+    await setMask("select 1 / 0");
+    expect((await open()).refusal.code).toBe("repository_not_owned");
 
     // A stanza of its own in the same repository.
     const file = parseDocument(await readFile(staging.home.config, "utf8"));
@@ -150,8 +154,6 @@ describe("a copy of a running cluster", await needsRepository("directory"), () =
     await staging.killNodes(staging.ids);
     staging.startAll();
     await untilAdvised(staging, "quorate open-snapshot n1");
-    expect(JSON.stringify(await open())).toContain("masking_unreadable");
-    await setMask("select 1 / 0");
     expect(await open()).toMatchObject({ ok: false, leader: null });
     expect(await keep()).toBe("unfinished_copy");
 

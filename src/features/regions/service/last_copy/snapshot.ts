@@ -1,6 +1,7 @@
 /** What `quorate open-snapshot` does differently from the recovery of the last copy: docs/operations/staging.md */
 
 import { formatPosition } from "../../../../core/wal/position.js";
+import { CodedError, errorParts } from "../../../../platform/errors.js";
 import { markAsCopy } from "../../../../postgres/backup_repository/ownership.js";
 import { beginCopy, readClusterName } from "../../../../postgres/data_directory/origin.js";
 import { archiveCommandOf } from "../../../../postgres/server/archiving.js";
@@ -9,7 +10,7 @@ import type { Job } from "../../../../sidecar/node/jobs.js";
 import type { NodeContext } from "../../../../sidecar/node/service.js";
 import { newIdentity } from "../../../../sidecar/node/state.js";
 import { removeInheritedParameters } from "../../../restore/inherited_parameters.js";
-import { maskCopy } from "../../../restore/masking.js";
+import { maskCopy, reviewMasking } from "../../../restore/masking.js";
 import { checkOwnArchiveIsEmpty } from "../../../restore/own_archive.js";
 import type { Promotion } from "../../../restore/promote_directory.js";
 import { DETACH_SUBSCRIPTIONS, NO_CLUSTER_ROWS, repairRoles, rewriteState } from "../../../restore/rewrite_state.js";
@@ -35,8 +36,15 @@ export async function checkSnapshot(
       reason: `${node.id} has an archive_command, which may write to the original's archive`,
       next_step: "remove it, and run quorate reload. An opened copy may get an archive of its own",
     };
-  const used = await checkOwnArchiveIsEmpty(start, signal);
-  return used && { code: used.code, reason: used.reason, next_step: used.nextStep };
+  try {
+    await reviewMasking(node);
+    const used = await checkOwnArchiveIsEmpty(start, signal);
+    return used && { code: used.code, reason: used.reason, next_step: used.nextStep };
+  } catch (error) {
+    if (!(error instanceof CodedError)) throw error;
+    const { reason, hint = "fix the cause, and repeat the command" } = errorParts(error);
+    return { code: error.code, reason, next_step: hint };
+  }
 }
 
 /** From here on, the directory can only become a copy. */
