@@ -30,17 +30,19 @@ export interface Refusal extends Problem<string> {
   readonly detail?: string;
 }
 
-/** Creates a temporary cluster, because PostgreSQL needs a catalog to report errors in hba lines. */
+/**
+ * PostgreSQL needs a catalog to report errors in hba lines, so this may create a temporary cluster. It does so only when
+ * needed, because initdb takes minutes on a saturated host.
+ */
 export async function validateConfiguration(start: SafeStartOptions): Promise<readonly Refusal[]> {
   const dir = await mkdtemp(join(tmpdir(), "quorate-check-"));
   try {
     await chownToUser(start.user, dir);
-    const empty = await emptyCluster(start, dir);
-    const settings = await validateSettings((await hasData(start)) ? start : empty, dir);
+    const settings = await validateSettings((await hasData(start)) ? start : await emptyCluster(start, dir), dir);
     return [
       ...settings,
-      ...(await validateHba(empty, start.hba.userLines ?? [], dir)),
-      ...(await validateIdent(start, empty, dir)),
+      ...(await validateHba(start, start.hba.userLines ?? [], dir)),
+      ...(await validateIdent(start, dir)),
     ];
   } finally {
     await rm(dir, { recursive: true, force: true });
@@ -112,7 +114,8 @@ async function validateHba(
   const path = join(dir, "pg_hba.conf");
   await writeFile(path, `${lines.join("\n")}\n`);
   await chownToUser(start.user, path);
-  const queryOutput = await querySingleUser(start, `hba_file=${path}`, hbaErrorsQuery(start.binaries.major));
+  const empty = await emptyCluster(start, dir);
+  const queryOutput = await querySingleUser(empty, `hba_file=${path}`, hbaErrorsQuery(start.binaries.major));
   const first = parseHbaErrors(queryOutput)[0];
   return first === undefined ? [] : [hbaRefusal(first, lines)];
 }
@@ -121,19 +124,14 @@ export function hbaRefusal(line: RefusedLine, lines: readonly string[]): Refusal
   return { ...hbaProblem(line, lines), key: ["hba", line.index], detail: line.error };
 }
 
-/** @param empty the temporary cluster. */
-async function validateIdent(
-  start: SafeStartOptions,
-  empty: SafeStartOptions,
-  dir: string,
-): Promise<readonly Refusal[]> {
+async function validateIdent(start: SafeStartOptions, dir: string): Promise<readonly Refusal[]> {
   if (!needsIdentFile(start)) return [];
   const maps = await readUserMaps(start);
   const [first] = await findRefusedMaps(maps.lines, async (lines) => {
     const path = join(dir, "pg_ident.conf");
     await writeFile(path, `${lines.join("\n")}\n`);
     await chownToUser(start.user, path);
-    return parseHbaErrors(await querySingleUser(empty, `ident_file=${path}`, IDENT_ERRORS));
+    return parseHbaErrors(await querySingleUser(await emptyCluster(start, dir), `ident_file=${path}`, IDENT_ERRORS));
   });
   return first === undefined ? [] : [identRefusal(first, maps)];
 }
