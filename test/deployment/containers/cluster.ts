@@ -18,6 +18,7 @@ type Container = ReturnType<ContainerRuntimeClient["container"]["getById"]>;
 
 const run = promisify(execFile);
 const FILES = ["docker-compose.yml", "test/deployment/containers/compose.yml"];
+const LIMITS_FILE = "test/deployment/containers/compose_limits.yml";
 const IDS = ["n1", "n2", "n3"];
 /** Long enough for a heavily loaded machine. */
 const HEALTHY_MS = 300_000;
@@ -35,15 +36,18 @@ export class ContainerCluster {
   private constructor(
     private readonly client: ContainerRuntimeClient,
     readonly nodes: readonly NodePlan[],
+    private readonly files: readonly string[],
   ) {}
 
-  static async create(): Promise<ContainerCluster> {
+  /** With `limited`, the nodes have the limits of compose_limits.yml, and the default timings. */
+  static async create({ limited = false } = {}): Promise<ContainerCluster> {
     const ports = await freePorts(IDS.length);
     const inside = { port: 7432, httpPort: 8008, dataDir: "/var/lib/quorate" };
     const nodes = IDS.map((id, index) => ({ id, pgPort: ports[index] ?? 0, ...inside }));
-    const cluster = new ContainerCluster(await getContainerRuntimeClient(), nodes);
+    const files = limited ? [...FILES, LIMITS_FILE] : FILES;
+    const cluster = new ContainerCluster(await getContainerRuntimeClient(), nodes, files);
     const published = readFileSync(join(ROOT, "deploy/docker/quorate.yaml"), "utf8");
-    writeFileSync(cluster.#config, `${published}${TIMINGS}`);
+    writeFileSync(cluster.#config, limited ? published : `${published}${TIMINGS}`);
     return cluster;
   }
 
@@ -58,7 +62,7 @@ export class ContainerCluster {
       [`IMAGE_${id.toUpperCase()}`, this.#images.get(id) ?? image],
       [`PORT_${id.toUpperCase()}`, String(pgPort)],
     ]);
-    await new DockerComposeEnvironment(ROOT, FILES)
+    await new DockerComposeEnvironment(ROOT, [...this.files])
       .withProjectName(this.#project)
       .withEnvironment({ IMAGE: CURRENT_IMAGE, CONFIG: this.#config, ...Object.fromEntries(perNode) })
       .withClientOptions((await hasPlugin()) ? {} : { executable: { standalone: true } })
@@ -75,6 +79,10 @@ export class ContainerCluster {
     const container = await this.#container(id);
     await container.stop();
     return (await container.inspect()).State.ExitCode;
+  }
+
+  async containerId(id: string): Promise<string> {
+    return (await this.#container(id)).id;
   }
 
   async kill(id: string): Promise<void> {

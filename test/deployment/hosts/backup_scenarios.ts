@@ -11,7 +11,7 @@ async function addEmptyHosts(cluster: HostCluster): Promise<void> {
   Object.assign(cluster.controller.nodes.n1 ?? {}, { quorate_node_config: { witness: true } });
 }
 
-export async function installForBackup(cluster: HostCluster): Promise<void> {
+export async function installOnEmptyHosts(cluster: HostCluster): Promise<void> {
   await addEmptyHosts(cluster);
   await cluster.controller.usePackage(await cluster.packages.first());
   cluster.controller.vars.quorate_postgresql_version = "15";

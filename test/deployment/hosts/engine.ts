@@ -24,7 +24,7 @@ const SYSTEMD_OPTIONS = [
   "--tmpfs=/tmp",
   "--env=container=docker",
 ];
-const CAPABILITIES = ["SYS_ADMIN", "NET_ADMIN"].map((name) => `--cap-add=${name}`);
+const CAPABILITIES = ["SYS_ADMIN", "NET_ADMIN"];
 const UNCONFINED = ["seccomp=unconfined", "apparmor=unconfined"].map((option) => `--security-opt=${option}`);
 
 /** A directory that all hosts with systemd share, like an NFS mount. It outlives them. */
@@ -33,6 +33,8 @@ export const SHARED_DIR = "/mnt/shared";
 /** A Docker network and its hosts. */
 export class Engine {
   readonly #hosts = new Set<string>();
+  /** Further capabilities of the hosts that boot from now on. */
+  capabilities: readonly string[] = [];
 
   constructor(
     readonly name: string,
@@ -50,7 +52,8 @@ export class Engine {
   /** Starts a host, and waits until systemd has finished booting. */
   async boot(id: string, ip: string, image: string = this.image): Promise<Host> {
     const shared = `--volume=${this.name}:${SHARED_DIR}`;
-    const host = await this.start(id, ip, image, [shared, ...SYSTEMD_OPTIONS, ...CAPABILITIES, ...UNCONFINED]);
+    const capabilities = [...CAPABILITIES, ...this.capabilities].map((name) => `--cap-add=${name}`);
+    const host = await this.start(id, ip, image, [shared, ...SYSTEMD_OPTIONS, ...capabilities, ...UNCONFINED]);
     await host.waitForBoot();
     return host;
   }

@@ -1,7 +1,8 @@
 /** The installations that `test:hosts` makes, each with the scenarios that run on it. */
-import { allHostsLost, backupEnabled, installForBackup } from "./backup_scenarios.js";
+import { allHostsLost, backupEnabled, installOnEmptyHosts } from "./backup_scenarios.js";
 import type { HostCluster } from "./cluster.js";
 import { installSingleNode, installWithNpm, installWithRole, installWithWitness } from "./installations.js";
+import { installForOverload, OVERLOAD } from "./overload_scenarios.js";
 import * as playbook from "./playbook_scenarios.js";
 import { FAULTS, leaderLosesPower, type Scenario } from "./scenarios.js";
 import { httpsRequired, installWithVirtualIp, VIRTUAL_IP } from "./virtual_ip_scenarios.js";
@@ -42,8 +43,13 @@ export const PLANS: readonly Plan[] = [
   },
   {
     name: "two data nodes and a witness, with a shared directory",
-    install: installForBackup,
+    install: installOnEmptyHosts,
     parts: { backup: [backupEnabled, allHostsLost] },
+  },
+  {
+    name: "two data nodes and a witness, with the default timings",
+    install: installForOverload,
+    parts: { overload: OVERLOAD },
   },
   {
     name: "three hosts with proxies and a virtual IP address",
