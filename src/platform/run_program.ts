@@ -30,7 +30,7 @@ export interface ProgramOptions {
   readonly processGroup?: boolean;
   /** Lowers the CPU and I/O priority of the program and its children. */
   readonly lowPriority?: boolean | undefined;
-  /** Lets a short program inherit the raised priority of the sidecar. */
+  /** Leaves the raised priority of the sidecar to a program that is short, or that resets it. */
   readonly keepsPriority?: boolean;
   /** Keeps only this many bytes from the end of the stream. By default, all. */
   readonly tailBytes?: { readonly stdout?: number; readonly stderr?: number };

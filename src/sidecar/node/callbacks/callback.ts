@@ -1,7 +1,9 @@
 /** Runs a configured command when the state of this node changes. Nothing waits for the command. */
 
 import { closeSync, openSync, readFileSync } from "node:fs";
+import type { CommandLine } from "../../../platform/low_priority.js";
 import { Periodic } from "../../../platform/periodic.js";
+import { childNiceIncrement } from "../../../platform/priority.js";
 import { runProgram } from "../../../platform/run_program.js";
 
 export type Event = "on_role_change" | "on_start" | "on_stop";
@@ -125,12 +127,13 @@ export class Callback {
    */
   private async run(command: string, { event, role }: CallbackNotification): Promise<string | null> {
     const { cluster, node, outputFile, environment, deadlineS = DEADLINE_S } = this.options;
-    const args = [event, role, cluster];
+    const [program, args] = callbackCommandLine(command, deadlineS);
     const output = this.openOutput();
     try {
-      const { code } = await runProgram("timeout", [...timeoutArguments(command, deadlineS), ...args], {
+      const { code } = await runProgram(program, [...args, event, role, cluster], {
         cwd: "/",
         processGroup: true,
+        keepsPriority: true,
         stdio: ["ignore", output, output],
         env: callbackEnvironment(environment, node),
         onSpawn: (child) => child.unref(),
@@ -145,9 +148,14 @@ export class Callback {
   }
 }
 
-/** The arguments of timeout(1) that precede the event, the role and the cluster. */
-export function timeoutArguments(command: string, deadlineS = DEADLINE_S): readonly string[] {
-  return [`--kill-after=${KILL_AFTER_S}`, String(deadlineS), "sh", "-c", `${command} "$@"`, "sh"];
+/**
+ * What precedes the event, the role and the cluster. It resets the priority itself: after the spawn, the sidecar could no
+ * longer find a daemon that the command has started.
+ */
+export function callbackCommandLine(command: string, deadlineS = DEADLINE_S): CommandLine {
+  const args = [`--kill-after=${KILL_AFTER_S}`, String(deadlineS), "sh", "-c", `${command} "$@"`, "sh"];
+  const increment = childNiceIncrement();
+  return increment === 0 ? ["timeout", args] : ["nice", ["-n", String(increment), "timeout", ...args]];
 }
 
 export function callbackEnvironment(environment: NodeJS.ProcessEnv, node: string): NodeJS.ProcessEnv {

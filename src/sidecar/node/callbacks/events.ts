@@ -4,13 +4,18 @@ import { join } from "node:path";
 import type { ClusterConfig, NodeConfig } from "../../../config/cluster_config.js";
 import type { ClockPort } from "../../../core/ports.js";
 import { buildSnapshot } from "../../../json_output/status_snapshot.js";
-import { childNiceIncrement } from "../../../platform/priority.js";
 import { shellQuote } from "../../../platform/shell_quote.js";
 import type { Logger } from "../../../platform/telemetry/log.js";
 import type { Loop } from "../../event_loop/loop.js";
 import { buildView } from "../../http/view.js";
 import { snapshotOptions } from "../status_source.js";
-import { Callback, type CallbackNotification, callbackEnvironment, type Role, timeoutArguments } from "./callback.js";
+import {
+  Callback,
+  type CallbackNotification,
+  callbackCommandLine,
+  callbackEnvironment,
+  type Role,
+} from "./callback.js";
 
 interface CallbacksOptions {
   readonly config: ClusterConfig;
@@ -28,12 +33,10 @@ const OUTPUT_FILES = { on_role_change: "on_role_change.log", on_stop: "on_start_
 
 /** The script with which the fencing watchdog runs the callbacks for a sidecar that is gone. */
 export function callbacksAfterFencing({ cluster }: ClusterConfig, node: NodeConfig): string {
-  const increment = childNiceIncrement();
-  const nice = increment === 0 ? [] : ["nice", "-n", String(increment)];
   const calls = (["on_role_change", "on_stop"] as const).flatMap((event) => {
     const command = node.callbacks[event];
     if (command === null) return [];
-    const words = [...nice, "timeout", ...timeoutArguments(command), event].map(shellQuote).join(" ");
+    const words = [...callbackCommandLine(command).flat(), event].map(shellQuote).join(" ");
     const output = shellQuote(join(node.data_dir, "state", OUTPUT_FILES[event]));
     const role = event === "on_stop" ? '"$role"' : "replica";
     // Through a pipe, so that the command also runs if the disk has failed or hangs.
