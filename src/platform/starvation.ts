@@ -13,6 +13,8 @@ export const SAMPLE_INTERVAL_MS = 500;
 const COMPUTES_MAX_MS = 250;
 /** After this time, starvation extends no timeout. */
 export const STARVED_MAX_MS = 300_000;
+/** A busy event loop is no evidence that the server works, so it extends a timeout by at most this. */
+export const BUSY_MAX_MS = 20_000;
 
 interface Sample extends Scheduling {
   /** The CPU time that it has used since it last slept or completed something. */
@@ -98,8 +100,8 @@ export function starvationOf(list: () => readonly number[]): StarvationProbe {
 }
 
 /**
- * Like `withTimeout`, but the time starts again whenever the probe finds a shortage, or this process has been
- * too busy or too slow to read a response.
+ * Like `withTimeout`, but the time starts again whenever the probe finds a shortage. The time in which this process
+ * has been too busy or too slow to read a response does not count.
  */
 export async function withTimeoutUnlessStarved<T, U>(
   work: Promise<T>,
@@ -109,13 +111,21 @@ export async function withTimeoutUnlessStarved<T, U>(
   isBusy = busyEventLoop(),
 ): Promise<T | U> {
   const startedMs = performance.now();
-  let timer: NodeJS.Timeout | undefined;
+  let [checkedMs, starvedMs, busyMs] = [startedMs, startedMs, 0];
+  let expire: () => void;
   const expired = new Promise<void>((resolve) => {
-    timer = setTimeout(resolve, ms);
+    expire = resolve;
   });
+  let timer = setTimeout(() => expire(), ms);
   const check = () => {
-    const isHeldUp = [isBusy(), probe?.() != null].includes(true);
-    if (isHeldUp && performance.now() - startedMs < STARVED_MAX_MS) timer?.refresh();
+    const [wasBusy, isStarved, nowMs] = [isBusy(), probe?.() != null, performance.now()];
+    const sinceMs = nowMs - checkedMs;
+    checkedMs = nowMs;
+    if (isStarved && nowMs - startedMs < STARVED_MAX_MS) [starvedMs, busyMs] = [nowMs, 0];
+    else if (wasBusy && busyMs < BUSY_MAX_MS) busyMs = Math.min(BUSY_MAX_MS, busyMs + sinceMs);
+    else return;
+    clearTimeout(timer);
+    timer = setTimeout(expire, Math.max(0, starvedMs + busyMs + ms - nowMs));
   };
   const checks = probe && new Periodic(check, { intervalMs: SAMPLE_INTERVAL_MS / 2 }).start();
   try {

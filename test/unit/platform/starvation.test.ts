@@ -1,6 +1,11 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import type { Scheduling } from "../../../src/platform/proc_table.js";
-import { STARVED_MAX_MS, StarvationMeter, withTimeoutUnlessStarved } from "../../../src/platform/starvation.js";
+import {
+  BUSY_MAX_MS,
+  STARVED_MAX_MS,
+  StarvationMeter,
+  withTimeoutUnlessStarved,
+} from "../../../src/platform/starvation.js";
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
@@ -81,4 +86,16 @@ test("the time in which this process is too busy to read a response does not cou
   const expired = withTimeoutUnlessStarved(new Promise<never>(() => undefined), 5_000, () => null, elapsedMs, isBusy);
   await vi.advanceTimersByTimeAsync(13_000);
   expect(await expired).toBeGreaterThan(12_500);
+});
+
+test.for<[string, (elapsedMs: number) => boolean, number]>([
+  ["briefly every 3 s", (elapsedMs) => elapsedMs % 3_000 === 0, 5_250],
+  ["always", () => true, 5_000 + BUSY_MAX_MS],
+])("a hung server times out although this process is busy %s", async ([, isBusyAt, expiresMs]) => {
+  const startedMs = performance.now();
+  const elapsedMs = () => performance.now() - startedMs;
+  const isBusy = () => isBusyAt(elapsedMs());
+  const expired = withTimeoutUnlessStarved(new Promise<never>(() => undefined), 5_000, () => null, elapsedMs, isBusy);
+  await vi.advanceTimersByTimeAsync(2 * STARVED_MAX_MS);
+  expect(await expired).toBeCloseTo(expiresMs, -2);
 });
