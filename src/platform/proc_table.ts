@@ -161,6 +161,16 @@ export function listChildren(pid: number): ProcessId[] {
   });
 }
 
+/** Each call lists the children that have started since the previous one, and reads no process twice. */
+export function newChildrenOf(parent: number): () => number[] {
+  let known = new Set<number>();
+  return () => {
+    const before = known;
+    known = new Set(HAS_PROC ? pids() : []);
+    return [...known].filter((pid) => !before.has(pid) && readStat(pid)?.parent === parent);
+  };
+}
+
 /** @param sinceMs in milliseconds since boot. */
 export function listStartedSince(sinceMs: number): number[] {
   return HAS_PROC ? pids().filter((pid) => Number(readStat(pid)?.startTicks) * MS_PER_TICK >= sinceMs) : [];

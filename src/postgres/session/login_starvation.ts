@@ -1,5 +1,5 @@
 /** Finds out whether a login to the local server waits for CPU time or memory. */
-import { listChildren, title } from "../../platform/proc_table.js";
+import { newChildrenOf, title } from "../../platform/proc_table.js";
 import { StarvationMeter, type StarvationProbe, shortageOf } from "../../platform/starvation.js";
 
 /** A postmaster accepts a connection and forks in about a millisecond. */
@@ -16,18 +16,20 @@ export function loginStarvation(
   established: () => readonly number[] = () => [],
 ): StarvationProbe {
   const [parent, backends] = [new StarvationMeter(POSTMASTER_COMPUTES_MAX_MS), new StarvationMeter()];
-  let known = new Set<number>();
+  // Reading thousands of client backends for each sample would block the event loop.
+  const listForked = newChildrenOf(postmaster);
+  let candidates: readonly number[] = [];
   const mayBeOwn = (pid: number) => {
-    const text = title(pid) ?? "";
+    const text = title(pid);
+    if (text === null) return false;
     if (!text.startsWith("postgres: ")) return true;
     return text.includes("[local]") && roles.some((role) => text.includes(` ${role} `));
   };
   return () => {
-    const children = listChildren(postmaster).map(({ pid }) => pid);
-    const hasForked = children.some((pid) => !known.has(pid));
-    known = new Set(children);
-    const first = parent.sample([postmaster], hasForked);
-    const others = backends.sample(children.filter((pid) => !established().includes(pid) && mayBeOwn(pid)));
+    const forked = listForked();
+    candidates = [...candidates, ...forked].filter(mayBeOwn);
+    const first = parent.sample([postmaster], forked.length > 0);
+    const others = backends.sample(candidates.filter((pid) => !established().includes(pid)));
     return first.includes("hung") ? null : shortageOf([...first, ...others]);
   };
 }
