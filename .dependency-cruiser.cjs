@@ -234,11 +234,12 @@ const part = (names) => target(`features/[^/]+/(${names})`);
 const PURE_HELPERS = [
   "json_output/(backup|membership|restore|restored_copy|settings)",
   "admin_client/(refusal|analysis/(home_region|pending_settings|takeover_summary|what_if))",
-  "config/(automatic_zone|cron|desired_ruleset)",
+  "config/(automatic_zone|cron|desired_ruleset|units)",
   "platform/tested_versions",
   "sidecar/http/health",
   "postgres/(ident_lines|managed_settings)",
   "postgres/backup_repository/choose_backup",
+  "postgres/server/wal_budget",
 ];
 const FEATURE_INTERNALS = "^src/features/[^/]+/[^/]+/";
 

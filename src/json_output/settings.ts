@@ -58,9 +58,20 @@ const validation = z.looseObject({
   locked_out: z.array(z.looseObject({ user: z.string(), database: z.string(), address: z.string(), sessions: count })),
 });
 
+const tuning = z.looseObject({
+  /** The share of each node that may lead. */
+  nodes: z.array(z.looseObject({ node: id, memory_bytes: count, cpus: count })),
+  /** `action` is `change`, `none` if the value is as proposed, or `keep` if the user has set it. */
+  settings: z.array(
+    z.looseObject({ name: z.string(), from: z.string(), proposed: z.string(), action: z.string(), reason: z.string() }),
+  ),
+  /** `Ansible` or `Helm` if that tool stores the settings. The command then changes nothing. */
+  managed_by: z.string().nullable(),
+});
+
 /**
- * `quorate config set|edit|apply|rollback|confirm -o json`: exit code 0 if `ok`, 78 for the refusals `settings_invalid`
- * and `settings_differ`, 4 for other refusals, else 1.
+ * `quorate config set|edit|apply|tune|rollback|confirm -o json`: exit code 0 if `ok`, 78 for the refusals
+ * `settings_invalid`, `settings_differ`, `no_memory_limit` and `too_little_memory`, 4 for other refusals, else 1.
  */
 export const settingsChangeShape = z.looseObject({
   schema: z.literal("quorate.config_change/1"),
@@ -73,6 +84,8 @@ export const settingsChangeShape = z.looseObject({
   /** When that version is rolled back unless it is confirmed. */
   confirm_by: z.string().nullable(),
   changes: changes.nullable(),
+  /** The proposal of `config tune`. Since 0.7.0. */
+  tuning: tuning.optional(),
   validations: z.array(validation),
   /** Data nodes that could not validate the change. */
   not_validated: z.array(id),
@@ -91,6 +104,7 @@ export const settingsChangeShape = z.looseObject({
 });
 
 export type SettingsChangesJson = z.infer<typeof changes>;
+export type TuningJson = z.infer<typeof tuning>;
 export type SettingsShowJson = z.infer<typeof settingsShowShape>;
 export type SettingsHistoryJson = z.infer<typeof settingsHistoryShape>;
 export type SettingsChangeJson = z.infer<typeof settingsChangeShape>;

@@ -1,5 +1,5 @@
-/** How the kernel shares the CPU between this process and others. */
-import { existsSync, readFileSync } from "node:fs";
+/** How the kernel shares the CPU and memory between this process and others. */
+import { existsSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 
 const ROOT = "/sys/fs/cgroup";
@@ -20,4 +20,31 @@ export function hasCpuCgroup(): boolean {
   const parts = (/^0::(.*)$/m.exec(cgroups)?.[1] ?? "").split("/");
   // The real root has no `cpu.weight`.
   return parts.some((_, i) => existsSync(join(ROOT, ...parts.slice(0, i + 1), "cpu.weight")));
+}
+
+/** Bytes or CPUs. The processes of one kernel that report the same `id` share the amount. */
+export interface Limit {
+  readonly id: string;
+  readonly amount: number;
+}
+
+/** The limits of this process's cgroup and its visible ancestors, in cgroup v1 or v2. */
+export function cgroupLimits(controller: "memory" | "cpu", root = ROOT, own = OWN_CGROUPS): Limit[] {
+  const read = (...path: string[]) => (existsSync(join(...path)) ? readFileSync(join(...path), "utf8") : "");
+  const cgroups = read(own);
+  const v1 = new RegExp(`^\\d+:(?:[^:]*,)?${controller}(?:,[^:]*)?:(.*)$`, "m").exec(cgroups)?.[1];
+  // A container may have its own cgroup mounted as the root, although the path is that on the host.
+  const parts = (v1 ?? /^0::(.*)$/m.exec(cgroups)?.[1] ?? "").replace(/\/$/, "").split("/");
+  return parts.flatMap((_, i) => {
+    const dir = join(root, v1 === undefined ? "" : controller, ...parts.slice(0, i + 1));
+    const [quota, period] = (
+      read(dir, "cpu.max") || read(dir, "cpu.cfs_quota_us") + read(dir, "cpu.cfs_period_us")
+    ).split(/\s/);
+    const amounts =
+      controller === "cpu"
+        ? [Number(quota) / Number(period)]
+        : ["memory.max", "memory.high", "memory.limit_in_bytes"].map((file) => Number(read(dir, file)));
+    // No limit is written as `max`, -1, or almost 2^63.
+    return amounts.filter((n) => n > 0 && n < 2 ** 62).map((amount) => ({ id: `cgroup ${statSync(dir).ino}`, amount }));
+  });
 }

@@ -52,6 +52,7 @@ export async function createDataNode(
     times: postgres.times,
     readings: () => ({ ...postgres.limits.readings(), freeBytes: postgres.diskSpace.last?.fullest.freeBytes }),
     slotReserveBytes: () => postgres.walBudget.slotReserveBytes(),
+    walDisk: () => postgres.diskSpace.walDisk,
     leadershipLog: () => postgres.leadershipLog(),
     onPeerAddressChanged: (peer) => postgres.onAddressChanged(peer),
     inspectForAdoption: () => adopted.inspectForRequest(),

@@ -10,6 +10,7 @@ import { PrewarmService } from "../../features/prewarm/service.js";
 import { regionsService } from "../../features/regions/service.js";
 import { type AutomaticReloadOptions, automaticReloadService } from "../../features/reload/service.js";
 import { fileEditsService } from "../../features/settings/file_edits.js";
+import { resourcesService } from "../../features/settings/resources.js";
 import { ReplicatedSettings } from "../../features/settings/service.js";
 import { silenceService } from "../../features/silences/service.js";
 import { type UpgradeOptions, UpgradeService } from "../../features/upgrade/service.js";
@@ -103,6 +104,7 @@ export async function createServices(context: NodeContext, options: Options) {
     await uninstallNoticeService(context),
     "source" in adapter ? adapter.source : null,
     node.witness ? null : fileEditsService(context, local),
+    node.witness ? null : resourcesService(context, local),
     new UpgradeService(context, {
       file: options.upgrade,
       target: adapter.upgradeTarget,

@@ -38,6 +38,14 @@ Examples:
 The file replaces all cluster-wide settings. It has the keys that quorate config show prints, or is a configuration
 file, whose top-level postgres.settings, postgres.hba and postgres.ident are used.`;
 
+const TUNE_HELP = `
+Examples:
+  quorate config tune --dry-run                        show the proposal
+  quorate config tune --restart
+
+Sizes memory and parallel workers for the smallest node that may lead, and max_wal_size for the smallest disk. Keeps the
+values that you have set. If Ansible or Helm manages the settings, prints the lines to paste and changes nothing.`;
+
 const ROLLBACK_HELP = `
 Examples:
   quorate config rollback                              undo the last change
@@ -128,6 +136,9 @@ export function addSettingsCommands(config: Command, context: CliContext): void 
     "YAML file, or - for standard input",
   );
   addChangeOptions(apply, APPLY_HELP).action(async (file, options) => (await actions()).apply(context, file, options));
+  addChangeOptions(subcommand("tune", "size PostgreSQL's parameters for the nodes' memory and CPUs"), TUNE_HELP).action(
+    async (options) => (await actions()).tune(context, options),
+  );
   const history = subcommand("history", "list the versions of the cluster-wide settings, with their changes")
     .option("--limit <count>", "maximum number of versions", integerFrom(1), DEFAULT_HISTORY_LIMIT)
     .addHelpText("after", HISTORY_HELP);

@@ -7,6 +7,7 @@ import type { PostgresPort } from "../../core/ports.js";
 import type { State } from "../../core/state/state.js";
 import type { Readings } from "../../core/status/readings.js";
 import type { StartupInspection } from "../../postgres/local_options.js";
+import type { WalDisk } from "../../postgres/monitoring/disk_space_monitor.js";
 import type { LocalHistory } from "../../postgres/rulesets/leadership_recorder.js";
 import type { Instance } from "../../postgres/server/instance.js";
 import type { Loop } from "../event_loop/loop.js";
@@ -59,6 +60,8 @@ export interface LocalNode {
   readings(): Readings;
   /** The free space that the replication slots need on the disk of the WAL. Absent on a witness. */
   slotReserveBytes?(): number;
+  /** The last measurement of the disk of the WAL, if there is one. Absent on a witness. */
+  walDisk?(): WalDisk | null | undefined;
   /** Called when the address of a peer becomes known or changes. */
   onPeerAddressChanged(peer: string): void;
   /** Inspects the unmanaged server before an adopt request is handled. Never rejects. */

@@ -28,7 +28,7 @@ test.each([
   [["report", "--o"], ["--output"]],
   [
     ["config", ""],
-    ["check", "diff", "import", "show", "set", "edit", "apply", "history", "rollback", "confirm", "--help"],
+    ["check", "diff", "import", "show", "set", "edit", "apply", "tune", "history", "rollback", "confirm", "--help"],
   ],
   [["list", "--o"], ["--output"]],
   [

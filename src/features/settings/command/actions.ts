@@ -14,6 +14,8 @@ import { formatAllResults, rollingRestart } from "../../../cli/restarts.js";
 import type { SettingsChangeJson, SettingsHistoryJson, SettingsShowJson } from "../../../json_output/settings.js";
 import { shellQuote } from "../../../platform/shell_quote.js";
 import { redactText } from "../../../platform/telemetry/redact.js";
+import { TUNE_REASON } from "../decide/tune.js";
+import { formatTuning } from "../text/tune.js";
 import * as text from "../text.js";
 import { parseAssignments } from "./assignments.js";
 import { type Base, changeSettings, type Proposer } from "./change.js";
@@ -24,6 +26,7 @@ import { settingsHistory, showSettings } from "./inspection.js";
 import { emptyOutcome, runToOutcome } from "./outcome.js";
 import { replaceDocument, restoreVersion, setParameters } from "./proposers.js";
 import { connectSidecars, type Session, SettingsRefused } from "./session.js";
+import { tuneParameters } from "./tune.js";
 
 interface WaitOptions extends CommonOptions {
   readonly restart?: boolean;
@@ -118,6 +121,17 @@ export async function edit(context: CliContext, options: ChangeFlags): Promise<v
           "the current settings",
       );
   }
+}
+
+export async function tune(context: CliContext, options: ChangeFlags): Promise<void> {
+  const invocation = await begin(context, options);
+  const proposer = tuneParameters(invocation.session, (tuning) => {
+    invocation.outcome.tuning = tuning;
+    const asks = options.yes !== true && options.dryRun !== true && tuning.managed_by === null;
+    writeLines(asks || options.output === "json" ? context.stderr : context.stdout, `${formatTuning(tuning)}\n\n`);
+  });
+  const reason = options.reason === undefined ? TUNE_REASON : `${TUNE_REASON}: ${options.reason}`;
+  await change(invocation, { ...options, reason }, proposer);
 }
 
 export async function rollback(context: CliContext, version: number | null, options: ChangeFlags): Promise<void> {

@@ -3,6 +3,7 @@
 import { fetchRunningConfig, type RunningConfigResult } from "../../../admin_client/configuration/running_config.js";
 import type { Cluster } from "../../../admin_client/context.js";
 import { CommandFailed, EXIT } from "../../../admin_client/errors.js";
+import { callJsonRpc } from "../../../admin_client/sidecars/json_request.js";
 import { requestTarget } from "../../../admin_client/sidecars/requests.js";
 import {
   fetchAllStatuses,
@@ -20,11 +21,13 @@ import type {
 import { type AdminRequestReply, SIDECAR_CALLS, sendAdminRequest } from "../../../grpc/admin_request_client.js";
 import type { Refusal } from "../../../json_output/operation_schemas.js";
 import { type Deadline, deadlineAfter, poll } from "../../../platform/polling.js";
+import { RESOURCES_RPC, type Resources } from "../schema.js";
 
 /** No call rejects. */
 export interface SettingsSidecars {
   statuses(): Promise<readonly StatusResponse[]>;
   running(node: NodeConfig): Promise<RunningConfigResult>;
+  resources(node: NodeConfig): Promise<AdminRequestReply<Resources | undefined>>;
   read(node: NodeConfig, request: ReadSettingsRequest): Promise<AdminRequestReply<ReadSettingsResult>>;
   change(node: NodeConfig, request: ChangeSettingsRequest): Promise<AdminRequestReply<ChangeSettingsResult>>;
 }
@@ -51,6 +54,7 @@ export function connectSidecars({ config, tls }: Cluster, signal: AbortSignal): 
   return {
     statuses: () => fetchAllStatuses(config, tls, signal),
     running: (node) => fetchRunningConfig(config, node, tls),
+    resources: (node) => callJsonRpc({ config, tls }, node, RESOURCES_RPC, {}, READ_TIMEOUT_MS, signal),
     read: (node, body) => sendAdminRequest(target(node, READ_TIMEOUT_MS), SIDECAR_CALLS.readSettings, body, signal),
     change: (node, body) =>
       sendAdminRequest(target(node, CHANGE_TIMEOUT_MS), SIDECAR_CALLS.changeSettings, body, signal),
@@ -58,7 +62,13 @@ export function connectSidecars({ config, tls }: Cluster, signal: AbortSignal): 
 }
 
 /** Refusals that only other input can resolve. A script may retry after the others. */
-const PERMANENT_REFUSALS: ReadonlySet<string> = new Set(["settings_invalid", "settings_differ", "unknown_version"]);
+const PERMANENT_REFUSALS: ReadonlySet<string> = new Set([
+  "settings_invalid",
+  "settings_differ",
+  "unknown_version",
+  "no_memory_limit",
+  "too_little_memory",
+]);
 
 /** A request that changed nothing. */
 export class SettingsRefused extends CommandFailed {

@@ -5995,6 +5995,15 @@ export const AdminService = {
     responseSerialize: (value: JsonResponse): Buffer => Buffer.from(JsonResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): JsonResponse => JsonResponse.decode(value),
   },
+  resources: {
+    path: "/quorate.v1.Admin/Resources" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: JsonRequest): Buffer => Buffer.from(JsonRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): JsonRequest => JsonRequest.decode(value),
+    responseSerialize: (value: JsonResponse): Buffer => Buffer.from(JsonResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): JsonResponse => JsonResponse.decode(value),
+  },
   switchover: {
     path: "/quorate.v1.Admin/Switchover" as const,
     requestStream: false as const,
@@ -6166,6 +6175,7 @@ export interface AdminServer extends UntypedServiceImplementation {
   adoptSource: handleUnaryCall<JsonRequest, JsonResponse>;
   lastCopy: handleUnaryCall<JsonRequest, JsonResponse>;
   hotPages: handleUnaryCall<JsonRequest, JsonResponse>;
+  resources: handleUnaryCall<JsonRequest, JsonResponse>;
   switchover: handleUnaryCall<HandoverRequest, HandoverResponse>;
   failover: handleUnaryCall<HandoverRequest, HandoverResponse>;
   giveUp: handleUnaryCall<GiveUpRequest, HandoverResponse>;

@@ -9,10 +9,13 @@ import type {
   SettingsVersion,
 } from "../../../../../src/core/messages/cluster_settings.js";
 import { configurationText } from "../../../../../src/features/reload/reloadable.js";
+import { RESOURCES_RPC } from "../../../../../src/features/settings/schema.js";
 import { settingsChangeShape } from "../../../../../src/json_output/settings.js";
+import { handleRpc } from "../../../../../src/sidecar/node/service.js";
 import { cli } from "../../../../unit/cli/cli_run.js";
 import { servedCluster } from "../../../../unit/cli/served_cluster.js";
 import { type NodeJson, statusOf } from "../../../../unit/cli/statuses.js";
+import { resourcesOf } from "../../../../unit/features/settings/resources.js";
 
 const IDS = ["n1", "n2", "n3"];
 
@@ -46,6 +49,7 @@ export class FakeSettingsCluster {
   /** Each handles one request that is not a dry run. `store` does what a leader would. */
   readonly faults: ((store: () => ChangeSettingsResult) => ChangeSettingsResult)[] = [];
   readonly beforeDryRun: (() => void)[] = [];
+  resources = (id: string) => resourcesOf(id);
 
   private constructor(readonly file: string) {}
 
@@ -62,7 +66,8 @@ export class FakeSettingsCluster {
       if (loaded.kind === "refused") throw new Error(JSON.stringify(loaded));
       const configuration = () => configurationText(loaded.config, id, { atMs: Date.now() + 1000, failed: null });
       const handlers = { snapshot: () => cluster.status(), configuration };
-      await serve(id, settingsOf(id) === null ? handlers : { ...handlers, settings: cluster.service(id) });
+      const rpcs = [handleRpc(RESOURCES_RPC, async () => cluster.resources(id))];
+      await serve(id, settingsOf(id) === null ? handlers : { ...handlers, rpcs, settings: cluster.service(id) });
     }
     return cluster;
   }
