@@ -85,6 +85,8 @@ export interface ClusterOptions {
   readonly nodes?: number;
   readonly adjustNodes?: (planned: readonly NodePlan[]) => readonly NodePlan[];
   readonly settings?: Readonly<Record<string, string | number>>;
+  /** Starts from PostgreSQL's defaults instead of `LOW_MEMORY_SETTINGS`. */
+  readonly hasDefaultSettings?: boolean;
   /** Path to the built `main.js` of another version. */
   readonly entryPoint?: string;
   readonly walSegment?: string;
@@ -107,7 +109,7 @@ export async function startCluster(
   const policy = options.policy ?? "majority";
   const planned = planNodes(home, count, await freePorts(portsNeeded(count)), policy);
   const nodes = options.adjustNodes?.(planned) ?? planned;
-  const settings = { ...LOW_MEMORY_SETTINGS, ...options.settings };
+  const settings = { ...(options.hasDefaultSettings ? {} : LOW_MEMORY_SETTINGS), ...options.settings };
   const plan = {
     cluster: "bench",
     nodes,
