@@ -98,7 +98,7 @@ export const KEPT = {
     inNodeDir: true,
     id: /^\d+\.[A-Za-z0-9]{6}$/,
     code: "old_data_kept",
-    subject: "the state and WAL that quorate force-remove replaced",
+    subject: "the state and WAL that quorate force-remove or open-snapshot replaced",
     hint: (remove) =>
       `once you have checked the database and have a new backup or a streaming standby, run \`${remove}\``,
   },
