@@ -71,13 +71,13 @@ export interface HttpConfig {
   readonly key: string | null;
 }
 
-/** The resolved configuration of one node, from node-level keys, top-level keys and defaults. */
 export interface MaskingFile {
   readonly database: string;
   readonly role: string | null;
   readonly file: string;
 }
 
+/** The resolved configuration of one node, from node-level keys, top-level keys and defaults. */
 export interface NodeConfig {
   readonly id: string;
   readonly host: string;

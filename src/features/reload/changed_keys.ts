@@ -1,5 +1,6 @@
 /** Translates the resolved configuration that a sidecar reports back into the keys of quorate.yaml. */
 
+import type { MaskingFile } from "../../config/cluster_config.js";
 import { isFileOnly } from "../../config/cluster_settings.js";
 import { redactConfiguration, WITHHELD } from "../../config/redaction.js";
 import { isSecretSetting } from "../../config/secrets.js";
@@ -54,7 +55,7 @@ function isHarmlessSetting({ path, text }: Leaf): boolean {
 function leavesOf({ nodes, ...cluster }: Values, self: string): Map<string, Leaf> {
   const ofNodes = ((nodes ?? []) as readonly Values[]).flatMap((node) =>
     flatten(node, []).map(({ path, text }) => {
-      const isTopLevel = node.id === self || path[0] === "backup" || path[0] === "restore_from";
+      const isTopLevel = node.id === self || ["backup", "restore_from", "masking"].includes(path[0] ?? "");
       return { path: isTopLevel ? path : ["nodes", String(node.id), ...path], text };
     }),
   );
@@ -69,6 +70,8 @@ function flatten(value: unknown, path: readonly string[]): Leaf[] {
   const leaf = (text?: string) => (text === undefined ? [] : [{ path: [...path.slice(0, -1), name], text }]);
   if (value == null) return leaf(parent === "retention" ? undefined : lookUp<string>(NULL_MEANS, name));
   if (field === "policy") return leaf(formatPolicyYaml(value as Policy));
+  if (field === "masking")
+    return leaf((value as MaskingFile[]).map(({ database, file }) => `${database}: ${file}`).join(", "));
   if (Array.isArray(value)) return leaf(value.length === 0 ? undefined : `[${value.join(", ")}]`);
   if (typeof value !== "object") return leaf(withUnit(field, value));
   const { kind, ...fields } = value as Values;

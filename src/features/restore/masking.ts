@@ -1,6 +1,6 @@
 /** Runs the user's SQL files on a copy while only the sidecar can connect to it: docs/operations/staging.md#masking */
 import { readFile } from "node:fs/promises";
-import { Client } from "pg";
+import { Client, escapeLiteral } from "pg";
 import type { MaskingFile, NodeConfig } from "../../config/cluster_config.js";
 import { CodedError, errorMessage } from "../../platform/errors.js";
 import { Periodic } from "../../platform/periodic.js";
@@ -8,8 +8,8 @@ import type { PrivateServer } from "../../postgres/private_server/private_server
 import { destroyClient } from "../../postgres/session/destroy_client.js";
 
 const PROGRESS_INTERVAL_MS = 500;
-/** Only a prepared transaction can hold a lock. With `row_security`, a policy would silently hide rows from the file. */
-const SETTINGS = "-c statement_timeout=0 -c lock_timeout=10s -c row_security=off -c default_transaction_read_only=off";
+/** With `row_security`, a policy would silently hide rows from the file. */
+const SETTINGS = "-c statement_timeout=0 -c lock_timeout=0 -c row_security=off -c default_transaction_read_only=off";
 /** Triggers are code of the tables' owners. */
 const WITHOUT_TRIGGERS = "-c session_replication_role=replica";
 
@@ -40,9 +40,10 @@ export async function reviewMasking(node: Node): Promise<string | null> {
  */
 export async function maskCopy(
   node: Node,
-  server: Pick<PrivateServer, "socketDir" | "port" | "loginRole">,
+  server: Pick<PrivateServer, "socketDir" | "port" | "loginRole" | "connect">,
   onProgress: (file: string) => void,
 ): Promise<void> {
+  if (node.masking !== undefined) await rollBackPrepared(server);
   for (const each of node.masking ?? []) {
     const { database, role, file } = each;
     const sql = await readSql(node, each);
@@ -69,4 +70,14 @@ export async function maskCopy(
       await reports.stop();
     }
   }
+}
+
+/** Their locks would block the files forever, and a later COMMIT PREPARED would add unmasked rows. */
+async function rollBackPrepared(server: Pick<PrivateServer, "connect">): Promise<void> {
+  const run = async (sql: string, database?: string) => {
+    const session = await server.connect(database === undefined ? {} : { database });
+    return session.query<{ gid: string; database: string }>(sql).finally(() => session.close());
+  };
+  for (const { gid, database } of await run("select gid, database::text from pg_prepared_xacts"))
+    await run(`rollback prepared ${escapeLiteral(gid)}`, database);
 }

@@ -14,8 +14,12 @@ export function directoryKey({ dev, ino }: Pick<Stats, "dev" | "ino">): string {
 /**
  * Returns the tablespace directories of all servers running on this host, except that of `dataDir`. Processes that this
  * user cannot inspect are skipped, since their tablespaces are inaccessible to it as well.
+ * @param otherLinks further links of their data directories to include, such as `pg_wal`.
  */
-export function tablespacesOfOtherServers(dataDir: string | null): ReadonlySet<string> {
+export function tablespacesOfOtherServers(
+  dataDir: string | null,
+  ...otherLinks: readonly string[]
+): ReadonlySet<string> {
   const ownKey = dataDir === null ? null : directoryKeyAt(dataDir);
   const dataDirKeys = new Set<string>();
   const tablespaces = new Set<string>();
@@ -25,8 +29,8 @@ export function tablespacesOfOtherServers(dataDir: string | null): ReadonlySet<s
     const key = directoryKeyAt(cwd);
     if (key === null || key === ownKey || dataDirKeys.has(key)) continue;
     dataDirKeys.add(key);
-    for (const oid of listDirectory(join(cwd, "pg_tblspc"))) {
-      const tablespace = keyOfLink(join(PROC, pid, "root"), join(cwd, "pg_tblspc", oid));
+    for (const link of [...listDirectory(join(cwd, "pg_tblspc")).map((oid) => join("pg_tblspc", oid)), ...otherLinks]) {
+      const tablespace = keyOfLink(join(PROC, pid, "root"), join(cwd, link));
       if (tablespace !== null) tablespaces.add(tablespace);
     }
   }

@@ -166,7 +166,9 @@ export async function keepLastCopy(
   const name = cluster.config.cluster;
   const claim = asCopy ? "this data is only a copy" : "no other node runs or will run as primary";
   const question = `to confirm that ${claim}, type the name of the cluster (${name}):`;
-  const text = asCopy ? formatSnapshotPlan(last_copy, name) : formatLastCopyPlan(last_copy, node);
+  const text = asCopy
+    ? formatSnapshotPlan(last_copy, name)
+    : formatLastCopyPlan(last_copy, node, archive_ms === 0 || assumeLost === true);
   if (!(await approvePlan(context, options, text, { question, accepts: (typed) => typed === name })))
     return { ok: true, last_copy };
   const startedMs = performance.now();

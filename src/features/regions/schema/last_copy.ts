@@ -61,8 +61,8 @@ export const lastCopyPlanShape = z.looseObject({
   inconsistent: z.string().nullable(),
   /** Why the plan cannot be executed, or null. */
   obstacle: obstacle.nullable(),
-  /** Only for `quorate open-snapshot`. `masking` describes the files, and is null without any. */
-  copy: z.looseObject({ masking: z.string().nullable() }).optional(),
+  /** Only for `quorate open-snapshot`. `masking` describes the files, and is null without any. `linked` has the targets of its links. */
+  copy: z.looseObject({ masking: z.string().nullable(), linked: z.array(z.string()) }).optional(),
 });
 
 const request = z.discriminatedUnion("kind", [

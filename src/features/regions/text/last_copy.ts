@@ -27,7 +27,7 @@ export function formatSources({ sources }: LastCopyPlanJson, describeUse = (_: S
   return renderTable(["SOURCE", "KIND", "END OF WAL", "LAST COMMIT", "NOTE"], rows);
 }
 
-export function formatLastCopyPlan(plan: LastCopyPlanJson, config: NodeConfig): string {
+export function formatLastCopyPlan(plan: LastCopyPlanJson, config: NodeConfig, skipsCheck: boolean): string {
   const { node, missing_after } = plan;
   const loss = missing_after === null ? "that are not in this WAL" : `acknowledged after ${missing_after}`;
   return [
@@ -37,6 +37,8 @@ export function formatLastCopyPlan(plan: LastCopyPlanJson, config: NodeConfig): 
     `possible data loss: commits ${loss}, and commits that ${node} never received if it ran as a primary on its own`,
     `${node} takes over:`,
     ...takenOver(config).map((each) => `  - ${each}`),
+    ...(skipsCheck && config.backup !== undefined ? ["warning: not checked whether a primary still archives"] : []),
+    ...(config.masking === undefined ? [] : ["warning: this command runs no masking"]),
     ...unusedWalWarnings(plan),
     ...inconsistency(plan),
   ].join("\n");
@@ -63,6 +65,7 @@ export function formatSnapshotPlan(plan: LastCopyPlanJson, cluster: string): str
     "",
     `${plan.node} becomes the only member of the independent cluster ${cluster}, with the settings of its own file`,
     "replication slots are dropped. Subscriptions are disabled and lose their slot names",
+    ...(plan.copy?.linked ?? []).map((path) => `${path} is changed too, and must not be a directory of the original`),
     plan.copy?.masking ?? "not masked: passwords, foreign servers and scheduled jobs stay those of the original",
     ...inconsistency(plan),
   ].join("\n");

@@ -171,7 +171,7 @@ describe("forks with pgBackRest", await needsRepository("directory"), () => {
     const { timeline } = await historyOn(sites, east);
     await sites.killRegion("east");
     sites.startRegion("west");
-    const { leader: west } = await sites.giveUpEast();
+    const { leader: west } = await sites.giveUpEast(["--assume-lost"]);
     expect((await historyOn(sites, west)).timeline).toBeGreaterThan(timeline);
     await sites.untilStatusIn("west", "the foreign timeline", reports(west, "archive_forked"));
     // Both sides were promoted within one segment, and have different `.partial` files of it.

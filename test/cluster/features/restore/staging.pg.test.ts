@@ -1,3 +1,7 @@
+// Follows core/hints.ts: open-snapshot
+// Follows features/regions/service/last_copy/original.ts: open-snapshot
+// Follows features/restore/service/commit/committer.ts: restore
+// Follows sidecar/node/inactive_node.ts: open-snapshot
 /** Follows docs/operations/staging.md beside a production cluster that writes and archives all the time. */
 import { execFile } from "node:child_process";
 import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
@@ -23,7 +27,7 @@ import {
 import { pgdataOf } from "../regions/harness/last_copy.js";
 
 const RESTORE = ["restore", "--to", "latest", "--commit", "--yes"];
-const PLAN = { walSegment: "1MB", settings: { archive_timeout: "10s" } };
+const PLAN = { walSegment: "1MB", settings: { archive_timeout: "10s", max_prepared_transactions: "2" } };
 const SCHEMA = `create role app login; create table people (id serial, email text default 'secret');
   alter table people owner to app; insert into people select generate_series(-5000, -1)`;
 const MASK = "update people set email = id || '@example.com'";
@@ -84,10 +88,12 @@ describe("a copy of a running cluster", await needsRepository("directory"), () =
     );
     await production.queryValue("n1", "alter subscription s enable");
     await production.queryValue("n1", "select pg_create_physical_replication_slot('own')");
+    await production.queryValue("n1", "begin; insert into people default values; prepare transaction 'open'");
     snapshot = join(production.home.dir, "snapshot");
     await production.stopSidecar("n1", "SIGINT");
     await promisify(execFile)("cp", ["-a", pgdataOf(production, "n1"), snapshot]);
     production.start("n1");
+    await production.queryValue(await production.untilLeader(), "commit prepared 'open'");
     before = await production.untilHealthy();
     stopWriting = repeat(() => production.queryValue("n1", "insert into people default values"));
   });
@@ -173,6 +179,7 @@ describe("a copy of a running cluster", await needsRepository("directory"), () =
     expect(openSnapshotShape.parse(await open())).toMatchObject({ ok: true, leader: "n1" });
     expect(await run(staging, "join", "n2")).toMatchObject({ ok: true });
     await staging.untilHealthy();
+    expect(await staging.queryValue("n1", "select count(*) from pg_prepared_xacts")).toBe("0");
     expect(await staging.queryValue("n2", SUBSCRIPTION)).toBe("f");
     expect(await staging.queryValue("n1", "select count(*) from pg_replication_slots where slot_name = 'own'")).toBe(
       "0",

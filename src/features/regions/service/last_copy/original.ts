@@ -13,7 +13,7 @@ import type { Obstacle } from "../../schema/last_copy.js";
 
 const POLL_MS = 2_000;
 const LISTING_MS = 10_000;
-const IF_LOST = "If the original is lost for good, add --assume-lost";
+const IF_LOST = "If the original is lost for good, add --assume-lost (since Quorate 0.7.0)";
 
 export async function checkDataIsOwn({ config, node, environment }: NodeContext, assumesLost: boolean) {
   if (await isUnfinishedCopy(environment.dataDir)) {
@@ -21,10 +21,13 @@ export async function checkDataIsOwn({ config, node, environment }: NodeContext,
     return { code: "unfinished_copy", reason, next_step: nextStep };
   }
   const name = await readClusterName(environment.dataDir);
-  if (assumesLost || name === null || name === config.cluster || environment.durable.hadData) return null;
+  // Data that only older sidecars have run has no name, but only a copy's configuration has masking.
+  const isOther = name === null ? node.masking !== undefined : name !== config.cluster;
+  if (assumesLost || !isOther || environment.durable.hadData) return null;
+  const origin = name === null ? "may be from another cluster" : `is from cluster ${name}`;
   return {
     code: "other_cluster",
-    reason: `the data of ${node.id} is from cluster ${name}, whose subscriptions ${config.cluster} would take over`,
+    reason: `the data of ${node.id} ${origin}, whose subscriptions ${config.cluster} would take over`,
     next_step: `to make an independent copy, run quorate open-snapshot ${node.id}. ${IF_LOST}`,
   };
 }
@@ -43,11 +46,11 @@ export async function checkArchiveIsStill(
   signal = new AbortController().signal,
 ): Promise<Obstacle | null> {
   for (const { repository, lastSegment } of archives) {
-    const segments = await repository.segments(abortAfter(LISTING_MS, signal)).catch((err: unknown) => {
+    const contents = await repository.list(abortAfter(LISTING_MS, signal)).catch((err: unknown) => {
       log.logger.warn({ err }, "could not check whether the WAL archive still advances");
-      return [];
+      return null;
     });
-    const now = segments.at(-1) ?? "";
+    const now = contents?.archive?.last ?? "";
     if (now > lastSegment)
       return {
         code: "original_running",

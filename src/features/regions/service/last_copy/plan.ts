@@ -22,7 +22,6 @@ import { timelineOfHistoryFile } from "../../../../postgres/data_directory/histo
 import type { SafeStartOptions } from "../../../../postgres/server/start_options.js";
 import type { Job } from "../../../../sidecar/node/jobs.js";
 import type { NodeContext } from "../../../../sidecar/node/service.js";
-import { reviewMasking } from "../../../restore/masking.js";
 import { bestCopy, endOf, relationOf, type WalExtent } from "../../decide/last_copy.js";
 import { findUnreadSource, type RespondingNode } from "../../decide/unread_sources.js";
 import type { LastCopyPlanJson, NodeReport, Obstacle, SourceJson } from "../../schema/last_copy.js";
@@ -32,7 +31,7 @@ import { findDiskObstacle } from "./disks.js";
 import { askPeer, lastCommitOf, readPeerSegment } from "./node_sources.js";
 import { type ArchiveState, checkDataIsOwn, watchArchives } from "./original.js";
 import { describeShortWal, type OwnWal, readOwnWal } from "./own_wal.js";
-import { checkSnapshot } from "./snapshot.js";
+import { checkSnapshot, describeCopy } from "./snapshot.js";
 
 /** Listing or fetching segments takes longer than the first response. */
 const SILENCE_FACTOR = 3;
@@ -94,7 +93,7 @@ export async function planLastCopy(planning: Planning): Promise<LastCopyPlan> {
       findUnreadSource(self, sources, peers.responding) ??
       (isShort && !own.hasCheckpoint ? cannotOpen(start, own) : null) ??
       (mayBeRunning ? await watchArchives(context, stillArchives, job) : null),
-    copy: asCopy ? { masking: await reviewMasking(context.node) } : undefined,
+    copy: asCopy ? await describeCopy(context, start) : undefined,
   };
   const local = (await readdir(join(start.dataDir, "pg_wal"))).flatMap((name) => timelineOfHistoryFile(name) ?? []);
   const known = [archives.highest, own.end.timeline, ...local, ...reports.map((each) => BigInt(each.highest_term))];

@@ -3,7 +3,9 @@
 import { formatPosition } from "../../../../core/wal/position.js";
 import { CodedError, errorParts } from "../../../../platform/errors.js";
 import { markAsCopy } from "../../../../postgres/backup_repository/ownership.js";
+import { listExternalDirs, WAL_LINK } from "../../../../postgres/data_directory/external_dirs.js";
 import { beginCopy, readClusterName } from "../../../../postgres/data_directory/origin.js";
+import { directoryKeyAt, tablespacesOfOtherServers } from "../../../../postgres/data_directory/other_postgres.js";
 import { archiveCommandOf } from "../../../../postgres/server/archiving.js";
 import type { SafeStartOptions } from "../../../../postgres/server/start_options.js";
 import type { Job } from "../../../../sidecar/node/jobs.js";
@@ -30,6 +32,14 @@ export async function checkSnapshot(
         `on the copy's host, stop the sidecar, change cluster in ${config.file}, and move ${environment.stateDir} ` +
         "aside; see docs/operations/staging.md#open-a-snapshot",
     };
+  const inUse = tablespacesOfOtherServers(start.dataDir, WAL_LINK);
+  const shared = (await listExternalDirs(start.dataDir)).find(({ path }) => inUse.has(directoryKeyAt(path) ?? ""));
+  if (shared !== undefined)
+    return {
+      code: "disk_shared",
+      reason: `${shared.link} of the snapshot is a link to ${shared.path}, which a running server uses`,
+      next_step: "point the link to the snapshot of that directory",
+    };
   if (archiveCommandOf(node.postgres.settings) !== null)
     return {
       code: "archive_of_original",
@@ -45,6 +55,10 @@ export async function checkSnapshot(
     const { reason, hint = "fix the cause, and repeat the command" } = errorParts(error);
     return { code: error.code, reason, next_step: hint };
   }
+}
+
+export async function describeCopy({ node }: NodeContext, { dataDir }: SafeStartOptions) {
+  return { masking: await reviewMasking(node), linked: (await listExternalDirs(dataDir)).map(({ path }) => path) };
 }
 
 /** From here on, the directory can only become a copy. */
