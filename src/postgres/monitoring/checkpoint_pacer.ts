@@ -57,8 +57,9 @@ export class CheckpointPacer {
 
   /** Called periodically in either role. Returns at once. */
   check(instance: Instance): void {
-    // The backups of the `backup` section wait for a checkpoint themselves.
-    if (this.isRunning || archiveCommandOf(this.options.start.userSettings) === null) return;
+    const { repository, userSettings } = this.options.start;
+    // The section `backup` also sets `archive_command`, but its backups wait for a checkpoint themselves.
+    if (this.isRunning || repository !== undefined || archiveCommandOf(userSettings) === null) return;
     this.isRunning = true;
     this.run(instance)
       .catch((error: unknown) =>
