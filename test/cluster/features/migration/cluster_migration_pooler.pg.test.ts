@@ -11,7 +11,7 @@ import { quorate } from "../../harness/command.js";
 import { dedicatedCluster, sharedCluster } from "../../harness/scenarios.js";
 import { StandaloneServer } from "../../harness/standalone_server.js";
 import { waitFor } from "../../harness/waiting.js";
-import { Bouncer, NEEDS_PGBOUNCER } from "../pooler/harness/bouncer.js";
+import { Bouncer, installOtherConfig, NEEDS_PGBOUNCER } from "../pooler/harness/bouncer.js";
 import { PooledClients } from "../pooler/harness/pooled_clients.js";
 import { pauseCutoverAt } from "./harness/paused_cutover.js";
 import { NEEDS_DUMP, untilProblem } from "./harness/running_migration.js";
@@ -74,7 +74,7 @@ describe("clients of a PgBouncer managed by quorate pooler", firstSkip(NEEDS_PGB
       for (const end of ["cancel", "end"]) await runMigration(end);
       await query(await leaderPort(target), "drop database if exists shop with (force)", "postgres");
     });
-    const bouncer = await Bouncer.start(source, "60s", ["--also", target.home.config]);
+    const bouncer = await Bouncer.start(source, "60s", ["--also", await installOtherConfig(target)]);
     expect(await runMigration("start", `postgresql://postgres@${HOST}:${port}/`)).toBe("");
     expect(await runMigration("status", "--wait")).toBe("");
     await untilProblem(source, "move_under_way");

@@ -1,5 +1,5 @@
 import { type ChildProcess, execFileSync } from "node:child_process";
-import { cp, readFile, writeFile } from "node:fs/promises";
+import { cp, mkdir, readFile, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import pg from "pg";
 import { onTestFinished } from "vitest";
@@ -53,6 +53,13 @@ async function installConfig(cluster: TestCluster, directory: string, user: OsUs
   const config = join(directory, "quorate.yaml");
   await writeFile(config, document.toString());
   return config;
+}
+
+/** Returns the file for `--also`. */
+export async function installOtherConfig(cluster: TestCluster): Promise<string> {
+  const directory = join(cluster.home.dir, "other_pooler");
+  await mkdir(directory, { recursive: true });
+  return installConfig(cluster, directory, await chooseOsUser({}));
 }
 
 /** A PgBouncer and its pooler agent. Both run as the PostgreSQL user until the test ends. */
