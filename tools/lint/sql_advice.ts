@@ -46,6 +46,8 @@ const NO_ADVICE: readonly (readonly [path: string, text: RegExp])[] = [
   ["src/features/restore/service/copy/inspect_copy.ts", /DROP DATABASE began/],
   // It names the statements that lock a database.
   ["src/postgres/server/instance.ts", /CREATE DATABASE or/],
+  // The sidecar executes it.
+  ["src/features/restore/masking.ts", /^rollback prepared/],
   // PL/pgSQL, and a pattern for the statements of a dump.
   ["src/features/migration/service/schema/ddl_apply.ts", /execute format/],
   ["src/features/migration/service/schema/dump_entries.ts", /ALTER TABLE X/],
