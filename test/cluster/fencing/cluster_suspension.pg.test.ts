@@ -1,7 +1,4 @@
-/**
- * Short disturbances with the default timings. `npm run bench:transients` adds dropped packets and both proxies.
- * Beside other clusters, a sidecar can need longer to start than these timings tolerate.
- */
+/** Short disturbances with the default timings. `npm run bench:transients` adds dropped packets and both proxies. */
 import { expect, onTestFinished, test } from "vitest";
 import { coreTimings, DETECT_DEFAULT_MS } from "../../../src/config/derive.js";
 import { connect, disconnect } from "../../../src/local_cluster/client.js";
