@@ -65,6 +65,32 @@ for (const version of RELEASED)
     () => expectRollingUpgrade(version),
   );
 
+test("an upgrade can be rolled back to the last release, beginning with the leader", NEEDS_RELEASED, async () => {
+  const version = RELEASED.at(-1) ?? RELEASED[0];
+  const cluster = await releasedCluster(version, { detect: "10s" });
+  const { leader, term } = await cluster.untilHealthy();
+  const before = postmasters(cluster);
+  const load = await loadOn(cluster);
+  const restart = async (id: string, entryPoint: string | null) => {
+    expect(await cluster.stopSidecar(id)).toBe("exit code 0");
+    if (entryPoint === null) cluster.entryPoints.delete(id);
+    else cluster.entryPoints.set(id, entryPoint);
+    cluster.start(id);
+    await cluster.untilHealthy();
+    await load.expectProgress();
+  };
+  for (const id of [...cluster.others(leader), leader]) await restart(id, null);
+  for (const id of [leader, ...cluster.others(leader)]) await restart(id, await buildReleased(version));
+  const after = await cluster.untilHealthy();
+  expect([after.leader, after.term, postmasters(cluster)]).toEqual([leader, term, before]);
+  // The old sidecars must be able to fail over with state that new sidecars wrote.
+  await cluster.killNode(leader);
+  await cluster.untilLeader([leader]);
+  await load.expectProgress();
+  cluster.start(leader);
+  await load.stopAndVerify();
+});
+
 test(
   "two nodes can add a witness once both are upgraded, and then tolerate the loss of either node",
   NEEDS_RELEASED,
