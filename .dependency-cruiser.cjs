@@ -198,7 +198,7 @@ const layerRules = (directory, layers) =>
 
 /** Helpers that every directory except the core may import. */
 const SHARED =
-  "(core/sql_hint|platform/(duties|errors|exists|format|host_resolver|json_file|periodic|polling|run_program)|postgres/(versions|session/(deadline|destroy_client)))";
+  "(core/sql_hint|platform/(duties|errors|exists|format|host_resolver|json_file|mutex|periodic|polling|run_program)|postgres/(versions|session/(deadline|destroy_client)))";
 
 const directoryRules = Object.entries(MAY_IMPORT).map(([directory, allowed]) => ({
   name: `${directory}-imports`,

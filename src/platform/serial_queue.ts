@@ -1,4 +1,7 @@
-/** A FIFO queue that processes one item at a time. */
+/**
+ * A FIFO queue that processes one item at a time. Unlike `Mutex`, it starts an item synchronously if none is running,
+ * can discard waiting items, and is idle only once the items that were added in the meantime have been processed too.
+ */
 export class SerialQueue<T> {
   private readonly waiting: T[] = [];
   private busy = false;
