@@ -9,6 +9,7 @@ import type { Position, Term } from "../core/wal/position.js";
 import { CodedError, errorMessage, hasCode } from "../platform/errors.js";
 import { listDirectory } from "../platform/exists.js";
 import { readJsonFile, writeJsonFile } from "../platform/json_file.js";
+import { Mutex } from "../platform/mutex.js";
 import type { OsUser } from "../platform/os_user.js";
 import { historyAt } from "../postgres/data_directory/history_file.js";
 import type { Segment } from "../postgres/data_directory/segment_name.js";
@@ -71,8 +72,7 @@ export class WalStore {
   private startLsn: Lsn;
   /** The end of the durable WAL. */
   private flushed: Lsn;
-  /** Settles when the last update of the metadata file has completed or failed. */
-  private metadataWrite: Promise<unknown> = Promise.resolve();
+  private readonly metadataWrites = new Mutex();
   private isClosed = false;
 
   private constructor(
@@ -249,7 +249,7 @@ export class WalStore {
 
   async close(): Promise<void> {
     this.isClosed = true;
-    await this.metadataWrite;
+    await this.metadataWrites.idle();
     await this.files.close();
   }
 
@@ -351,13 +351,11 @@ export class WalStore {
    * changes.
    */
   private updateMetadata(change: Partial<Metadata>): Promise<void> {
-    const write = this.metadataWrite.then(async () => {
+    return this.metadataWrites.run(async () => {
       const metadata = { ...this.metadata, ...change };
       await writeJsonFile(join(this.dir, METADATA_FILE), metadata, { user: this.user, checksum: true });
       this.metadata = metadata;
     });
-    this.metadataWrite = write.catch(() => undefined);
-    return write;
   }
 }
 

@@ -10,6 +10,7 @@ import type { PostgresPort } from "../core/ports.js";
 import type { RulesetRecord } from "../core/ruleset/ruleset.js";
 import { historyOfTimeline } from "../core/wal/history.js";
 import { errorMessage } from "../platform/errors.js";
+import { Mutex } from "../platform/mutex.js";
 import { Periodic } from "../platform/periodic.js";
 import { SerialQueue } from "../platform/serial_queue.js";
 import { KeptDataMonitor } from "../postgres/data_replacement/monitor.js";
@@ -38,8 +39,8 @@ export class Witness implements PostgresPort {
   private receiver: Receiver | null = null;
   /** The WAL clone in progress, next to the current WAL. */
   private pendingClone: PendingClone | null = null;
-  /** Settles when all cancelled clones have been removed. */
-  private cleanup: Promise<unknown> = Promise.resolve();
+  /** Idle when all cancelled clones have been removed. */
+  private readonly cleanups = new Mutex();
   private readonly queue = new SerialQueue<() => Promise<void>>((run) => run());
   private readonly walsender: Walsender;
   readonly retention: Retention;
@@ -172,7 +173,7 @@ export class Witness implements PostgresPort {
     this.queue.clear();
     await this.queue.idle;
     await this.stopReceiving();
-    await this.cleanup;
+    await this.cleanups.idle();
     await this.walsender.close();
     await this.wal?.close();
   }
@@ -236,9 +237,11 @@ export class Witness implements PostgresPort {
       if (percent !== reportedPercent) report({ kind: "clone_progress", op, percent });
       reportedPercent = percent;
     };
-    const wal = this.cleanup.then(() =>
-      cloneWal({ witness: this.options, dir: this.directories.next, leader, term, signal: cancel.signal, progress }),
-    );
+    const wal = this.cleanups
+      .idle()
+      .then(() =>
+        cloneWal({ witness: this.options, dir: this.directories.next, leader, term, signal: cancel.signal, progress }),
+      );
     const pendingClone = { cancel, log: wal };
     this.pendingClone = pendingClone;
     try {
@@ -258,17 +261,17 @@ export class Witness implements PostgresPort {
     this.pendingClone = null;
     if (pendingClone === null) return;
     pendingClone.cancel.abort();
-    const closed = pendingClone.log.then(
-      (wal) => wal.close(),
-      () => undefined,
-    );
-    this.cleanup = Promise.allSettled([this.cleanup, closed])
-      // A swap in progress may still be using the clone.
-      .then(() => this.queue.idle)
-      .then(() => this.directories.discardClone())
-      .catch((error: unknown) =>
-        this.options.warn("could not remove the cancelled WAL clone of the witness; it still uses disk space", error),
-      );
+    const closed = Promise.allSettled([pendingClone.log.then((wal) => wal.close())]);
+    void this.cleanups.run(async () => {
+      try {
+        await closed;
+        // A swap in progress may still be using the clone.
+        await this.queue.idle;
+        await this.directories.discardClone();
+      } catch (error) {
+        this.options.warn("could not remove the cancelled WAL clone of the witness; it still uses disk space", error);
+      }
+    });
   }
 
   private async swap(op: OpId, { keepWal, keepDamaged, term }: ActionOf<"swap">): Promise<PostgresReport> {

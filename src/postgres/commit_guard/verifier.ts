@@ -4,6 +4,7 @@ import { join } from "node:path";
 import type { Problem } from "../../core/messages/postgres_facts.js";
 import { writeFileDurably } from "../../platform/durable_files.js";
 import { readIfExists } from "../../platform/exists.js";
+import { Mutex } from "../../platform/mutex.js";
 import { makeServerDir, type SafeStartOptions } from "../server/start_options.js";
 import { ModuleLocator, NO_MODULE, prebuiltPath } from "./location.js";
 import { failedProblem, missingProblem } from "./problems.js";
@@ -16,7 +17,7 @@ export type Verdict = string | Problem;
 const RETRY_MS = 300_000;
 
 /** All tests use one directory, also those of the verifier that a reload of the sidecar has replaced. */
-let lastTest: Promise<unknown> = Promise.resolve();
+const tests = new Mutex();
 
 /** Tests each pair of a module and a server binary once, and stores a success across restarts. */
 export class ModuleVerifier {
@@ -79,8 +80,6 @@ export class ModuleVerifier {
       await writeFileDurably({ path: record, content: digest, user });
       return path;
     };
-    const verdict = lastTest.then(run).catch((error: unknown) => failedProblem(binaries, error));
-    lastTest = verdict;
-    return verdict;
+    return tests.run(run).catch((error: unknown) => failedProblem(binaries, error));
   }
 }

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { writeFileDurably } from "../../platform/durable_files.js";
 import { CodedError } from "../../platform/errors.js";
 import { ifExists, readIfExists } from "../../platform/exists.js";
+import { Mutex } from "../../platform/mutex.js";
 import type { OsUser } from "../../platform/os_user.js";
 
 /** Parameter values for postgresql.auto.conf. Null removes a parameter. */
@@ -18,8 +19,8 @@ export const MANAGED_AUTO_CONF_PARAMETERS: ReadonlySet<string> = new Set([
 /** The prefix that comments out a line that PostgreSQL rejects. ALTER SYSTEM drops all comments. */
 const REJECTED_PREFIX = "# refused by Postgres: ";
 
-/** The latest change to each file. Changes are serialized, so that one cannot overwrite another with stale contents. */
-const pendingChanges = new Map<string, Promise<unknown>>();
+/** Serializes the changes to each file, so that one cannot overwrite another with stale contents. */
+const mutexes = new Map<string, Mutex>();
 
 /**
  * Rewrites postgresql.auto.conf (temporary file, fsync, rename), preserving other parameters. The sidecar uses this
@@ -63,16 +64,16 @@ function userLine(line: string): string | null {
 
 async function rewrite(dataDir: string, user: OsUser, edit: (text: string) => string): Promise<boolean> {
   const path = join(dataDir, FILE);
-  const change = async () => {
+  const mutex = mutexes.get(path) ?? new Mutex();
+  mutexes.set(path, mutex);
+  const changed = mutex.run(async () => {
     const before = await readCached(path);
     const after = edit(before);
     if (after !== before) await writeFileDurably({ path, content: after, user, sync: "file" });
     return after !== before;
-  };
-  const changed = (pendingChanges.get(path) ?? Promise.resolve(false)).then(change, change);
+  });
   // Cache the text for the next change. If it is unreadable, that change reports the error.
-  const warmCache = () => readCached(path).catch(() => "");
-  pendingChanges.set(path, changed.then(warmCache, warmCache));
+  void mutex.run(() => readCached(path).catch(() => ""));
   return changed;
 }
 

@@ -2,6 +2,7 @@ import type { ObservedSettings } from "../../core/messages/postgres_facts.js";
 import { sameItems } from "../../core/shallow_equal.js";
 import type { Duty } from "../../platform/duties.js";
 import { errorMessage, hasCode } from "../../platform/errors.js";
+import { Mutex } from "../../platform/mutex.js";
 import { Periodic } from "../../platform/periodic.js";
 import { signal } from "../../platform/proc_table.js";
 import { CommitGuard } from "../commit_guard/commit_guard.js";
@@ -61,8 +62,8 @@ export class SettingsMonitor {
   readonly ident: AcceptedIdent;
   readonly commitGuard: CommitGuard;
   private checking = false;
-  /** Settles when no check is running. An overlapping one could write outdated settings. */
-  private idle: Promise<unknown> = Promise.resolve();
+  /** An overlapping check could write outdated settings. */
+  private readonly checks = new Mutex();
   private last: { readonly instance: Instance; readonly loadedAt: string; readonly inputs: readonly unknown[] } | null =
     null;
   private tlsLoaded: { readonly instance: Instance; readonly files: string | null } | null = null;
@@ -111,7 +112,7 @@ export class SettingsMonitor {
     if (this.checking || instance === null) return;
     this.checking = true;
     try {
-      await this.duty.run(() => this.exclusively(() => this.checkInstance(instance, false)));
+      await this.duty.run(() => this.checks.run(() => this.checkInstance(instance, false)));
       if (this.running.instance() === instance)
         if (instance.hasListener) await this.options.tls?.check(`${instance.running.pid} ${this.last?.loadedAt}`);
     } finally {
@@ -121,17 +122,11 @@ export class SettingsMonitor {
 
   /** Writes the current settings and reports what is pending. @throws if that fails, unlike `check`. */
   refresh(instance: Instance): Promise<void> {
-    return this.exclusively(async () => {
+    return this.checks.run(async () => {
       await this.checkInstance(instance, this.accepted.isInconclusive);
       if (this.accepted.isInconclusive)
         throw new Error("could not validate the PostgreSQL settings with a test start. Hint: check the sidecar log.");
     });
-  }
-
-  private exclusively(run: () => Promise<void>): Promise<void> {
-    const done = this.idle.then(run);
-    this.idle = done.catch(() => undefined);
-    return done;
   }
 
   private async validate(force: boolean): Promise<SafeStartOptions> {

@@ -5,6 +5,7 @@
 import { writeFileDurably } from "../../platform/durable_files.js";
 import { errorMessage } from "../../platform/errors.js";
 import { readIfExists } from "../../platform/exists.js";
+import { Mutex } from "../../platform/mutex.js";
 import { checkIdentLine, SIDECAR_MAP, SUPERUSER_MAP, withMapName } from "../ident_lines.js";
 import { SIDECAR_ROLE } from "../session/local_connector.js";
 import { identFilePath, type SafeStartOptions } from "./start_options.js";
@@ -19,7 +20,7 @@ export class IdentFile {
   private readonly path: string;
   /** One entry per login in progress. */
   private readonly admitted = new Set<{ readonly role: string }>();
-  private last: Promise<unknown> = Promise.resolve();
+  private readonly writes = new Mutex();
 
   private constructor(
     private readonly owner: Owner,
@@ -49,7 +50,7 @@ export class IdentFile {
 
   /** Returns whether the file has changed, so that a reload is needed. */
   setUserLines(lines: readonly string[]): Promise<boolean> {
-    return this.serialized(() => {
+    return this.writes.run(() => {
       this.userLines = lines.filter((line) => checkIdentLine(line) === undefined);
       return this.write([]);
     });
@@ -61,7 +62,7 @@ export class IdentFile {
    */
   async withRole<T>(role: string, reload: () => void, login: () => Promise<T>): Promise<T> {
     const entry = { role: quoted(role) };
-    const update = () => this.serialized(() => this.write([])).then(reload);
+    const update = () => this.writes.run(() => this.write([])).then(reload);
     this.admitted.add(entry);
     try {
       await update();
@@ -79,7 +80,7 @@ export class IdentFile {
    * reload does not apply them. @param parse receives the line number of the first.
    */
   withTrial<T>(lines: readonly string[], parse: (firstLine: number) => Promise<T>): Promise<T> {
-    return this.serialized(async () => {
+    return this.writes.run(async () => {
       try {
         const firstLine = this.lines().length + 1;
         await this.write(lines.map((line) => withMapName(line, `${TRIAL_MAP} `)));
@@ -108,12 +109,6 @@ export class IdentFile {
     if (content === ((await readIfExists(this.path)) ?? "")) return false;
     await writeFileDurably({ path: this.path, content, user: this.owner.user, sync: "none" });
     return true;
-  }
-
-  private serialized<T>(run: () => Promise<T>): Promise<T> {
-    const done = this.last.then(run, run);
-    this.last = done.catch(() => undefined);
-    return done;
   }
 }
 

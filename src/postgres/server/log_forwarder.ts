@@ -4,6 +4,7 @@
  */
 
 import { errorMessage } from "../../platform/errors.js";
+import { Mutex } from "../../platform/mutex.js";
 import { Periodic } from "../../platform/periodic.js";
 import { CollectorFollower } from "./collector_follower.js";
 import { readLogPart } from "./collector_log.js";
@@ -36,7 +37,7 @@ export class LogForwarder {
   /** The start of an incomplete line. One byte more than the limit is kept, to detect a longer line. */
   private readonly line = Buffer.alloc(LINE_BYTES + 1);
   private lineLength = 0;
-  private queue: Promise<unknown> = Promise.resolve();
+  private readonly mutex = new Mutex();
   private pauseMs = IDLE_INTERVAL_MS;
   private readonly polls = new Periodic(() => this.poll(), { pauseMs: () => this.pauseMs });
   private closed = false;
@@ -72,7 +73,7 @@ export class LogForwarder {
    * @param rotate returns the offset in the old log at which the rotated file begins, or null if it did not rotate.
    */
   followRotation(rotate: () => Promise<number | null>): Promise<void> {
-    return this.serialized(async () => {
+    return this.mutex.run(async () => {
       const begin = await rotate();
       if (begin === null) return;
       const skips = this.inRotated || this.offset < begin;
@@ -93,17 +94,10 @@ export class LogForwarder {
     this.pauseMs = hasMore ? BACKLOG_INTERVAL_MS : IDLE_INTERVAL_MS;
   }
 
-  private serialized<T>(operation: () => Promise<T>): Promise<T> {
-    const result = this.queue.then(operation);
-    // The caller receives the error.
-    this.queue = result.catch(() => undefined);
-    return result;
-  }
-
   /** Returns whether more lines may be waiting. Reports a persistent error once. */
   private async step(work = () => this.forwardChunk()): Promise<boolean> {
     try {
-      const hasMore = await this.serialized(work);
+      const hasMore = await this.mutex.run(work);
       this.failure = "";
       return hasMore;
     } catch (error) {

@@ -1,6 +1,7 @@
 import { EventEmitter } from "node:events";
 import { Client } from "pg";
 import { errorMessage, hasCode } from "../../platform/errors.js";
+import { Mutex } from "../../platform/mutex.js";
 import type { StarvationProbe } from "../../platform/starvation.js";
 import { SETTINGS_LOAD } from "../sql/configuration.js";
 import {
@@ -72,7 +73,7 @@ export class Session extends EventEmitter<{ lost: [Error]; denied: [] }> {
   readonly #client: Client;
   #ended = false;
   #lossDetail = "";
-  #last: Promise<unknown> = Promise.resolve();
+  readonly #mutex = new Mutex();
 
   private constructor(client: Client, backendPid: number, database: string) {
     super();
@@ -149,9 +150,7 @@ export class Session extends EventEmitter<{ lost: [Error]; denied: [] }> {
 
   /** Holds back the queries of other callers until `use` ends, so that it can run a transaction on a shared session. */
   exclusively<T>(use: (session: Pick<Session, "query">) => Promise<T>): Promise<T> {
-    const pending = this.#last.then(() => use({ query: (text, values = []) => this.#send(text, values) }));
-    this.#last = pending.catch(() => undefined);
-    return pending;
+    return this.#mutex.run(() => use({ query: (text, values = []) => this.#send(text, values) }));
   }
 
   async #send<Row extends Record<string, unknown>>(text: string, values: readonly unknown[]): Promise<Row[]> {

@@ -3,6 +3,7 @@ import { join, resolve } from "node:path";
 import type { Problem } from "../../core/messages/postgres_facts.js";
 import { errorMessage } from "../../platform/errors.js";
 import { readIfExists } from "../../platform/exists.js";
+import { Mutex } from "../../platform/mutex.js";
 import { checkIdentLine, isComment, linesOfIdentFile } from "../ident_lines.js";
 import type { IdentFile } from "../server/ident_file.js";
 import type { Instance } from "../server/instance.js";
@@ -32,7 +33,7 @@ export class AcceptedIdent {
   private readonly accepted: AcceptedHba;
   private readonly warn: AcceptedHbaOptions["warn"];
   private source = IDENT_KEY;
-  private last: Promise<void> = Promise.resolve();
+  private readonly mutex = new Mutex();
 
   constructor(stateDir: string, { reportProblems, warn }: Pick<AcceptedHbaOptions, "reportProblems" | "warn">) {
     this.warn = warn;
@@ -52,10 +53,11 @@ export class AcceptedIdent {
   apply(instance: Instance, start: SafeStartOptions): Promise<void> {
     const { identFile } = instance.running;
     if (identFile === null) return Promise.resolve();
-    this.last = this.last
-      .then(() => this.applyTo(instance, identFile, start))
-      .catch((error: unknown) => this.warn(`could not apply the user name maps: ${errorMessage(error)}`, error));
-    return this.last;
+    return this.mutex.run(() =>
+      this.applyTo(instance, identFile, start).catch((error: unknown) =>
+        this.warn(`could not apply the user name maps: ${errorMessage(error)}`, error),
+      ),
+    );
   }
 
   private async applyTo(instance: Instance, file: IdentFile, start: SafeStartOptions): Promise<void> {

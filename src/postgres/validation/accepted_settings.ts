@@ -2,6 +2,7 @@ import { join, resolve } from "node:path";
 import type { Problem } from "../../core/messages/postgres_facts.js";
 import { sameItems } from "../../core/shallow_equal.js";
 import { errorMessage } from "../../platform/errors.js";
+import { Mutex } from "../../platform/mutex.js";
 import { setRejectedLines } from "../data_directory/auto_conf.js";
 import { DamagedWal } from "../data_directory/wal_damage.js";
 import { Instance } from "../server/instance.js";
@@ -47,7 +48,7 @@ export class AcceptedSettings {
   private readonly options: AcceptedSettingsOptions;
   private readonly dir: string;
   private readonly file: AcceptedFile;
-  private last: Promise<unknown> = Promise.resolve();
+  private readonly mutex = new Mutex();
   /** The settings of the start in progress. */
   private starting: StoredValidation | null = null;
   /** Digest of the last inconclusive validation, which is not repeated immediately. */
@@ -78,7 +79,7 @@ export class AcceptedSettings {
    * @param force validates even if no known input has changed, since a library may have been removed.
    */
   validate(desired: SafeStartOptions, force = false): Promise<SafeStartOptions> {
-    return this.serialized(() => this.validateIfChanged(desired, force));
+    return this.mutex.run(() => this.validateIfChanged(desired, force));
   }
 
   /** Whether `validate` last returned earlier settings, because it could not try the current ones. */
@@ -94,7 +95,7 @@ export class AcceptedSettings {
 
   /** Returns the settings for a start: the validated ones if they are current, otherwise all configured ones. */
   begin(desired: SafeStartOptions): Promise<SafeStartOptions> {
-    return this.serialized(async () => {
+    return this.mutex.run(async () => {
       const { parts, digest } = await this.readInputs(desired);
       const stored = await this.file.read();
       if (stored?.digest === digest) this.starting = stored;
@@ -109,7 +110,7 @@ export class AcceptedSettings {
 
   /** Records that the last start succeeded. */
   async worked(desired: SafeStartOptions): Promise<void> {
-    await this.serialized(async () => {
+    await this.mutex.run(async () => {
       const { starting } = this;
       if (starting === null) return;
       this.loggedIn = starting.accepted;
@@ -126,7 +127,7 @@ export class AcceptedSettings {
     const tried = this.starting;
     if (tried === null) return null;
     await this.validate(desired, true);
-    return this.serialized(async () => {
+    return this.mutex.run(async () => {
       const stored = await this.file.read();
       if (stored === null) return null;
       this.starting = stored;
@@ -160,9 +161,10 @@ export class AcceptedSettings {
       this.loggedIn = stored.accepted;
       return;
     }
-    // A start waits for this queue and holds the one that `tryLogin` needs. Its outcome supersedes this one.
+    // A start waits for this mutex and holds the operation queue, which `tryLogin` needs. Its outcome supersedes
+    // this one.
     const use = async (outcome: StoredValidation) => {
-      const settings = await this.serialized(async () =>
+      const settings = await this.mutex.run(async () =>
         this.loggedIn === previous ? this.applyOutcome(desired, outcome) : null,
       );
       return settings && tryLogin(settings);
@@ -170,12 +172,6 @@ export class AcceptedSettings {
     if ((await use(revertedTo(previous, stored, error))) === null) return;
     this.unverifiedDigest = stored.digest;
     await use(stored);
-  }
-
-  private serialized<T>(run: () => Promise<T>): Promise<T> {
-    const done = this.last.then(run, run);
-    this.last = done.catch(() => undefined);
-    return done;
   }
 
   private async readInputs(desired: SafeStartOptions) {
