@@ -8,6 +8,7 @@ import type { Durable } from "../../core/state/durable.js";
 import { unmanagedNodes, unmanagedPostgresOf } from "../../core/view/adoption.js";
 import { parseLsn } from "../../core/wal/lsn.js";
 import { CodedError, errorMessage } from "../../platform/errors.js";
+import { Mutex } from "../../platform/mutex.js";
 import { Periodic } from "../../platform/periodic.js";
 import { type Deadline, deadlineAfter, pollUntil } from "../../platform/polling.js";
 import { hasData } from "../../postgres/data_directory/data_dir.js";
@@ -52,7 +53,7 @@ export class SourceService implements Service {
   private readonly passes = new Periodic(() => this.pass(), { pauseMs: () => this.pauseMs() });
   private readonly stopped = new AbortController();
   private work = new AbortController();
-  private requests: Promise<unknown> = Promise.resolve();
+  private readonly requests = new Mutex();
   private progress = inPhase("starting");
   private failure: { readonly error: CopyJson["error"]; readonly count: number; readonly retention: Deadline } | null =
     null;
@@ -81,7 +82,7 @@ export class SourceService implements Service {
     await this.interrupt().catch((err: unknown) =>
       this.context.log.logger.warn({ err }, "could not stop the copy of the source"),
     );
-    await this.requests;
+    await this.requests.idle();
     if (mode !== "reload") await releaseWal();
   }
 
@@ -160,14 +161,13 @@ export class SourceService implements Service {
 
   private async respond(request: SourceRequest): Promise<CopyJson> {
     if (request.kind === "status") return this.toJson({});
-    const outcome = this.requests
-      .then(() => this.execute(request))
-      .catch((error) =>
-        refuse(codeOf(error, "check_failed"), errorMessage(error), "fix the error, and repeat the command"),
-      )
-      .finally(() => this.stopped.signal.aborted || this.passes.start());
-    this.requests = outcome;
-    const result = await outcome;
+    const result = await this.requests.run(() =>
+      this.execute(request)
+        .catch((error) =>
+          refuse(codeOf(error, "check_failed"), errorMessage(error), "fix the error, and repeat the command"),
+        )
+        .finally(() => this.stopped.signal.aborted || this.passes.start()),
+    );
     // The command repeats a request that gets no response.
     if (this.stopped.signal.aborted) throw new Error("the sidecar is restarting");
     return this.toJson(result);

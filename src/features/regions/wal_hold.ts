@@ -2,6 +2,7 @@
 
 import { regionOf } from "../../core/ruleset/regions.js";
 import { errorMessage } from "../../platform/errors.js";
+import { Mutex } from "../../platform/mutex.js";
 import type { NodeContext, Service } from "../../sidecar/node/service.js";
 import { holdWal, releaseWal } from "./service/lost_wal/held_wal.js";
 
@@ -16,18 +17,20 @@ import { holdWal, releaseWal } from "./service/lost_wal/held_wal.js";
 export async function startWalHold({ node, environment, log }: NodeContext): Promise<Service> {
   const { dataDir, user, durable } = environment;
   let held: boolean | null = null;
-  let last = Promise.resolve();
+  const changes = new Mutex();
   const set = (hold: boolean) => {
     if (held === hold) return;
     held = hold;
-    last = last
-      .then(() => (hold ? holdWal(dataDir, user) : releaseWal(dataDir)))
-      .catch((err: unknown) =>
-        log.logger.warn({ err }, `could not ${hold ? "create" : "remove"} links to WAL segments: ${errorMessage(err)}`),
-      );
+    void changes.run(async () => {
+      try {
+        await (hold ? holdWal(dataDir, user) : releaseWal(dataDir));
+      } catch (err) {
+        log.logger.warn({ err }, `could not ${hold ? "create" : "remove"} links to WAL segments: ${errorMessage(err)}`);
+      }
+    });
   };
   if (durable.forceRemoved === true || regionOf(node) !== null) set(true);
-  await last;
+  await changes.idle();
   return {
     afterStep: ({ durable: { forceRemoved }, volatile: { following, leading } }) => {
       if (forceRemoved === true) set(true);

@@ -9,6 +9,7 @@ import type {
   SettingsVersion,
 } from "../../core/messages/cluster_settings.js";
 import type { Problem } from "../../core/messages/postgres_facts.js";
+import { Mutex } from "../../platform/mutex.js";
 import type { Reconfiguration } from "../../postgres/operations/reconfiguration.js";
 import type { SafeStartOptions } from "../../postgres/server/start_options.js";
 import type { Refusal } from "../../postgres/validation/validate_configuration.js";
@@ -29,7 +30,7 @@ export interface NodeSettingsOptions {
 export class NodeSettings implements LocalSettings {
   effective: PostgresConfig | null = null;
   private version: SettingsVersion | null = null;
-  private reporting: Promise<void> = Promise.resolve();
+  private readonly reports = new Mutex();
 
   constructor(
     private readonly options: NodeSettingsOptions,
@@ -62,10 +63,14 @@ export class NodeSettings implements LocalSettings {
 
   /** Changes `effective` at once, and resolves when the version's problems have been reported. Never rejects. */
   private use(version: SettingsVersion | null): Promise<void> {
-    const { config, node, owner, reportProblems, warn } = this.options;
     this.version = version;
-    this.effective = version === null ? null : effectivePostgres(node, version.document);
-    this.reporting = this.reporting.then(async () => {
+    this.effective = version === null ? null : effectivePostgres(this.options.node, version.document);
+    return this.report(version);
+  }
+
+  private async report(version: SettingsVersion | null): Promise<void> {
+    const { config, node, owner, reportProblems, warn } = this.options;
+    await this.reports.run(async () => {
       if (version === null) return reportProblems([]);
       const ignored = await findIgnoredEdits(owner, config.shared, node, version.document).catch((error: unknown) => {
         warn("could not compare the configuration file with the cluster-wide settings", error);
@@ -77,7 +82,6 @@ export class NodeSettings implements LocalSettings {
         ...(ignored.length === 0 ? [] : [ignoredProblem(version, ignored, config.file)]),
       ]);
     });
-    return this.reporting;
   }
 }
 

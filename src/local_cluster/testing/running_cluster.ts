@@ -2,6 +2,7 @@ import pg from "pg";
 import type { HandoverResult } from "../../core/messages/admin_requests.js";
 import { ADMIN_CALLS, sendAdminRequest } from "../../grpc/admin_request_client.js";
 import { errorMessage } from "../../platform/errors.js";
+import { Mutex } from "../../platform/mutex.js";
 import { LocalCluster } from "../cluster.js";
 import type { ClusterPaths } from "../cluster_dir.js";
 import type { LocalStatus, LocalStatusNode } from "../cluster_status.js";
@@ -51,7 +52,7 @@ export class RunningCluster implements TestCluster {
   readonly #dead = new Set<string>();
   readonly #frozen = new Set<LocalStatusNode>();
   /** Operations run one at a time, because each needs a healthy cluster. */
-  #last: Promise<unknown> = Promise.resolve();
+  readonly #operations = new Mutex();
   #stopped: Promise<void> | null = null;
 
   constructor(running: RunningClusterOptions) {
@@ -153,12 +154,10 @@ export class RunningCluster implements TestCluster {
   }
 
   #serialized<T>(work: () => Promise<T>): Promise<T> {
-    const done = this.#last.then(() => {
+    return this.#operations.run(() => {
       this.#stopping.signal.throwIfAborted();
       return withKeepAlive(work);
     });
-    this.#last = done.catch(() => undefined);
-    return done;
   }
 
   /** Injects a fault into the leader and waits until a new leader acknowledges a write. */
@@ -276,7 +275,7 @@ export class RunningCluster implements TestCluster {
 
   async #stop(): Promise<void> {
     this.#stopping.abort(new Error("the cluster was stopped"));
-    await this.#last;
+    await this.#operations.idle();
     const left = await this.#running.supervisor.end();
     if (left.length > 0) throw new Error(`could not clean up: ${left.join("; ")}. Hint: remove these manually.`);
   }

@@ -2,6 +2,7 @@ import { type FileHandle, open, rename } from "node:fs/promises";
 import type { Event, Stamp } from "../../core/messages/events.js";
 import type { State } from "../../core/state/state.js";
 import type { Output } from "../../core/step.js";
+import { Mutex } from "../../platform/mutex.js";
 import type { Recorder } from "./record.js";
 import { RecordEncoder, type RecordEntry } from "./record_encoder.js";
 
@@ -39,7 +40,7 @@ export class RecordFile implements Recorder {
   private bytes: number;
   private pending: RecordEntry[] = [];
   private timer: NodeJS.Timeout | null = null;
-  private flushing: Promise<void> = Promise.resolve();
+  private readonly writes = new Mutex();
   private closing = false;
   private stopped = false;
 
@@ -110,8 +111,7 @@ export class RecordFile implements Recorder {
     if (this.timer !== null) clearTimeout(this.timer);
     this.timer = null;
     // Serialize writes to keep the lines in order.
-    this.flushing = this.flushing.then(() => this.writePending()).catch((error: unknown) => this.abort(error));
-    return this.flushing;
+    return this.writes.run(() => this.writePending().catch((error: unknown) => this.abort(error)));
   }
 
   private async writePending(): Promise<void> {

@@ -4,6 +4,7 @@ import { dirname, join } from "node:path";
 import { PASSWORD_NOT_KNOWN } from "../../core/messages/unmanaged.js";
 import type { BootstrapCredentials, Credentials } from "../../core/ports.js";
 import { syncDirectory } from "../../platform/durable_files.js";
+import { Mutex } from "../../platform/mutex.js";
 
 const FILE_NAME = "credentials.json";
 const PASSWORD_BYTES = 24;
@@ -31,7 +32,8 @@ export class CredentialFile {
   private readonly path: string;
   private configured: Partial<Credentials>;
   private stored: StoredCredentials;
-  private writing: Promise<void> = Promise.resolve();
+  /** Writes share a temporary file. */
+  private readonly writes = new Mutex();
   private listener: () => void = () => undefined;
   /** Configured passwords that are not in effect yet. The next leader that has one applies it. */
   changed: Partial<Credentials> = {};
@@ -108,12 +110,12 @@ export class CredentialFile {
 
   /** Stores passwords, which take effect once they are durable. */
   learn(credentials: Credentials): Promise<void> {
-    return this.serialized(() => this.replace(credentials));
+    return this.writes.run(() => this.replace(credentials));
   }
 
   /** Replaces a configured password, with the same effect as a restart of the sidecar. A failure can be retried. */
   configure(role: keyof Credentials, password: string): Promise<void> {
-    return this.serialized(async () => {
+    return this.writes.run(async () => {
       const before = this.configured;
       if (before[role] === password) return;
       this.configured = { ...before, [role]: password };
@@ -123,13 +125,6 @@ export class CredentialFile {
       });
       this.changed = this.pendingChanges();
     });
-  }
-
-  /** Writes share a temporary file. */
-  private serialized(write: () => Promise<void>): Promise<void> {
-    const written = this.writing.then(write);
-    this.writing = written.catch(() => undefined);
-    return written;
   }
 
   private async replace(credentials: Credentials): Promise<void> {

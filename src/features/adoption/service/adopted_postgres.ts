@@ -8,6 +8,7 @@ import type { UnmanagedPostgres } from "../../../core/messages/unmanaged.js";
 import type { PostgresPort } from "../../../core/ports.js";
 import type { NodeIdentity } from "../../../core/ruleset/members.js";
 import { errorMessage } from "../../../platform/errors.js";
+import { Mutex } from "../../../platform/mutex.js";
 import { Periodic } from "../../../platform/periodic.js";
 import { UnmanagedInspector } from "./inspector.js";
 import type { AdoptionOptions } from "./session.js";
@@ -40,7 +41,7 @@ export class AdoptedPostgres implements PostgresPort {
   /** True until the server has been taken over. It may still be running under its previous manager. */
   isUnmanaged: boolean;
   private stopped = false;
-  private pendingInspection: Promise<void> = Promise.resolve();
+  private readonly inspections = new Mutex();
   private observe: readonly [OpId, PostgresAction] | null = null;
 
   /** @param isUnmanaged false if there is nothing to adopt, in which case all actions are forwarded. */
@@ -134,8 +135,7 @@ export class AdoptedPostgres implements PostgresPort {
    * Serializes inspections, because they share a session and the latest result must be reported last. Never rejects.
    */
   private enqueueInspection(inspect: () => Promise<UnmanagedPostgres>): Promise<void> {
-    this.pendingInspection = this.pendingInspection.then(() => this.inspectAndReport(inspect));
-    return this.pendingInspection;
+    return this.inspections.run(() => this.inspectAndReport(inspect));
   }
 
   private async inspectAndReport(inspect: () => Promise<UnmanagedPostgres>): Promise<void> {

@@ -7,6 +7,7 @@ import type { History } from "../../../core/wal/history.js";
 import { type Lsn, maxLsn, minLsn } from "../../../core/wal/lsn.js";
 import type { BackupListJson, BackupStatusJson } from "../../../json_output/backup.js";
 import { errorParts, type Hinted, hasCode } from "../../../platform/errors.js";
+import { Mutex } from "../../../platform/mutex.js";
 import { ArchiveContinuity, type Gap } from "../../../postgres/backup_repository/continuity.js";
 import type { Repository, RepositoryContents } from "../../../postgres/backup_repository/repository.js";
 import { repositoryId } from "../../../postgres/backup_repository/settings.js";
@@ -49,7 +50,7 @@ export class RepositoryMonitor {
   private readonly continuity: ArchiveContinuity;
   private check: Check | null = null;
   private checkFailures: Hinted[] = [];
-  private checking: Promise<unknown> = Promise.resolve();
+  private readonly archiveChecks = new Mutex();
   private lastSegment: { readonly end: Lsn; readonly writtenMs: number } | null = null;
   private missingLabel: string | null = null;
   /** Since when a full backup is required that the schedule did not ask for. */
@@ -125,14 +126,15 @@ export class RepositoryMonitor {
       // The node is being cloned, or the segment has been recycled.
       if (!hasCode(error, "ENOENT")) throw error;
     }
-    const checked = this.checking.then(() => this.checkArchive(signal));
-    this.checking = checked.then(
-      () => this.checkFailures.splice(0),
-      (error: unknown) => {
+    await this.archiveChecks.run(async () => {
+      try {
+        await this.checkArchive(signal);
+        this.checkFailures.splice(0);
+      } catch (error) {
         this.checkFailures = [errorParts(error), ...this.checkFailures].slice(0, FAILURES_REPORTED);
-      },
-    );
-    await checked;
+        throw error;
+      }
+    });
   }
 
   private async checkArchive(signal: AbortSignal): Promise<void> {

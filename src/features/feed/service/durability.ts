@@ -7,6 +7,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type { Client } from "pg";
 import { type Lsn, parseLsn } from "../../../core/wal/lsn.js";
+import { Mutex } from "../../../platform/mutex.js";
 import { FeedError } from "../decide/feed_error.js";
 import { firstRow } from "../sessions.js";
 
@@ -46,7 +47,7 @@ export class Durability {
   #failure: unknown = null;
   #waiters: Waiter[] = [];
   #queryStartMs: number | null = null;
-  #lastQuery: Promise<unknown> = Promise.resolve();
+  readonly #queries = new Mutex();
 
   /** @param client a session on the leader, for the exclusive use of this object. */
   constructor(client: Client) {
@@ -63,15 +64,12 @@ export class Durability {
 
   /** Serializes the statements on the session: probes and health checks. */
   query<Row extends Record<string, string | null>>(sql: string): Promise<Row | null> {
-    const query = async () => {
+    return this.#queries.run(async () => {
       this.#queryStartMs = performance.now();
       const row = await firstRow<Row>(this.#client, sql);
       this.#queryStartMs = null;
       return row;
-    };
-    const result = this.#lastQuery.then(query, query);
-    this.#lastQuery = result.catch(() => undefined);
-    return result;
+    });
   }
 
   /** How long the current statement has been running, or 0 if there is none. */

@@ -4,6 +4,7 @@ import { NO_UPGRADE_VOTE } from "../../../core/operations/upgrade_decision.js";
 import { formatLsn, type Lsn } from "../../../core/wal/lsn.js";
 import { checkDiskSpace, KEEP_FREE_BYTES } from "../../../platform/disk_space.js";
 import { CodedError } from "../../../platform/errors.js";
+import { Mutex } from "../../../platform/mutex.js";
 import { deadlineAfter, pollUntil } from "../../../platform/polling.js";
 import { noteProgress, ProgressDeadline } from "../../../platform/progress.js";
 import { liveDirOf } from "../../../sidecar/node/renewal.js";
@@ -25,8 +26,10 @@ export class Participant {
   isStopped: boolean;
   private readonly liveDir: string;
   private shutdown: Promise<[PromiseSettledResult<void>]> | null = null;
-  private lastWatched: Promise<unknown> = Promise.resolve();
-  private last: Promise<unknown> = Promise.resolve();
+  /** Held until `runStep` ends. After a stall or an abort, its step may still be running. */
+  private readonly attempts = new Mutex();
+  /** Held until the step itself has ended. */
+  private readonly steps = new Mutex();
 
   constructor(
     private readonly context: NodeContext,
@@ -51,15 +54,12 @@ export class Participant {
 
   /** A step of a cancelled attempt may still be running. The next one waits for as long as that advances. */
   private serialized<T>(work: (signal: AbortSignal) => Promise<T>): Promise<T> {
-    const watched = this.lastWatched.then(() =>
-      runStep(this.liveDir, this.closing, (signal) => {
-        const done = this.last.then(() => signal.throwIfAborted()).then(() => work(signal));
-        this.last = Promise.allSettled([done]);
-        return done;
-      }),
-    );
-    this.lastWatched = Promise.allSettled([watched]);
-    return watched;
+    const step = (signal: AbortSignal) =>
+      this.steps.run(() => {
+        signal.throwIfAborted();
+        return work(signal);
+      });
+    return this.attempts.run(() => runStep(this.liveDir, this.closing, step));
   }
 
   private async perform(step: Step, signal: AbortSignal): Promise<UpgradeResponse> {

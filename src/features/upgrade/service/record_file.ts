@@ -3,6 +3,7 @@ import { nextUpgradeVote, type UpgradeEvent, type UpgradeVote } from "../../../c
 import type { State } from "../../../core/state/state.js";
 import { CodedError } from "../../../platform/errors.js";
 import { writeJsonFile } from "../../../platform/json_file.js";
+import { Mutex } from "../../../platform/mutex.js";
 import type { NodeEnvironment } from "../../../sidecar/node/environment.js";
 import type { UpgradeRecord } from "../schema.js";
 
@@ -12,7 +13,7 @@ export function upgradeRecordPath(stateDir: string): string {
 
 /** This node's record of the last attempt to upgrade. `current` is always on disk. */
 export class UpgradeRecordFile {
-  private last: Promise<unknown> = Promise.resolve();
+  private readonly writes = new Mutex();
   private isClosed = false;
 
   constructor(
@@ -65,12 +66,12 @@ export class UpgradeRecordFile {
   /** After a reload, the file belongs to the next sidecar of this process. */
   async close(): Promise<void> {
     this.isClosed = true;
-    await this.last;
+    await this.writes.idle();
   }
 
   private write(next: () => UpgradeRecord): Promise<UpgradeRecord> {
     const { stateDir, user, reserve } = this.environment;
-    const written = this.last.then(async () => {
+    return this.writes.run(async () => {
       if (this.isClosed) throw new CodedError("stopping", "the sidecar is shutting down");
       const record = next();
       if (record !== this.current)
@@ -80,7 +81,5 @@ export class UpgradeRecordFile {
       this.current = record;
       return record;
     });
-    this.last = Promise.allSettled([written]);
-    return written;
   }
 }

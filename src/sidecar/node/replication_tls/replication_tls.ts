@@ -8,6 +8,7 @@ import type { NodeId } from "../../../core/ruleset/ruleset.js";
 import type { State } from "../../../core/state/state.js";
 import type { Duties, Duty } from "../../../platform/duties.js";
 import { errorMessage } from "../../../platform/errors.js";
+import { Mutex } from "../../../platform/mutex.js";
 import type { OsUser } from "../../../platform/os_user.js";
 import type { TlsSource } from "../../../platform/tls/certificate_reloader.js";
 import type { TlsRequirement } from "../../../postgres/session/replication_tls.js";
@@ -34,7 +35,7 @@ export class ReplicationTls extends EventEmitter<{ offer: [NodeId]; required: []
   private readonly peers: PeerOffers;
   private offer: TlsOffer = "unknown";
   private probed: { readonly version: string; readonly ca: string; readonly atMs: number } | null = null;
-  private checking: Promise<void> = Promise.resolve();
+  private readonly checks = new Mutex();
   private readonly duty: Duty;
   /** Whether this node's server must reject unencrypted connections of the replication role. */
   isRequired = false;
@@ -52,9 +53,7 @@ export class ReplicationTls extends EventEmitter<{ offer: [NodeId]; required: []
     const write = () => tls.writeFiles().catch((error: unknown) => options.warn(errorMessage(error), error));
     await write();
     // A rewind needs the current CA while no server runs, and `check` is not called.
-    options.certificates.changed(() => {
-      tls.checking = tls.checking.then(write);
-    });
+    options.certificates.changed(() => void tls.checks.run(write));
     return tls;
   }
 
@@ -87,14 +86,13 @@ export class ReplicationTls extends EventEmitter<{ offer: [NodeId]; required: []
    * @param version changes whenever the server may have loaded other TLS settings.
    */
   check(version: string): Promise<void> {
-    this.checking = this.checking.then(() =>
+    return this.checks.run(() =>
       this.duty.run(async () => {
         const results = await Promise.allSettled([this.writeFiles(), this.probeIfDue(version)]);
         const failed = results.find((result) => result.status === "rejected");
         if (failed !== undefined) throw failed.reason;
       }),
     );
-    return this.checking;
   }
 
   private async writeFiles(): Promise<void> {

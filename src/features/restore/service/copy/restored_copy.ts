@@ -14,6 +14,7 @@ import {
 } from "../../../../json_output/restored_copy.js";
 import { CodedError, errorMessage, hasCode } from "../../../../platform/errors.js";
 import { exists } from "../../../../platform/exists.js";
+import { Mutex } from "../../../../platform/mutex.js";
 import { withTimeout } from "../../../../platform/polling.js";
 import { hasData } from "../../../../postgres/data_directory/data_dir.js";
 import { historyAt } from "../../../../postgres/data_directory/history_file.js";
@@ -78,7 +79,7 @@ export class RestoredCopy {
   private opening: Opening | null = null;
   private isTaken = false;
   private isLoaded = false;
-  private queue: Promise<unknown> = Promise.resolve();
+  private readonly mutex = new Mutex();
 
   constructor(private readonly options: RestoredCopyOptions) {
     this.store = new CopyStore(options.dataDir, options.user, this.closed.signal);
@@ -196,18 +197,16 @@ export class RestoredCopy {
   /** The next sidecar resumes a preparation. */
   async close(): Promise<void> {
     this.closed.abort(new CodedError("sidecar_stopping", "the sidecar is shutting down"));
-    const ended = Promise.all([this.killServer(), this.queue, this.preparation?.job?.ended]);
+    const ended = Promise.all([this.killServer(), this.mutex.idle(), this.preparation?.job?.ended]);
     await withTimeout(ended, CLOSE_MS, () => undefined);
   }
 
   private serially<T>(work: () => Promise<T>): Promise<T> {
-    const result = this.queue.then(async () => {
+    return this.mutex.run(async () => {
       this.closed.signal.throwIfAborted();
       if (!this.isLoaded) await this.resume();
       return work();
     });
-    this.queue = result.catch(() => undefined);
-    return result;
   }
 
   private async resume(): Promise<void> {
