@@ -10,7 +10,7 @@ import { beginAction, observeFault } from "../automation/backoff.js";
 import { lookUp } from "../lookup.js";
 import { revokes } from "../quorum/sufficiency.js";
 import { hasPassed } from "../state/clock.js";
-import type { LocalPostgres } from "../state/postgres.js";
+import type { ListenerState } from "../state/postgres.js";
 import type { State } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
 import { mayShowOwnWal } from "../term/durable_reads.js";
@@ -25,6 +25,8 @@ import { isRemoved } from "../view/standing.js";
 import { timeoutFactor } from "../view/timeout_scaling.js";
 import { TERM_NONE } from "../wal/position.js";
 
+type OffState = Exclude<ListenerState, "on">;
+
 /** After these operations, PostgreSQL starts on data with which it can stream. */
 const REPLACES_DATA: readonly (string | undefined)[] = ["swap", "swap_copy", "rewind"];
 
@@ -33,8 +35,7 @@ export function trackRejection(ctx: StepContext): void {
   const { postgres, config } = ctx;
   const { leading } = ctx.volatile;
   if (config.timings.rejectMs === 0 || config.witness === true) return;
-  // A promotion starts the listener itself.
-  if (postgres.listener !== "on" && leading !== null) ctx.setPostgres({ listener: "on" });
+  startForPromotion(ctx);
   if (postgres.clientAccess === "open" && postgres.listenerRetries > 0) ctx.setPostgres({ listenerRetries: 0 });
   const rejects = rejectsClients(ctx) && mayBeServedElsewhere(ctx.state());
   // The time does not begin during a restart. Otherwise a slow one would be the reason for the next.
@@ -44,6 +45,11 @@ export function trackRejection(ctx: StepContext): void {
   if (leading === null || rejectsSinceMs === null || leading.request.bootstrapping || awaitsRepair(leading)) return;
   if (hasPassed(ctx, rejectsSinceMs, config.timings.rejectMs * timeoutFactor(ctx.state())))
     stepDown(ctx, "cut_off", "this leader is not established, and the other nodes may have elected another");
+}
+
+/** A promotion starts the listener itself. */
+function startForPromotion(ctx: StepContext): void {
+  if (ctx.postgres.listener !== "on" && ctx.volatile.leading !== null) ctx.setPostgres({ listener: "on" });
 }
 
 /** Must follow the start of operations in a step, because a quick swap ends with the next event. */
@@ -64,7 +70,7 @@ function rejectsClients(ctx: StepContext): boolean {
 /** @returns whether the listener was turned on or off, which takes a restart of PostgreSQL. */
 export function changeListener(ctx: StepContext): boolean {
   const before = ctx.postgres.listener;
-  const listener = loginFault(ctx) ?? (before === "on" ? reasonToStopListening(ctx) : reasonToStayClosed(ctx));
+  const listener = nextState(ctx, before);
   if (listener === before) return false;
   ctx.setPostgres({ listener, rejectsSinceMs: null });
   // A force-removed node needs hot standby to save its lost commits.
@@ -80,6 +86,14 @@ export function changeListener(ctx: StepContext): boolean {
       { code: listener },
     );
   return true;
+}
+
+function nextState(ctx: StepContext, from: ListenerState): ListenerState {
+  const fault = loginFault(ctx);
+  if (fault !== null) return fault;
+  if (from === "on") return startsCutOff(ctx) ? "cut_off" : reasonToStopListening(ctx);
+  if (needsListener(ctx, from)) return "on";
+  return from === "cut_off" && isRemoved(ctx) ? "not_streaming" : from;
 }
 
 export function listenerOption({ postgres }: StepContext): { withoutListener?: true; isCutOff?: true } {
@@ -101,9 +115,8 @@ function loginFault(ctx: StepContext): "files_unusable" | "login_fails" | null {
   return own.some(({ reporter }) => reporter === ctx.self) ? "files_unusable" : "login_fails";
 }
 
-function reasonToStopListening(ctx: StepContext): LocalPostgres["listener"] {
+function reasonToStopListening(ctx: StepContext): "on" | "cut_off" | "not_streaming" {
   const { rejectsSinceMs, listenerRetries } = ctx.postgres;
-  if (startsCutOff(ctx)) return "cut_off";
   if (rejectsSinceMs === null || isReadyToOpen(ctx, 0)) return "on";
   const state = ctx.state();
   const { rejectMs } = ctx.config.timings;
@@ -122,26 +135,28 @@ function startsCutOff(ctx: StepContext): boolean {
   return !isRemoved(ctx) && !reachesLeader(state) && isCutOff(state) && electionOf(state) === null;
 }
 
-function reasonToStayClosed(ctx: StepContext): LocalPostgres["listener"] {
-  const { listener } = ctx.postgres;
-  if (needsListener(ctx)) return "on";
-  return listener === "cut_off" && isRemoved(ctx) ? "not_streaming" : listener;
-}
-
-function needsListener(ctx: StepContext): boolean {
+function needsListener(ctx: StepContext, from: OffState): boolean {
   const state = ctx.state();
-  const { listener, position } = ctx.postgres;
   // In an election, the candidate and the source of a catch-up must listen. Other nodes vote sooner without a restart.
   if (!mayBeServedElsewhere(state)) return !reachesLaterTimeline(state);
-  // The restart may have repaired the fault, which only a login over TCP can show. The backoff applies to this attempt
-  // rather than to the next stop, because failing logins would keep multi-host drivers from reaching the primary.
-  if (listener === "login_fails" || listener === "files_unusable")
-    return isReadyToOpen(ctx, ctx.config.timings.detectMs) && beginAction(ctx, "logins_fail");
-  const history = ctx.volatile.following?.ready?.history;
-  if (listener === "cut_off" && history !== undefined && reachesLeader(state) && mayStream(ctx, position, history))
-    return true;
   // A stream also starts if the required WAL is gone, and then ends immediately.
-  return isReadyToOpen(ctx, ctx.config.timings.detectMs);
+  const isReady = () => isReadyToOpen(ctx, ctx.config.timings.detectMs);
+  switch (from) {
+    case "cut_off":
+      return mayStreamFromLeader(ctx) || isReady();
+    case "not_streaming":
+      return isReady();
+    // The restart may have repaired the fault, which only a login over TCP can show. The backoff applies to this
+    // attempt rather than to the next stop, because failing logins would keep multi-host drivers from the primary.
+    case "files_unusable":
+    case "login_fails":
+      return isReady() && beginAction(ctx, "logins_fail");
+  }
+}
+
+function mayStreamFromLeader(ctx: StepContext): boolean {
+  const history = ctx.volatile.following?.ready?.history;
+  return history !== undefined && reachesLeader(ctx.state()) && mayStream(ctx, ctx.postgres.position, history);
 }
 
 function isReadyToOpen(ctx: StepContext, streamingForMs: number): boolean {

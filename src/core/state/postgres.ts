@@ -35,6 +35,9 @@ export interface Receiver {
   readonly wasServed?: true;
 }
 
+/** `on`, or why PostgreSQL is to run without a TCP listener. `standby/tcp_listener.ts` lists the transitions. */
+export type ListenerState = "on" | "cut_off" | "not_streaming" | "files_unusable" | "login_fails";
+
 /** The sidecar's view of its PostgreSQL server. */
 export interface LocalPostgres {
   /**
@@ -96,8 +99,7 @@ export interface LocalPostgres {
   /** No election can lose what this standby shows to clients (`term/durable_reads.ts`). */
   readonly durableReads: boolean;
   readonly clientAccess: "closed" | "open";
-  /** `on`, or why PostgreSQL is to run without a TCP listener (`standby/tcp_listener.ts`). */
-  readonly listener: "on" | "cut_off" | "not_streaming" | "files_unusable" | "login_fails";
+  readonly listener: ListenerState;
   /** How often streaming has started the listener since client access was last open. */
   readonly listenerRetries: number;
   /** Since when the server has rejected clients that another node might serve. */
