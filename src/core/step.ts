@@ -92,7 +92,7 @@ import { observeRelay, serveRelayed, trackRelay } from "./standby/relay.js";
 import { awaitReturningLeader, onReport, resetUnservedTimeout, trackStreaming } from "./standby/reports.js";
 import { manageStandby } from "./standby/standby_manager.js";
 import { compareTakeover, onAssessed } from "./standby/takeover.js";
-import { resetListenerForNewData, trackRejection } from "./standby/tcp_listener.js";
+import { startListenerForNewData, trackRejection } from "./standby/tcp_listener.js";
 import type { Durable } from "./state/durable.js";
 import type { State } from "./state/state.js";
 import { StepContext } from "./state/step_context.js";
@@ -157,7 +157,7 @@ function runPhases(ctx: StepContext, event: Event): void {
   trackRelay(ctx);
   trackTail(ctx);
   manageStandby(ctx);
-  resetListenerForNewData(ctx);
+  startListenerForNewData(ctx);
   serveRelayed(ctx);
   trackReceiver(ctx);
   // Reply to pending calls. A position is final only if no operation was started above.

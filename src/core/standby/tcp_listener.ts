@@ -4,6 +4,32 @@
  *
  * Example: n1 is cut off from n2 and n3, which elect n2. If n1 kept listening, libpq with `host=n1,n2,n3` would not
  * reach n2 until the partition ended.
+ *
+ * The state is `ListenerState`. It begins as `on`, and "off" stands for the other four. `changeListener` makes the
+ * first of these transitions that applies:
+ *
+ *   From            To              When                                                         Function
+ *   --------------  --------------  -----------------------------------------------------------  -----------------------
+ *   any             files_unusable  This node's own check shows that its logins fail             stopForLoginFault
+ *   any             login_fails     Only other nodes report that its logins fail                 stopForLoginFault
+ *   on              cut_off         Cut off, no election, and PostgreSQL is not running          stopsBeforeStart
+ *   on              cut_off         Cut off and rejecting clients; an election delays this       stopForRejection
+ *   on              not_streaming   Rejecting clients for too long, or at all once removed       stopForRejection
+ *   off             on              No other node can serve clients, and this one may be needed  startsAgain
+ *   cut_off         on              May stream from a leader, or is ready for clients            startsAgain
+ *   not_streaming   on              Ready for clients                                            startsAgain
+ *   files_unusable  on              Ready for clients, and the backoff has passed                startsAgain
+ *   login_fails     on              Ready for clients, and the backoff has passed                startsAgain
+ *   cut_off         not_streaming   Removed from the cluster                                     nextState
+ *
+ * A login fault requires a reachable leader and, to leave `on`, probes of the primary that pass. The four rows about
+ * being ready for clients apply only while another node may serve them.
+ *
+ * These transitions accompany an operation that starts PostgreSQL anyway, so they cause no restart and no log event:
+ *
+ *   off             on              This node leads                                              startForPromotion
+ *   off             on              A swap or a rewind replaces the data                         startListenerForNewData
+ *   off             on              A deferred crash recovery begins (deferred_recovery.ts)      beginRecovery
  */
 
 import { beginAction, observeFault } from "../automation/backoff.js";
@@ -30,43 +56,6 @@ type OffState = Exclude<ListenerState, "on">;
 /** After these operations, PostgreSQL starts on data with which it can stream. */
 const REPLACES_DATA: readonly (string | undefined)[] = ["swap", "swap_copy", "rewind"];
 
-/** Tracks for how long this server has rejected clients that another node might serve. */
-export function trackRejection(ctx: StepContext): void {
-  const { postgres, config } = ctx;
-  const { leading } = ctx.volatile;
-  if (config.timings.rejectMs === 0 || config.witness === true) return;
-  startForPromotion(ctx);
-  if (postgres.clientAccess === "open" && postgres.listenerRetries > 0) ctx.setPostgres({ listenerRetries: 0 });
-  const rejects = rejectsClients(ctx) && mayBeServedElsewhere(ctx.state());
-  // The time does not begin during a restart. Otherwise a slow one would be the reason for the next.
-  const mayBeRestarting = postgres.op?.what === "revoke";
-  const rejectsSinceMs = rejects ? (postgres.rejectsSinceMs ?? (mayBeRestarting ? null : ctx.nowMs)) : null;
-  if (rejectsSinceMs !== postgres.rejectsSinceMs) ctx.setPostgres({ rejectsSinceMs });
-  if (leading === null || rejectsSinceMs === null || leading.request.bootstrapping || awaitsRepair(leading)) return;
-  if (hasPassed(ctx, rejectsSinceMs, config.timings.rejectMs * timeoutFactor(ctx.state())))
-    stepDown(ctx, "cut_off", "this leader is not established, and the other nodes may have elected another");
-}
-
-/** A promotion starts the listener itself. */
-function startForPromotion(ctx: StepContext): void {
-  if (ctx.postgres.listener !== "on" && ctx.volatile.leading !== null) ctx.setPostgres({ listener: "on" });
-}
-
-/** Must follow the start of operations in a step, because a quick swap ends with the next event. */
-export function resetListenerForNewData(ctx: StepContext): void {
-  const { listener, op } = ctx.postgres;
-  if (listener !== "on" && REPLACES_DATA.includes(op?.what)) ctx.setPostgres({ listener: "on" });
-}
-
-function rejectsClients(ctx: StepContext): boolean {
-  const { clientAccess, listener, process, data, op } = ctx.postgres;
-  if (clientAccess === "open" || listener !== "on" || ctx.volatile.leading?.stage === "established") return false;
-  // A server without SQL answers 57P03.
-  if (REPLACES_DATA.includes(op?.what) || ctx.postgres.sql !== "accepted") return false;
-  // A start can also fail after PostgreSQL has begun to listen.
-  return process === "running" || (data === "present" && postgresState(ctx.state()) === "failed");
-}
-
 /** @returns whether the listener was turned on or off, which takes a restart of PostgreSQL. */
 export function changeListener(ctx: StepContext): boolean {
   const before = ctx.postgres.listener;
@@ -89,20 +78,15 @@ export function changeListener(ctx: StepContext): boolean {
 }
 
 function nextState(ctx: StepContext, from: ListenerState): ListenerState {
-  const fault = loginFault(ctx);
+  const fault = stopForLoginFault(ctx);
   if (fault !== null) return fault;
-  if (from === "on") return startsCutOff(ctx) ? "cut_off" : reasonToStopListening(ctx);
-  if (needsListener(ctx, from)) return "on";
+  if (from === "on") return stopsBeforeStart(ctx) ? "cut_off" : stopForRejection(ctx);
+  if (startsAgain(ctx, from)) return "on";
   return from === "cut_off" && isRemoved(ctx) ? "not_streaming" : from;
 }
 
-export function listenerOption({ postgres }: StepContext): { withoutListener?: true; isCutOff?: true } {
-  if (postgres.listener === "on") return {};
-  return postgres.listener === "cut_off" ? { withoutListener: true, isCutOff: true } : { withoutListener: true };
-}
-
 /** A fault that fails logins on this standby only. If the primary has it too, no other host would help. */
-function loginFault(ctx: StepContext): "files_unusable" | "login_fails" | null {
+function stopForLoginFault(ctx: StepContext): "files_unusable" | "login_fails" | null {
   const { following } = ctx.volatile;
   if (ctx.config.timings.rejectMs === 0 || following === null) return null;
   const failures = pathFailures(ctx.state());
@@ -115,7 +99,15 @@ function loginFault(ctx: StepContext): "files_unusable" | "login_fails" | null {
   return own.some(({ reporter }) => reporter === ctx.self) ? "files_unusable" : "login_fails";
 }
 
-function reasonToStopListening(ctx: StepContext): "on" | "cut_off" | "not_streaming" {
+/** A server that started with a listener would have to repeat its crash recovery without one. */
+function stopsBeforeStart(ctx: StepContext): boolean {
+  if (ctx.postgres.process === "running" || ctx.config.timings.rejectMs === 0 || ctx.config.witness === true)
+    return false;
+  const state = ctx.state();
+  return !isRemoved(ctx) && !reachesLeader(state) && isCutOff(state) && electionOf(state) === null;
+}
+
+function stopForRejection(ctx: StepContext): "on" | "cut_off" | "not_streaming" {
   const { rejectsSinceMs, listenerRetries } = ctx.postgres;
   if (rejectsSinceMs === null || isReadyToOpen(ctx, 0)) return "on";
   const state = ctx.state();
@@ -127,15 +119,7 @@ function reasonToStopListening(ctx: StepContext): "on" | "cut_off" | "not_stream
   return isDue(rejectMs * 2 ** listenerRetries) ? "not_streaming" : "on";
 }
 
-/** A server that started with a listener would have to repeat its crash recovery without one. */
-function startsCutOff(ctx: StepContext): boolean {
-  if (ctx.postgres.process === "running" || ctx.config.timings.rejectMs === 0 || ctx.config.witness === true)
-    return false;
-  const state = ctx.state();
-  return !isRemoved(ctx) && !reachesLeader(state) && isCutOff(state) && electionOf(state) === null;
-}
-
-function needsListener(ctx: StepContext, from: OffState): boolean {
+function startsAgain(ctx: StepContext, from: OffState): boolean {
   const state = ctx.state();
   // In an election, the candidate and the source of a catch-up must listen. Other nodes vote sooner without a restart.
   if (!mayBeServedElsewhere(state)) return !reachesLaterTimeline(state);
@@ -152,6 +136,48 @@ function needsListener(ctx: StepContext, from: OffState): boolean {
     case "login_fails":
       return isReady() && beginAction(ctx, "logins_fail");
   }
+}
+
+/** A promotion starts the listener itself. */
+function startForPromotion(ctx: StepContext): void {
+  if (ctx.postgres.listener !== "on" && ctx.volatile.leading !== null) ctx.setPostgres({ listener: "on" });
+}
+
+/** Must follow the start of operations in a step, because a quick swap ends with the next event. */
+export function startListenerForNewData(ctx: StepContext): void {
+  const { listener, op } = ctx.postgres;
+  if (listener !== "on" && REPLACES_DATA.includes(op?.what)) ctx.setPostgres({ listener: "on" });
+}
+
+/** Tracks for how long this server has rejected clients that another node might serve. */
+export function trackRejection(ctx: StepContext): void {
+  const { postgres, config } = ctx;
+  const { leading } = ctx.volatile;
+  if (config.timings.rejectMs === 0 || config.witness === true) return;
+  startForPromotion(ctx);
+  if (postgres.clientAccess === "open" && postgres.listenerRetries > 0) ctx.setPostgres({ listenerRetries: 0 });
+  const rejects = rejectsClients(ctx) && mayBeServedElsewhere(ctx.state());
+  // The time does not begin during a restart. Otherwise a slow one would be the reason for the next.
+  const mayBeRestarting = postgres.op?.what === "revoke";
+  const rejectsSinceMs = rejects ? (postgres.rejectsSinceMs ?? (mayBeRestarting ? null : ctx.nowMs)) : null;
+  if (rejectsSinceMs !== postgres.rejectsSinceMs) ctx.setPostgres({ rejectsSinceMs });
+  if (leading === null || rejectsSinceMs === null || leading.request.bootstrapping || awaitsRepair(leading)) return;
+  if (hasPassed(ctx, rejectsSinceMs, config.timings.rejectMs * timeoutFactor(ctx.state())))
+    stepDown(ctx, "cut_off", "this leader is not established, and the other nodes may have elected another");
+}
+
+export function listenerOption({ postgres }: StepContext): { withoutListener?: true; isCutOff?: true } {
+  if (postgres.listener === "on") return {};
+  return postgres.listener === "cut_off" ? { withoutListener: true, isCutOff: true } : { withoutListener: true };
+}
+
+function rejectsClients(ctx: StepContext): boolean {
+  const { clientAccess, listener, process, data, op } = ctx.postgres;
+  if (clientAccess === "open" || listener !== "on" || ctx.volatile.leading?.stage === "established") return false;
+  // A server without SQL answers 57P03.
+  if (REPLACES_DATA.includes(op?.what) || ctx.postgres.sql !== "accepted") return false;
+  // A start can also fail after PostgreSQL has begun to listen.
+  return process === "running" || (data === "present" && postgresState(ctx.state()) === "failed");
 }
 
 function mayStreamFromLeader(ctx: StepContext): boolean {
