@@ -18,7 +18,7 @@ import type { Instance } from "../server/instance.js";
 import { checkpointPacePath } from "../server/settings_file.js";
 import { oneRow } from "../session/runner.js";
 import { syncProbeFile } from "./flush_probe.js";
-import type { Serializer } from "./settings_monitor.js";
+import type { Serializer } from "./server_access.js";
 
 const STEP_MS = 500;
 /** A sync that takes longer shows that the checkpoint delays commits. */

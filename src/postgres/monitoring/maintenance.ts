@@ -15,7 +15,7 @@ import { HostMonitor } from "./host_monitor.js";
 import type { LimitsMonitor } from "./limits_monitor.js";
 import { MigrationMonitor } from "./migration_monitor.js";
 import type { Maintenance } from "./observer.js";
-import type { Serializer } from "./settings_monitor.js";
+import type { Serializer } from "./server_access.js";
 import { StatisticsRefresher } from "./statistics_refresher.js";
 import { UnloggedTableMonitor } from "./unlogged_table_monitor.js";
 

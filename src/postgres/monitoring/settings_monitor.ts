@@ -1,35 +1,24 @@
-import type { ObservedSettings } from "../../core/messages/postgres_facts.js";
 import { sameItems } from "../../core/shallow_equal.js";
 import type { Duty } from "../../platform/duties.js";
-import { errorMessage, hasCode } from "../../platform/errors.js";
+import { errorMessage } from "../../platform/errors.js";
 import { Mutex } from "../../platform/mutex.js";
 import { Periodic } from "../../platform/periodic.js";
 import { signal } from "../../platform/proc_table.js";
 import { CommitGuard } from "../commit_guard/commit_guard.js";
-import { readAutoConf, writeAutoConf } from "../data_directory/auto_conf.js";
 import { readControlData } from "../data_directory/control_data.js";
 import type { LocalPostgresOptions } from "../local_options.js";
-import { updateArchiveCommand } from "../server/archiving.js";
 import type { Instance } from "../server/instance.js";
-import { parametersToQuery, pendingAndHeld } from "../server/pending_settings.js";
-import { fileSettings } from "../server/settings.js";
-import { nextStartParameters, readStartParameters, updateSettingsFile } from "../server/settings_file.js";
+import { readStartParameters, updateSettingsFile } from "../server/settings_file.js";
 import { insufficientParameters } from "../server/standby_minimums.js";
 import type { SafeStartOptions } from "../server/start_options.js";
-import { retentionSettings } from "../server/wal_budget.js";
 import { oneRow } from "../session/runner.js";
-import {
-  IDENT_ERRORS,
-  type IdentErrorRow,
-  PENDING_SETTINGS,
-  type PendingSettingRow,
-  SETTINGS_LOAD,
-  type SettingsLoadRow,
-} from "../sql/configuration.js";
-import { RUNNING_VERSION } from "../sql/takeover.js";
+import { SETTINGS_LOAD, type SettingsLoadRow } from "../sql/configuration.js";
 import { AcceptedIdent } from "../validation/accepted_ident.js";
 import { AcceptedSettings } from "../validation/accepted_settings.js";
 import { identProblem } from "../validation/problems.js";
+import { applySettings } from "./apply_settings.js";
+import { identFileErrors, observeSettings } from "./observe_settings.js";
+import type { ServerAccess } from "./server_access.js";
 
 /** Short enough for an operator who reloads PostgreSQL and then checks the status. */
 const CHECK_INTERVAL_MS = 2_000;
@@ -39,19 +28,6 @@ const REVALIDATE_INTERVAL_MS = 300_000;
 const REVALIDATE_REJECTED_MS = 10_000;
 /** Limits the share of time that its test starts take on a slow host. */
 const PAUSE_PER_VALIDATION = 10;
-
-const UNDEFINED_FILE = "58P01";
-
-/** Runs its argument while no operation is in progress, so that no operation mistakes this reload for its own. */
-export type Serializer = (run: () => Promise<void>) => Promise<void>;
-
-interface Running {
-  readonly instance: () => Instance | null;
-  readonly isPrimary: () => boolean;
-  readonly serialized: Serializer;
-  /** Aborted when the sidecar shuts down. */
-  readonly shutdownSignal: AbortSignal;
-}
 
 /**
  * Validates the settings, applies them to the running server, and reports pending restarts for `quorate status`. The
@@ -74,7 +50,7 @@ export class SettingsMonitor {
 
   constructor(
     private readonly options: LocalPostgresOptions,
-    private readonly running: Running,
+    private readonly running: ServerAccess,
   ) {
     this.duty = options.duties.add("settings");
     this.accepted = new AcceptedSettings(options.start, {
@@ -224,50 +200,4 @@ export class SettingsMonitor {
       });
     this.tlsLoaded = { instance, files };
   }
-}
-
-/** Covers a file that PostgreSQL reads directly. The generated one contains only validated lines. */
-async function identFileErrors({ running, background }: Instance): Promise<readonly IdentErrorRow[]> {
-  if (running.identFile !== null) return [];
-  return background.query<IdentErrorRow>(IDENT_ERRORS).catch((error: unknown) => {
-    // An adopted Debian cluster has no pg_ident.conf in its data directory, and needs none.
-    if (hasCode(error, UNDEFINED_FILE)) return [];
-    throw error;
-  });
-}
-
-async function observeSettings(
-  node: string,
-  instance: Instance,
-  start: SafeStartOptions,
-  configured: SafeStartOptions["userSettings"] = {},
-): Promise<ObservedSettings> {
-  // A restart might skip these directories again, so they are reported as a problem, and never as pending.
-  const { skipped } = instance.running.publicSockets;
-  const socketDirs = [...new Set(start.socketDirs)].filter((dir) => !skipped.some((each) => each.dir === dir));
-  const settings = {
-    running: await readStartParameters(start.dataDir),
-    wanted: await nextStartParameters({ ...start, socketDirs }),
-    filed: { ...fileSettings(start.userSettings), ...retentionSettings(start.slotWalKeepKb) },
-    userSettings: start.userSettings ?? {},
-    configured,
-    altered: await readAutoConf(start.dataDir),
-    isPrimary: start.asPrimary === true,
-    server: { major: start.binaries.major, node },
-  };
-  const rows = await instance.background.query<PendingSettingRow>(PENDING_SETTINGS, [parametersToQuery(settings)]);
-  // The package may have been upgraded since the server started.
-  const { version } = await oneRow<{ version: string }>(instance.background, `select ${RUNNING_VERSION} as version`);
-  return { postmasterPid: instance.running.pid, version, ...pendingAndHeld(settings, rows) };
-}
-
-/** Applies changed settings, as far as a reload can. Returns whether it reloaded the server. */
-async function applySettings(instance: Instance, start: SafeStartOptions): Promise<boolean> {
-  const isCommandChanged = start.fromFile !== undefined && (await updateArchiveCommand(start));
-  const changed = await updateSettingsFile(start);
-  if (!changed && !isCommandChanged) return false;
-  const overridden = Object.keys(fileSettings(start.userSettings)).map((name) => [name, null] as const);
-  await writeAutoConf(start.dataDir, Object.fromEntries(overridden), start.user);
-  await instance.session.query("SELECT pg_reload_conf()");
-  return true;
 }

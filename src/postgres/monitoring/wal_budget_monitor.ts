@@ -36,7 +36,7 @@ import {
 import { oneRow } from "../session/runner.js";
 import { isNoSpaceError, megabytes, quantizeBytes } from "./disk_space.js";
 import type { WalDisk } from "./disk_space_monitor.js";
-import type { Serializer } from "./settings_monitor.js";
+import type { Serializer } from "./server_access.js";
 
 const CHECK_INTERVAL_MS = 2_000;
 const LIMITED_INTERVAL_MS = 500;

@@ -11,7 +11,8 @@ import { checkNotReset, checkNotRestored } from "../data_directory/wal_damage.js
 import { finishSwap } from "../data_replacement/swap.js";
 import type { LocalPostgresOptions } from "../local_options.js";
 import { startHealthProbes } from "../monitoring/health_probes.js";
-import { type Serializer, SettingsMonitor } from "../monitoring/settings_monitor.js";
+import type { Serializer } from "../monitoring/server_access.js";
+import { SettingsMonitor } from "../monitoring/settings_monitor.js";
 import { checkpoint } from "../replication/promote.js";
 import { removeStaleSlots } from "../replication/relay_slots.js";
 import { restoreRoleInSingleUserMode } from "../roles/single_user_repair.js";

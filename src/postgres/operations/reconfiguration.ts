@@ -6,7 +6,7 @@ import type { LockedOutClients } from "../../core/messages/cluster_settings.js";
 import { sameItems } from "../../core/shallow_equal.js";
 import { deadlineAfter, pollUntil } from "../../platform/polling.js";
 import type { LocalPostgresOptions } from "../local_options.js";
-import type { Serializer } from "../monitoring/settings_monitor.js";
+import type { Serializer } from "../monitoring/server_access.js";
 import type { Instance } from "../server/instance.js";
 import type { SafeStartOptions } from "../server/start_options.js";
 import { MAIN_DATABASE } from "../session/local_connector.js";

@@ -7,7 +7,7 @@ import type { Observation } from "../../core/messages/postgres.js";
 import { type Lsn, maxLsn } from "../../core/wal/lsn.js";
 import { errorMessage } from "../../platform/errors.js";
 import type { LocalPostgresOptions } from "../local_options.js";
-import type { Serializer } from "../monitoring/settings_monitor.js";
+import type { Serializer } from "../monitoring/server_access.js";
 import { replayUntil } from "../replication/revoke.js";
 import type { Instance } from "../server/instance.js";
 import type { SqlRunner } from "../session/runner.js";

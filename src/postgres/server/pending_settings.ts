@@ -1,6 +1,6 @@
 /**
  * Determines which parameters are pending a restart (`pending`), and which would not take effect even after one
- * (`held`). The inputs come from `settings_monitor.ts`.
+ * (`held`). The inputs come from `monitoring/observe_settings.ts`.
  */
 
 import { lookUp } from "../../core/lookup.js";
