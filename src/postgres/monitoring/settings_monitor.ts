@@ -8,8 +8,7 @@ import { CommitGuard } from "../commit_guard/commit_guard.js";
 import { readControlData } from "../data_directory/control_data.js";
 import type { LocalPostgresOptions } from "../local_options.js";
 import type { Instance } from "../server/instance.js";
-import { readStartParameters, updateSettingsFile } from "../server/settings_file.js";
-import { insufficientParameters } from "../server/standby_minimums.js";
+import { updateSettingsFile } from "../server/settings_file.js";
 import type { SafeStartOptions } from "../server/start_options.js";
 import { oneRow } from "../session/runner.js";
 import { SETTINGS_LOAD, type SettingsLoadRow } from "../sql/configuration.js";
@@ -18,7 +17,9 @@ import { AcceptedSettings } from "../validation/accepted_settings.js";
 import { identProblem } from "../validation/problems.js";
 import { applySettings } from "./apply_settings.js";
 import { identFileErrors, observeSettings } from "./observe_settings.js";
+import { stopIfReplayIsPaused } from "./paused_replay.js";
 import type { ServerAccess } from "./server_access.js";
+import { TlsReloader } from "./tls_reloader.js";
 
 /** Short enough for an operator who reloads PostgreSQL and then checks the status. */
 const CHECK_INTERVAL_MS = 2_000;
@@ -32,17 +33,21 @@ const PAUSE_PER_VALIDATION = 10;
 /**
  * Validates the settings, applies them to the running server, and reports pending restarts for `quorate status`. The
  * detailed queries run only after a start, a reload, or a change of role or of the primary's parameters.
+ *
+ * A check holds `checks` throughout, and enters the operation queue (`serialized`) only to write files and reload. An
+ * operation must therefore not await `check` or `refresh`. The check for paused replay uses neither lock.
  */
 export class SettingsMonitor {
   readonly accepted: AcceptedSettings;
   readonly ident: AcceptedIdent;
   readonly commitGuard: CommitGuard;
+  /** `check` returns at once while another is running or waiting, so that a hung server cannot make them pile up. */
   private checking = false;
   /** An overlapping check could write outdated settings. */
   private readonly checks = new Mutex();
   private last: { readonly instance: Instance; readonly loadedAt: string; readonly inputs: readonly unknown[] } | null =
     null;
-  private tlsLoaded: { readonly instance: Instance; readonly files: string | null } | null = null;
+  private readonly tlsReloader: TlsReloader;
   private lastReported = "";
   private readonly duty: Duty;
   private validatedMs = performance.now();
@@ -66,6 +71,7 @@ export class SettingsMonitor {
         if (instance !== null) signal(instance.running.process, "SIGHUP");
       },
     });
+    this.tlsReloader = new TlsReloader(options, running, this.accepted);
     this.ident = new AcceptedIdent(options.start.stateDir, {
       reportProblems: (all) => options.reportProblems("maps", all),
       warn: options.warn,
@@ -76,7 +82,7 @@ export class SettingsMonitor {
       .catch((error: unknown) => options.warn("could not test the commit guard in advance", error));
     const tick = () => {
       // `check` reads the same files, and reports a failure.
-      this.stopIfReplayIsPaused().catch(() => undefined);
+      stopIfReplayIsPaused(options, running).catch(() => undefined);
       void this.check();
     };
     new Periodic(tick, { intervalMs: CHECK_INTERVAL_MS, signal: running.shutdownSignal }).start();
@@ -123,7 +129,7 @@ export class SettingsMonitor {
     const { userSettings } = desired;
     const digests = this.options.ruleDigests?.();
     let start = await this.commitGuard.forRunning(instance, await this.validate(force));
-    await this.reloadTlsFiles(instance, start);
+    await this.tlsReloader.reloadIfChanged(instance, start);
     const { loaded_at: loadedAt } = await oneRow<SettingsLoadRow>(instance.background, SETTINGS_LOAD);
     const asPrimary = this.running.isPrimary();
     const { primarySettings } = await readControlData(start.dataDir);
@@ -167,37 +173,5 @@ export class SettingsMonitor {
     const error = await logIn().catch(logIn).catch(errorMessage);
     if (this.running.instance() !== instance) throw new Error("PostgreSQL stopped during the reload");
     return error;
-  }
-
-  /**
-   * A standby pauses replay until its next start once a primary has raised a parameter above the standby's value. An
-   * election would wait for that replay forever, and so would this check if it used the operation queue. The core
-   * starts the server again.
-   */
-  private async stopIfReplayIsPaused(): Promise<void> {
-    const instance = this.running.instance();
-    if (instance === null || this.running.isPrimary()) return;
-    const { dataDir } = this.options.start;
-    const [name] = insufficientParameters(await readControlData(dataDir), await readStartParameters(dataDir));
-    if (name === undefined || this.running.instance() !== instance) return;
-    this.options.warn(`restarting the standby: replay is paused because the primary has a higher ${name}`, null);
-    signal(instance.running.process, "SIGINT");
-  }
-
-  /**
-   * PostgreSQL reads its TLS files only at a start or a reload. The first check of a server also reloads it, because
-   * the files may have changed while no sidecar was running.
-   */
-  private async reloadTlsFiles(instance: Instance, start: SafeStartOptions): Promise<void> {
-    const files = this.accepted.tlsFiles;
-    const loaded = this.tlsLoaded?.instance === instance ? this.tlsLoaded : null;
-    if (files !== null && files !== loaded?.files)
-      await this.running.serialized(async () => {
-        if (this.running.instance() !== instance) return;
-        // The generated file may still name the copies, from when these files were rejected.
-        if (!(await applySettings(instance, start))) await instance.session.query("SELECT pg_reload_conf()");
-        if (loaded !== null) this.options.onTlsReloaded?.();
-      });
-    this.tlsLoaded = { instance, files };
   }
 }
