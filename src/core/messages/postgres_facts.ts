@@ -9,7 +9,7 @@ import type { KnownPositions } from "../wal/known_positions.js";
 import type { Lsn } from "../wal/lsn.js";
 import type { Position, Term } from "../wal/position.js";
 import type { SettingsStatus } from "./cluster_settings.js";
-import type { Interlocks } from "./interlocks.js";
+import type { FactOf, ProblemSource } from "./problem_sources.js";
 import type { ProblemCode, ReceivedCode } from "./status_codes.js";
 import type { UnmanagedPostgres } from "./unmanaged.js";
 
@@ -123,7 +123,11 @@ export function requiresPrimaryFirst({ name, from, to }: PendingSetting): boolea
 }
 
 /** Replaces the problems and facts that this source has reported. */
-export type ReportProblems = (source: string, problems: readonly Problem[], facts?: Interlocks) => void;
+export type ReportProblems = <Source extends ProblemSource>(
+  source: Source,
+  problems: readonly Problem[],
+  facts?: FactOf<Source>,
+) => void;
 
 /** What the sidecar finds in its data directory before the first step. */
 export interface StartupData {

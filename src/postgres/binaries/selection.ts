@@ -5,7 +5,7 @@
 import { closeSync, constants, openSync, readlinkSync, readSync } from "node:fs";
 import { stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import type { Problem } from "../../core/messages/postgres_facts.js";
+import type { Problem, ReportProblems } from "../../core/messages/postgres_facts.js";
 import { errorMessage, hasCode } from "../../platform/errors.js";
 import { findPostmaster } from "../data_directory/postmaster_pid.js";
 import { isSupported, MAJOR_MIN, unsupportedText } from "../versions.js";
@@ -123,7 +123,7 @@ export class BinarySelector {
   constructor(
     private readonly options: BinarySelectionOptions,
     private selection: BinarySelection,
-    private readonly reportProblems: (source: string, reportProblems: readonly Problem[]) => void = () => undefined,
+    private readonly reportProblems: ReportProblems = () => undefined,
   ) {
     this.apply(selection);
   }

@@ -1,6 +1,6 @@
 /** Decides whether the node's server loads the commit guard: docs/development/replication.md#commit-guard */
 import { lookUp } from "../../core/lookup.js";
-import type { Problem } from "../../core/messages/postgres_facts.js";
+import type { Problem, ReportProblems } from "../../core/messages/postgres_facts.js";
 import { deadlineAfter, withTimeout } from "../../platform/polling.js";
 import { readAutoConf } from "../data_directory/auto_conf.js";
 import { hasData } from "../data_directory/data_dir.js";
@@ -25,7 +25,7 @@ const GUARDED_ATTEMPTS = 2;
 interface CommitGuardOptions {
   /** `postgres.commit_guard`, or null if it is not set. */
   readonly commitGuard?: GuardMode | null;
-  readonly reportProblems: (source: string, problems: readonly Problem[]) => void;
+  readonly reportProblems: ReportProblems;
   readonly warn: (text: string, cause: unknown) => void;
 }
 

@@ -6,7 +6,7 @@
 
 import { mkdir, readdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import type { Problem } from "../../core/messages/postgres_facts.js";
+import type { Problem, ReportProblems } from "../../core/messages/postgres_facts.js";
 import { type History, switchPoint } from "../../core/wal/history.js";
 import { parseLsn } from "../../core/wal/lsn.js";
 import type { Position } from "../../core/wal/position.js";
@@ -37,7 +37,7 @@ import { readLastArchiveError, runArchiveCommand } from "./archive_command.js";
 
 interface ArchiveManagerOptions {
   readonly start: SafeStartOptions;
-  readonly reportProblems: (source: string, reportProblems: readonly Problem[]) => void;
+  readonly reportProblems: ReportProblems;
   readonly onArchived: (end: Position) => void;
   readonly shutdownSignal: AbortSignal;
 }

@@ -7,6 +7,7 @@ import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import * as z from "zod";
 import type { Problem } from "../../core/messages/postgres_facts.js";
+import type { ProblemSource } from "../../core/messages/problem_sources.js";
 import { sameItems } from "../../core/shallow_equal.js";
 import type { History } from "../../core/wal/history.js";
 import { type Duty, SKIPPED } from "../../platform/duties.js";
@@ -93,7 +94,7 @@ export class Consumers {
   private async checkAs(role: "leader" | "follower", instance: Instance): Promise<unknown> {
     if (this.role !== role) {
       // Problems from the previous role no longer apply. Those of the previous sidecar stay until they are checked.
-      const obsolete = role === "follower" ? ["slots", "subscriptions", "archive_fork"] : [];
+      const obsolete: ProblemSource[] = role === "follower" ? ["slots", "subscriptions", "archive_fork"] : [];
       if (this.role !== null || !this.archive.isEnabled) obsolete.push("archive");
       if (this.options.start.repository === undefined) obsolete.push("archive_fork");
       for (const source of obsolete) this.options.reportProblems(source, []);

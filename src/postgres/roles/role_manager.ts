@@ -4,7 +4,8 @@
  * them: docs/security/roles.md#automatic-repair
  */
 
-import type { Problem } from "../../core/messages/postgres_facts.js";
+import type { Problem, ReportProblems } from "../../core/messages/postgres_facts.js";
+import type { ProblemSource } from "../../core/messages/problem_sources.js";
 import type { Credentials } from "../../core/ports.js";
 import { psqlCommand, type Sql } from "../../core/sql_hint.js";
 import type { Duties } from "../../platform/duties.js";
@@ -67,7 +68,7 @@ export interface RoleManagerOptions {
   readonly passwords: Passwords;
   readonly warn: (text: string, cause: unknown) => void;
   readonly logLine: (text: string) => void;
-  readonly reportProblems: (source: string, problems: readonly Problem[]) => void;
+  readonly reportProblems: ReportProblems;
   readonly duties: Duties;
   /** Aborted when the sidecar shuts down. */
   readonly shutdownSignal: AbortSignal;
@@ -173,7 +174,7 @@ export class RoleManager {
     this.outdated = text;
   }
 
-  private report(source: string, problems: readonly Problem[]): void {
+  private report(source: ProblemSource, problems: readonly Problem[]): void {
     const text = problems.map((problem) => `${problem.text}. Hint: ${problem.next}`).join(" ");
     if (text === this.reported.get(source)) return;
     this.reported.set(source, text);

@@ -1,16 +1,17 @@
 import type { Interlocks } from "../../core/messages/interlocks.js";
 import type { PostgresReport } from "../../core/messages/postgres.js";
 import type { Problem, ReportProblems } from "../../core/messages/postgres_facts.js";
+import { type ProblemSource, sourcesThatCheck } from "../../core/messages/problem_sources.js";
 import { boundedProblem } from "../../core/messages/problem_text.js";
 import { SUBJECTS_MAX } from "../../core/messages/takeover.js";
 
 type ProblemsReport = Extract<PostgresReport, { kind: "problems_observed" }>;
 
 /** A fact is true if any source reports so, false once all of these sources have, and otherwise unknown. */
-const CHECKED_BY: Readonly<Record<keyof Interlocks, readonly string[]>> = {
-  keepsPreviousData: ["kept_data"],
-  isDataSuspect: ["disks", "pages"],
-  isMigrating: ["move", "subscriptions"],
+const CHECKED_BY: Readonly<Record<keyof Interlocks, readonly ProblemSource[]>> = {
+  keepsPreviousData: sourcesThatCheck("keepsPreviousData"),
+  isDataSuspect: sourcesThatCheck("isDataSuspect"),
+  isMigrating: sourcesThatCheck("isMigrating"),
 };
 
 /** A role may be able to create any number of objects that each have a problem. */
@@ -28,20 +29,20 @@ function firstPerCode(problems: readonly Problem[]): Problem[] {
  * changes.
  */
 export class ProblemRegistry {
-  private readonly bySource = new Map<string, readonly Problem[]>();
-  private readonly facts = new Map<string, Interlocks>();
+  private readonly bySource = new Map<ProblemSource, readonly Problem[]>();
+  private readonly facts = new Map<ProblemSource, Interlocks>();
   private deliver: ((lastDelivered: ProblemsReport) => void) | null = null;
   private lastDelivered = JSON.stringify([[], {}]);
 
   /** Replaces the problems previously reported by this source. An empty list clears them. */
-  readonly report: ReportProblems = (source, problems, facts = {}) => {
+  readonly report: ReportProblems = (source: ProblemSource, problems: readonly Problem[], facts: Interlocks = {}) => {
     this.facts.set(source, facts);
     this.bySource.set(source, firstPerCode(problems).map(boundedProblem));
     this.deliverIfChanged();
   };
 
   /** Undefined before the first report of this source. */
-  reportedBy(source: string): readonly Problem[] | undefined {
+  reportedBy(source: ProblemSource): readonly Problem[] | undefined {
     return this.bySource.get(source);
   }
 

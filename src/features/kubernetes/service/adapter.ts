@@ -3,7 +3,7 @@
  * decision of the protocol depends on it.
  */
 
-import type { Problem } from "../../../core/messages/postgres_facts.js";
+import type { ReportProblems } from "../../../core/messages/postgres_facts.js";
 import { withTimeout } from "../../../platform/polling.js";
 import {
   BOOTSTRAP_POSTPONED,
@@ -39,7 +39,7 @@ export interface AdapterOptions extends AdapterContext {
   readonly lookup: RecordLookup | null;
   /** Restarts the sidecar, which then looks up the record again. Rejects if the restart is refused. */
   readonly restart: () => Promise<void>;
-  readonly report: (source: string, problems: readonly Problem[]) => void;
+  readonly report: ReportProblems;
   readonly timeouts?: Partial<typeof TIMEOUTS>;
 }
 

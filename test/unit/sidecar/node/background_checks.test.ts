@@ -123,6 +123,15 @@ describe("after a restart", () => {
     expect(codes()).toEqual(["archive_fails"]);
   });
 
+  test("a source of another version is ignored, and the known ones are kept", async () => {
+    const problem = (code: string) => [{ code, text: "", next: "" }];
+    const problems = { newer: problem("newer"), dns: problem("dns_slow"), disks: problem("disk_missing") };
+    await writeFile(join(stateDir, "checks.json"), JSON.stringify({ overdue: [], problems }));
+    const { codes, logger } = await startSidecar("disks", fail);
+    expect(codes()).toEqual(["disk_missing"]);
+    expect(logger.warn).not.toHaveBeenCalled();
+  });
+
   test("a damaged file is logged and replaced", async () => {
     await writeFile(join(stateDir, "checks.json"), "{");
     const first = await startSidecar("disks", fail);
