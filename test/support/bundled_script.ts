@@ -1,5 +1,6 @@
 import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
+import { ownUrls } from "./own_urls.js";
 
 /**
  * Compiles a module with its imports, except packages, for `node --input-type=module`. A child process starts several
@@ -16,6 +17,7 @@ export async function bundledScript(contents: string, base: string): Promise<str
     platform: "node",
     format: "esm",
     target: "node20",
+    plugins: [ownUrls],
   });
   return outputFiles.map(({ text }) => text).join("");
 }

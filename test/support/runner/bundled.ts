@@ -1,20 +1,8 @@
-import { readFileSync } from "node:fs";
-import { pathToFileURL } from "node:url";
-import { build, type Plugin } from "esbuild";
+import { build } from "esbuild";
 import type { Plugin as VitePlugin } from "vitest/config";
+import { ownUrls } from "../own_urls.js";
 
 const CPU_BOUND = /\/test\/(unit\/core|traces|simulation)\/.*\.long\.test\.ts$/;
-
-/** Keeps `import.meta.url` of each file, by which tests find their data. */
-const ownUrls: Plugin = {
-  name: "own-urls",
-  setup({ onLoad }) {
-    onLoad({ filter: /\/test\/.*\.ts$/ }, ({ path }) => {
-      const url = JSON.stringify(pathToFileURL(path).href);
-      return { contents: readFileSync(path, "utf8").replaceAll("import.meta.url", () => url), loader: "ts" };
-    });
-  },
-};
 
 /**
  * Loads each long test of the core as one bundle. Vitest's module runner reads every imported name through an accessor, which
