@@ -19,7 +19,7 @@ import {
 } from "node:fs";
 import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { pathToFileURL } from "node:url";
 
 const ROOT = import.meta.dirname;
@@ -33,12 +33,13 @@ const ENTRIES = {
   fill_compile_cache: "fill_compile_cache.ts",
   base_backup_child: "postgres/clone/base_backup_child.ts",
   prewarm_child: "features/prewarm/prewarm_child.ts",
-  watchdog: "postgres/fencing_watchdog/watchdog.sh",
   pooler_main: "local_cluster/testing/pooler_main.ts",
   supervisor_main: "local_cluster/testing/supervisor_main.ts",
   feed: "features/feed/index.ts",
   testing: "local_cluster/testing/index.ts",
 };
+/** Copied unchanged into dist, under their base names, for src/platform/script_file.ts. */
+const SCRIPTS = ["postgres/fencing_watchdog/watchdog.sh"];
 /** A nested npm inherits options such as --global through the environment. These options override them. */
 const NESTED_NPM_OPTIONS = [
   "--no-global",
@@ -139,13 +140,14 @@ async function bundle(modules, outdir = DIST) {
   // The sidecar passes this script to Node.js as its input, so it can import no other file.
   const failsafe = { entryPoints: ["src/features/failsafe/failsafe_child.ts"], outfile: join(outdir, "failsafe.cjs") };
   await build({ ...common, ...failsafe, format: "cjs", minifyWhitespace: true });
+  // Written, because on macOS a copy keeps the modification time and would count as stale.
+  for (const path of SCRIPTS) writeFileSync(join(outdir, basename(path)), readFileSync(join(ROOT, "src", path)));
   const programHash = await bundleProgram(build, common, outdir);
   return build({
     ...common,
     define: { ...common.define, PROGRAM_HASH: JSON.stringify(programHash) },
     entryPoints: Object.entries(ENTRIES).map(([out, path]) => ({ out, in: join("src", path) })),
     outdir,
-    loader: { ".sh": "copy" },
     metafile: true,
     splitting: true,
     format: "esm",

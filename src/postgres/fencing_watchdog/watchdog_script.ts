@@ -1,12 +1,6 @@
-import { readFileSync } from "node:fs";
+import { readScript } from "../../platform/script_file.js";
 
-/**
- * Read when this module loads, and passed to bash as text: later, an upgrade may have replaced or removed the file, and
- * the PostgreSQL user may be unable to read it. build.js copies it next to the bundle.
- */
-const SOURCE = readFileSync(new URL("watchdog.sh", import.meta.url), "utf8");
-/** Comments would appear in `ps`, and match `pkill -f`. The line numbers in bash's errors stay correct. */
-const SCRIPT = SOURCE.replace(/^ *#.*$/gm, "");
+const SCRIPT = readScript(new URL("watchdog.sh", import.meta.url));
 
 /**
  * The bash arguments that precede those of watchdog.sh.

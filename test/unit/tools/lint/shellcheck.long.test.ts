@@ -1,9 +1,10 @@
 import { spawnSync } from "node:child_process";
 import { expect, test } from "vitest";
+import { sourcesBelow } from "../../../../tools/lint/sources.js";
 import { skipUnless } from "../../../support/runner/skip.js";
 
 const SCRIPTS = [
-  "src/postgres/fencing_watchdog/watchdog.sh",
+  ...sourcesBelow("src", ".sh").map(({ path }) => path),
   "packaging/files/launcher.sh",
   "deploy/docker/launcher.sh",
   ".ci/run",
