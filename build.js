@@ -39,7 +39,11 @@ const ENTRIES = {
   testing: "local_cluster/testing/index.ts",
 };
 /** Copied unchanged into dist, under their base names, for src/platform/script_file.ts. */
-const SCRIPTS = ["postgres/fencing_watchdog/watchdog.sh"];
+const SCRIPTS = [
+  "features/pooler/service/guard.sh",
+  "features/pooler/service/resume_databases.cjs",
+  "postgres/fencing_watchdog/watchdog.sh",
+];
 /** A nested npm inherits options such as --global through the environment. These options override them. */
 const NESTED_NPM_OPTIONS = [
   "--no-global",
