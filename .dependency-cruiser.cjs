@@ -68,7 +68,12 @@ const MAY_IMPORT = {
   "sidecar/event_loop": ["core"],
   "sidecar/state_files": ["core", "platform/(durable_files|os_user)"],
   "sidecar/charts": ["core"],
-  "sidecar/http": ["core", "json_output/(schemas|status_snapshot)", "platform/telemetry", "sidecar/charts"],
+  "sidecar/http": [
+    "core",
+    "json_output/(schemas|status_snapshot)",
+    "platform/telemetry",
+    "sidecar/charts",
+  ],
   "sidecar/node": [
     "config",
     "core",
@@ -88,7 +93,7 @@ const MAY_IMPORT = {
     "core/status/cluster_state",
     "grpc/admin_client",
     "json_output/schemas",
-    "platform/(run_as_user|server_memory)",
+    "platform/(run_as_user|script_file|server_memory)",
   ],
   "local_cluster/testing": [
     "config/(units|load)",

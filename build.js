@@ -40,8 +40,11 @@ const ENTRIES = {
 };
 /** Copied unchanged into dist, under their base names, for src/platform/script_file.ts. */
 const SCRIPTS = [
+  "admin_client/node/systemd_unit.sh",
   "features/pooler/service/guard.sh",
   "features/pooler/service/resume_databases.cjs",
+  "local_cluster/inspect_processes.sh",
+  "postgres/backup_repository/dual_archiver.sh",
   "postgres/fencing_watchdog/watchdog.sh",
 ];
 /** A nested npm inherits options such as --global through the environment. These options override them. */

@@ -1,6 +1,7 @@
 import { readdirSync, readFileSync, readlinkSync, statSync } from "node:fs";
 import { basename } from "node:path";
 import { type Owner, runScriptAs } from "../platform/run_as_user.js";
+import { readScript } from "../platform/script_file.js";
 
 /** A running process, read from /proc. Systems without /proc, such as macOS, yield none. */
 export interface ProcEntry {
@@ -114,21 +115,7 @@ interface ProcessDetails {
   readonly variables: readonly string[];
 }
 
-/** Prints the PID, working directory and variables of each process, separated by control characters. */
-const INSPECT_SCRIPT = `
-for pid; do
-  mapfile -d '' -t variables 2>/dev/null < "/proc/$pid/environ" || continue
-  (
-    cd -P "/proc/$pid/cwd" 2>/dev/null || exit
-    printf '%s\\001%s' "$pid" "$PWD"
-    for variable in "\${variables[@]}"; do
-      [[ $variable == QUORATE_* && $variable != *PASSWORD* ]] && printf '\\001%s' "$variable"
-    done
-    printf '\\002'
-  )
-done
-exit 0
-`;
+const INSPECT_SCRIPT = readScript(new URL("inspect_processes.sh", import.meta.url));
 
 /**
  * Inspects processes through a child that runs as their owner. In most containers root lacks CAP_SYS_PTRACE, so it can

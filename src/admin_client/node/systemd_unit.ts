@@ -3,19 +3,9 @@
  * small shell keeps root privileges for them. It is bound to one unit and accepts only four commands.
  */
 import { RootShell } from "../../platform/root_shell.js";
+import { readScript } from "../../platform/script_file.js";
 
-/** `stop` sends SIGHUP first, because a unit file copied from 0.4.0 would leave PostgreSQL running. */
-const SCRIPT = `
-while read -r order; do
-  case $order in
-    pid) systemctl show --property=MainPID --value "$1" ;;
-    stop) systemctl kill --kill-who=main --signal=HUP "$1" && systemctl stop "$1" ;;
-    restart) systemctl restart "$1" ;;
-    start) systemctl start "$1" ;;
-    *) exit 1 ;;
-  esac </dev/null 2>&1
-  printf '\\n%s\\0' "$?"
-done`;
+const SCRIPT = readScript(new URL("systemd_unit.sh", import.meta.url));
 
 export class SidecarUnit {
   readonly name: string;

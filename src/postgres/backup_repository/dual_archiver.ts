@@ -6,12 +6,14 @@
 import { join } from "node:path";
 import { exists } from "../../platform/exists.js";
 import type { OsUser } from "../../platform/os_user.js";
+import { readScript } from "../../platform/script_file.js";
 import { shellQuote } from "../../platform/shell_quote.js";
 import type { Archiver, Repository } from "./repository.js";
 import { commandText } from "./restore_command.js";
 import { type BackupConfig, type RepositoryConfig, repositoryId } from "./settings.js";
 import { makePrivateDirectory, writeIfChanged } from "./tool_files.js";
 
+const SCRIPT = readScript(new URL("dual_archiver.sh", import.meta.url));
 /** A push may take this long, plus a second per MB. A backup to the other repository waits 60 s for its WAL. */
 const PUSH_SECONDS = 20;
 
@@ -45,40 +47,8 @@ export function dualArchiver(first: Target, second: Target, node: { stateDir: st
     configure: async () => {
       await makePrivateDirectory(directory, node.user);
       const results = await Promise.allSettled([first.configure(), second.configure()]);
-      await writeIfChanged(script, [...variables, SCRIPT].join("\n"), node.user);
+      await writeIfChanged(script, [...variables, `push_seconds=${PUSH_SECONDS}`, SCRIPT].join("\n"), node.user);
       for (const result of results) if (result.status === "rejected") throw result.reason;
     },
   };
 }
-
-/**
- * Succeeds only if a repository has stored the file. A suspended one is still tried if the other fails. `timeout` leaves
- * the archiver's process group, so the signals of a shutdown or of fencing are forwarded to it.
- */
-const SCRIPT = `file=$1
-bytes=$(wc -c <"$file") || exit 1
-pid1=
-trap 'kill $pid1 $! 2>/dev/null; exit 1' INT QUIT TERM
-start() { timeout -s KILL $((${PUSH_SECONDS} + bytes / 1048576)) sh -c "$1" sh "$file" & }
-push() { start "$1"; wait $!; }
-suspend_one() { rm -f "$2"; basename "$file" >"$1"; exit 0; }
-if [ -e "$suspended1" ]; then
-  push "$push2" && exit 0
-  push "$push1" && suspend_one "$suspended2" "$suspended1"
-elif [ -e "$suspended2" ]; then
-  push "$push1" && exit 0
-  push "$push2" && suspend_one "$suspended1" "$suspended2"
-else
-  start "$push1"
-  pid1=$!
-  push "$push2"
-  status2=$?
-  wait $pid1
-  case $?:$status2 in
-    0:0) exit 0 ;;
-    0:*) suspend_one "$suspended2" "$suspended1" ;;
-    *:0) suspend_one "$suspended1" "$suspended2" ;;
-  esac
-fi
-exit 1
-`;
