@@ -71,7 +71,7 @@ const MAY_IMPORT = {
   "sidecar/http": [
     "core",
     "json_output/(schemas|status_snapshot)",
-    "platform/telemetry",
+    "platform/(script_file|telemetry)",
     "sidecar/charts",
   ],
   "sidecar/node": [

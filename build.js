@@ -46,6 +46,7 @@ const SCRIPTS = [
   "local_cluster/inspect_processes.sh",
   "postgres/backup_repository/dual_archiver.sh",
   "postgres/fencing_watchdog/watchdog.sh",
+  "sidecar/http/page_script.js",
 ];
 /** A nested npm inherits options such as --global through the environment. These options override them. */
 const NESTED_NPM_OPTIONS = [
