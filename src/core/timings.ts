@@ -146,8 +146,9 @@ export function timingsFrom(
     unsupervisedMs: Math.max(300_000, detectMs * 20),
     peerDiscoveryMs: detectMs * 2,
     followIntervalMs: Math.max(100, Math.floor(detectMs / 5)),
-    // A record is about 100 bytes, so at this rate a 16 MB archive segment lasts for days.
-    walHeartbeatIntervalMs: progress ? Math.max(60_000, detectMs * 20) : 0,
+    // A record is about 100 bytes, so at this rate a 16 MB archive segment lasts for days. The interval is independent of
+    // `detect`, because a copy of this cluster takes a silent archive for the end of the original.
+    walHeartbeatIntervalMs: progress ? 60_000 : 0,
     stallMs: Math.max(1000, detectMs) + 2000,
     slowLoginMs: Math.max(1500, detectMs) * 8,
     busyStallMs: Math.max(60_000, detectMs * 20),
