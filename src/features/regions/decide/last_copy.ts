@@ -129,8 +129,12 @@ export function removalRecords(
   ];
 }
 
-/** An idle leader writes once a minute, and the archiver needs a moment. */
-const IDLE_WRITE_MS = 65_000;
+/**
+ * An idle leader writes a minute after the last WAL record. That is the background writer's list of running
+ * transactions, which follows the previous write by up to 25 s, and causes no segment switch.
+ */
+const IDLE_WRITE_MS = 85_000;
+const ARCHIVER_DELAY_MS = 15_000;
 const ARCHIVE_TIMEOUT_DEFAULT_MS = 60_000;
 /** A real disaster waits no longer, whatever `archive_timeout` is. */
 const ARCHIVE_INTERVAL_MAX_MS = 150_000;
@@ -140,5 +144,7 @@ export function archiveIntervalMs(settings: Readonly<Record<string, string>>): n
   const [, text] = Object.entries(settings).find(([name]) => name.toLowerCase() === "archive_timeout") ?? [];
   const [, count, unit] = /^(\d+)\s*(s|min)?$/.exec(text ?? "") ?? [];
   const timeoutMs = text === undefined ? ARCHIVE_TIMEOUT_DEFAULT_MS : Number(count) * (unit === "min" ? 60_000 : 1000);
-  return timeoutMs > 0 ? Math.min(ARCHIVE_INTERVAL_MAX_MS, IDLE_WRITE_MS + timeoutMs) : ARCHIVE_INTERVAL_MAX_MS;
+  if (!(timeoutMs > 0)) return ARCHIVE_INTERVAL_MAX_MS;
+  // The checkpointer looks for new WAL once per timeout, counted from the last switch.
+  return Math.min(ARCHIVE_INTERVAL_MAX_MS, Math.ceil(IDLE_WRITE_MS / timeoutMs) * timeoutMs + ARCHIVER_DELAY_MS);
 }

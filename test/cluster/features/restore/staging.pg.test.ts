@@ -204,15 +204,17 @@ describe("a copy of a running cluster", await needsRepository("directory"), () =
     expect(await run(production, "backup", "verify")).toMatchObject({ state: "succeeded" });
   });
 
-  test("becomes the leader once the original's archive has stopped", async (context) => {
+  test("becomes the leader once the original has stopped, but not while it is only idle", async (context) => {
     const copy = await withSnapshot(context, 1, "tested");
     await setSection(copy, "backup", { ...repository.section, schedule: "off" });
     await stopWriting();
     await repository.archiveAll("n1");
     const rows = await production.queryValue("n1", UNMASKED);
-    await production.killNode("n1");
     copy.startAll();
     await untilAdvised(copy, "quorate force-remove --keep n1");
+    // Only the idle leader's own writes still advance the archive.
+    expect((await run(copy, "force-remove", "--keep", "n1", "--yes")).refusal?.code).toBe("original_running");
+    await production.killNode("n1");
     expect(await run(copy, "force-remove", "--keep", "n1", "--yes")).toMatchObject({ ok: true });
     expect(await copy.queryValue("n1", UNMASKED)).toBe(rows);
   });

@@ -28,10 +28,10 @@ test.for([
 });
 
 test.for([
-  [undefined, 125],
-  ["3s", 68],
-  ["10", 75],
-  ["1min", 125],
+  [undefined, 135],
+  ["3s", 102],
+  ["10", 105],
+  ["1min", 135],
   ["1h", 150],
   ["0", 150],
 ] as const)("with archive_timeout %s, a silent archive is watched for up to %i s", ([timeout, seconds]) => {
