@@ -39,26 +39,29 @@ export interface ArchiveState {
   readonly lastCommit: string | null;
 }
 
-/** A repository that has become unreadable proves nothing, and must not prevent a recovery. */
+/**
+ * A repository that has become unreadable proves nothing, and must not prevent a recovery. All are listed at once:
+ * ending a hung tool can take as long again as `LISTING_MS`, and the request that opens the copy waits only 30 s.
+ */
 export async function checkArchiveIsStill(
   { node, log }: NodeContext,
   archives: readonly ArchiveState[],
   signal = new AbortController().signal,
 ): Promise<Obstacle | null> {
-  for (const { repository, lastSegment } of archives) {
+  const check = async ({ repository, lastSegment }: ArchiveState): Promise<Obstacle | null> => {
     const contents = await repository.list(abortAfter(LISTING_MS, signal)).catch((err: unknown) => {
       log.logger.warn({ err }, "could not check whether the WAL archive still advances");
       return null;
     });
     const now = contents?.archive?.last ?? "";
-    if (now > lastSegment)
-      return {
-        code: "original_running",
-        reason: `a primary is still running: it has just added segment ${now} to ${describeRepository(repository.config)}`,
-        next_step: `stop that primary, or restore the connection to it. ${snapshotHint(node.id)}. ${IF_LOST}`,
-      };
-  }
-  return null;
+    if (now <= lastSegment) return null;
+    return {
+      code: "original_running",
+      reason: `a primary is still running: it has just added segment ${now} to ${describeRepository(repository.config)}`,
+      next_step: `stop that primary, or restore the connection to it. ${snapshotHint(node.id)}. ${IF_LOST}`,
+    };
+  };
+  return (await Promise.all(archives.map(check))).find((obstacle) => obstacle !== null) ?? null;
 }
 
 /** Waits until the archive advances, or its last segment is older than that of a running cluster can be. */
