@@ -3,7 +3,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { snapshotHint } from "../../../../core/hints.js";
 import { abortAfter } from "../../../../platform/polling.js";
 import type { ReadOnlyRepository } from "../../../../postgres/backup_repository/repository.js";
-import { describeRepository } from "../../../../postgres/backup_repository/settings.js";
+import { describeRepository, repositoryId } from "../../../../postgres/backup_repository/settings.js";
 import { isUnfinishedCopy, readClusterName } from "../../../../postgres/data_directory/origin.js";
 import { unfinishedCopy } from "../../../../sidecar/node/inactive_node.js";
 import type { Job } from "../../../../sidecar/node/jobs.js";
@@ -40,6 +40,12 @@ export interface ArchiveState {
 }
 
 /**
+ * When this sidecar first saw each last segment, by `performance.now()`. If the segment's own time is unknown or in the
+ * future, this keeps every further plan from waiting again.
+ */
+export type SegmentSightings = Map<string, number>;
+
+/**
  * A repository that has become unreadable proves nothing, and must not prevent a recovery. All are listed at once:
  * ending a hung tool can take as long again as `LISTING_MS`, and the request that opens the copy waits only 30 s.
  */
@@ -65,16 +71,24 @@ export async function checkArchiveIsStill(
 }
 
 /** Waits until the archive advances, or its last segment is older than that of a running cluster can be. */
-export async function watchArchives(context: NodeContext, archives: readonly ArchiveState[], job: Job) {
+export async function watchArchives(
+  context: NodeContext,
+  archives: readonly ArchiveState[],
+  job: Job,
+  sightings: SegmentSightings,
+) {
   const intervalMs = archiveIntervalMs(context.node.postgres.settings);
-  const remaining = async ({ repository, lastCommit }: ArchiveState) => {
+  const remaining = async ({ repository, lastSegment, lastCommit }: ArchiveState) => {
+    const key = `${repositoryId(repository.config)} ${lastSegment}`;
+    const seenMs = sightings.get(key) ?? performance.now();
+    sightings.set(key, seenMs);
     const archivedMs = await repository.lastArchivedMs?.(abortAfter(LISTING_MS, job.signal)).catch((err: unknown) => {
       context.log.logger.warn({ err }, "could not read the time of the last archived segment");
       return null;
     });
     // A commit reaches the archive later than its time shows.
     const sinceMs = archivedMs ?? (lastCommit === null ? Date.now() : Date.parse(lastCommit) + intervalMs / 2);
-    return Math.min(intervalMs, sinceMs + intervalMs - Date.now());
+    return intervalMs - Math.max(performance.now() - seenMs, Date.now() - sinceMs);
   };
   const untilMs = performance.now() + Math.max(0, ...(await Promise.all(archives.map(remaining))));
   while (performance.now() < untilMs) {

@@ -29,7 +29,7 @@ import { type ArchivedRange, surveyArchive } from "./archive_sources.js";
 import { compareWithOwn } from "./comparison.js";
 import { findDiskObstacle } from "./disks.js";
 import { askPeer, lastCommitOf, readPeerSegment } from "./node_sources.js";
-import { type ArchiveState, checkDataIsOwn, watchArchives } from "./original.js";
+import { type ArchiveState, checkDataIsOwn, type SegmentSightings, watchArchives } from "./original.js";
 import { describeShortWal, type OwnWal, readOwnWal } from "./own_wal.js";
 import { checkSnapshot, describeCopy } from "./snapshot.js";
 
@@ -59,6 +59,7 @@ interface Planning {
   readonly assumesLost: boolean;
   /** Since its start, this sidecar has reached a leader, so it is no snapshot that was booted elsewhere. */
   readonly hasSeenLeader: boolean;
+  readonly sightings: SegmentSightings;
 }
 
 export async function planLastCopy(planning: Planning): Promise<LastCopyPlan> {
@@ -92,7 +93,7 @@ export async function planLastCopy(planning: Planning): Promise<LastCopyPlan> {
       findPlanObstacle(planning, reports) ??
       findUnreadSource(self, sources, peers.responding) ??
       (isShort && !own.hasCheckpoint ? cannotOpen(start, own) : null) ??
-      (mayBeRunning ? await watchArchives(context, stillArchives, job) : null),
+      (mayBeRunning ? await watchArchives(context, stillArchives, job, planning.sightings) : null),
     copy: asCopy ? await describeCopy(context, start) : undefined,
   };
   const local = (await readdir(join(start.dataDir, "pg_wal"))).flatMap((name) => timelineOfHistoryFile(name) ?? []);

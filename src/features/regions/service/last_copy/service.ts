@@ -17,7 +17,7 @@ import type { LocalWal } from "../lost_wal/local_wal.js";
 import { findDiskObstacle } from "./disks.js";
 import { readOwnPiece, reportNode } from "./node_sources.js";
 import { type Opening, openLastCopy } from "./open.js";
-import { checkArchiveIsStill } from "./original.js";
+import { checkArchiveIsStill, type SegmentSightings } from "./original.js";
 import { type LastCopyPlan, planLastCopy } from "./plan.js";
 
 const RESULT_WAIT_MS = 1_000;
@@ -43,6 +43,7 @@ export class LastCopyService {
   private opening: Job | null = null;
   private served: LocalWal | null = null;
   private hasSeenLeader = false;
+  private readonly sightings: SegmentSightings = new Map();
 
   /** @param restart restarts the sidecar within this process. Does nothing during a reload or a shutdown. */
   constructor(
@@ -132,7 +133,8 @@ export class LastCopyService {
       }
       const job = context.jobs.add(new Job({ description: "comparison of the sources of WAL", isCheck: true }));
       const { verifies, archive_ms: archiveMs, as_copy: asCopy = false, assumes_lost: assumesLost = false } = request;
-      const options = { context, job, verifies, archiveMs, asCopy, assumesLost, hasSeenLeader: this.hasSeenLeader };
+      const { hasSeenLeader, sightings } = this;
+      const options = { context, job, verifies, archiveMs, asCopy, assumesLost, hasSeenLeader, sightings };
       const work = async () =>
         planLastCopy({ ...options, start: this.startOptions(), self: await reportNode(context, this.wal) });
       this.planning = { request, job, plan: job.run(work) };

@@ -3,8 +3,10 @@ import { describe, expect, onTestFinished, test, vi } from "vitest";
 import {
   type ArchiveState,
   checkArchiveIsStill,
+  watchArchives,
 } from "../../../../../../src/features/regions/service/last_copy/original.js";
 import type { ReadOnlyRepository } from "../../../../../../src/postgres/backup_repository/repository.js";
+import { Job } from "../../../../../../src/sidecar/node/jobs.js";
 import type { NodeContext } from "../../../../../../src/sidecar/node/service.js";
 
 const [FIRST, SECOND] = ["000000020000000000000007", "000000020000000000000008"];
@@ -21,6 +23,8 @@ function useFakeClock(): void {
 /** An archive whose last segment was `FIRST` when the plan read it. */
 function archiveAt(path: string, readLast: (signal: AbortSignal) => Promise<string>): ArchiveState {
   const repository = {
+    // The repository's clock is ahead.
+    lastArchivedMs: async () => Date.now() + 3_600_000,
     config: { tool: "pgbackrest", stanza: "shop", repository: { kind: "path", path }, options: {} },
     list: async (signal: AbortSignal) => ({ archive: { first: FIRST, last: await readLast(signal) } }),
   };
@@ -47,4 +51,18 @@ describe("the last check of the archives", () => {
     await vi.advanceTimersByTimeAsync(25_000);
     expect(ended).toHaveBeenCalledWith(code);
   });
+});
+
+test("a further plan waits again only for another last segment, if the repository's clock is ahead", async () => {
+  useFakeClock();
+  const sightings = new Map<string, number>();
+  const waits = async (lastSegment: string) => {
+    const job = new Job({ description: "plan" });
+    const archive = { ...archiveAt("/a", async () => lastSegment), lastSegment };
+    // A wait begins with a progress report. It then lasts the whole interval.
+    const progress = vi.spyOn(job, "progress").mockImplementation(() => void vi.advanceTimersByTime(125_000));
+    expect(await watchArchives(CONTEXT, [archive], job, sightings)).toBeNull();
+    return progress.mock.calls.length > 0;
+  };
+  expect([await waits(FIRST), await waits(FIRST), await waits(SECOND)]).toEqual([true, false, true]);
 });
