@@ -40,6 +40,13 @@ export function slotName({ id, incarnation }: NodeIdentity): string {
   return `${SLOT_PREFIX}${nameInPostgres(id)}_${short}`;
 }
 
+const FOLLOWER_SLOT = new RegExp(`^${SLOT_PREFIX}(\\w+)_(?:[0-9a-f]{${INCARNATION_CHARS}}|via\\d+)$`);
+
+/** The follower's `nameInPostgres`, also for a relay slot. Null for any other slot. */
+export function followerOfSlot(slot: string): string | null {
+  return FOLLOWER_SLOT.exec(slot)?.[1] ?? null;
+}
+
 /** Whether a connection with this application name uses a slot of the follower that it claims to be. */
 export function usesOwnSlot(applicationName: string, slot: string | null): boolean {
   return slot?.replace(/[a-z0-9]+$/, "") === `${SLOT_PREFIX}${nameInPostgres(followerOf(applicationName))}_`;

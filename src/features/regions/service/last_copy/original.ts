@@ -1,5 +1,6 @@
 /** Finds evidence that the node is a copy of a cluster that still runs: docs/development/membership.md#opening-the-last-copy */
 import { setTimeout as delay } from "node:timers/promises";
+import type { ClusterConfig, NodeConfig } from "../../../../config/cluster_config.js";
 import { snapshotHint } from "../../../../core/hints.js";
 import { abortAfter } from "../../../../platform/polling.js";
 import type { ReadOnlyRepository } from "../../../../postgres/backup_repository/repository.js";
@@ -10,6 +11,7 @@ import type { Job } from "../../../../sidecar/node/jobs.js";
 import type { NodeContext } from "../../../../sidecar/node/service.js";
 import { archiveIntervalMs } from "../../decide/last_copy.js";
 import type { Obstacle } from "../../schema/last_copy.js";
+import { findTraceOfOtherCluster } from "./former_cluster.js";
 
 const POLL_MS = 2_000;
 const LISTING_MS = 10_000;
@@ -20,16 +22,23 @@ export async function checkDataIsOwn({ config, node, environment }: NodeContext,
     const { reason, nextStep } = unfinishedCopy(node.id);
     return { code: "unfinished_copy", reason, next_step: nextStep };
   }
-  const name = await readClusterName(environment.dataDir);
-  // Data that only older sidecars have run has no name, but only a copy's configuration has masking.
-  const isOther = name === null ? node.masking !== undefined : name !== config.cluster;
-  if (assumesLost || !isOther || environment.durable.hadData) return null;
-  const origin = name === null ? "may be from another cluster" : `is from cluster ${name}`;
+  if (assumesLost || environment.durable.hadData) return null;
+  const origin = await describeOtherOrigin(environment.dataDir, config, node);
+  if (origin === null) return null;
   return {
     code: "other_cluster",
     reason: `the data of ${node.id} ${origin}, whose subscriptions ${config.cluster} would take over`,
     next_step: `to make an independent copy, run quorate open-snapshot ${node.id}. ${IF_LOST}`,
   };
+}
+
+async function describeOtherOrigin(dataDir: string, config: ClusterConfig, node: NodeConfig): Promise<string | null> {
+  const name = await readClusterName(dataDir);
+  if (name !== null) return name === config.cluster ? null : `is from cluster ${name}`;
+  const trace = await findTraceOfOtherCluster(dataDir, config.nodes);
+  if (trace !== null) return `may be from another cluster (${trace})`;
+  // Only a copy's configuration has masking.
+  return node.masking === undefined ? null : "may be from another cluster";
 }
 
 export interface ArchiveState {
