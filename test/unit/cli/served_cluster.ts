@@ -1,6 +1,7 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { onTestFinished } from "vitest";
+import { onTestFinished, vi } from "vitest";
+import * as localUser from "../../../src/grpc/local_user.js";
 import { freePorts } from "../../../src/local_cluster/free_ports.js";
 import { tempDir } from "../../support/temp_dir.js";
 import { closeAll, createPeer, type TestPeerOptions } from "../grpc/test_peers.js";
@@ -20,6 +21,18 @@ export async function servedCluster() {
   const serve = (
     id: string,
     handlers: Pick<TestPeerOptions, "snapshot" | "history" | "tls" | "reload" | "configuration" | "settings" | "rpcs">,
-  ) => createPeer({ id, port: portOf(id), peers: [], ...handlers }).transport.start();
+  ) => {
+    trustLocalPeers();
+    return createPeer({ id, port: portOf(id), peers: [], ...handlers }).transport.start();
+  };
   return { file, portOf, serve };
+}
+
+/**
+ * Both ends of a connection look up the other's user in /proc/net/tcp, which takes longer than the request. The nodes
+ * that a test serves belong to its own user.
+ */
+function trustLocalPeers(): void {
+  const check = vi.spyOn(localUser, "checkPeerUser").mockReturnValue(undefined);
+  onTestFinished(() => check.mockRestore());
 }
