@@ -1,4 +1,6 @@
 import { readFile } from "node:fs/promises";
+import type { Client } from "@grpc/grpc-js";
+import { onTestFinished, vi } from "vitest";
 import { loadConfig } from "../../../../../src/config/load.js";
 import type {
   ChangeSettingsRequest,
@@ -10,6 +12,7 @@ import type {
 } from "../../../../../src/core/messages/cluster_settings.js";
 import { configurationText } from "../../../../../src/features/reload/reloadable.js";
 import { RESOURCES_RPC } from "../../../../../src/features/settings/schema.js";
+import * as channels from "../../../../../src/grpc/channel.js";
 import { settingsChangeShape } from "../../../../../src/json_output/settings.js";
 import { handleRpc } from "../../../../../src/sidecar/node/service.js";
 import { cli } from "../../../../unit/cli/cli_run.js";
@@ -39,6 +42,22 @@ export const validation = (node: string, findings: Partial<SettingsValidation> =
   ...findings,
 });
 
+const { openChannel } = channels;
+
+/** A command connects for each of its many requests, which costs far more than they do. These sidecars never stop. */
+function keepConnections(): void {
+  const clients = new Map<number, Client>();
+  const spy = vi.spyOn(channels, "openChannel").mockImplementation((target) => {
+    const client = clients.get(target.port) ?? openChannel(target);
+    clients.set(target.port, client);
+    return Object.assign(Object.create(client), { close: () => undefined });
+  });
+  onTestFinished(() => {
+    spy.mockRestore();
+    for (const client of clients.values()) client.close();
+  });
+}
+
 /** Three sidecars on loopback that share one history of settings, and apply each version at once. */
 export class FakeSettingsCluster {
   readonly versions: SettingsVersion[] = [];
@@ -59,6 +78,7 @@ export class FakeSettingsCluster {
    */
   static async start(settingsOf: (id: string) => string | null = () => "{ work_mem: 4MB }") {
     const { file, serve } = await servedCluster();
+    keepConnections();
     const cluster = new FakeSettingsCluster(file);
     for (const id of IDS) {
       const text = `${await readFile(file, "utf8")}postgres: { settings: ${settingsOf(id) ?? "{}"} }\n`;
