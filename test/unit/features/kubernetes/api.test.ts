@@ -4,7 +4,7 @@ import { KubernetesApi } from "../../../../src/features/kubernetes/api.js";
 import { Reconciler } from "../../../../src/features/kubernetes/service/reconciler.js";
 import { readZone } from "../../../../src/features/kubernetes/zone.js";
 import { tempDir } from "../../../support/temp_dir.js";
-import { MockApi } from "./mock_api.js";
+import { MockApi, newServerCertificate } from "./mock_api.js";
 
 test("reads, patches and applies objects, and reports conflicts", async () => {
   const mock = await MockApi.start();
@@ -53,7 +53,8 @@ test("a throttled request is not repeated at once", async () => {
 });
 
 test("sends nothing to a server whose certificate is from another CA", async () => {
-  const [trusted, other] = await Promise.all([MockApi.start(), MockApi.start()]);
+  const trusted = await MockApi.start();
+  const other = await MockApi.start("127.0.0.1", await newServerCertificate("127.0.0.1"));
   const api = await KubernetesApi.inPod({ ...trusted.env, KUBERNETES_SERVICE_PORT: other.env.KUBERNETES_SERVICE_PORT });
   await expect(api.find("pods", "pg-0")).rejects.toMatchObject({ status: null });
 });
@@ -61,7 +62,7 @@ test("sends nothing to a server whose certificate is from another CA", async () 
 test("connects to an IPv6 address", async ({ skip }) => {
   const addresses = Object.values(networkInterfaces()).flat();
   skip(!addresses.some((own) => own?.address === "::1"), "this host has no IPv6 loopback address");
-  const api = await (await MockApi.start("::1")).client();
+  const api = await (await MockApi.start("::1", await newServerCertificate("::1"))).client();
   expect(await api.find("pods", "pg-0")).toBeNull();
 });
 

@@ -17,7 +17,7 @@ import {
   type Manifest,
   type Resource,
 } from "../../../../src/features/kubernetes/api.js";
-import { issue, newAuthority } from "../../../../src/platform/tls/authority.js";
+import { type CertificatePair, issue, newAuthority } from "../../../../src/platform/tls/authority.js";
 
 export const NAMESPACE = "databases";
 const PATH = new RegExp(
@@ -35,6 +35,24 @@ export interface MockRequest {
 type Json = Record<string, unknown>;
 type Reply = readonly [status: number, body: object];
 type Filter = (request: MockRequest) => boolean;
+
+interface ServerCertificate {
+  readonly ca: string;
+  readonly pair: CertificatePair;
+}
+
+/** Creates a CA, and a certificate for the host. */
+export async function newServerCertificate(host: string): Promise<ServerCertificate> {
+  const nowMs = Date.now();
+  const authority = await newAuthority("kubernetes", nowMs);
+  const identity = { kind: "node", node: "apiserver" } as const;
+  const pair = await issue(authority, { cluster: "kubernetes", identity, hosts: [host], days: 1, nowMs });
+  return { ca: authority.cert, pair };
+}
+
+const LOOPBACK = "127.0.0.1";
+/** The servers of a file share it, because issuing it takes longer than many tests. */
+const LOOPBACK_CERTIFICATE = await newServerCertificate(LOOPBACK);
 
 export class MockApi {
   /** Every authenticated request, in the order of arrival. */
@@ -55,15 +73,11 @@ export class MockApi {
   ) {}
 
   /** Starts a server that stops when the test finishes. */
-  static async start(host = "127.0.0.1"): Promise<MockApi> {
-    const nowMs = Date.now();
-    const authority = await newAuthority("kubernetes", nowMs);
-    const identity = { kind: "node", node: "apiserver" } as const;
-    const pair = await issue(authority, { cluster: "kubernetes", identity, hosts: [host], days: 1, nowMs });
+  static async start(host = LOOPBACK, { ca, pair } = LOOPBACK_CERTIFICATE): Promise<MockApi> {
     const accountDir = await mkdtemp(join(tmpdir(), "quorate-test-"));
     // A sidecar that is started as root continues as another user.
     await chmod(accountDir, 0o755);
-    writeFileSync(join(accountDir, "ca.crt"), authority.cert);
+    writeFileSync(join(accountDir, "ca.crt"), ca);
     writeFileSync(join(accountDir, "namespace"), NAMESPACE);
     const mock = new MockApi(createServer({ ...pair, keepAliveTimeout: 90_000 }), host, accountDir);
     mock.server.on("request", (request, response) => mock.handle(request, response).catch(() => response.destroy()));
