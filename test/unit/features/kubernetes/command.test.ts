@@ -1,6 +1,6 @@
 import { X509Certificate } from "node:crypto";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
-import type { StringMap } from "../../../../src/features/kubernetes/api.js";
+import { KubernetesApi, type StringMap } from "../../../../src/features/kubernetes/api.js";
 import { secretsShape } from "../../../../src/features/kubernetes/schema.js";
 import { newAuthority } from "../../../../src/platform/tls/authority.js";
 import { readMaterial } from "../../../../src/platform/tls/material.js";
@@ -229,8 +229,11 @@ test("retries while access is denied or the server is down, until --timeout", as
   expect(await run(...NODES, "--timeout", "200ms")).toEqual({ changed: [], errors: ["kubernetes_api_failed"] });
   await mock.stop();
   mock.requests.length = 0;
-  const running = run(...NODES);
   expect(await run(...NODES, "--timeout", "200ms")).toEqual({ changed: [], errors: ["kubernetes_api_failed"] });
+  const find = vi.spyOn(KubernetesApi.prototype, "find");
+  onTestFinished(() => find.mockRestore());
+  const running = run(...NODES);
+  await until("a refused connection", () => find.mock.settledResults[0]?.type === "rejected", WAIT_MS);
   await mock.listen();
   await until("two denied requests", () => mock.requests.length >= 2, WAIT_MS);
   mock.recover();
