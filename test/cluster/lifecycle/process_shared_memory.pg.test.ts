@@ -4,7 +4,7 @@ import { spawn } from "node:child_process";
 import { existsSync } from "node:fs";
 import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import type { PostgresReport } from "../../../src/core/messages/postgres.js";
 import { POSITION_EMPTY } from "../../../src/core/wal/position.js";
 import { Duties } from "../../../src/platform/duties.js";
@@ -16,6 +16,7 @@ import { fence, releaseSharedMemory } from "../../../src/postgres/server/fence.j
 import { initdb } from "../../../src/postgres/server/initdb.js";
 import { NO_SYNC_STANDBY } from "../../../src/postgres/server/settings.js";
 import { RunSegments } from "../../support/runner/shared_memory.js";
+import { killAll, listPostgresOf } from "../harness/processes.js";
 import { until } from "../harness/waiting.js";
 import { binaries, Instance, SUPERUSER, testUser } from "../server_harness/instance.js";
 import { NO_RESTORES } from "../server_harness/no_restores.js";
@@ -173,4 +174,29 @@ describe("the shared memory of a killed server", () => {
     own.release();
     expect(await segments()).not.toContain(segment);
   });
+});
+
+it("the end of a test run also releases the POSIX segments that a backend created after the last poll", async () => {
+  const instance = await Instance.create(binaries);
+  onTestFinished(() => instance.destroy());
+  const running = await instance.start({ fast: false });
+  const [own, other] = [new RunSegments(instance.root), new RunSegments(`${instance.root}.other`)];
+  own.record();
+  other.record();
+  // After a parallel query, a session keeps a segment until it ends.
+  const session = await instance.session(running);
+  await session.query(
+    "SELECT set_config(name, 'on', false) FROM pg_settings WHERE name IN ('force_parallel_mode', 'debug_parallel_query')",
+  );
+  await session.query("SET max_parallel_workers_per_gather = 1");
+  await session.query("SELECT count(*) FROM pg_class");
+  await session.query("SET max_parallel_workers_per_gather = 0");
+  const [backend] = await session.query<{ maps: string }>("SELECT pg_read_file('/proc/self/maps') AS maps");
+  const files = [...new Set(backend?.maps.match(/\/dev\/shm\/PostgreSQL\.\d+$/gm))];
+  expect(files.length).toBeGreaterThan(1);
+  await killAll(() => listPostgresOf(instance.root));
+  other.release();
+  expect(files.filter(existsSync)).toEqual(files);
+  own.release();
+  expect(files.filter(existsSync)).toEqual([]);
 });

@@ -9,7 +9,8 @@ import { RunSegments } from "./shared_memory.js";
 const SHARED_MEMORY = "/dev/shm";
 /** The largest tests write gigabytes of WAL on each node. */
 const MEMORY_NEEDED = 7 * 2 ** 30;
-const RECORD_INTERVAL_MS = 500;
+/** The backends of initdb and of a configuration check run for a few tenths of a second. */
+const RECORD_INTERVAL_MS = 100;
 
 export function setup({ config }: TestProject): void {
   const directory = mkdtempSync(join(hasMemoryFileSystem() ? SHARED_MEMORY : realpathSync(tmpdir()), "quorate-"));
@@ -19,9 +20,8 @@ export function setup({ config }: TestProject): void {
   const segments = new RunSegments(directory);
   setInterval(() => segments.record(), RECORD_INTERVAL_MS).unref();
   process.once("exit", () => {
-    segments.record();
     try {
-      removeRunDirectory(directory);
+      removeRunDirectory(directory, () => segments.record());
     } finally {
       segments.release();
     }
