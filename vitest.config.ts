@@ -73,7 +73,9 @@ const PROJECTS: readonly Options[] = [
     ...withPostgres,
     name: "pg",
     include: ["test/**/*.pg.test.ts"],
-    setupFiles: ["test/support/runner/cluster_environment.ts"],
+    isolate: false,
+    pool: reusedWorkers,
+    setupFiles: ["test/support/runner/reset_worker.ts", "test/support/runner/cluster_environment.ts"],
     maxWorkers: WORKERS_THAT_WAIT,
   },
   // These compare failover times or depend on the default timeouts, so nothing else may run beside them.
