@@ -16,6 +16,9 @@ const CPUS = availableParallelism();
 /** For tests that wait for timeouts much of the time. */
 const WORKERS_THAT_WAIT = CPUS + 1;
 
+/** Node.js 20 parses these certificates at startup, which triples the cost of starting a process. */
+const NO_EXTRA_CA = { NODE_EXTRA_CA_CERTS: "" };
+
 const tags = [
   { name: "wording", description: "The subject of the test is the text of a message." },
   { name: "gate", description: "A real-PostgreSQL test that runs for every change." },
@@ -48,6 +51,7 @@ const PROJECTS: readonly Options[] = [
     include: ["test/**/*.test.ts"],
     exclude: ["test/**/*.{smoke,long,pg,alone,container,kubernetes}.test.ts"],
     globalSetup: ["test/support/runner/run_directory.ts"],
+    env: NO_EXTRA_CA,
     execArgv: V8_FLAGS,
     isolate: false,
     pool: reusedWorkers,
@@ -58,6 +62,7 @@ const PROJECTS: readonly Options[] = [
     ...withPostgres,
     name: "smoke",
     include: ["test/**/*.smoke.test.ts"],
+    env: NO_EXTRA_CA,
     maxWorkers: WORKERS_THAT_WAIT,
     // Beside the unit tests.
     sequence: { groupOrder: 1 },
