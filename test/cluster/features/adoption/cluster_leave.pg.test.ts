@@ -13,6 +13,7 @@ import { NOT_RUNNING_NOTE } from "../../../../src/features/adoption/service/plan
 import { HOST } from "../../../../src/local_cluster/plan.js";
 import { quorateCommand } from "../../../../src/local_cluster/sidecars.js";
 import { chownToUser, spawnIdentity } from "../../../../src/platform/os_user.js";
+import { CLUSTER_NAME_FILE } from "../../../../src/postgres/data_directory/origin.js";
 import { durableCodec } from "../../../../src/sidecar/state_files/durable_codec.js";
 import { StateFile } from "../../../../src/sidecar/state_files/state_file.js";
 import { errorCode } from "../../../unit/cli/cli_run.js";
@@ -114,7 +115,10 @@ test("advises adopting uninstalled nodes, although a standby still has the schem
   );
   await pause(cluster);
   await cluster.stopSidecar(leader, "SIGINT");
+  const nameFile = join(unmanagedDataDir(cluster, leader), CLUSTER_NAME_FILE);
+  expect(existsSync(nameFile)).toBe(true);
   expect(await leave(cluster, leader)).toMatchObject({ code: 0 });
+  expect(existsSync(nameFile)).toBe(false);
   await cluster.stopSidecar(follower, "SIGINT");
   const passfile = join(cluster.home.dir, "standby.pgpass");
   await writeFile(passfile, `${HOST}:*:*:standby:secret\n`, { mode: 0o600 });

@@ -22,6 +22,7 @@ import { suspendedRepositories } from "../../../../postgres/backup_repository/du
 import { isUnconfirmedCopy } from "../../../../postgres/backup_repository/ownership.js";
 import { readControlData } from "../../../../postgres/data_directory/control_data.js";
 import { hasData } from "../../../../postgres/data_directory/data_dir.js";
+import { CLUSTER_NAME_FILE } from "../../../../postgres/data_directory/origin.js";
 import { findPostmaster } from "../../../../postgres/data_directory/postmaster_pid.js";
 import { endFailsafeProcess, watchPreviousWatchdog } from "../../../../postgres/fencing_watchdog/pid_file.js";
 import { fence } from "../../../../postgres/server/fence.js";
@@ -234,6 +235,7 @@ async function finish(
   // `pg_ctl restart` would reuse the sidecar's command line from this file.
   await rm(join(dataDir, "postmaster.opts"), { force: true });
   await rm(configBaselinePath(dataDir), { force: true });
+  await rm(join(dataDir, CLUSTER_NAME_FILE), { force: true });
   if (as.kind === "primary") await rm(join(dataDir, "standby.signal"), { force: true });
   await syncDirectory(dataDir);
   return { timeline: ended.timeline, kept: files.kept, next: nextSteps({ request, start, files, ended }) };
