@@ -3,6 +3,7 @@ import { readdir } from "node:fs/promises";
 import { delimiter, join } from "node:path";
 import { expect, type TestContext } from "vitest";
 import { TESTED_PAIRS } from "../../../../../src/features/upgrade/decide.js";
+import type { StatusJson } from "../../../../../src/json_output/schemas.js";
 import { type ClusterPlan, dataNodes } from "../../../../../src/local_cluster/plan.js";
 import { type Binaries, findBinaries } from "../../../../../src/postgres/binaries/binaries.js";
 import { skipUnless } from "../../../../support/runner/skip.js";
@@ -89,6 +90,11 @@ export async function majorOf(cluster: TestCluster, id: string): Promise<number>
 
 /** Waits until the cluster is healthy and has no files left over, and returns the one version of all its nodes. */
 export async function expectWhole(cluster: TestCluster): Promise<number | undefined> {
+  // An upgrade outlives its command, and the cluster is healthy until the primary stops.
+  await cluster.untilStatus("a leader that runs no job", (status) => {
+    const { established, orders = [] } = status as StatusJson;
+    return established && orders.every(({ job }) => job === undefined);
+  });
   await cluster.untilHealthy();
   const majors = await Promise.all(dataNodes(cluster.plan.nodes).map(({ id }) => majorOf(cluster, id)));
   expect(new Set(majors).size, majors.join()).toBe(1);
