@@ -32,6 +32,25 @@ async function termInWal(cluster: TestCluster, id: string): Promise<number | nul
   return records === null ? null : Number(effectiveRulesetsOf(records)?.newestNumber.term);
 }
 
+/**
+ * Returns the stopped startup process, or null if the signal came late. A node waits for a recovery that has less than
+ * 64 MB left, and replaying 300 MB can take less time than this process waits for a CPU.
+ */
+async function restartAndStopRecovery(cluster: TestCluster, id: string) {
+  await cluster.killNode(id);
+  const end = await findRecoveryEnd(join(cluster.node(id).dataDir, "pgdata"));
+  if (end === null) throw new Error("could not find the end of the WAL");
+  cluster.start(id);
+  const { pid } = await soon("the postmaster", () => cluster.postgresOf(id)[0]);
+  const startup = await soon("recovery to begin", () => {
+    const found = findStartupProcess(pid, SEGMENT);
+    return found?.segment == null ? null : readEntry(found.pid);
+  });
+  sendSignal(startup, "SIGSTOP");
+  const segment = findStartupProcess(pid, SEGMENT)?.segment;
+  return segment != null && end.lsn / SEGMENT - segment.number >= 8n ? startup : null;
+}
+
 describe("the WAL on disk", () => {
   const shared = sharedCluster({ walSegment: "16MB", settings: { max_wal_size: "8GB" } });
 
@@ -44,14 +63,7 @@ describe("the WAL on disk", () => {
     // A replayed truncation advances the minimum recovery point.
     await cluster.queryValue(leader, "truncate orders; insert into orders values (1)");
     await soon("replay", () => cluster.queryValue(recovering, "table orders"));
-    await cluster.killNode(recovering);
-    cluster.start(recovering);
-    const { pid } = await soon("the postmaster", () => cluster.postgresOf(recovering)[0]);
-    const startup = await soon("recovery to begin", () => {
-      const found = findStartupProcess(pid, SEGMENT);
-      return found?.segment == null ? null : readEntry(found.pid);
-    });
-    sendSignal(startup, "SIGSTOP");
+    const startup = await soon("recovery to be stopped early", () => restartAndStopRecovery(cluster, recovering));
     onTestFinished(() => void sendSignal(startup, "SIGCONT"));
     await cluster.untilStatus("streaming without SQL", ({ nodes }) =>
       nodes.some(
