@@ -42,9 +42,9 @@ describe("coding conventions", () => {
   }, 60_000);
 
   // Any callee may pass a signal to AbortSignal.any, after which Node.js 20 can collect it. Use `abortAfter`.
-  test("only the web page's script, which runs in a browser, calls AbortSignal.timeout", () => {
+  test("no module calls AbortSignal.timeout", () => {
     const callers = [...sources, ...sourcesBelow("bench")].filter(({ text }) => /AbortSignal\s*\.timeout\(/.test(text));
-    expect(callers.map(({ path }) => path)).toEqual(["src/sidecar/http/page.ts"]);
+    expect(callers.map(({ path }) => path)).toEqual([]);
   });
 
   test("there are no default exports", () => {
