@@ -293,7 +293,7 @@ export class FencingWatchdog {
 
   private send(line: string): void {
     const { child } = this;
-    child?.stdin?.write(`${line}\n`);
+    child?.stdin?.write(`${line}\r\n`);
     // The pipe is full, so the watchdog is about 250 lines behind. It would act on a stale deadline, so replace it.
     if ((child?.stdin?.writableLength ?? 0) > 0) child?.kill("SIGKILL");
   }

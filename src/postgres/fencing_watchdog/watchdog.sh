@@ -4,7 +4,7 @@
 # to keep it small, since one runs next to every sidecar. It fences with builtins alone, and writes to files and to the
 # log only in the background, because the disk may have failed or may hang.
 #
-# The sidecar (fencing_watchdog.ts) sends these lines to standard input:
+# The sidecar (fencing_watchdog.ts) sends these lines to standard input, each ended by CR LF:
 #
 #   UNTIL GRACE ACTION RECORD    A renewal. It replaces the arguments of the same names, which are described below.
 #   postmaster PID:START_TICKS   Identifies the current postmaster.
@@ -267,6 +267,7 @@ sidecar_detached() {
 handle_line() {
   local line=$1
   case $line in
+    "") ;;
     off) exit 0 ;;
     "postmaster "*) postmaster=${line#postmaster } ;;
     "role "*) role=${line#role } ;;
@@ -293,8 +294,9 @@ receive_line() {
   IFS= read -r -t "$seconds" line
   status=$?
   line=$partial_line$line partial_line=
-  if (( status == 0 )); then
-    handle_line "$line"
+  # `read` can report a timeout after it has consumed the newline, so the carriage return marks a complete line.
+  if (( status == 0 )) || [[ $line == *$'\r' ]]; then
+    handle_line "${line%$'\r'}"
   elif (( status > 128 )); then
     # The timeout can interrupt a line.
     partial_line=$line

@@ -169,6 +169,12 @@ describe("fencing when the data directory is inaccessible", { ...NEEDS_LINUX, ti
   );
 });
 
+it("the watchdog accepts a line whose newline was lost in a timeout", NEEDS_LINUX, async () => {
+  const child = spawnWatchdog(await tempDir(), 1_000_000);
+  child.stdin?.write("off\r");
+  expect(await exitOf(child)).toBe(0);
+});
+
 describe("fencing watchdog", NEEDS_LINUX, () => {
   it(
     "kills only the PostgreSQL processes of its data directory when it expires",
