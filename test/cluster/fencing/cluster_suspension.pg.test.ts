@@ -5,42 +5,17 @@ import { connect, disconnect } from "../../../src/local_cluster/client.js";
 import { HOST } from "../../../src/local_cluster/plan.js";
 import { sendSignal } from "../../../src/local_cluster/proc_files.js";
 import { deadlineAfter } from "../../../src/platform/polling.js";
-import { identify, isStopped } from "../../../src/platform/proc_table.js";
 import { HEAL_MS, TestCluster } from "../harness/cluster.js";
 import { quorate } from "../harness/command.js";
 import { buildReleased, needsReleasedSidecars } from "../harness/released.js";
 import { dedicatedCluster, loadOn, sharedCluster } from "../harness/scenarios.js";
 import { DEFAULT_TIMINGS } from "../harness/timings.js";
 import { waitFor } from "../harness/waiting.js";
+import { openTransactions, untilSuspended } from "./suspension.js";
 
 const NEEDS_RELEASED = await needsReleasedSidecars();
 const shared = sharedCluster(DEFAULT_TIMINGS);
 const GATE = { tags: ["gate"] };
-
-/** Opens a transaction on every node. `expectKept` checks that all can commit, in the same term. */
-async function openTransactions(cluster: TestCluster) {
-  const { leader, term } = await cluster.untilHealthy();
-  const clients = await Promise.all(
-    cluster.ids.map(async (id) => {
-      const client = await connect({ host: HOST, port: cluster.node(id).pgPort }, HEAL_MS);
-      onTestFinished(() => disconnect(client));
-      await client.query(id === leader ? "begin; select pg_logical_emit_message(true, 'test', '')" : "begin");
-      return client;
-    }),
-  );
-  const expectKept = async () => {
-    for (const client of clients) expect((await client.query("commit")).command).toBe("COMMIT");
-    expect(await cluster.untilHealthy()).toMatchObject({ leader, term });
-  };
-  return { leader, expectKept };
-}
-
-function untilSuspended(cluster: TestCluster, id: string): Promise<void> {
-  return waitFor(`all processes of ${id} to stop`, HEAL_MS, () => {
-    const processes = cluster.postgresOf(id).flatMap(({ pid }) => identify(pid) ?? []);
-    return processes.length > 0 && processes.every(isStopped);
-  });
-}
 
 function freezeOthers(cluster: TestCluster, id: string): () => void {
   const thaws = cluster.others(id).map((other) => cluster.freezeNode(other));
@@ -90,15 +65,6 @@ test("the watchdog suspends the primary while both other processes stall, and re
   await untilSuspended(cluster, leader);
   await cluster.untilStatus("the heartbeat timeout", ({ nodes }) => nodes.some(({ reachable }) => !reachable));
   thaw();
-  await expectKept();
-});
-
-test("a new sidecar takes over a suspended primary", GATE, async () => {
-  const cluster = shared();
-  const { leader, expectKept } = await openTransactions(cluster);
-  await cluster.killSidecarAndFailsafe(leader);
-  await untilSuspended(cluster, leader);
-  cluster.start(leader);
   await expectKept();
 });
 
