@@ -355,7 +355,7 @@ function nodeJson(
     data_dir: status?.facts.dataDir ?? address.dataDir,
     phases: phasesJson(status),
     rejoin: rejoinJson(status),
-    ...settingsJson(reachable ? status : null),
+    ...settingsJson(state, reachable ? status : null),
     ...settingsVersionJson(status),
     ...problemsJson(reachable ? status : null, reachableStatuses(observed), leader),
     ...findingsJson(reachable ? status : null),

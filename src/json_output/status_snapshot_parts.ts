@@ -15,6 +15,7 @@ import { leaseOf } from "../core/term/lease_deadlines.js";
 import { activeAdminRequests } from "../core/view/active_requests.js";
 import { pathProblems } from "../core/view/client_path.js";
 import { interlocksOf } from "../core/view/interlocks.js";
+import { areSettingsChecked } from "../core/view/postgres.js";
 import { reportsRecovery } from "../core/view/without_sql.js";
 import { formatLsn } from "../core/wal/lsn.js";
 
@@ -86,9 +87,11 @@ function workJson(work: RejoinWork | null) {
   };
 }
 
-/** The fields are null for an unreachable node, whose pending parameters are unknown. */
-export function settingsJson(status: NodeStatus | null) {
-  if (status === null) return { pending_restart: null, held_settings: null };
+/** The fields are null for an unreachable node, and for this node until it has checked its running server. */
+export function settingsJson({ config, volatile }: State, status: NodeStatus | null) {
+  const isOwnServer = status?.node === config.self && status.postgres === "running" && status.witness === undefined;
+  if (status === null || (isOwnServer && !areSettingsChecked(volatile.postgres)))
+    return { pending_restart: null, held_settings: null };
   const { pending = [], held = [] } = status.settings ?? {};
   return { pending_restart: pending.map((s) => ({ ...s })), held_settings: held.map((s) => ({ ...s })) };
 }

@@ -96,7 +96,9 @@ export async function reload(
 const UNAPPLIED_CODES = ["settings_ignored", "https_unavailable", "certificate_renewal_due", "certificate_expiring"];
 
 /** Prints and returns the problems that a user would expect a successful reload to have ended. */
-export function warnOfUnappliedChanges({ id, troubles }: NodeJson, warn: (line: string) => void) {
+export function warnOfUnappliedChanges({ id, troubles, pending_restart }: NodeJson, warn: (line: string) => void) {
+  if (pending_restart === null)
+    warn(`warning: ${id}: could not determine which parameters need a restart. Hint: run quorate status later.`);
   const problems = (troubles ?? []).filter(({ code }) => UNAPPLIED_CODES.includes(code));
   for (const { text, next } of problems) warn(`warning: ${id}: ${text}. Hint: ${next}`);
   return problems;
@@ -158,7 +160,7 @@ async function refuseIfOutsideUnit({ id, sidecar_pid }: NodeJson, unit: SidecarU
 
 export const SIDECAR_RESTART_TIMEOUT_MS = 60_000;
 const POLL_INTERVAL_MS = 300;
-/** A sidecar checks the PostgreSQL parameters every two seconds. */
+/** A sidecar checks the PostgreSQL parameters every two seconds. Before 0.7.0, it reports none until then. */
 const SETTINGS_CHECK_WAIT_MS = 5_000;
 
 export interface RestartedSidecar {
@@ -191,9 +193,8 @@ export async function waitForSidecarRestart(
     if (row !== undefined && before?.ruleset === null && (await isNewProcess(row))) return { row, leader };
     if (row !== undefined && isReady && (await isNewProcess(row))) {
       readySinceMs ??= performance.now();
-      // The status does not distinguish "no pending restart" from "not checked yet".
-      if (pendingSettings(row).length > 0 || performance.now() - readySinceMs > SETTINGS_CHECK_WAIT_MS)
-        return { row, leader };
+      const hasSettled = row.pending_restart !== null && performance.now() - readySinceMs > SETTINGS_CHECK_WAIT_MS;
+      if (pendingSettings(row).length > 0 || hasSettled || deadline.hasPassed()) return { row, leader };
     }
     if (deadline.hasPassed()) return { row: null, leader };
     await sleep(POLL_INTERVAL_MS);

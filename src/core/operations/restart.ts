@@ -24,7 +24,7 @@ import type { State } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
 import { knownLeader } from "../view/leaders.js";
 import { isFresh } from "../view/peers.js";
-import { pendingSettingsOf, postgresState } from "../view/postgres.js";
+import { areSettingsChecked, pendingSettingsOf, postgresState } from "../view/postgres.js";
 import { drainPoolerReaders, readerTicksMs } from "./pooler_pause.js";
 import { advancePrimaryRestart, beginPrimaryRestart, checkPrimaryRestart } from "./primary_restart.js";
 import { completeRestart, refuseRestart, replyToRestart } from "./replies.js";
@@ -33,14 +33,14 @@ import { onSwitchover, transferInProgress } from "./switchover.js";
 export function onRestart(ctx: StepContext, call: string, request: RestartRequest): void {
   const { leading, restart } = ctx.volatile;
   if (restart?.call === call) return;
-  const areSettingsChecked = ctx.postgres.settings?.postmasterPid === ctx.postgres.postmasterPid;
+  const isChecked = areSettingsChecked(ctx.postgres);
   const { pending = [] } = pendingSettingsOf(ctx.postgres) ?? {};
-  if (request.pendingOnly && areSettingsChecked && pending.length === 0) {
+  if (request.pendingOnly && isChecked && pending.length === 0) {
     const refused = refusalForProblem(ctx, "setting_refused");
     return refused === null ? replyToRestart(ctx, call, { kind: "not_needed" }) : refuseRestart(ctx, call, refused);
   }
   const { force, deadlineMs, cause } = request;
-  const unchecked = request.pendingOnly && !areSettingsChecked ? settingsNotChecked() : null;
+  const unchecked = request.pendingOnly && !isChecked ? settingsNotChecked() : null;
   const inPlace =
     leading !== null &&
     (request.inPlace === true || leading.ruleset.members.length === 1 || pending.some(requiresPrimaryFirst));

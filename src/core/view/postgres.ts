@@ -35,6 +35,11 @@ export function flushedPositionOf(ctx: StepContext): FinalPosition | null {
   return postgres.finalPosition;
 }
 
+/** Whether this sidecar has determined the pending restarts of the running server. */
+export function areSettingsChecked({ settings, postmasterPid }: LocalPostgres): boolean {
+  return settings?.postmasterPid === postmasterPid;
+}
+
 /** The settings pending a restart of the running server. Those observed on an earlier process are obsolete. */
 export function pendingSettingsOf({ settings, postmasterPid }: LocalPostgres): NodeStatus["settings"] {
   if (settings === null || settings.postmasterPid !== postmasterPid) return undefined;

@@ -4,6 +4,7 @@ import { isOnlyWarning } from "../../../src/core/messages/status_codes.js";
 import type { RulesetRecord } from "../../../src/core/ruleset/ruleset.js";
 import { initialDurable } from "../../../src/core/state/durable.js";
 import type { Leading } from "../../../src/core/state/leading.js";
+import type { LocalPostgres } from "../../../src/core/state/postgres.js";
 import { initialState } from "../../../src/core/state/state.js";
 import { timingsFrom } from "../../../src/core/timings.js";
 import { buildSnapshot } from "../../../src/json_output/status_snapshot.js";
@@ -18,12 +19,13 @@ interface SnapshotOptions {
   readonly rulesets?: readonly RulesetRecord[];
   readonly observers?: readonly string[];
   readonly rates?: ReplayMeter;
+  readonly server?: Partial<LocalPostgres>;
 }
 
 /** Builds the snapshot of n1 from the statuses of its peers and its own rulesets. */
 function snapshotWith(
   reported: Readonly<Record<string, Partial<NodeStatus> | null>>,
-  { lastContactMsAgo = 0, rulesets = [], observers = [], rates = new ReplayMeter() }: SnapshotOptions = {},
+  { lastContactMsAgo = 0, rulesets = [], observers = [], rates = new ReplayMeter(), server }: SnapshotOptions = {},
 ) {
   const ids = ["n1", ...Object.keys(reported)];
   const config = {
@@ -50,7 +52,7 @@ function snapshotWith(
     }),
   ) as unknown as typeof state.volatile.peers;
   const lastContactMs = Object.fromEntries(Object.keys(reported).map((id) => [id, NOW_MS - lastContactMsAgo]));
-  const postgres = { ...state.volatile.postgres, rulesets };
+  const postgres = { ...state.volatile.postgres, rulesets, ...server };
   const addresses = ids.map((id) => ({ id, host: id, postgresPort: 1, labels: {}, dataDir: "data" }));
   const observed = { ...state, volatile: { ...state.volatile, peers, lastContactMs, postgres } };
   return buildSnapshot(observed, { cluster: "shop", addresses, superuser: "postgres" }, rates);
@@ -251,4 +253,13 @@ test("an established leader reports that it rejects clients until its client acc
   expect(rejectsClients()).toBe(true);
   ctx.setPostgres({ clientAccess: "open" });
   expect(rejectsClients()).toBeUndefined();
+});
+
+test("pending restarts are unknown until the sidecar has checked the running server", () => {
+  const pendingAfterCheckOf = (postmasterPid: number | null) => {
+    const settings = postmasterPid === null ? null : { postmasterPid, pending: [], held: [] };
+    return snapshotWith({}, { server: { process: "running", postmasterPid: 7, settings } }).nodes[0]?.pending_restart;
+  };
+  expect([null, 6, 7].map(pendingAfterCheckOf)).toEqual([null, null, []]);
+  expect(snapshotWith({}).nodes[0]?.pending_restart).toEqual([]);
 });

@@ -1,8 +1,16 @@
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { waitForSidecarRestart } from "../../../../src/admin_client/restart/reload.js";
 import { loadConfig } from "../../../../src/config/load.js";
+import type { StatusJson } from "../../../../src/json_output/schemas.js";
 import { servedCluster } from "../../cli/served_cluster.js";
 import { statusOf } from "../../cli/statuses.js";
+
+async function waitForRestartOfFirstNode(file: string, before: StatusJson | null) {
+  const read = await loadConfig({ file, env: {}, secrets: "skip" });
+  const node = read.kind === "loaded" ? read.config.nodes[0] : undefined;
+  if (read.kind !== "loaded" || node === undefined) throw new Error("could not load the test configuration");
+  return waitForSidecarRestart(read.config, node, null, before, () => true);
+}
 
 test("a sidecar that awaits adoption counts as restarted as soon as it responds", async () => {
   const { file, serve } = await servedCluster();
@@ -12,11 +20,20 @@ test("a sidecar that awaits adoption counts as restarted as soon as it responds"
     { n1: { postgres: "starting" } },
   );
   await serve("n1", { snapshot: () => JSON.stringify(awaitingAdoption) });
-  const read = await loadConfig({ file, env: {}, secrets: "skip" });
-  const node = read.kind === "loaded" ? read.config.nodes[0] : undefined;
-  if (read.kind !== "loaded" || node === undefined) throw new Error("could not load the test configuration");
-  expect(await waitForSidecarRestart(read.config, node, null, awaitingAdoption, () => true)).toMatchObject({
+  expect(await waitForRestartOfFirstNode(file, awaitingAdoption)).toMatchObject({
     row: { id: "n1" },
     leader: null,
   });
+});
+
+test("a restarted sidecar's pending restarts are awaited however late it checks them", async () => {
+  const { file, serve } = await servedCluster();
+  const pending = [{ name: "max_connections", from: "100", to: "150" }];
+  let polls = 0;
+  const now = performance.now.bind(performance);
+  const clock = vi.spyOn(performance, "now").mockImplementation(() => now() + polls * 6_000);
+  onTestFinished(() => clock.mockRestore());
+  const snapshot = () => JSON.stringify(statusOf({}, { n1: { pending_restart: ++polls < 4 ? null : pending } }));
+  await serve("n1", { snapshot });
+  expect((await waitForRestartOfFirstNode(file, null)).row?.pending_restart).toEqual(pending);
 });
