@@ -48,9 +48,9 @@ test("two data nodes and a witness upgrade under load, and no client of the pool
   const clients = new PooledClients([await bouncer.client(), await bouncer.client()], 50);
   await clients.waitForProgress();
 
-  expect(await expectUpgraded(cluster)).toMatchObject({
-    plan: { nodes: cluster.ids, outdated_extensions: [{ database: "postgres", name: "pg_stat_statements" }] },
-  });
+  // PostgreSQL 15 and 16 have the same version of the extension.
+  const outdated = PAIR.next.major === 16 ? [] : [{ database: "postgres", name: "pg_stat_statements" }];
+  expect(await expectUpgraded(cluster)).toMatchObject({ plan: { nodes: cluster.ids, outdated_extensions: outdated } });
   await clients.waitForProgress();
   expect(await clients.end()).toEqual([]);
   expect(await expectWhole(cluster)).toBe(PAIR.next.major);

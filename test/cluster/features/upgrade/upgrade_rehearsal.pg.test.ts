@@ -1,4 +1,5 @@
 /** What the rehearsal must find although pg_upgrade succeeds on the leader. */
+import { existsSync } from "node:fs";
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
@@ -9,6 +10,7 @@ import { renderUpgrade } from "../../../../src/features/upgrade/text.js";
 import { connect, disconnect } from "../../../../src/local_cluster/client.js";
 import { HOST, withLastAsWitness } from "../../../../src/local_cluster/plan.js";
 import { programOutput } from "../../../../src/platform/run_program.js";
+import type { Binaries } from "../../../../src/postgres/binaries/binaries.js";
 import { firstSkip, skipUnless } from "../../../support/runner/skip.js";
 import { HEAL_MS } from "../../harness/cluster.js";
 import { quorate } from "../../harness/command.js";
@@ -31,6 +33,12 @@ import {
 
 const FROM_17 = findPair(17, 18);
 const NEEDS_17 = skipUnless(FROM_17 !== null, "two versions with pg_upgrade are needed (QUORATE_TEST_UPGRADE_PATH)");
+
+/** conda-forge's builds have no JIT compiler. */
+async function hasJit({ binDir }: Binaries): Promise<boolean> {
+  const libraries = await programOutput(join(binDir, "pg_config"), ["--pkglibdir"], { user: testUser, cwd: "/" });
+  return existsSync(join(libraries.trim(), "llvmjit.so"));
+}
 
 test(
   "a standby that Debian has registered, or that lacks checksums, is refused until repaired",
@@ -64,7 +72,9 @@ test(
     expect(await expectRefused(cluster, "formats_differ")).toContain(standby);
     await setChecksums("--enable");
     const { stderr, json } = await upgrade(cluster, ["--dry-run"]);
-    expect(json, stderr).toMatchObject({ outcome: "rehearsed", plan: { warnings: [], indexes_to_rebuild: [] } });
+    const losesJit = (await hasJit(PAIR.old)) && !(await hasJit(PAIR.next));
+    const warnings = losesJit ? [expect.stringContaining("llvmjit")] : [];
+    expect(json, stderr).toMatchObject({ outcome: "rehearsed", plan: { warnings, indexes_to_rebuild: [] } });
   },
 );
 
