@@ -1,8 +1,9 @@
-import type { Client } from "@grpc/grpc-js";
+import { type Client, status } from "@grpc/grpc-js";
 import { hostResolver } from "../platform/host_resolver.js";
+import { BUSY_MAX_MS, withTimeoutUnlessStarved } from "../platform/starvation.js";
 import type { TlsMaterial } from "../platform/tls/material.js";
 import { ADMIN_QUERIES, type Call } from "./calls.js";
-import { callUnary, type Failure, openChannel } from "./channel.js";
+import { callUnary, type Failure, failure, openChannel } from "./channel.js";
 import { checkCompatibility, PROTOCOL } from "./envelope.js";
 import { type SidecarLocation, trustedServerUsers } from "./listening.js";
 
@@ -13,6 +14,8 @@ export interface AdminQuery extends SidecarLocation {
   readonly cluster: string;
   /** Starts after the first DNS lookup of the host. */
   readonly deadlineMs: number;
+  /** For commands, which have no priority on a busy host: the deadline excludes the time that this process was late. */
+  readonly excludesOwnDelay?: boolean;
   /** Null disables TLS. */
   readonly tls: TlsMaterial | null;
   /** Cancels the call. The promise then resolves immediately with a failure. */
@@ -50,11 +53,24 @@ export function fetchReport(query: AdminQuery): Promise<StatusReply> {
   return runQuery(query, ADMIN_QUERIES.report);
 }
 
-async function runQuery(
+async function runQuery(query: AdminQuery, call: Call<null, string>): Promise<StatusReply> {
+  const { host, deadlineMs, signal } = query;
+  await hostResolver.prepare(host, signal);
+  if (query.excludesOwnDelay !== true) return send(query, call);
+  const timeout = new AbortController();
+  const either = signal === undefined ? timeout.signal : AbortSignal.any([signal, timeout.signal]);
+  const reply = send({ ...query, deadlineMs: deadlineMs + BUSY_MAX_MS, signal: either }, call);
+  const serverStarvation = () => null;
+  return withTimeoutUnlessStarved(reply, deadlineMs, serverStarvation, () => {
+    timeout.abort();
+    return { ok: false, refused: false, reason: failure(status.DEADLINE_EXCEEDED, undefined).reason };
+  });
+}
+
+function send(
   { node, host, port, dataDir, cluster, deadlineMs, tls, signal, channels }: AdminQuery,
   { method, request, response }: Call<null, string>,
 ): Promise<StatusReply> {
-  await hostResolver.prepare(host, signal);
   const local = { cluster, protocol: PROTOCOL };
   const bytes = request.encode({ ...local, sender: null, to: null }, null);
   const clientTls = tls === null ? null : { cluster, expected: node, material: tls };

@@ -24,7 +24,8 @@ export async function fetchClusterHistory(
   const nodes = config.nodes.filter(({ id }) => only === null || id === only);
   const responses = await Promise.all(
     nodes.map(async ({ id, host, port, data_dir: dataDir }): Promise<HistoryResponse> => {
-      const reply = await fetchHistory({ node: id, host, port, dataDir, cluster, deadlineMs: DEADLINE_MS, tls });
+      const target = { node: id, host, port, dataDir, cluster, tls };
+      const reply = await fetchHistory({ ...target, deadlineMs: DEADLINE_MS, excludesOwnDelay: true });
       if (!reply.ok) return { kind: reply.refused ? "refused" : "unreachable", line: `${id}: ${reply.reason}` };
       const parsed = parseResponse(historyShape, reply.json);
       if (parsed.success) return { kind: "history", history: parsed.data };

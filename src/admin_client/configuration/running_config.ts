@@ -51,7 +51,8 @@ export async function fetchRunningConfig(
   { id, host, port, data_dir: dataDir }: NodeConfig,
   tls: TlsMaterial | null,
 ): Promise<RunningConfigResult> {
-  const reply = await fetchConfiguration({ node: id, host, port, dataDir, cluster, deadlineMs: DEADLINE_MS, tls });
+  const target = { node: id, host, port, dataDir, cluster, tls };
+  const reply = await fetchConfiguration({ ...target, deadlineMs: DEADLINE_MS, excludesOwnDelay: true });
   if (!reply.ok) {
     return {
       ok: false,

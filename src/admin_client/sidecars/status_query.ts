@@ -36,7 +36,7 @@ export async function fetchNodeStatus(
   signal?: AbortSignal,
   deadlineMs = DEADLINE_MS,
 ): Promise<StatusResponse> {
-  const request = { node: id, host, port, dataDir, cluster, deadlineMs, tls };
+  const request = { node: id, host, port, dataDir, cluster, deadlineMs, tls, excludesOwnDelay: true };
   const reply = await fetchStatus(signal === undefined ? request : { ...request, signal });
   if (!reply.ok) return { id, status: null, reason: reply.reason, refused: reply.refused, certificateUntilMs: null };
   const { certificateUntilMs } = reply;

@@ -34,7 +34,8 @@ export async function fetchNodeData(
   tls: TlsMaterial | null,
 ): Promise<NodeBundleData> {
   const { id, host, port, data_dir: dataDir } = node;
-  const request = { node: id, host, port, dataDir, cluster: config.cluster, deadlineMs: DEADLINE_MS, tls };
+  const target = { node: id, host, port, dataDir, cluster: config.cluster, tls };
+  const request = { ...target, deadlineMs: DEADLINE_MS, excludesOwnDelay: true };
   const requestedMs = Date.now();
   const [answer, history, configuration, report] = await Promise.all([
     fetchNodeStatus(config, node, tls, undefined, DEADLINE_MS),
