@@ -3,7 +3,7 @@
 # Resumes PgBouncer's clients if the pooler agent dies or hangs. The arguments are the PID and the start time of
 # PgBouncer, and the command that resumes the databases that are appended to it (resume_databases.cjs).
 #
-# The agent (guard.ts) sends these lines to standard input:
+# The agent (guard.ts) sends these lines to standard input, each ended by CR LF:
 #
 #   hold SECONDS    Resume after this time without another line, or at the end of input.
 #   database NAME   This database is about to be paused.
@@ -12,7 +12,7 @@
 
 # systemd stops all processes of a unit together, and the guard must exit last.
 trap '' TERM INT HUP
-pid=$1 began=$2 hold='' reload='' databases=()
+pid=$1 began=$2 hold='' reload='' databases=() partial_line=''
 shift 2
 resume_databases=("$@")
 
@@ -31,14 +31,22 @@ resume() {
 }
 
 while :; do
-  if [[ -n $hold ]]; then read -r -t "$hold" word value; else read -r word value; fi
+  IFS= read -r ${hold:+-t "$hold"} line
   read_status=$?
-  if (( read_status > 128 )); then resume; continue; fi
-  if (( read_status != 0 )); then [[ -n $hold ]] && resume; exit 0; fi
+  line=$partial_line$line partial_line=
+  # A timeout can interrupt a line, or follow its newline, so the carriage return marks a complete line.
+  if (( read_status != 0 )) && [[ $line != *$'\r' ]]; then
+    [[ -n $hold ]] && resume
+    (( read_status > 128 )) || exit 0
+    partial_line=$line
+    continue
+  fi
+  line=${line%$'\r'}
+  word=${line%% *} value=${line#* }
   case $word in
     hold) hold=$value ;;
     reload) reload=1 ;;
     database) databases=("$value" "${databases[@]}") ;;
-    *) hold='' reload='' databases=() ;;
+    free) hold='' reload='' databases=() ;;
   esac
 done

@@ -38,7 +38,7 @@ export class Guard {
 
   /** Arms the guard: it resumes the clients after at most this many seconds. */
   arm(seconds: number): void {
-    this.child.stdin?.write(`hold ${seconds}\n`);
+    this.send(`hold ${seconds}`);
   }
 
   /**
@@ -46,20 +46,24 @@ export class Guard {
    * quoted for RESUME.
    */
   addDatabase(argument: string): void {
-    this.child.stdin?.write(`database ${argument}\n`);
+    this.send(`database ${argument}`);
   }
 
   /** Registers that a setting is about to be changed on the console, which a reload reverts. */
   addReload(): void {
-    this.child.stdin?.write("reload\n");
+    this.send("reload");
   }
 
   disarm(): void {
-    this.child.stdin?.write("free\n");
+    this.send("free");
   }
 
   /** Stops the guard. Clients that are still paused are resumed, as if the agent had died. */
   close(): void {
     this.child.stdin?.end();
+  }
+
+  private send(line: string): void {
+    this.child.stdin?.write(`${line}\r\n`);
   }
 }

@@ -1,6 +1,7 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { readFile } from "node:fs/promises";
+import { setTimeout as delay } from "node:timers/promises";
 import { expect, onTestFinished, test } from "vitest";
 import { Guard } from "../../../../../src/features/pooler/service/guard.js";
 import { identify } from "../../../../../src/platform/proc_table.js";
@@ -21,7 +22,7 @@ async function fakePgBouncer() {
   await expect.poll(() => output).toBe("ready\n");
   const identity = identify(child.pid ?? 0);
   if (identity === null) throw new Error("the fake PgBouncer process has exited");
-  return { identity, output: () => output };
+  return { identity, output: () => output, child };
 }
 
 /** Bash does not ignore SIGTERM until the script has set its trap. */
@@ -49,4 +50,20 @@ test("sends no signal if clients were already resumed", async () => {
   guard.close();
   await expect.poll(() => guard.isRunning).toBe(false);
   expect(output()).toBe("ready\n");
+});
+
+test("a line that a timeout interrupts still takes effect", async () => {
+  const { identity, child } = await fakePgBouncer();
+  const guard = Guard.watch(identity, "unused");
+  const { pid = Number.NaN } = guard;
+  guard.arm(1);
+  const isSleeping = async () => / S /.test(await readFile(`/proc/${pid}/stat`, "utf8"));
+  await expect.poll(async () => (await ignoresTerm(pid)) && (await isSleeping())).toBe(true);
+  process.kill(pid, "SIGSTOP");
+  guard.addReload();
+  await delay(1_100);
+  process.kill(pid, "SIGCONT");
+  guard.arm(60);
+  guard.close();
+  await expect.poll(() => child.signalCode).toBe("SIGHUP");
 });
