@@ -1,6 +1,6 @@
 import { type Client, status } from "@grpc/grpc-js";
 import { hostResolver } from "../platform/host_resolver.js";
-import { BUSY_MAX_MS, withTimeoutUnlessStarved } from "../platform/starvation.js";
+import { BUSY_MAX_MS, withTimeoutExcludingOwnDelay } from "../platform/starvation.js";
 import type { TlsMaterial } from "../platform/tls/material.js";
 import { ADMIN_QUERIES, type Call } from "./calls.js";
 import { callUnary, type Failure, failure, openChannel } from "./channel.js";
@@ -57,14 +57,20 @@ async function runQuery(query: AdminQuery, call: Call<null, string>): Promise<St
   const { host, deadlineMs, signal } = query;
   await hostResolver.prepare(host, signal);
   if (query.excludesOwnDelay !== true) return send(query, call);
-  const timeout = new AbortController();
-  const either = signal === undefined ? timeout.signal : AbortSignal.any([signal, timeout.signal]);
-  const reply = send({ ...query, deadlineMs: deadlineMs + BUSY_MAX_MS, signal: either }, call);
-  const serverStarvation = () => null;
-  return withTimeoutUnlessStarved(reply, deadlineMs, serverStarvation, () => {
-    timeout.abort();
-    return { ok: false, refused: false, reason: failure(status.DEADLINE_EXCEEDED, undefined).reason };
-  });
+  // `AbortSignal.any` would leak memory in a command that polls with one signal.
+  const cancellation = new AbortController();
+  const cancel = () => cancellation.abort();
+  signal?.addEventListener("abort", cancel);
+  if (signal?.aborted) cancel();
+  const reply = send({ ...query, deadlineMs: deadlineMs + BUSY_MAX_MS, signal: cancellation.signal }, call);
+  try {
+    return await withTimeoutExcludingOwnDelay(reply, deadlineMs, () => {
+      cancel();
+      return { ok: false, refused: false, reason: failure(status.DEADLINE_EXCEEDED, undefined).reason };
+    });
+  } finally {
+    signal?.removeEventListener("abort", cancel);
+  }
 }
 
 function send(

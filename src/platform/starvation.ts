@@ -136,6 +136,18 @@ export async function withTimeoutUnlessStarved<T, U>(
   }
 }
 
+/** For a process without priority. Waiting for a CPU after a wake-up counts as idle time, and only makes the check late. */
+export function withTimeoutExcludingOwnDelay<T, U>(work: Promise<T>, ms: number, onTimeout: () => U): Promise<T | U> {
+  const isBusy = busyEventLoop();
+  let checkedMs = performance.now();
+  const wasDelayed = () => {
+    const previousMs = checkedMs;
+    checkedMs = performance.now();
+    return isBusy() || checkedMs - previousMs > SAMPLE_INTERVAL_MS;
+  };
+  return withTimeoutUnlessStarved(work, ms, () => null, onTimeout, wasDelayed);
+}
+
 /** Each call returns whether the event loop has been computing, or waiting for a CPU, for most of the time since the last. */
 function busyEventLoop(): () => boolean {
   let last = nodePerformance.eventLoopUtilization();
