@@ -6,6 +6,7 @@ import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
 import { formatProblem } from "../../config/problems.js";
 import { checkSidecarVersions } from "../../config/version_requirements.js";
 import { checkReloadSafety } from "../../core/status/reload_refusal.js";
+import { reportsNoSql } from "../../core/view/without_sql.js";
 import type { Refusal, ReloadJson } from "../../json_output/operation_schemas.js";
 import type { StatusJson } from "../../json_output/schemas.js";
 import { deadlineAfter } from "../../platform/polling.js";
@@ -193,7 +194,8 @@ export async function waitForSidecarRestart(
     if (row !== undefined && before?.ruleset === null && (await isNewProcess(row))) return { row, leader };
     if (row !== undefined && isReady && (await isNewProcess(row))) {
       readySinceMs ??= performance.now();
-      const hasSettled = row.pending_restart !== null && performance.now() - readySinceMs > SETTINGS_CHECK_WAIT_MS;
+      const isChecking = row.pending_restart === null && !reportsNoSql({ problems: row.troubles ?? [] });
+      const hasSettled = !isChecking && performance.now() - readySinceMs > SETTINGS_CHECK_WAIT_MS;
       if (pendingSettings(row).length > 0 || hasSettled || deadline.hasPassed()) return { row, leader };
     }
     if (deadline.hasPassed()) return { row: null, leader };

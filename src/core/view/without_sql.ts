@@ -66,7 +66,7 @@ export function whyBlocked(withoutHotStandby: boolean, reported: readonly Proble
   };
 }
 
-export function reportsNoSql({ problems = [] }: Pick<NodeStatus, "problems">): boolean {
+export function reportsNoSql({ problems = [] }: { readonly problems?: readonly { readonly code: string }[] }): boolean {
   return problems.some(({ code }) => code === WITHOUT_SQL.recovering.code || code === WITHOUT_SQL.blocked.code);
 }
 

@@ -1,9 +1,10 @@
 import { expect, onTestFinished, test, vi } from "vitest";
 import { waitForSidecarRestart } from "../../../../src/admin_client/restart/reload.js";
 import { loadConfig } from "../../../../src/config/load.js";
+import { WITHOUT_SQL } from "../../../../src/core/view/without_sql.js";
 import type { StatusJson } from "../../../../src/json_output/schemas.js";
 import { servedCluster } from "../../cli/served_cluster.js";
-import { statusOf } from "../../cli/statuses.js";
+import { type NodeJson, statusOf } from "../../cli/statuses.js";
 
 async function waitForRestartOfFirstNode(file: string, before: StatusJson | null) {
   const read = await loadConfig({ file, env: {}, secrets: "skip" });
@@ -26,14 +27,25 @@ test("a sidecar that awaits adoption counts as restarted as soon as it responds"
   });
 });
 
-test("a restarted sidecar's pending restarts are awaited however late it checks them", async () => {
+/** Serves these rows of n1, one per poll and then the last. Each poll takes 6 s on the command's clock. */
+async function pollThrough(rows: readonly Partial<NodeJson>[]) {
   const { file, serve } = await servedCluster();
-  const pending = [{ name: "max_connections", from: "100", to: "150" }];
   let polls = 0;
   const now = performance.now.bind(performance);
   const clock = vi.spyOn(performance, "now").mockImplementation(() => now() + polls * 6_000);
   onTestFinished(() => clock.mockRestore());
-  const snapshot = () => JSON.stringify(statusOf({}, { n1: { pending_restart: ++polls < 4 ? null : pending } }));
-  await serve("n1", { snapshot });
-  expect((await waitForRestartOfFirstNode(file, null)).row?.pending_restart).toEqual(pending);
+  await serve("n1", { snapshot: () => JSON.stringify(statusOf({}, { n1: rows[polls++] ?? rows.at(-1) ?? {} })) });
+  const { row } = await waitForRestartOfFirstNode(file, null);
+  return { pending: row?.pending_restart, polls };
+}
+
+test("a restarted sidecar's pending restarts are awaited however late it checks them", async () => {
+  const pending = [{ name: "max_connections", from: "100", to: "150" }];
+  const unchecked = { pending_restart: null };
+  expect(await pollThrough([unchecked, unchecked, unchecked, { pending_restart: pending }])).toMatchObject({ pending });
+});
+
+test("they are not awaited on a node that accepts no SQL", async () => {
+  const blocked = { pending_restart: null, troubles: [WITHOUT_SQL.blocked] };
+  expect(await pollThrough([blocked])).toEqual({ pending: null, polls: 2 });
 });
