@@ -71,7 +71,11 @@ async function startBesideOlderLeader(cluster: TestCluster): Promise<void> {
   await lead(cluster, "n1");
   await cluster.untilStatus("the second backup", ({ backup }) => backup?.second?.last != null);
   await cluster.untilHealthy();
-  expect((await run(cluster, "status")).warnings).toEqual([expect.stringMatching(/backup\.second.* n3 /)]);
+  // The second warning is about the replication lease, which the older sidecar does not honor.
+  expect((await run(cluster, "status")).warnings).toEqual([
+    expect.stringMatching(/backup\.second.* n3 /),
+    expect.stringMatching(/ n3 /),
+  ]);
   expect(errorCode(await runJson(cluster, "restore", "--to", "latest", "--repo", "2"))).toBe("backup_not_configured");
   await lead(cluster, "n3");
   await cluster.queryValue("n3", "create table t as select 1 as n");
