@@ -1,5 +1,5 @@
 /** A primary without its sidecar is replaced when it must be, without a stale read or a lost commit. */
-import { cp, readdir, readFile, writeFile } from "node:fs/promises";
+import { cp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { expect, onTestFinished, type TestContext, test } from "vitest";
 import { sendSignal } from "../../../src/local_cluster/proc_files.js";
@@ -47,6 +47,8 @@ test("the checker finds stale reads in a build whose followers do not wait", asy
   onTestFinished(() => cluster.destroy());
   const [root, copy] = [dirname(dirname(quorateCommand())), join(cluster.home.dir, "mutant")];
   for (const name of ["bin", "dist", "package.json"]) await cp(join(root, name), join(copy, name), { recursive: true });
+  // With the cache, the sidecars would run the unchanged code.
+  await rm(join(copy, "dist", "compile_cache"), { recursive: true, force: true });
   let replaced = 0;
   for (const name of (await readdir(join(copy, "dist"))).filter((each) => each.endsWith(".js"))) {
     const parts = (await readFile(join(copy, "dist", name), "utf8")).split("receivedMs + holdMs(leaseMs)");
