@@ -71,7 +71,8 @@ export class Responder {
 
   private async respond(request: Request, address: AddressInfo | string | null): Promise<HttpResponse> {
     const { answer, unavailable, hasSidecar } = this.options;
-    const response = this.isAccepting ? answer(request) : null;
+    // A connection can be accepted before the next sidecar takes the port, and send its request afterwards.
+    const response = this.isAccepting || !hasSidecar() ? answer(request) : null;
     if (response !== null) return response;
     await pollUntil(deadlineAfter(STALL_MS), POLL_MS, () => !this.isAccepting || !hasSidecar());
     if (this.isAccepting || !hasSidecar() || address === null || typeof address === "string")
