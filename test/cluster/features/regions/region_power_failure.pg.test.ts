@@ -63,6 +63,8 @@ test("lost commits survive power failures before, while and after they are saved
   await cutPower(east);
   regions.startRegion("west");
   await regions.giveUpEast();
+  // The east's certificates no longer belong to members.
+  cluster.runCommandsOn("b1");
   await powerCycle(cluster.ids);
 
   const interrupted = command("lost", "--rows");
