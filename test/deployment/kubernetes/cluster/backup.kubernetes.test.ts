@@ -108,13 +108,15 @@ describe("backups to S3", firstSkip(NEEDS_KUBERNETES, skipUnless(minio !== null,
     expect(await sql(release, ROWS)).toBe("1,4");
   });
 
-  test("restore-from: a second release copies the first", async () => {
+  test("restore-from: a second release copies the first, and masks the copy", async () => {
     await archiveAll(release);
-    const staging = await open({ replicas: 2, restoreFrom: { ...s3.values, stanza: "pg" } }, "-staging");
+    const masking = { postgres: "update orders set n = n * 10" };
+    const staging = await open({ replicas: 2, restoreFrom: { ...s3.values, stanza: "pg" }, masking }, "-staging");
     await staging.apply(s3.secret);
     await installWithoutWaiting(staging);
     await restoreEmpty(staging);
-    expect(await sql(staging, ROWS)).toBe(await sql(release, ROWS));
+    const original = await sql(release, ROWS);
+    expect(await sql(staging, ROWS)).toBe(original.replaceAll(/\d+/g, "$&0"));
     await run(staging.command("helm", "uninstall", "pg"));
   });
 
