@@ -189,7 +189,8 @@ describe("packages", firstSkip(NEEDS_LINUX, TOOLS), () => {
         for (const release of [1, 2, 3]) {
           await output(manager.install(release));
           expect(await output(manager.verify)).toBe("");
-          expect(await output(`diff -r ${LIB}/package ${LIB}/current/`)).toBe("");
+          expect(await output(`diff -r -x compile_cache ${LIB}/package ${LIB}/current/`)).toBe("");
+          expect(await output(`ls ${LIB}/current/dist/compile_cache`)).not.toBe("");
           expect(await output(checksums)).toBe(files);
           expect(await mainPid()).toBe(pid);
         }
@@ -206,7 +207,10 @@ describe("packages", firstSkip(NEEDS_LINUX, TOOLS), () => {
       });
 
       test("after a restart, the next installation deletes the unused version", async () => {
-        await output(`systemctl restart ${unit}; ${manager.install(3)}`);
+        await output(`systemctl restart ${unit}`);
+        // The old failsafe process runs until the next one is ready.
+        await expect.poll(() => output("ps -ww -e -o args="), POLL).not.toContain(`${firstVersion}/`);
+        await output(manager.install(3));
         expect((await output(`ls -d ${LIB}/versions/*`)).split("\n")).not.toContain(firstVersion);
         const guarded = Array(3).fill({ commit_guard: true, pending_restart: [] });
         await expect.poll(async () => (await status()).nodes, POLL).toMatchObject(guarded);
