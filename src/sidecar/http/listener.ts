@@ -87,9 +87,11 @@ export class HttpListener {
   }
 
   private async respond(request: Request): Promise<HttpResponse> {
-    const response = this.heldResponse(request) ?? (await this.handleRequest?.(request));
+    const { handleRequest } = this;
+    const response = this.heldResponse(request) ?? (await handleRequest?.(request));
     if (response?.status === 200) this.remember(request.url);
     // A request that arrived just before the reload may have waited for the main loop, which has ended since.
+    else if (this.handleRequest !== null && this.handleRequest !== handleRequest) return this.respond(request);
     const isReloading = this.reloadingSinceMs !== null && this.nowMs() - this.reloadingSinceMs < RELOAD_MAX_MS;
     const isAlive = isReloading && request.url.split("?", 1)[0]?.includes("liveness") === true;
     if (response !== undefined && (response.status === 200 || !isAlive)) return response;

@@ -7,11 +7,15 @@ async function listen() {
   const clock = { nowMs: 0 };
   const listener = new HttpListener(() => clock.nowMs);
   onTestFinished(() => listener.close());
-  const serve = (status: number, at = port) =>
+  const serve = (status: number | (() => Promise<number>), at = port) =>
     listener.serve({
       host: "127.0.0.1",
       port: at,
-      handleRequest: async () => ({ status, type: "text/plain", body: "" }),
+      handleRequest: async () => ({
+        status: typeof status === "number" ? status : await status(),
+        type: "text/plain",
+        body: "",
+      }),
       log: { warn: (text) => expect.fail(text), info: () => undefined },
     });
   const get = (path: string, at = port) =>
@@ -34,6 +38,17 @@ test("during a reload only /liveness succeeds, until the reload has hung", async
   expect(await get("/liveness")).toBe(503);
   await serve(200);
   expect(await get("/primary")).toBe(200);
+});
+
+test.each(["/liveness", "/primary"])("the next sidecar answers %s if the request outlasts the reload", async (path) => {
+  const { listener, serve, get } = await listen();
+  await serve(async () => {
+    listener.beginReload();
+    await listener.release();
+    await serve(200);
+    return 503;
+  });
+  expect(await get(path)).toBe(200);
 });
 
 test("closes the port if the reload changes it, and at a shutdown", async () => {
