@@ -23,11 +23,11 @@ const DEADLINE_MS = 120_000;
  * Runs the same schedule under other seeds, because one new random draw in the model shifts every latency of a saved
  * run.
  */
-function variants(kept: SavedRun, count: number): SeedOutcome[] {
-  return Array.from({ length: count }, (_, i) => {
+function* variants(kept: SavedRun, count: number): Generator<SeedOutcome> {
+  for (let i = 0; i < count; i++) {
     const config = { ...kept.config, seed: kept.config.seed + i * 1_000_003 };
-    return runJudged(model, kept.seed, { config, schedule: kept.schedule, tracing: true });
-  });
+    yield runJudged(model, kept.seed, { config, schedule: kept.schedule, tracing: true });
+  }
 }
 
 describe("runs that once violated an invariant", () => {
@@ -117,8 +117,10 @@ describe.runIf(open.length > 0)("runs of known unfixed bugs still fail (move the
     test(
       `${name}: ${kept.note}`,
       () => {
-        const broken = variants(kept, 100).filter((o) => o.violation?.invariant === kept.invariant);
-        expect(broken.length).toBeGreaterThan(0);
+        const violated = new Set<string | undefined>();
+        for (const { violation } of variants(kept, 100))
+          if (violated.add(violation?.invariant).has(kept.invariant)) break;
+        expect(violated).toContain(kept.invariant);
       },
       DEADLINE_MS,
     );
