@@ -7,6 +7,7 @@
  * as soon as this node learns of it. In case of doubt, the sidecar fences the running server and starts it safely.
  */
 
+import { assert } from "../assert.js";
 import { onObserved } from "../leader/leader.js";
 import type { RunningPostgres, RunningPrimary, RunningStandby } from "../messages/postgres.js";
 import { enforcementFor, implies } from "../quorum/enforcement.js";
@@ -21,7 +22,7 @@ import { initialLeaderState } from "../term/leadership.js";
 import { inheritHonored } from "../term/replication_lease.js";
 import { onRunningStandby } from "../term/wal_receipt.js";
 import { standingOf } from "../view/standing.js";
-import { switchPoint } from "../wal/history.js";
+import { historyOfTimeline, switchPoint } from "../wal/history.js";
 import type { Lsn } from "../wal/lsn.js";
 import type { Term } from "../wal/position.js";
 import { TERM_NONE } from "../wal/position.js";
@@ -74,7 +75,8 @@ function findReattachBlocker(ctx: StepContext, server: RunningPostgres): Reattac
       `the system identifier is ${server.systemIdentifier}, expected ${systemIdentifier}`,
     );
   const serverTerm = server.as.kind === "standby" ? server.as.term : server.history.timeline;
-  if (serverTerm !== promise.term || server.history.timeline !== serverTerm)
+  // A standby of a former leader can have received a later timeline through that node.
+  if (serverTerm !== promise.term || historyOfTimeline(server.history, serverTerm) === undefined)
     return reattachBlocker(
       "other_term",
       `the server runs in term ${serverTerm} on timeline ${server.history.timeline}, but this node has promised term ` +
@@ -221,8 +223,9 @@ function resumeAsFollower(
       "leader_unknown",
       `the server appears to follow ${leader ?? upstream}, which is not in any ruleset in effect`,
     );
-  const { history, systemIdentifier } = server;
-  const ready = { history, systemIdentifier };
+  const history = historyOfTimeline(server.history, term);
+  assert(history !== undefined, "the history of a reattached standby must contain its term");
+  const ready = { history, systemIdentifier: server.systemIdentifier };
   ctx.set({ following: { term, attempt, leader, ready, beginsAt: null, sinceMs: ctx.nowMs, calledMs: ctx.nowMs } });
   recordRunningServer(ctx, server);
   const { nowMs } = ctx;

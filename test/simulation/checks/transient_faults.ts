@@ -164,6 +164,8 @@ function pauseHosts(machines: readonly Machine[], forUs: number, rng: Rng): void
 class Workload {
   private readonly world: World;
   private readonly serving: readonly Machine[];
+  /** A node that left the cluster in an earlier term can still be streaming, but the leader may disconnect it. */
+  private readonly followers: readonly Machine[];
   private readonly before: ReadonlyMap<Machine, ReturnType<typeof countersOf>>;
   private write = -1;
 
@@ -175,6 +177,8 @@ class Workload {
     this.serving = this.world.machines.filter(
       (m) => m === leader || (m.postgres.replication.streams && m.postgres.clientAccess === "open" && !m.witness),
     );
+    const { term } = countersOf(leader);
+    this.followers = this.serving.filter((m) => m !== leader && m.postgres.replication.followed()?.term === term);
     this.before = new Map(this.serving.map((machine) => [machine, countersOf(machine)]));
   }
 
@@ -206,7 +210,7 @@ class Workload {
   awaitStandbys(): void {
     // PostgreSQL starts no walreceiver before it has replayed its WAL.
     const isBack = ({ postgres }: Machine) => postgres.replication.streams || !postgres.replayedAll;
-    this.waitFor("a standby does not stream", () => this.serving.every((m) => m === this.leader || isBack(m)));
+    this.waitFor("a standby does not stream", () => this.followers.every(isBack));
   }
 
   private waitFor(otherwise: string, isDone: () => boolean): void {

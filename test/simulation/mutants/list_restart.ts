@@ -29,8 +29,8 @@ export const RESTART_MUTANTS: readonly Mutant[] = [
   {
     name: "reattaches-below-promise",
     file: "src/core/sidecar_restart/reattach.ts",
-    find: "if (serverTerm !== promise.term || server.history.timeline !== serverTerm)",
-    replace: "if (serverTerm > promise.term)",
+    find: "if (serverTerm !== promise.term ||",
+    replace: "if (serverTerm > promise.term ||",
     why: "A sidecar reattaches to PostgreSQL only in the term that the node has promised (docs/development/leases.md#sidecar-restarts)",
     script: "restarted_sidecar_in_doubt.txt",
   },
