@@ -8,6 +8,8 @@
 import { lookUp } from "../lookup.js";
 import type { FailsafePlan, FailsafeProof } from "../messages/failsafe.js";
 import type { RestartRecord } from "../messages/postgres_facts.js";
+import type { RulesetRecord } from "../ruleset/ruleset.js";
+import type { Leading } from "../state/leading.js";
 import type { State } from "../state/state.js";
 import { mustFenceWithinMs, suspendLimitOf, watchdogTimeoutMs } from "../term/lease_deadlines.js";
 import { honoringMembers } from "../term/replication_lease.js";
@@ -33,14 +35,22 @@ function recordOfTerm(state: State, untilMs: number): RestartRecord | null {
 function withPrimary(state: State, record: RestartRecord | null): RestartRecord | null {
   const { leading, postgres } = state.volatile;
   if (record === null || leading === null || !maySuspend(state) || leading.change !== null) return record;
-  // The rulesets in memory omit a voided change, whose number the next sidecar would then use again.
-  if (leading.subterm > leading.number.subterm) return record;
   const { syncStandbyNames, invited, quorumLsn } = leading;
   if (postgres.op !== null && postgres.op.what !== "set_followers") return record;
   if (postgres.clientAccess !== "open" || syncStandbyNames === "") return record;
-  const primary = { rulesets: postgres.rulesets, syncStandbyNames, invited, quorumLsn };
+  const primary = { rulesets: rulesetsToRecord(state, leading), syncStandbyNames, invited, quorumLsn };
   const replicationLease = honoringMembers(state, leading);
   return { ...record, primary: replicationLease == null ? primary : { ...primary, replicationLease } };
+}
+
+/**
+ * The rulesets in memory omit a change that was rolled back. A void record keeps the next sidecar, of any version, from
+ * using its number again.
+ */
+function rulesetsToRecord(state: State, { term, subterm, number }: Leading): readonly RulesetRecord[] {
+  const { rulesets } = state.volatile.postgres;
+  if (subterm === number.subterm) return rulesets;
+  return [...rulesets, { number: { term, subterm }, state: "void", ruleset: null, writtenBy: state.config.self }];
 }
 
 /**

@@ -352,7 +352,6 @@ function sameTerm(a: WatchdogUpdate["left"], b: WatchdogUpdate["left"]): boolean
 
 /** An older quorum LSN is still a lower bound. */
 function samePrimary(a: RecordedPrimary | undefined, b: RecordedPrimary | undefined): boolean {
-  if (a?.rulesets !== b?.rulesets || a?.syncStandbyNames !== b?.syncStandbyNames || a?.invited !== b?.invited)
-    return false;
-  return isDeepStrictEqual(a?.replicationLease, b?.replicationLease);
+  if (a?.syncStandbyNames !== b?.syncStandbyNames || a?.invited !== b?.invited) return false;
+  return isDeepStrictEqual(a?.rulesets, b?.rulesets) && isDeepStrictEqual(a?.replicationLease, b?.replicationLease);
 }

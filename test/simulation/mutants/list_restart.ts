@@ -11,6 +11,14 @@ export const RESTART_MUTANTS: readonly Mutant[] = [
     script: "adopted_after_a_change.txt",
   },
   {
+    name: "restart-record-omits-voided-number",
+    file: "src/core/sidecar_restart/restart_record.ts",
+    find: "if (subterm === number.subterm) return rulesets;",
+    replace: "if (subterm >= number.subterm) return rulesets;",
+    why: "The next sidecar does not reuse the number of a change that was rolled back (docs/development/leases.md#sidecar-restarts)",
+    script: "sidecar_dies_after_a_voided_change.txt",
+  },
+  {
     name: "reattaches-with-external-setting",
     file: "src/core/sidecar_restart/reattach.ts",
     find: "if (fault !== null) return fault;",
