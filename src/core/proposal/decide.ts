@@ -12,7 +12,7 @@
 import type { BlockedCode } from "../messages/status_codes.js";
 import { compareDamage } from "../messages/takeover.js";
 import { enforcementFor } from "../quorum/enforcement.js";
-import { meetsCandidacy, missingFor, revokes } from "../quorum/sufficiency.js";
+import { meetsCandidacy, missingFor, revokes, sufficesForAny } from "../quorum/sufficiency.js";
 import { type EffectiveRulesets, effectiveRulesetsOf } from "../ruleset/effective_rulesets.js";
 import { preferredHomeNodes, withDesiredHome } from "../ruleset/home.js";
 import {
@@ -232,7 +232,8 @@ function explainBlocked(
   const wiped = [...recruited, ...unknownNodes]
     .filter((a) => memberOf(rules.newest, a.id) !== undefined && !known.has(a.id))
     .map((a) => a.id);
-  if (wiped.length > 0) {
+  // If the others suffice, the obstacle is a catch-up, and that code is what starts the recovery of stranded WAL.
+  if (wiped.length > 0 && !sufficesForAny(rules.all, known)) {
     return blocked(
       "wiped_node",
       `cannot count ${wiped.join(", ")} toward the quorum: a wiped node has lost its WAL and promises, even if ` +

@@ -75,9 +75,9 @@ function mustElectLeaderWith(
     const notNewer = voters.filter(
       (m) => !isNewer(positionOf(walOf(m) ?? (isRewinding(m) ? m.postgres.rewind.overwritten : null)), own),
     );
-    // An election never uses an observer's WAL.
+    // An election never uses the WAL of an observer, which a wiped member is too.
     const isMember = rulesetsInEffect(rulesetsOf(walOf(source))).some(({ members }) =>
-      members.some(({ id }) => id === source.id),
+      members.some(({ id, incarnation }) => id === source.id && incarnation === incarnationOf(source)),
     );
     const candidates = notNewer.filter((m) => m === source || (isMember && canFetch(m, source, walOf)));
     if (needsConfirmation(rulesetsInEffect(rulesetsOf(walOf(source))), notNewer)) return false;

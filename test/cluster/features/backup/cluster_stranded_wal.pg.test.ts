@@ -94,6 +94,19 @@ describe("two data nodes, a witness and a backup", await needsRepository("direct
     expect(await cluster.queryValue(leader, "select count(*) from t")).toBe("1");
   });
 
+  test("the destroyed primary may return empty before the other node has recovered", async (context) => {
+    const { cluster, leader } = await start(context);
+    const lost = await diverge(cluster);
+    await cluster.killNode(lost);
+    await rm(cluster.node(lost).dataDir, { recursive: true });
+    cluster.start(lost);
+    await waitFor("the empty node", HEAL_MS, async () => cluster.logEvents(lost, "saw_cluster").length > 0);
+    cluster.start(leader);
+    expect(await cluster.untilLeader([lost])).toBe(leader);
+    expect(await cluster.queryValue(leader, "select count(*) from t")).toBe("1");
+    await cluster.untilHealthy();
+  });
+
   test("the witness retains WAL while the archiver hangs", async (context) => {
     const { cluster, leader } = await start(context);
     const pid = await cluster.queryValue(leader, "select pid from pg_stat_activity where backend_type = 'archiver'");

@@ -142,6 +142,20 @@ describe("a wiped node", () => {
     });
   });
 
+  it("does not hide stranded WAL if the other members are a quorum", () => {
+    const members = ruleset.members.map((m) => (m.id === "n2" ? { ...m, eligible: false, witness: true as const } : m));
+    const withWitness = rulesets.map((record) => ({ ...record, ruleset: { ...ruleset, members } }));
+    const replies = [
+      withData("n0", { rulesets: withWitness }),
+      empty("n1", { incarnation: "n1-b", unknownNode: true }),
+      withData("n2", { rulesets: withWitness, position: { timeline: 2n, lsn: 9n }, walFrom: 6n }),
+    ];
+    expect(decide(replies, INITIAL, byName)).toMatchObject({
+      ok: false,
+      blocked: { code: "needs_catch_up", missing: ["n2"] },
+    });
+  });
+
   it("is not a candidate even if it has the highest position", () => {
     const newest = withData("n1", { incarnation: "n1-b", position: { timeline: 2n, lsn: 9n } });
     const decision = decide([withData("n0"), withData("n2"), newest], INITIAL, byName);
