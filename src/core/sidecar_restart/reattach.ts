@@ -37,24 +37,25 @@ export function onRunningServer(ctx: StepContext, server: RunningPostgres): void
     findReattachBlocker(ctx, server) ??
     (as.kind === "primary" ? resumeAsLeader(ctx, server, as) : resumeAsFollower(ctx, server, as));
   if (as.kind === "standby") onRunningStandby(ctx);
-  const data = { term: Number(server.history.timeline), postmaster: postmasterPid, as: as.kind };
+  const term = termOf(server);
+  const data = { term: Number(term), postmaster: postmasterPid, as: as.kind };
   if (blocker !== null) {
     const text = `could not reattach to the running PostgreSQL server, so it is fenced and restarted: ${blocker.reason}`;
     return ctx.logEvent("warn", "not_adopted", text, { ...data, ...blocker });
   }
   const role = as.kind === "primary" ? "the leader of" : "a follower in";
-  ctx.logEvent(
-    "info",
-    "adopted",
-    `reattached to the running PostgreSQL server as ${role} term ${server.history.timeline}`,
-    data,
-  );
+  ctx.logEvent("info", "adopted", `reattached to the running PostgreSQL server as ${role} term ${term}`, data);
   ctx.background({ kind: "reattach", followers: ctx.volatile.leading?.serving ?? [] });
   if (as.kind !== "primary") return;
   const { flushLsn } = server;
   const { syncStandbyNames, senders } = as;
   const unknown = { replayLsn: null, streaming: false, receiverBusy: false, rulesets: null };
   onObserved(ctx, { ...unknown, flushLsn, postmasterPid, syncStandbyNames, senders }, senders.length === 0);
+}
+
+/** A standby's timeline can be later than its term, if it has received WAL through a former leader. */
+function termOf({ as, history }: RunningPostgres): Term {
+  return as.kind === "standby" ? as.term : history.timeline;
 }
 
 /** The checks that apply to both leaders and followers. Returns the reason not to reattach, or null. */
@@ -74,8 +75,7 @@ function findReattachBlocker(ctx: StepContext, server: RunningPostgres): Reattac
       "foreign_system",
       `the system identifier is ${server.systemIdentifier}, expected ${systemIdentifier}`,
     );
-  const serverTerm = server.as.kind === "standby" ? server.as.term : server.history.timeline;
-  // A standby of a former leader can have received a later timeline through that node.
+  const serverTerm = termOf(server);
   if (serverTerm !== promise.term || historyOfTimeline(server.history, serverTerm) === undefined)
     return reattachBlocker(
       "other_term",
