@@ -132,14 +132,19 @@ export async function hasLostCopySlot({ from, to }: { readonly from: Client; rea
  */
 export async function dropCopySlots(
   sessions: { readonly from: Client; readonly to: Client },
-  { name }: MigratedDatabase,
+  database: MigratedDatabase,
 ) {
+  // A worker that started while its table was being dropped holds the origin until it fails.
+  await sessions.to.query(
+    "select pg_terminate_backend(pid, 10000) from pg_catalog.pg_stat_subscription where subname = $1 and relid is not null",
+    [slotOf(database)],
+  );
   const system = await firstValue(sessions.to, "select system_identifier from pg_catalog.pg_control_system()");
   const dropped = await rowsOf(
     sessions.from,
     `select regexp_replace(slot_name, '_sync(_[0-9]+)_.*', E'\\\\1') as origin, pg_drop_replication_slot(slot_name)
        from pg_catalog.pg_replication_slots where database = $1 and not active and slot_name ~ $2`,
-    [name, copySlots(system ?? "")],
+    [database.name, copySlots(system ?? "")],
   );
   await sessions.to.query(
     "select pg_replication_origin_drop(roname) from pg_catalog.pg_replication_origin where roname = any($1)",
