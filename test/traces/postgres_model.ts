@@ -279,7 +279,7 @@ export class PostgresModel {
       flushLsn: left?.primary?.quorumLsn ?? position.lsn,
       postmasterPid: this.starts,
       clientAccess,
-      rulesets,
+      rulesets: left?.primary?.rulesets ?? rulesets,
     };
     return { ...common, systemIdentifier: system ?? "?", as };
   }
