@@ -295,12 +295,13 @@ export function listByDataDir(dataDir: string): DataDirProcess[] {
   // By group: a child sees only the processes that have its own.
   const visibleToOwner = new Map<number, ReadonlySet<number> | null>();
   return pids().flatMap((pid) => {
-    const cwdLink = join(PROC, String(pid), "cwd");
     // Most processes belong to root. Letting `stat` throw for each would take several times as long as this check.
-    if (!existsSync(cwdLink) && maybeOwnerOf(pid, uid) === null) return [];
+    if (!existsSync(join(PROC, String(pid), "exe")) && maybeOwnerOf(pid, uid) === null) return [];
     try {
-      const cwd = statSync(cwdLink, { bigint: true });
-      if (cwd.ino !== directory.ino || cwd.dev !== directory.dev || !isPostgres(pid)) return [];
+      // This comes first, because another process may work in a directory that does not respond, as on NFS.
+      if (!isPostgres(pid)) return [];
+      const cwd = statSync(join(PROC, String(pid), "cwd"), { bigint: true });
+      if (cwd.ino !== directory.ino || cwd.dev !== directory.dev) return [];
     } catch (error) {
       // Ignore a process that has exited, is a zombie, is not PostgreSQL, or does not run as the directory's owner,
       // which PostgreSQL requires.

@@ -87,7 +87,7 @@ export interface RestoreRequest extends Transfer {
   /** Must be empty or missing. After a failure the caller removes it, and the tablespace directories. */
   readonly directory: string;
   /** Returns an empty or missing directory for a tablespace. Its original location may be in use. */
-  readonly tablespaceDirectory: (tablespace: Tablespace) => string;
+  readonly tablespaceDirectory: (tablespace: Tablespace) => string | Promise<string>;
 }
 
 export interface ReadOnlyRepository {

@@ -88,7 +88,7 @@ async function restore(source: BackupSource, layout: CloneLayout, context: Repos
     repository.restore({
       label: backup.label,
       directory: cloneDir,
-      tablespaceDirectory: (tablespace) => stage(planTablespace(layout, tablespace)),
+      tablespaceDirectory: async (tablespace) => stage(await planTablespace(layout, tablespace)),
       signal,
       onProgress: (fraction) => {
         advanced();

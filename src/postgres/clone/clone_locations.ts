@@ -46,12 +46,13 @@ export interface CloneLocation {
 /**
  * Creates the clone's links and the directories that it writes to. Each link is created before its directory, because
  * cleanup finds the directories through the links.
+ * @param busy the result of `tablespacesOfOtherServers`.
  */
 export function createCloneLocations(
   layout: CloneLayout,
   tablespaces: readonly SourceTablespace[],
+  busy: ReadonlySet<string>,
 ): readonly CloneLocation[] {
-  const busy = tablespacesOfOtherServers(layout.replaces);
   const wal = planWal(layout);
   const candidates = tablespaces.map((tablespace) => chooseLocation(layout, tablespace, busy));
   // Report all problems at once, since the next attempt may be minutes away.
@@ -73,8 +74,8 @@ export function planWal(layout: CloneLayout): CloneLocation | null {
 }
 
 /** For a backup tool, which creates the link itself. */
-export function planTablespace(layout: CloneLayout, tablespace: SourceTablespace): CloneLocation {
-  const location = chooseLocation(layout, tablespace, tablespacesOfOtherServers(layout.replaces));
+export async function planTablespace(layout: CloneLayout, tablespace: SourceTablespace): Promise<CloneLocation> {
+  const location = chooseLocation(layout, tablespace, await tablespacesOfOtherServers(layout.replaces));
   if ("refused" in location) throw new CloneRefused(location.refused);
   return location;
 }

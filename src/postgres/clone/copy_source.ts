@@ -6,6 +6,7 @@ import { checkDiskSpace } from "../../platform/disk_space.js";
 import { errorMessage, hasCode } from "../../platform/errors.js";
 import { watchProgress } from "../../platform/progress.js";
 import { WAL_LINK } from "../data_directory/external_dirs.js";
+import { tablespacesOfOtherServers } from "../data_directory/other_postgres.js";
 import { type BackupRange, formatBackupRange } from "../data_replacement/clone_marker.js";
 import { replicationClient } from "../replication/connection.js";
 import { backupOptions } from "../server/timeouts.js";
@@ -106,6 +107,8 @@ async function copy(
   };
   const reportBytes = (receivedBytes: number, totalBytes: number | null) =>
     report({ kind: "progress", progress: { receivedBytes, totalBytes, phase: "copying" } });
+  // Only a source with tablespaces needs the result, but it must be ready when the data begins to arrive.
+  const [busy] = await Promise.allSettled([tablespacesOfOtherServers(start.places.replaces)]);
   requireLiveServer(client);
   const sender = new SenderWatch(
     start.stallMs,
@@ -115,7 +118,7 @@ async function copy(
   const backup = new BackupQuery({
     command: start.command,
     dir: start.places.cloneDir,
-    onTablespaces: (sourceTablespaces) => prepareLocations(start, sourceTablespaces),
+    onTablespaces: (sourceTablespaces) => prepareLocations(start, sourceTablespaces, busy),
     onBytes: (receivedBytes, totalBytes) => {
       sender.hasData = true;
       reportBytes(receivedBytes, totalBytes);
@@ -168,6 +171,7 @@ async function checkVersion(client: Client, major: number): Promise<void> {
 function prepareLocations(
   start: StartBackup,
   sourceTablespaces: readonly BackupTablespace[],
+  busy: PromiseSettledResult<ReadonlySet<string>>,
 ): readonly CloneLocation[] {
   const { places: layout, keepFreeBytes, command, commandForLongPaths } = start;
   if (command !== commandForLongPaths && sourceTablespaces.some(({ path }) => Buffer.byteLength(path) > LINK_BYTES_MAX))
@@ -175,7 +179,8 @@ function prepareLocations(
       code: LONG_PATHS,
     });
   const tablespaces = sourceTablespaces.flatMap(({ oid, path }) => (oid === null ? [] : [{ oid, path }]));
-  const locations = createCloneLocations(layout, tablespaces);
+  if (busy.status === "rejected" && tablespaces.length > 0) throw busy.reason;
+  const locations = createCloneLocations(layout, tablespaces, busy.status === "fulfilled" ? busy.value : new Set());
   const bytesOf = (link: string) =>
     sourceTablespaces.find(({ oid }) => oid !== null && link.endsWith(`/${oid}`))?.bytes ?? 0;
   const base = sourceTablespaces.find(({ oid }) => oid === null)?.bytes ?? 0;

@@ -1,52 +1,29 @@
-import { readdirSync, readFileSync, readlinkSync, type Stats, statSync } from "node:fs";
+/**
+ * Finds the directories of the other servers on this host. Their disks may hang, and even reading a directory can then block,
+ * because it updates the access time. So no access to them is synchronous.
+ */
+import { type Stats, statSync } from "node:fs";
+import { readdir, readlink, stat } from "node:fs/promises";
 import { dirname, isAbsolute, join } from "node:path";
 import { CodedError, hasCode } from "../../platform/errors.js";
+import { Mutex } from "../../platform/mutex.js";
+import { withTimeout } from "../../platform/polling.js";
+import { listNamed } from "../../platform/process/proc_table.js";
 
 const PROC = "/proc";
 /** The kernel's limit on symbolic links in one path. */
 const LINKS_MAX = 40;
+const SCAN_TIMEOUT_MS = 30_000;
+
+/** One scan runs at a time, because a blocked one occupies a thread that the state file also needs. */
+const scans = new Mutex();
 
 /** Identifies a directory regardless of the path used to reach it. */
 export function directoryKey({ dev, ino }: Pick<Stats, "dev" | "ino">): string {
   return `${dev}:${ino}`;
 }
 
-/**
- * Returns the tablespace directories of all servers running on this host, except that of `dataDir`. Processes that this
- * user cannot inspect are skipped, since their tablespaces are inaccessible to it as well.
- * @param otherLinks further links of their data directories to include, such as `pg_wal`.
- */
-export function tablespacesOfOtherServers(
-  dataDir: string | null,
-  ...otherLinks: readonly string[]
-): ReadonlySet<string> {
-  const ownKey = dataDir === null ? null : directoryKeyAt(dataDir);
-  const dataDirKeys = new Set<string>();
-  const tablespaces = new Set<string>();
-  for (const pid of listDirectory(PROC)) {
-    if (!/^\d+$/.test(pid) || !isPostgres(pid)) continue;
-    const cwd = join(PROC, pid, "cwd");
-    const key = directoryKeyAt(cwd);
-    if (key === null || key === ownKey || dataDirKeys.has(key)) continue;
-    dataDirKeys.add(key);
-    for (const link of [...listDirectory(join(cwd, "pg_tblspc")).map((oid) => join("pg_tblspc", oid)), ...otherLinks]) {
-      const tablespace = keyOfLink(join(PROC, pid, "root"), join(cwd, link));
-      if (tablespace !== null) tablespaces.add(tablespace);
-    }
-  }
-  return tablespaces;
-}
-
-function isPostgres(pid: string): boolean {
-  try {
-    // `comm` is the name of the link through which the process was started. `exe` is not readable by other users.
-    return /^(postgres|postmaster)$/.test(readFileSync(join(PROC, pid, "comm"), "latin1").trim());
-  } catch {
-    return false;
-  }
-}
-
-/** Returns null if the directory does not exist or is inaccessible. */
+/** For this node's own directories. Returns null if the directory does not exist or is inaccessible. */
 export function directoryKeyAt(path: string): string | null {
   try {
     return directoryKey(statSync(path));
@@ -56,13 +33,57 @@ export function directoryKeyAt(path: string): string | null {
 }
 
 /**
+ * Returns the tablespace directories of all servers running on this host, except that of `dataDir`. Processes that this
+ * user cannot inspect are skipped, since their tablespaces are inaccessible to it as well.
+ * @param otherLinks further links of their data directories to include, such as `pg_wal`.
+ * @throws if a disk does not respond.
+ */
+export function tablespacesOfOtherServers(
+  dataDir: string | null,
+  ...otherLinks: readonly string[]
+): Promise<ReadonlySet<string>> {
+  let hasExpired = false;
+  const result = scans.run(async () => (hasExpired ? new Set<string>() : scan(dataDir, otherLinks)));
+  return withTimeout(result, SCAN_TIMEOUT_MS, () => {
+    hasExpired = true;
+    throw new CodedError(
+      "other_server_hangs",
+      "could not list the tablespaces of the other PostgreSQL servers on this host: a disk does not respond",
+      { hint: "repair the disk, or stop the server that uses it" },
+    );
+  });
+}
+
+async function scan(dataDir: string | null, otherLinks: readonly string[]): Promise<ReadonlySet<string>> {
+  const dataDirKeys = new Set([dataDir === null ? null : await keyOfPath(dataDir)]);
+  const tablespaces = new Set<string>();
+  // The name is that of the link through which the process was started. `exe` is not readable by other users.
+  for (const pid of listNamed(["postgres", "postmaster"])) {
+    const cwd = join(PROC, `${pid}`, "cwd");
+    const key = await keyOfPath(cwd);
+    if (key === null || dataDirKeys.has(key)) continue;
+    dataDirKeys.add(key);
+    const oids = await readdir(join(cwd, "pg_tblspc")).catch(() => []);
+    for (const link of [...oids.map((oid) => join("pg_tblspc", oid)), ...otherLinks]) {
+      const tablespace = await keyOfLink(join(PROC, `${pid}`, "root"), join(cwd, link));
+      if (tablespace !== null) tablespaces.add(tablespace);
+    }
+  }
+  return tablespaces;
+}
+
+function keyOfPath(path: string): Promise<string | null> {
+  return stat(path).then(directoryKey, () => null);
+}
+
+/**
  * Resolves a link as another process would. If that process is in a container, the same path may be on another disk,
  * and resolving it here would wrongly find this node's own directory.
  */
-function keyOfLink(root: string, link: string): string | null {
+async function keyOfLink(root: string, link: string): Promise<string | null> {
   try {
-    const target = readlinkSync(link);
-    return isAbsolute(target) ? directoryKeyAt(root + resolveInRoot(root, target)) : directoryKeyAt(link);
+    const target = await readlink(link);
+    return await keyOfPath(isAbsolute(target) ? root + (await resolveInRoot(root, target)) : link);
   } catch {
     return null;
   }
@@ -72,7 +93,7 @@ function keyOfLink(root: string, link: string): string | null {
  * Resolves an absolute path under another root. The kernel would resolve intermediate links against this process's
  * root.
  */
-export function resolveInRoot(root: string, path: string, linksLeft = LINKS_MAX): string {
+export async function resolveInRoot(root: string, path: string, linksLeft = LINKS_MAX): Promise<string> {
   const names = path.split("/");
   let resolved = "";
   for (const [index, name] of names.entries()) {
@@ -81,7 +102,7 @@ export function resolveInRoot(root: string, path: string, linksLeft = LINKS_MAX)
       resolved = resolved === "" ? "" : dirname(resolved).replace(/\/$/, "");
       continue;
     }
-    const target = targetOf(`${root}${resolved}/${name}`);
+    const target = await targetOf(`${root}${resolved}/${name}`);
     if (target === null) {
       resolved = `${resolved}/${name}`;
       continue;
@@ -94,19 +115,11 @@ export function resolveInRoot(root: string, path: string, linksLeft = LINKS_MAX)
 }
 
 /** Returns null if the path is not a symbolic link. */
-function targetOf(path: string): string | null {
+async function targetOf(path: string): Promise<string | null> {
   try {
-    return readlinkSync(path);
+    return await readlink(path);
   } catch (error) {
     if (hasCode(error, "EINVAL")) return null;
     throw error;
-  }
-}
-
-function listDirectory(directory: string): string[] {
-  try {
-    return readdirSync(directory);
-  } catch {
-    return [];
   }
 }

@@ -51,8 +51,10 @@ export async function diskProblems(dataDir: string): Promise<Problem[]> {
       next: "stop the sidecar and PostgreSQL, and replace the link with the directory itself",
     });
   }
-  const usedByOthers = tablespacesOfOtherServers(dataDir);
-  for (const part of await listExternalDirs(dataDir)) {
+  const parts = await listExternalDirs(dataDir);
+  if (parts.length === 0) return problems;
+  const usedByOthers = await tablespacesOfOtherServers(dataDir);
+  for (const part of parts) {
     const problem = await externalDirProblem(part, usedByOthers);
     if (problem !== null) problems.push(problem);
   }

@@ -115,7 +115,7 @@ async function chooseLocation({ dir, nodeDataDir }: PrivateServerOptions, oid: s
 async function removeStrayVersionDir(options: PrivateServerOptions, location: string, sinceMs: number): Promise<void> {
   const key = directoryKeyAt(location);
   const own = options.nodeDataDir === undefined ? [] : await listExternalDirs(options.nodeDataDir);
-  if (key === null || tablespacesOfOtherServers(null).has(key)) return;
+  if (key === null || (await tablespacesOfOtherServers(null)).has(key)) return;
   if ([...own, ...(await listExternalDirs(options.dir))].some(({ path }) => directoryKeyAt(path) === key)) return;
   const names = await readdir(location).catch((error: unknown) => {
     if (hasCode(error, "EACCES")) return [];

@@ -1,4 +1,4 @@
-/** The disk of the data hangs, while that of the WAL works. That can also stall the sidecars of other clusters. */
+/** The disk of the data hangs, while that of the WAL works. */
 import { existsSync } from "node:fs";
 import { mkdtemp, realpath, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";

@@ -12,6 +12,7 @@ import {
   type RepositoryContents,
   RepositoryError,
   type RestoreRequest,
+  type Tablespace,
   type ToolHost,
 } from "../repository.js";
 import { commandText } from "../restore_command.js";
@@ -109,7 +110,9 @@ export class BackrestReader implements ReadOnlyRepository {
     const info = isListed ? await this.cli.info(signal, [`--set=${label}`]) : null;
     if (info === null)
       throw new RepositoryError("backup_not_found", `backup ${label} is not in ${describeRepository(this.config)}.`);
-    const tablespaces = info.tablespaces.map((each) => ({ oid: each.oid, path: request.tablespaceDirectory(each) }));
+    const tablespaces: Tablespace[] = [];
+    for (const each of info.tablespaces)
+      tablespaces.push({ oid: each.oid, path: await request.tablespaceDirectory(each) });
     for (const path of [directory, ...tablespaces.map(({ path }) => path)]) await makeEmptyDirectory(path, user);
     // Recent versions allow one restore per lock directory. A restore also empties the archiver's spool directory.
     const locks = join(this.host.directory, `lock.${randomBytes(6).toString("hex")}`);

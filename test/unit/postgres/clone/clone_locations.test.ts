@@ -25,7 +25,7 @@ async function chosenLocation(sourcePath: string, localPath?: string): Promise<s
   const cloneDir = `${dataDir}.clone`;
   const parts = localPath === undefined ? [] : [{ link: "pg_tblspc/7", path: localPath }];
   const options = { cloneDir, tablespacesDir: newTablespacesDir(cloneDir), replaces: dataDir, parts };
-  createCloneLocations(options, [{ oid: "7", path: sourcePath }]);
+  createCloneLocations(options, [{ oid: "7", path: sourcePath }], new Set());
   return readlink(join(cloneDir, "pg_tblspc/7"));
 }
 
@@ -78,6 +78,7 @@ describe("location of a cloned tablespace", () => {
       createCloneLocations(
         options,
         paths.map((path, index) => ({ oid: String(index), path })),
+        new Set(),
       );
     const refused = await Promise.resolve().then(prepare).catch(String);
     const commands = [...String(refused).matchAll(/`sudo (mv [^`]+)`/g)].map(([, command = ""]) => command);

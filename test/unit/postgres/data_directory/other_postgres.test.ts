@@ -17,9 +17,9 @@ it("resolves a path within another root, following absolute and relative symlink
   await symlink("../disks/a", join(root, "mnt/relative"));
   await symlink("/mnt/circle", join(root, "mnt/circle"));
   for (const path of ["/disks/a/ts", "/mnt/absolute/a/ts", "/mnt/relative/ts", "/mnt/relative/../../disks/./a/ts/"])
-    expect(resolveInRoot(root, path), path).toBe("/disks/a/ts");
-  expect(() => resolveInRoot(root, "/mnt/missing")).toThrow(/ENOENT/);
-  expect(() => resolveInRoot(root, "/mnt/circle")).toThrow(expect.objectContaining({ code: "too_many_links" }));
+    expect(await resolveInRoot(root, path), path).toBe("/disks/a/ts");
+  await expect(resolveInRoot(root, "/mnt/missing")).rejects.toMatchObject({ code: "ENOENT" });
+  await expect(resolveInRoot(root, "/mnt/circle")).rejects.toMatchObject({ code: "too_many_links" });
 });
 
 // The systemd units of some distributions start it as `postmaster`.
@@ -31,6 +31,6 @@ it.each(["postgres", "postmaster"])("finds the tablespaces of another server tha
   await symlink("/bin/sleep", join(root, name));
   const child = spawn(join(root, name), ["60"], { cwd: join(root, "pgdata"), stdio: "ignore" });
   onTestFinished(() => void child.kill("SIGKILL"));
-  await expect.poll(() => tablespacesOfOtherServers(null).has(directoryKeyAt(disk) ?? "")).toBe(true);
-  expect(tablespacesOfOtherServers(join(root, "pgdata")).has(directoryKeyAt(disk) ?? "")).toBe(false);
+  await expect.poll(async () => (await tablespacesOfOtherServers(null)).has(directoryKeyAt(disk) ?? "")).toBe(true);
+  expect((await tablespacesOfOtherServers(join(root, "pgdata"))).has(directoryKeyAt(disk) ?? "")).toBe(false);
 });

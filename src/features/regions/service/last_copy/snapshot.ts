@@ -33,8 +33,9 @@ export async function checkSnapshot(
         `on the copy's host, stop the sidecar, change cluster in ${config.file}, and move ${environment.stateDir} ` +
         "aside; see docs/operations/staging.md#open-a-snapshot",
     };
-  const inUse = tablespacesOfOtherServers(start.dataDir, WAL_LINK);
-  const shared = (await listExternalDirs(start.dataDir)).find(({ path }) => inUse.has(directoryKeyAt(path) ?? ""));
+  const parts = await listExternalDirs(start.dataDir);
+  const inUse = parts.length === 0 ? new Set() : await tablespacesOfOtherServers(start.dataDir, WAL_LINK);
+  const shared = parts.find(({ path }) => inUse.has(directoryKeyAt(path) ?? ""));
   if (shared !== undefined)
     return {
       code: "disk_shared",

@@ -45,8 +45,8 @@ export async function restoreBackup(options: RestoreBackupOptions): Promise<void
   const subdirectory = `${RESTORED_SUBDIR_PREFIX}${tablespacesDir.slice(-12)}`;
   const own = nodeDataDir === null ? [] : await listExternalDirs(nodeDataDir);
   const parts: ExternalDir[] = [];
-  const tablespaceDirectory = (tablespace: Tablespace): string => {
-    const disk = nodeDataDir === null ? null : diskFor(tablespace, nodeDataDir, own);
+  const tablespaceDirectory = async (tablespace: Tablespace): Promise<string> => {
+    const disk = nodeDataDir === null ? null : await diskFor(tablespace, nodeDataDir, own);
     const path = disk === null ? join(tablespacesDir, tablespace.oid) : join(disk, subdirectory);
     parts.push({ link: tablespaceLink(tablespace.oid), path });
     return path;
@@ -74,11 +74,15 @@ export async function restoreBackup(options: RestoreBackupOptions): Promise<void
  * As for a clone, a tablespace keeps its local path, or otherwise takes the original one if that is prepared and
  * unused. Returns null if it must be next to the data.
  */
-function diskFor({ oid, path }: Tablespace, nodeDataDir: string, own: readonly ExternalDir[]): string | null {
+async function diskFor(
+  { oid, path }: Tablespace,
+  nodeDataDir: string,
+  own: readonly ExternalDir[],
+): Promise<string | null> {
   const local = own.find(({ link }) => link === tablespaceLink(oid))?.path;
   const disk = local ?? path;
   if (!isAbsolute(disk) || isTablespacesDir(dirname(disk)) || isInside(disk, nodeDataDir)) return null;
-  if (tablespacesOfOtherServers(nodeDataDir).has(directoryKeyAt(disk) ?? "")) return null;
+  if ((await tablespacesOfOtherServers(nodeDataDir)).has(directoryKeyAt(disk) ?? "")) return null;
   return local !== undefined || isVacant(disk) ? disk : null;
 }
 
