@@ -1,4 +1,4 @@
-/** The disk of the data hangs, while that of the WAL works. */
+/** The disk of the data hangs, while that of the WAL works. That can stall the sidecars of 0.7.0, which other files run. */
 import { existsSync } from "node:fs";
 import { mkdtemp, realpath, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -24,7 +24,8 @@ async function startWithSeparateWal(context: TestContext, nodes = 3) {
   context.skip(process.geteuid?.() !== 0, "requires root");
   context.skip(!existsSync("/dev/loop-control"), "no loop devices");
   const created = await TestCluster.create(nodes);
-  await created.configure({ max_connections: `${MAX_CONNECTIONS}` });
+  // With `mmap`, the statistics are on the hung disk, and even an idle session waits for it.
+  await created.configure({ max_connections: `${MAX_CONNECTIONS}`, dynamic_shared_memory_type: "posix" });
   const files = await realpath(await mkdtemp(join(tmpdir(), "quorate-disks-")));
   const disks = new StallingDisks(files);
   for (const id of created.ids) await disks.mount(created.node(id).dataDir);

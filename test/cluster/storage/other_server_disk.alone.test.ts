@@ -1,12 +1,11 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync } from "node:fs";
-import { mkdir, mkdtemp, realpath, rm, symlink } from "node:fs/promises";
+import { mkdir, mkdtemp, readFile, realpath, rm, symlink } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { StallingDisks } from "../../../bench/stalling_disk.js";
-import { readScheduling } from "../../../src/platform/process/proc_table.js";
 import { diskProblems } from "../../../src/postgres/monitoring/disk_monitor.js";
 import { until } from "../harness/waiting.js";
 
@@ -30,10 +29,16 @@ test("the hung disk of another server does not block the check of this node's di
   });
   await once(server, "spawn");
 
-  // While the journal cannot write the directory's inode, an update of its access time waits.
+  const change = () =>
+    spawn("sh", ["-c", "touch -m pg_tblspc && exec sync pg_tblspc"], { cwd: other, stdio: "ignore" });
+  // The journal's first commit would wait before it has reached the inode.
+  await once(change(), "exit");
   await disks.hang(other);
-  const writer = spawn("sh", ["-c", "touch -m pg_tblspc && exec sync pg_tblspc"], { cwd: other, stdio: "ignore" });
-  await until("the sync to wait for the disk", () => readScheduling(writer.pid ?? 0)?.state === "D");
+  // While the journal cannot write the directory's inode, an update of its access time waits.
+  const { pid } = change();
+  await until("the sync to wait for the journal", async () =>
+    /jbd2/.test(await readFile(`/proc/${pid}/wchan`, "utf8")),
+  );
 
   const blocked = expect(diskProblems(linked)).rejects.toMatchObject({ code: "other_server_hangs" });
   expect(await diskProblems(plain)).toEqual([]);
