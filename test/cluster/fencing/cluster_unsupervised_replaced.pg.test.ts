@@ -10,6 +10,8 @@ import { TestNetwork } from "../harness/network.js";
 import { dedicatedCluster } from "../harness/scenarios.js";
 import { beginUnderLoad, check, outlastLease, POLL } from "./unsupervised.js";
 
+const MUTANT_ROUNDS_MAX = 5;
+
 async function unsupervisedUnderLoad(cluster: TestCluster) {
   const begun = await beginUnderLoad(cluster);
   await cluster.killSidecar(begun.leader);
@@ -58,7 +60,13 @@ test("the checker finds stale reads in a build whose followers do not wait", asy
   expect(replaced).toBe(1);
   for (const id of cluster.ids) cluster.entryPoints.set(id, join(copy, "bin", "quorate.js"));
   cluster.startAll();
-  const { leader, checker } = await failOverOnRequest(cluster);
+  let { leader, checker } = await failOverOnRequest(cluster);
+  // On a busy host, a promotion can outlast the old lease even without that wait.
+  for (let round = 1; round < MUTANT_ROUNDS_MAX && checker.staleReads.length === 0; round++) {
+    checker.stop();
+    cluster.start(leader);
+    ({ leader, checker } = await failOverOnRequest(cluster));
+  }
   expect(checker.staleReads).toContainEqual(expect.objectContaining({ node: leader }));
 });
 

@@ -1,5 +1,6 @@
 /** The only node that has a logical slot leads again after a fault that was not its own. */
 import { expect, test } from "vitest";
+import { isHealthy } from "../../../src/local_cluster/cluster_status.js";
 import { LOW_MEMORY_SETTINGS } from "../../../src/local_cluster/plan.js";
 import { HEAL_MS, TestCluster } from "../harness/cluster.js";
 import { quorate } from "../harness/command.js";
@@ -39,9 +40,9 @@ test("a logical slot survives an outage of the whole network, and a crash of all
     await expect.poll(isRecorded, POLL).toBe("true");
     await cluster.queryValue("n3", "insert into orders values (1)");
     await inject();
-    const healthy = await cluster.untilHealthy();
+    // Since PostgreSQL 17, a slot without `failover` keeps `quorate status` degraded.
+    const healthy = await cluster.untilStatus("a new term", (status) => isHealthy(status) && status.term !== term);
     expect(healthy.leader).toBe("n3");
-    expect(healthy.term).not.toBe(term);
     term = healthy.term;
     const inserts = "select count(*) from pg_logical_slot_get_changes('cdc', null, null) where data ~ 'orders: INSERT'";
     // After a crash, a slot can repeat changes.
