@@ -62,8 +62,8 @@ export interface BackupTablespace {
 export interface BackupQueryOptions {
   readonly command: string;
   readonly dir: string;
-  /** Called before the first byte is written. Creates the clone's target directories, and throws if one is unusable. */
-  readonly onTablespaces: (announced: readonly BackupTablespace[]) => readonly CloneLocation[];
+  /** Called before the first byte is written. Creates the clone's target directories, and rejects if one is unusable. */
+  readonly onTablespaces: (announced: readonly BackupTablespace[]) => Promise<readonly CloneLocation[]>;
   readonly onBytes: (receivedBytes: number, totalBytes: number | null) => void;
 }
 
@@ -82,6 +82,8 @@ export class BackupQuery implements Submittable {
   #connection: Connection | null = null;
   #archive: TarReader | null = null;
   #locations: readonly CloneLocation[] | null = null;
+  /** The messages that had been read when the socket was paused for `onTablespaces`. */
+  readonly #held: Buffer[] = [];
   #manifestFd: number | null = null;
   #receivedBytes = 0;
   #failed = false;
@@ -109,7 +111,8 @@ export class BackupQuery implements Submittable {
   handleCopyData(message: { readonly chunk: Buffer }): void {
     if (this.#failed) return;
     try {
-      this.#take(message.chunk);
+      if (this.#locations !== null) this.#take(message.chunk);
+      else if (this.#held.push(Buffer.from(message.chunk)) === 1) void this.#prepareLocations();
     } catch (error) {
       this.handleError(error);
     }
@@ -129,6 +132,7 @@ export class BackupQuery implements Submittable {
   handleReadyForQuery(): void {
     if (this.#failed) return;
     try {
+      if (this.#locations === null) throw new TarDamaged("base backup ended before its first file");
       this.#endArchive();
       this.#settle.done(this.#readEnds());
     } catch (error) {
@@ -136,11 +140,21 @@ export class BackupQuery implements Submittable {
     }
   }
 
+  async #prepareLocations(): Promise<void> {
+    this.#connection?.stream.pause();
+    try {
+      this.#locations = await this.#options.onTablespaces(this.#announced());
+    } catch (error) {
+      return this.handleError(error);
+    }
+    for (const chunk of this.#held.splice(0)) this.handleCopyData({ chunk });
+    this.#connection?.stream.resume();
+  }
+
   #take(bytes: Buffer): void {
     const message = parseBackupMessage(bytes);
     switch (message.kind) {
       case "archive":
-        this.#locations ??= this.#options.onTablespaces(this.#announced());
         this.#endArchive();
         this.#archive = new TarReader(this.#writerFor(message.name));
         return;

@@ -107,8 +107,6 @@ async function copy(
   };
   const reportBytes = (receivedBytes: number, totalBytes: number | null) =>
     report({ kind: "progress", progress: { receivedBytes, totalBytes, phase: "copying" } });
-  // Only a source with tablespaces needs the result, but it must be ready when the data begins to arrive.
-  const [busy] = await Promise.allSettled([tablespacesOfOtherServers(start.places.replaces)]);
   requireLiveServer(client);
   const sender = new SenderWatch(
     start.stallMs,
@@ -118,7 +116,7 @@ async function copy(
   const backup = new BackupQuery({
     command: start.command,
     dir: start.places.cloneDir,
-    onTablespaces: (sourceTablespaces) => prepareLocations(start, sourceTablespaces, busy),
+    onTablespaces: (sourceTablespaces) => prepareLocations(start, sourceTablespaces),
     onBytes: (receivedBytes, totalBytes) => {
       sender.hasData = true;
       reportBytes(receivedBytes, totalBytes);
@@ -168,19 +166,18 @@ async function checkVersion(client: Client, major: number): Promise<void> {
 }
 
 /** Creates the clone's target directories and checks the free space on each of their disks. */
-function prepareLocations(
+async function prepareLocations(
   start: StartBackup,
   sourceTablespaces: readonly BackupTablespace[],
-  busy: PromiseSettledResult<ReadonlySet<string>>,
-): readonly CloneLocation[] {
+): Promise<readonly CloneLocation[]> {
   const { places: layout, keepFreeBytes, command, commandForLongPaths } = start;
   if (command !== commandForLongPaths && sourceTablespaces.some(({ path }) => Buffer.byteLength(path) > LINK_BYTES_MAX))
     throw Object.assign(new Error("a tablespace path is too long for a symbolic link in a tar archive"), {
       code: LONG_PATHS,
     });
   const tablespaces = sourceTablespaces.flatMap(({ oid, path }) => (oid === null ? [] : [{ oid, path }]));
-  if (busy.status === "rejected" && tablespaces.length > 0) throw busy.reason;
-  const locations = createCloneLocations(layout, tablespaces, busy.status === "fulfilled" ? busy.value : new Set());
+  const busy = tablespaces.length === 0 ? new Set<string>() : await tablespacesOfOtherServers(layout.replaces);
+  const locations = createCloneLocations(layout, tablespaces, busy);
   const bytesOf = (link: string) =>
     sourceTablespaces.find(({ oid }) => oid !== null && link.endsWith(`/${oid}`))?.bytes ?? 0;
   const base = sourceTablespaces.find(({ oid }) => oid === null)?.bytes ?? 0;

@@ -48,7 +48,7 @@ export function tablespacesOfOtherServers(
     hasExpired = true;
     throw new CodedError(
       "other_server_hangs",
-      "could not list the tablespaces of the other PostgreSQL servers on this host: a disk does not respond",
+      "could not list the tablespaces of the PostgreSQL servers on this host: a disk does not respond",
       { hint: "repair the disk, or stop the server that uses it" },
     );
   });
@@ -62,12 +62,13 @@ async function scan(dataDir: string | null, otherLinks: readonly string[]): Prom
     const cwd = join(PROC, `${pid}`, "cwd");
     const key = await keyOfPath(cwd);
     if (key === null || dataDirKeys.has(key)) continue;
-    dataDirKeys.add(key);
     const oids = await readdir(join(cwd, "pg_tblspc")).catch(() => []);
     for (const link of [...oids.map((oid) => join("pg_tblspc", oid)), ...otherLinks]) {
       const tablespace = await keyOfLink(join(PROC, `${pid}`, "root"), join(cwd, link));
       if (tablespace !== null) tablespaces.add(tablespace);
     }
+    // If the process has exited meanwhile, another one of its server is inspected.
+    if ((await keyOfPath(cwd)) === key) dataDirKeys.add(key);
   }
   return tablespaces;
 }

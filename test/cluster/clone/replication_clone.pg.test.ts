@@ -177,6 +177,33 @@ describe("clone", () => {
     await leader.write("drop tablespace fast");
   });
 
+  it("notices a tablespace that a server on its host begins to use during the checkpoint", async () => {
+    const space = join(cluster.dir, "late");
+    await mkdir(space);
+    await cluster.chownRecursive(space);
+    const [checkpointer] = await leader.session.query<{ pid: number }>(
+      "select pid from pg_stat_activity where backend_type = 'checkpointer'",
+    );
+    if (checkpointer === undefined) throw new Error("the leader has no checkpointer");
+    const request = await options();
+    process.kill(checkpointer.pid, "SIGSTOP");
+    const cloned = baseBackup(request);
+    try {
+      const waiting = "select from pg_stat_progress_basebackup where phase = 'waiting for checkpoint to finish'";
+      await until("the backup to wait", async () => (await leader.session.query(waiting)).length > 0);
+      await leader.write(`create tablespace late location '${space}'`);
+    } finally {
+      process.kill(checkpointer.pid, "SIGCONT");
+    }
+    await cloned;
+    const [oid = ""] = await readdir(join(request.dir, "pg_tblspc"));
+    expect(await realpath(join(request.dir, "pg_tblspc", oid))).toContain(
+      `${await realpath(request.dir)}.tablespaces.`,
+    );
+    await discardClone(request.dir);
+    await leader.write("drop tablespace late");
+  });
+
   it("keeps tablespaces and WAL on the node's existing disks, also with long paths", async () => {
     const directory = async (...names: string[]) => {
       const path = join(cluster.dir, ...names);
