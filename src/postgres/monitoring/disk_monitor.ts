@@ -15,6 +15,8 @@ const RETRY_INTERVAL_MS = 5_000;
 
 export class DiskMonitor {
   private checkedMs = Number.NEGATIVE_INFINITY;
+  /** Kept while the other servers cannot be inspected. */
+  private shared: readonly Problem[] = [];
 
   constructor(private readonly options: Pick<LocalPostgresOptions, "start" | "reportProblems">) {}
 
@@ -27,7 +29,11 @@ export class DiskMonitor {
     const { dataDir } = this.options.start;
     const problems = await diskProblems(dataDir);
     const isDataSuspect = problems.some(({ code }) => code === "disk_missing");
-    this.options.reportProblems("disks", problems, { isDataSuspect });
+    try {
+      this.shared = await sharedDiskProblems(dataDir);
+    } finally {
+      this.options.reportProblems("disks", [...problems, ...this.shared], { isDataSuspect });
+    }
     this.checkedMs = nowMs;
     return undefined;
   }
@@ -51,32 +57,34 @@ export async function diskProblems(dataDir: string): Promise<Problem[]> {
       next: "stop the sidecar and PostgreSQL, and replace the link with the directory itself",
     });
   }
-  const parts = await listExternalDirs(dataDir);
-  if (parts.length === 0) return problems;
-  const usedByOthers = await tablespacesOfOtherServers(dataDir);
-  for (const part of parts) {
-    const problem = await externalDirProblem(part, usedByOthers);
-    if (problem !== null) problems.push(problem);
+  for (const part of await listExternalDirs(dataDir)) {
+    const blocker = await checkExternalDir(part);
+    if (blocker === null) continue;
+    problems.push({
+      code: "disk_missing",
+      text: `${labelOf(part)} should be in ${part.path}, but ${blocker}`,
+      next: "repair the disk, then restart PostgreSQL on this node",
+    });
   }
   return problems;
 }
 
-async function externalDirProblem(part: ExternalDir, usedByOthers: ReadonlySet<string>): Promise<Problem | null> {
-  const { link, path } = part;
-  const label = link === WAL_LINK ? "the WAL" : `tablespace ${link.slice(link.indexOf("/") + 1)}`;
-  const blocker = await checkExternalDir(part);
-  if (blocker !== null)
-    return {
-      code: "disk_missing",
-      text: `${label} should be in ${path}, but ${blocker}`,
-      next: "repair the disk, then restart PostgreSQL on this node",
-    };
-  if (!usedByOthers.has(directoryKeyAt(path) ?? "")) return null;
-  return {
-    code: "tablespace_shared",
-    text:
-      `${label} is in ${path}, which another PostgreSQL server on this host also uses; they overwrite each other's ` +
-      "pages",
-    next: "move its tables to another tablespace and drop it; nodes on the same host cannot share a tablespace path",
-  };
+/** @throws if the disk of a server on this host does not respond. */
+export async function sharedDiskProblems(dataDir: string): Promise<Problem[]> {
+  const parts = await listExternalDirs(dataDir);
+  if (parts.length === 0) return [];
+  const usedByOthers = await tablespacesOfOtherServers(dataDir);
+  return parts
+    .filter(({ path }) => usedByOthers.has(directoryKeyAt(path) ?? ""))
+    .map((part) => ({
+      code: "tablespace_shared",
+      text:
+        `${labelOf(part)} is in ${part.path}, which another PostgreSQL server on this host also uses; they overwrite ` +
+        "each other's pages",
+      next: "move its tables to another tablespace and drop it; nodes on the same host cannot share a tablespace path",
+    }));
+}
+
+function labelOf({ link }: ExternalDir): string {
+  return link === WAL_LINK ? "the WAL" : `tablespace ${link.slice(link.indexOf("/") + 1)}`;
 }

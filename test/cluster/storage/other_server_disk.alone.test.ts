@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { StallingDisks } from "../../../bench/stalling_disk.js";
-import { diskProblems } from "../../../src/postgres/monitoring/disk_monitor.js";
+import { diskProblems, sharedDiskProblems } from "../../../src/postgres/monitoring/disk_monitor.js";
 import { until } from "../harness/waiting.js";
 
 test("the hung disk of another server does not block the check of this node's disks", async (context) => {
@@ -40,9 +40,10 @@ test("the hung disk of another server does not block the check of this node's di
     /jbd2/.test(await readFile(`/proc/${pid}/wchan`, "utf8")),
   );
 
-  const blocked = expect(diskProblems(linked)).rejects.toMatchObject({ code: "other_server_hangs" });
-  expect(await diskProblems(plain)).toEqual([]);
+  const blocked = expect(sharedDiskProblems(linked)).rejects.toMatchObject({ code: "other_server_hangs" });
+  expect(await sharedDiskProblems(plain)).toEqual([]);
+  expect(await diskProblems(linked)).toEqual([]);
   await blocked;
   await disks.resume();
-  expect(await diskProblems(linked)).toEqual([]);
+  expect(await sharedDiskProblems(linked)).toEqual([]);
 });
