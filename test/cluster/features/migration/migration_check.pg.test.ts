@@ -1,4 +1,6 @@
 import { describe, expect, onTestFinished, test } from "vitest";
+import { connect, disconnect } from "../../../../src/local_cluster/client.js";
+import { HOST } from "../../../../src/local_cluster/plan.js";
 import { unlessPostgres } from "../../../support/runner/postgres_versions.js";
 import { tempDir } from "../../../support/temp_dir.js";
 import { HEAL_MS } from "../../harness/cluster.js";
@@ -425,7 +427,11 @@ describe("quorate migrate check", NEEDS_DUMP, () => {
     expect(await pair.check()).toMatchObject({ databases: ["shop"], findings: [] });
     expect(await pair.target.query("select count(*) from pg_roles where rolname = 'guest'")).toBe("0");
     await pair.startAndSync();
+    const other = await connect({ host: HOST, port: pair.target.port, user: "postgres" });
+    onTestFinished(() => disconnect(other));
+    await other.query("begin; alter role guest connection limit 5");
     expect(await pair.check()).toMatchObject({ databases: ["shop"], findings: [] });
+    await other.query("commit");
   });
 
   test("correctly predicts that the target's disk will fill up", async ({ skip }) => {

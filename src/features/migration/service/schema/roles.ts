@@ -1,5 +1,5 @@
 /** Copies what is stored outside the databases: roles, and the owners, grants and settings of databases. */
-import { createHash } from "node:crypto";
+import { createHash, randomBytes } from "node:crypto";
 import { type Client, escapeIdentifier } from "pg";
 import { firstValue, STATE_DATABASE, withSession } from "../session.js";
 import { UNLOGGED } from "../session_settings.js";
@@ -13,6 +13,8 @@ import { matchSql, NAME, statementsOf } from "./sql_lexer.js";
 
 /** The role or membership exists already. */
 const DUPLICATE = "42710";
+/** Another session has created it meanwhile. */
+const UNIQUE_VIOLATION = "23505";
 /** The object is gone already. Or a role still owns something: it stays, and cannot log in. */
 const NOTHING_TO_REVERT = ["42704", "3D000", "2BP01"];
 
@@ -62,9 +64,12 @@ export async function rejectedRoles(copy: SchemaCopy, client: Client): Promise<r
     errorsOf([["begin;", ...statements].join("\n")], (sql) =>
       client.query(sql).finally(() => client.query("rollback")),
     );
+  // Altering a role that exists would wait for other sessions that do, and could make them fail.
+  const substitute = `quorate_trial_${randomBytes(8).toString("hex")}`;
   for (const [role, statements] of definitions) {
     let [error] = await runAndRollBack(statements);
-    if (error?.code === DUPLICATE) [error] = await runAndRollBack(statements.slice(1));
+    if (error?.code === DUPLICATE || error?.code === UNIQUE_VIOLATION)
+      [error] = await runAndRollBack(statements.map((sql) => sql.replace(role, substitute)));
     if (error !== undefined) errors.push({ ...error, text: `role ${role}: ${error.text}` });
   }
   return errors;
