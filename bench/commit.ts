@@ -1,8 +1,10 @@
 import { readFile } from "node:fs/promises";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import type * as z from "zod";
+import { destroyLocalCluster } from "../src/local_cluster/cleanup.js";
 import { type ConnectTarget, connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../src/local_cluster/client.js";
 import type { LocalCluster } from "../src/local_cluster/cluster.js";
+import { type ClusterPaths, createClusterDir } from "../src/local_cluster/cluster_dir.js";
 import { leaderOf } from "../src/local_cluster/failover.js";
 import { dataNodes, HOST, parsePolicy, withLastAsWitness } from "../src/local_cluster/plan.js";
 import { type ProcEntry, readEntry, sendSignal } from "../src/local_cluster/proc_files.js";
@@ -20,7 +22,7 @@ import { pairedRatio, quantile, rounded } from "./statistics.js";
  * settings. Both clusters run throughout and receive load in turn, in alternating order.
  *
  * With `--witness on`, one cluster serves both sides: commits wait only for its witness, or as the baseline only for its
- * standby. The other node is frozen meanwhile.
+ * standby. The other node is frozen meanwhile. With `--beside DIR`, the baseline is the witness of that built checkout.
  *
  * With `--token on`, one cluster serves both sides too: BEGIN, INSERT and COMMIT with and without a commit token.
  */
@@ -36,7 +38,17 @@ const MEASURE_MS = 2_000;
 const FROZEN_MS = 1_500;
 const RECOVERY_TIMEOUT_MS = 90_000;
 
-async function measure(bench: Bench): Promise<Result> {
+async function measureAndClean(bench: Bench): Promise<Result> {
+  if (flag(bench.flags, "beside") === "") return measure(bench, null);
+  const otherHome = await createClusterDir(join(bench.home.dir, "beside"));
+  try {
+    return await measure(bench, otherHome);
+  } finally {
+    for (const left of await destroyLocalCluster(otherHome)) bench.log(`could not clean up: ${left}`);
+  }
+}
+
+async function measure(bench: Bench, otherHome: ClusterPaths | null): Promise<Result> {
   const levels = integerListFlag(bench.flags, "clients");
   const count = integerFlag(bench.flags, "pairs", 1);
   const policy = parsePolicy(flag(bench.flags, "policy"));
@@ -46,6 +58,7 @@ async function measure(bench: Bench): Promise<Result> {
     );
   const witness = choicesFlag(bench.flags, "witness", ["on", "off"]).includes("on");
   if (witness && policy !== "majority") throw new UsageError("--witness on requires --policy majority");
+  if (otherHome !== null && !witness) throw new UsageError("--beside requires --witness on");
   const token = choicesFlag(bench.flags, "token", ["on", "off"]).includes("on");
   if (token && witness) throw new UsageError("--token on cannot be combined with --witness on");
   // The baseline standbys do not start with less than the value of initdb.
@@ -55,14 +68,17 @@ async function measure(bench: Bench): Promise<Result> {
     await buildCommitGuard(join(import.meta.dirname, "../commit_guard"), bench.binaries, bench.home.dir);
     process.env.QUORATE_COMMIT_GUARD_DIR = bench.home.dir;
   }
-  const options = { policy, nodes: NODES, settings, commitGuard };
-  const cluster = await startCluster(bench, witness ? { ...options, adjustNodes: withLastAsWitness } : options);
+  const options = { policy, nodes: NODES, settings, commitGuard, ...(witness && { adjustNodes: withLastAsWitness }) };
+  const cluster = await startCluster(bench, options);
   if (commitGuard)
     await cluster.untilStatus("the commit guard", RECOVERY_TIMEOUT_MS, ({ nodes }) =>
       nodes.every((n) => n.commit_guard || n.role === "witness"),
     );
   const compare = token ? againstNoToken : againstPlain;
-  const { measured, baseline, needed } = await (witness ? againstStandby : compare)(bench, cluster);
+  const { measured, needed, ...own } = await (witness ? againstStandby : compare)(bench, cluster);
+  const entryPoint = resolve(flag(bench.flags, "beside"), "bin/quorate.js");
+  const other = otherHome && (await startCluster({ ...bench, home: otherHome }, { ...options, entryPoint }));
+  const baseline = other === null ? own.baseline : (await againstStandby(bench, other)).measured;
   const pairs: Pair[] = [];
   for (let round = 0; round < count; round++) {
     for (const clients of levels) {
@@ -178,7 +194,15 @@ function render({ summary }: Result): string {
 }
 
 await runBench(
-  { clients: "1,8,32", pairs: "10", policy: "majority", "commit-guard": "off", witness: "off", token: "off" },
-  measure,
+  {
+    clients: "1,8,32",
+    pairs: "10",
+    policy: "majority",
+    "commit-guard": "off",
+    witness: "off",
+    token: "off",
+    beside: "",
+  },
+  measureAndClean,
   render,
 );
