@@ -36,7 +36,6 @@ async function editConfig({ home }: TestCluster, edits: readonly (readonly [stri
 
 test("a node without a sidecar or quorum admits root and PostgreSQL's user, with a public socket and a long path", {
   ...NEEDS_USERS,
-  tags: ["gate"],
 }, async (context) => {
   const long = `n1,${"long".repeat(25)}`;
   const created = await TestCluster.create(3, {}, (nodes) =>
@@ -108,7 +107,7 @@ describe("with a leader", NEEDS_USERS, () => {
     await run(leader, "alter role postgres login; alter role postgres reset all; drop database locked;");
   });
 
-  test("a login trigger does not lock the session out", { tags: ["gate-newest"] }, async ({ skip }) => {
+  test("a login trigger does not lock the session out", async ({ skip }) => {
     skip(...unlessPostgres((await clusterBinaries()).major, { since: 17 }));
     const leader = await shared().leader();
     await run(leader, "create database triggered;");

@@ -68,7 +68,6 @@ async function clusterWithSocket(context: TestContext, dirs: (host: string) => r
 
 test("local clients log in as their lines demand, and follow a switchover", {
   ...NEEDS_USERS,
-  tags: ["gate"],
 }, async (context) => {
   const { cluster, leader, at, run, superuserLogins, nodeStatus } = await clusterWithSocket(context, (host) => [
     join(host, "missing"),

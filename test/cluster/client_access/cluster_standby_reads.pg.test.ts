@@ -55,7 +55,7 @@ async function untilDurable(cluster: TestCluster, leader: string): Promise<void>
 describe("reads on standbys", () => {
   const shared = sharedCluster();
 
-  test("a read is stale without the wait, and the wait refuses where it cannot work", { tags: ["gate"] }, async () => {
+  test("a read is stale without the wait, and the wait refuses where it cannot work", async () => {
     const cluster = shared();
     const leader = await install(cluster, (await cluster.untilHealthy()).leader);
     await untilDurable(cluster, leader);

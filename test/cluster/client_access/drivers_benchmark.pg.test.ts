@@ -11,7 +11,6 @@ const NEEDS_HOSTS = skipUnless(
 
 test("libpq with the printed settings recovers from a silent crash, and during a lasting partition", {
   ...firstSkip(NEEDS_ROOT, NEEDS_HOSTS),
-  tags: ["gate"],
 }, async () => {
   const { binDir } = await clusterBinaries();
   // The timeouts suit a busy host, and only detect a hang or a lock-out.

@@ -50,9 +50,7 @@ describe("a diverged former leader rejoins with pg_rewind", NEEDS_REWIND, () => 
     await load.stopAndVerify();
   });
 
-  test("is rewound although it has no checkpoint on its own timeline, which no node needed", {
-    tags: ["gate"],
-  }, async () => {
+  test("is rewound although it has no checkpoint on its own timeline, which no node needed", async () => {
     const cluster = shared();
     const before = await cluster.untilHealthy();
     // PostgreSQL spreads the checkpoint of these 2,000 pages over minutes.

@@ -75,7 +75,7 @@ describe("SQL hints", NEEDS_PSQL, () => {
     followStatus(code, ({ troubles }) => troubles?.find((problem) => problem.code === code)?.next);
 
   // Follows postgres/replication/subscription_problems.ts: psql
-  test("subscription_loses_rows", { tags: ["gate"] }, async () => {
+  test("subscription_loses_rows", async () => {
     const name = escapeIdentifier(HOSTILE);
     const nowhere = escapeLiteral(`host=${join(shared().home.dir, "nowhere")}`);
     const create = `create subscription ${name} connection ${nowhere} publication p with (connect = false, slot_name = s)`;
@@ -96,7 +96,7 @@ describe("SQL hints", NEEDS_PSQL, () => {
   });
 
   // Follows postgres/roles/role_manager.ts: psql
-  test("roles_damaged", { tags: ["gate"] }, async () => {
+  test("roles_damaged", async () => {
     await onLeader(["alter role quorate_replication noreplication; create role member in role quorate_replication"]);
     await followProblem("roles_damaged");
     await expectOnLeader("select rolreplication from pg_roles where rolname = 'quorate_replication'", "true");

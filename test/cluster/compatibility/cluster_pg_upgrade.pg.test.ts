@@ -84,7 +84,6 @@ async function expectFailover(cluster: TestCluster): Promise<void> {
 
 test("refuses data that was upgraded by hand, until the old schema is dropped", {
   ...NEEDS_PG_UPGRADE,
-  tags: ["gate"],
 }, async (context) => {
   const { cluster, leader } = await oldCluster(context);
   await run(cluster, "pause");

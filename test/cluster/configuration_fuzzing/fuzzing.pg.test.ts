@@ -5,7 +5,7 @@ const SCRIPT = "test/cluster/configuration_fuzzing/main.ts";
 /** `npm run test:world` reduces a failing configuration to its cause. That takes too long here. */
 const NO_SHRINKING = ["--tries", "0"];
 
-test("an adopted server with unusual settings survives failovers", { tags: ["gate"] }, async () => {
+test("an adopted server with unusual settings survives failovers", async () => {
   await expectScriptPasses(SCRIPT, "--change", ...NO_SHRINKING);
 });
 

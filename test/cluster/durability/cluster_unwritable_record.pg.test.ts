@@ -56,7 +56,7 @@ describe("a ruleset record", NEEDS_PSQL, () => {
   });
 
   // Follows postgres/server/wraparound.ts: psql
-  test("is written late without transaction IDs", { tags: ["gate", "gate-newest"] }, async () => {
+  test("is written late without transaction IDs", { tags: ["gate"] }, async () => {
     const cluster = shared();
     const first = await cluster.leader();
     await run(cluster, first, "postgres", "create database shop");

@@ -23,9 +23,7 @@ const shared = sharedCluster({ settings: RECURRING_SETTINGS });
 const resume = () => quorate(["resume", "-c", shared().home.config]);
 
 // Follows core/automation/backoff.ts: resume
-test("a fault that follows the workload costs one switchover, until an operator intervenes", {
-  tags: ["gate"],
-}, async () => {
+test("a fault that follows the workload costs one switchover, until an operator intervenes", async () => {
   const cluster = shared();
   await resume();
   const before = leaderActions(cluster);

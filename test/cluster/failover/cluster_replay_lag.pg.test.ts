@@ -11,9 +11,7 @@ const HAS_WALRECEIVER = "select exists (select from pg_stat_wal_receiver where s
 describe("a standby with replay lag votes and counts toward the quorum", () => {
   const shared = sharedCluster({ walSegment: "1MB" });
 
-  test("commits continue while its replay is stopped, and its walreceiver takes over later", {
-    tags: ["gate"],
-  }, async ({ expect }) => {
+  test("commits continue while its replay is stopped, and its walreceiver takes over later", async ({ expect }) => {
     const cluster = shared();
     const load = await loadOn(cluster);
     const { victim, current, lagging, startup } = await failOverWithLag(cluster);

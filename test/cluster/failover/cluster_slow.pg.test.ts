@@ -51,7 +51,6 @@ async function expectOnePromotionEach(
 }
 
 test("with a slow disk, each leader change takes one promotion", {
-  tags: ["gate"],
   timeout: ROUND_MS,
 }, async (context) => {
   context.skip(!hasCompiler(), "requires a C compiler");

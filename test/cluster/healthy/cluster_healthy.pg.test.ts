@@ -25,10 +25,8 @@ const ROUNDS = Array.from({ length: Math.ceil(DECK.length / CHANGES_PER_ROUND) }
   DECK.slice(round * CHANGES_PER_ROUND, (round + 1) * CHANGES_PER_ROUND).map(({ change }) => change),
 );
 
-const GATE_ROUND = ROUNDS.findIndex((changes) => changes.filter(({ kind }) => kind !== "harmless").length > 1);
-
 for (const [round, changes] of ROUNDS.entries()) {
-  const options = { ...NEEDS_HOSTS, timeout: ROUND_MS, tags: round === GATE_ROUND ? ["gate-newest"] : [] };
+  const options = { ...NEEDS_HOSTS, timeout: ROUND_MS };
   test(`seed ${SEED}, round ${round}: ${changes.map(({ name }) => name).join("; ")}`, options, async (context) => {
     const rng = new Rng(SEED, `round ${round}`);
     const parts = await start(context);

@@ -7,9 +7,7 @@ import { waitFor } from "../harness/waiting.js";
 describe("a sidecar restarts while PostgreSQL keeps running", () => {
   const shared = sharedCluster({ detect: "10s" });
 
-  test("a rolling restart with SIGTERM under load causes no election, client error or PostgreSQL restart", {
-    tags: ["gate"],
-  }, async () => {
+  test("a rolling restart with SIGTERM under load causes no election, client error or PostgreSQL restart", async () => {
     const cluster = shared();
     const { leader, term } = await cluster.untilHealthy();
     const load = await loadOn(cluster);

@@ -43,7 +43,7 @@ const exitCode = async (cluster: TestCluster, command: string) =>
 describe("a cluster", NEEDS_PROMTOOL, () => {
   const shared = sharedCluster();
 
-  test("raises alerts for a pause and a failover, but none for a switchover", { tags: ["gate"] }, async () => {
+  test("raises alerts for a pause and a failover, but none for a switchover", async () => {
     const cluster = shared();
     expect(await exitCode(cluster, "switchover")).toBe(0);
     const { leader, term } = await cluster.untilHealthy();

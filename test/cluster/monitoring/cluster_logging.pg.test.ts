@@ -34,7 +34,7 @@ describe("the logging collector with csvlog only", () => {
     return (await Promise.all(names.map((name) => readFile(join(directory, name), "utf8")))).join("");
   }
 
-  test("is forwarded across a rotation and a failover, and is not written twice", { tags: ["gate"] }, async () => {
+  test("is forwarded across a rotation and a failover, and is not written twice", async () => {
     const cluster = shared();
     const leader = await cluster.leader();
     await expectForwarded(cluster, leader, "before_rotation");

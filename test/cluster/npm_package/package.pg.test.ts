@@ -73,7 +73,7 @@ describe("the tarball from npm pack", () => {
     command = await install("file", join(directory, stdout.trim()));
   });
 
-  test("installs a command that runs the demo, the man page and the library", { tags: ["gate"] }, async () => {
+  test("installs a command that runs the demo, the man page and the library", async () => {
     expect(existsSync(join(command, "..", "..", "share", "man", "man1", "quorate.1"))).toBe(true);
     await demo(command, {});
     await startsCluster(command);

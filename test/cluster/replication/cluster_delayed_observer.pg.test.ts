@@ -91,7 +91,7 @@ describe("a delayed observer", { shuffle: false }, () => {
     return next;
   }
 
-  test("keeps deleted rows and receives WAL across a failover", { tags: ["gate"] }, async () => {
+  test("keeps deleted rows and receives WAL across a failover", async () => {
     await untilReceived();
     await waitFor("a healthy status", HEAL_MS, async () => {
       const { code, stdout } = await command("status");

@@ -148,9 +148,7 @@ test("with damage on every node, service and leader changes continue, and all ca
   await expectIntact(...cluster.ids);
 });
 
-test("PostgreSQL's own pages pass the verification once the corrupt table is dropped", {
-  tags: ["gate", "gate-newest"],
-}, async () => {
+test("PostgreSQL's own pages pass the verification once the corrupt table is dropped", async () => {
   const leader = await shared().leader();
   await createTables("dropped");
   await damageAndRead(leader, "dropped");

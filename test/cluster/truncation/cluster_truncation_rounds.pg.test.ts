@@ -61,7 +61,7 @@ afterAll(async () => {
 });
 
 test("a rejoined primary equals the other standby, and is intact after its promotion", {
-  tags: ["gate", "gate-newest"],
+  tags: ["gate"],
   timeout: (ROUNDS + EXTRA_ROUNDS) * HEAL_MS,
 }, async () => {
   const rounds = await roundsCluster();

@@ -6,7 +6,7 @@ import { mayMatchTags } from "./tagged_files.js";
 
 /** Without the durations of an earlier run, vitest starts the smallest files last. These would then run alone for minutes. */
 const SLOWEST =
-  /\/(checks|model|traces|random|kills|cluster_settings)\.long\.|\/(cluster_restore_crash|cluster_upgrade|cluster_lost_wal|package|migration_released|commands|cluster_regions)\.pg\./;
+  /\/(checks|model|traces|random|kills|cluster_settings)\.long\.|\/(cluster_restore_crash|cluster_upgrade|cluster_lost_wal|package|migration_released|commands|cluster_regions|nemesis|cluster_moved_node)\.pg\./;
 
 /** Later in a run, such a file would replace a worker that has already loaded src. */
 function needsNewWorker({ project, moduleId }: TestSpecification): boolean {

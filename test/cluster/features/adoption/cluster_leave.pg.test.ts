@@ -55,9 +55,7 @@ async function runPrintedStartCommand(steps: readonly string[]): Promise<void> {
 const QUORATE_OBJECT_COUNT = `select (select count(*) from pg_replication_slots) + (select count(*) from pg_namespace where nspname = 'quorate')
   + (select count(*) from pg_roles where rolname like 'quorate%')`;
 
-test("converts an adopted cluster under load to a standalone primary and standbys without data loss", {
-  tags: ["gate"],
-}, async (context) => {
+test("converts an adopted cluster under load to a standalone primary and standbys without data loss", async (context) => {
   const cluster = await dedicatedCluster(context);
   await cluster.configure({ work_mem: "5MB" });
   await startUnmanagedWithStandbys(cluster, ["n2", "n3"]);

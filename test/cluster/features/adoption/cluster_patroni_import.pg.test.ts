@@ -22,7 +22,7 @@ const PARAMETER_BLOCKS = [
   ["postgresql", "parameters"],
 ];
 
-test("an imported Patroni configuration starts and fails over", { tags: ["gate"] }, async (context) => {
+test("an imported Patroni configuration starts and fails over", async (context) => {
   const { cluster, leader } = await importAndFailOver(context, OWN);
   const names = ["max_connections", "work_mem", "DateStyle", "log_file_mode", "archive_mode", "max_slot_wal_keep_size"];
   const values = `select concat_ws('; ', ${names.map((name) => `current_setting('${name}')`)})`;

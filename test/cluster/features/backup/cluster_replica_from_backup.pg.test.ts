@@ -287,7 +287,7 @@ describe("a node restored with pgbackrest --delta", await needsRepository("direc
 describe("a replica from a repository on S3", await needsRepository("s3"), () => {
   const fixture = new Fixture("s3");
 
-  it("takes no base backup from the primary", { tags: ["gate"] }, async () => {
+  it("takes no base backup from the primary", async () => {
     const { leader, node } = await fixture.roles();
     await fixture.wipe(node);
     await fixture.outrunRetention(leader);

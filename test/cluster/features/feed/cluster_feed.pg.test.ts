@@ -167,9 +167,7 @@ describe("quorate/feed", () => {
     await cluster.untilHealthy();
   });
 
-  test("resumes without missing a change after a kill, a freeze and a switchover of the leader", {
-    tags: ["gate-newest"],
-  }, async ({ skip }) => {
+  test("resumes without missing a change after a kill, a freeze and a switchover of the leader", async ({ skip }) => {
     skip(...unlessPostgres(major, { since: 17 }));
     const cluster = shared();
     const load = await loadOn(cluster);

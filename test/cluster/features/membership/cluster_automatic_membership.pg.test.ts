@@ -16,9 +16,7 @@ const KUBERNETES = {
 };
 
 describe("automatic membership", () => {
-  test("bootstraps with reported zones, and adds a witness once all members list it", {
-    tags: ["gate"],
-  }, async (context) => {
+  test("bootstraps with reported zones, and adds a witness once all members list it", async (context) => {
     const keys = { automatic: { membership: true, zone: true } };
     const auto = await AutomaticCluster.create(context, 3, keys, withLastAsWitness);
     const { cluster } = auto;

@@ -19,9 +19,7 @@ import {
 describe("quorate migrate", NEEDS_DUMP, () => {
   const shared = sharedCluster({ settings: { ...LOW_MEMORY_SETTINGS, wal_level: "logical" } });
 
-  test("runs the procedure in docs/operations/online-migration.md while an application writes", {
-    tags: ["gate-newest", "gate-tools"],
-  }, async () => {
+  test("runs the procedure in docs/operations/online-migration.md while an application writes", async () => {
     const migration = await RunningMigration.begin(shared());
     const commands = documentedCommands();
     const [last, ...before] = [...commands].reverse();

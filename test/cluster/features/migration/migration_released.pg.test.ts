@@ -49,9 +49,7 @@ async function startReleased(pair: MigrationPair, endpoints: { readonly from: En
 const NEEDS_RELEASED = await needsReleasedCode(RELEASE);
 
 describe(`a migration started by ${RELEASE}`, firstSkip(NEEDS_DUMP, NEEDS_RELEASED), () => {
-  test("is upgraded, replicates schema changes, cuts over, rolls back and ends", {
-    tags: ["gate-tools"],
-  }, async () => {
+  test("is upgraded, replicates schema changes, cuts over, rolls back and ends", async () => {
     const pair = await MigrationPair.begin();
     const { source, target } = pair;
     await pair.run(

@@ -106,7 +106,7 @@ test("runs no event trigger", async () => {
   expect(await session.query("select is_called from fired")).toEqual([{ is_called: false }]);
 });
 
-test("a switchover waits for a warm standby", { tags: ["gate"] }, async () => {
+test("a switchover waits for a warm standby", async () => {
   const session = await leaderSession();
   await session.query(`create table item (body text) with (fillfactor = 10);
     insert into item select repeat('x', 500) from generate_series(1, 16000)`);

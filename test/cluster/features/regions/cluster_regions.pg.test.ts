@@ -1,4 +1,3 @@
-/** @module-tag gate */
 import { existsSync } from "node:fs";
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";

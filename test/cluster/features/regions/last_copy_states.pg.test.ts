@@ -159,7 +159,7 @@ describe("the printed commands open the last copy", await needsRepository("direc
 
   for (const [name, row] of Object.entries({ ...STATES, ...CAUSES })) {
     if (row === WITHOUT_DATA) continue;
-    test(`in state ${name}`, { tags: name === "empty_state_file" ? ["gate"] : [] }, async () => {
+    test(`in state ${name}`, async () => {
       const { cluster, attach, ...nodes } = lost();
       const id = row.survivor === "observer" ? OBSERVER : nodes[row.survivor ?? "follower"];
       await attach(id);

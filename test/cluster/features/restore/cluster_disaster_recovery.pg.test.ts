@@ -19,9 +19,7 @@ async function makeArchive(cluster: TestCluster, name: string): Promise<string> 
   return archive;
 }
 
-test("adopts a point-in-time restore of a lost cluster as a new cluster with a separate archive", {
-  tags: ["gate"],
-}, async (context) => {
+test("adopts a point-in-time restore of a lost cluster as a new cluster with a separate archive", async (context) => {
   const cluster = await dedicatedCluster(context);
   const archive = await makeArchive(cluster, "archive");
   const backup = unmanagedDataDir(cluster, "n1");

@@ -85,8 +85,7 @@ async function fingerprint(directory: string): Promise<readonly string[]> {
 
 for (const kind of ["directory", "s3"] as const)
   describe(`with a repository on ${kind}`, await needsRepository(kind), () => {
-    const tags = kind === "directory" ? ["gate"] : [];
-    test("a cluster whose disks and files are all lost comes back with its settings", { tags }, async (context) => {
+    test("a cluster whose disks and files are all lost comes back with its settings", async (context) => {
       const cluster = await createCluster(context);
       await cluster.configure({ work_mem: "7MB", max_connections: "120", shared_preload_libraries: "auto_explain" });
       await addRepository(cluster, kind);

@@ -40,7 +40,7 @@ async function clusterWithBackup(context: TestContext, settings: Record<string, 
 }
 
 describe("a restored copy", await needsRepository("directory"), () => {
-  test("has the rows of seconds ago, and leaves the cluster unchanged", { tags: ["gate"] }, async (context) => {
+  test("has the rows of seconds ago, and leaves the cluster unchanged", async (context) => {
     const { cluster, follower, command, query, write, now } = await clusterWithBackup(context);
     const inserted = await write("insert into orders values (1), (2)");
     const time = await now();

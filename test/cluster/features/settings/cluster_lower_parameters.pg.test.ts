@@ -56,7 +56,7 @@ describe("lowering max_connections and related parameters", () => {
   const copies = (cluster: TestCluster) =>
     cluster.logs().filter(({ mark }) => mark === "cloning" || mark === "rewinding").length;
 
-  test("lowers two and raises one under load, in the same term", { tags: ["gate"] }, async () => {
+  test("lowers two and raises one under load, in the same term", async () => {
     const cluster = shared();
     const copiesBefore = copies(cluster);
     const leader = await configure(cluster, {

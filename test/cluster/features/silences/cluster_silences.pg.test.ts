@@ -71,7 +71,7 @@ describe("a running cluster", () => {
     expect(silentNodes(await explained(cluster))).toEqual([]);
   });
 
-  test("explain reports a paused standby host", { tags: ["gate"] }, async () => {
+  test("explain reports a paused standby host", async () => {
     const cluster = shared();
     const [standby = ""] = cluster.others(await cluster.leader());
     await pauseHost(cluster, standby);

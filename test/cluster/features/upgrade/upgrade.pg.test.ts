@@ -32,7 +32,6 @@ async function command(cluster: TestCluster, ...args: readonly string[]): Promis
 
 test("two data nodes and a witness upgrade under load, and no client of the pooler gets an error", {
   ...firstSkip(NEEDS_PAIR, NEEDS_PGBOUNCER),
-  tags: ["gate-tools"],
 }, async (context) => {
   const plan = { settings: { shared_preload_libraries: "pg_stat_statements" } };
   const cluster = await oldCluster(context, { plan, customize: withLastAsWitness });
