@@ -58,7 +58,7 @@ async function expectRollingUpgrade(version: Released): Promise<void> {
   await expectSidecarRole(cluster, leader);
 }
 
-const LAST_TWO = RELEASED.slice(-2);
+const RECENT = RELEASED.slice(-2);
 
 for (const version of RELEASED)
   test(
@@ -67,34 +67,30 @@ for (const version of RELEASED)
     () => expectRollingUpgrade(version),
   );
 
-test.for(LAST_TWO)(
-  "an upgrade can be rolled back to %s, beginning with the leader",
-  NEEDS_RELEASED,
-  async (version) => {
-    const cluster = await releasedCluster(version, { detect: "10s" });
-    const { leader, term } = await cluster.untilHealthy();
-    const before = postmasters(cluster);
-    const load = await loadOn(cluster);
-    const restart = async (id: string, entryPoint: string | null) => {
-      expect(await cluster.stopSidecar(id)).toBe("exit code 0");
-      if (entryPoint === null) cluster.entryPoints.delete(id);
-      else cluster.entryPoints.set(id, entryPoint);
-      cluster.start(id);
-      await cluster.untilHealthy();
-      await load.expectProgress();
-    };
-    for (const id of [...cluster.others(leader), leader]) await restart(id, null);
-    for (const id of [leader, ...cluster.others(leader)]) await restart(id, await buildReleased(version));
-    const after = await cluster.untilHealthy();
-    expect([after.leader, after.term, postmasters(cluster)]).toEqual([leader, term, before]);
-    // The old sidecars must be able to fail over with state that new sidecars wrote.
-    await cluster.killNode(leader);
-    await cluster.untilLeader([leader]);
+test.for(RECENT)("an upgrade can be rolled back to %s, beginning with the leader", NEEDS_RELEASED, async (version) => {
+  const cluster = await releasedCluster(version, { detect: "10s" });
+  const { leader, term } = await cluster.untilHealthy();
+  const before = postmasters(cluster);
+  const load = await loadOn(cluster);
+  const restart = async (id: string, entryPoint: string | null) => {
+    expect(await cluster.stopSidecar(id)).toBe("exit code 0");
+    if (entryPoint === null) cluster.entryPoints.delete(id);
+    else cluster.entryPoints.set(id, entryPoint);
+    cluster.start(id);
+    await cluster.untilHealthy();
     await load.expectProgress();
-    cluster.start(leader);
-    await load.stopAndVerify();
-  },
-);
+  };
+  for (const id of [...cluster.others(leader), leader]) await restart(id, null);
+  for (const id of [leader, ...cluster.others(leader)]) await restart(id, await buildReleased(version));
+  const after = await cluster.untilHealthy();
+  expect([after.leader, after.term, postmasters(cluster)]).toEqual([leader, term, before]);
+  // The old sidecars must be able to fail over with state that new sidecars wrote.
+  await cluster.killNode(leader);
+  await cluster.untilLeader([leader]);
+  await load.expectProgress();
+  cluster.start(leader);
+  await load.stopAndVerify();
+});
 
 test("0.7.0 restarts no server that this version has started", NEEDS_RELEASED, async () => {
   const released = await buildReleased("ea7d7be66");
