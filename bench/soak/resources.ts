@@ -4,6 +4,8 @@ import { join } from "node:path";
 import { hasCode } from "../../src/platform/errors.js";
 import { ifExists } from "../../src/platform/exists.js";
 import { chooseOsUser, chownToUser } from "../../src/platform/process/os_user.js";
+import { listNamed } from "../../src/platform/process/proc_table.js";
+import { READY_NAME } from "../../src/supervision/failsafe/names.js";
 import type { Bench } from "../bench.js";
 import { MB } from "../rto/bulk_load.js";
 import type { Deployment } from "../transients/deployment.js";
@@ -14,6 +16,8 @@ export interface Sample {
   readonly resource:
     | "pid"
     | "memory_mb"
+    | "own_mb"
+    | "failsafe_own_mb"
     | "live_heap_mb"
     | "code_mb"
     | "native_mb"
@@ -42,9 +46,13 @@ export async function sampleResources({ cluster, services }: Deployment): Promis
   for (const node of cluster.nodes) {
     const [owner, pgdata] = [node.id, join(node.dataDir, "pgdata")];
     const own = await measureFiles(node.dataDir, pgdata);
+    const pids = node.host.processes().map(({ pid }) => pid);
+    const failsafes = listNamed([READY_NAME]).filter((pid) => pids.includes(pid));
+    const failsafesMb = await Promise.all(failsafes.map((pid) => statusMb(pid, "RssAnon")));
     samples.push(
       ...(await sampleProcess(cluster.bench, owner, cluster.sidecarPid(node))),
-      { owner, resource: "processes", value: node.host.processes().length },
+      { owner, resource: "processes", value: pids.length },
+      { owner, resource: "failsafe_own_mb", value: failsafesMb.reduce<number>((sum, mb) => sum + (mb ?? 0), 0) },
       { owner, resource: "files", value: own.files },
       { owner, resource: "files_mb", value: own.mb },
       { owner, resource: "wal_mb", value: (await measureFiles(join(pgdata, "pg_wal"))).mb },
@@ -58,8 +66,8 @@ export async function sampleResources({ cluster, services }: Deployment): Promis
 }
 
 async function sampleProcess(bench: Bench, owner: string, pid: number | null): Promise<readonly Sample[]> {
-  if (pid === null) throw new Error(`${owner} is not running`);
-  const status = await readFile(`/proc/${pid}/status`, "latin1");
+  const [resident, own] = pid === null ? [] : [await statusMb(pid, "VmRSS"), await statusMb(pid, "RssAnon")];
+  if (pid === null || resident === undefined || own === undefined) throw new Error(`${owner} is not running`);
   const probe = await ifExists(readFile(join(probeDir(bench), String(pid)), "utf8"));
   // A new process may not have run a full collection yet.
   const used = probe === null ? [] : [JSON.parse(probe) as { heap: number; code: number; native: number }];
@@ -70,9 +78,17 @@ async function sampleProcess(bench: Bench, owner: string, pid: number | null): P
       { owner, resource: "native_mb", value: native / MB },
     ]),
     { owner, resource: "pid", value: pid },
-    { owner, resource: "memory_mb", value: Number(/^VmRSS:\s+(\d+) kB/m.exec(status)?.[1]) / 1024 },
+    { owner, resource: "memory_mb", value: resident },
+    { owner, resource: "own_mb", value: own },
     { owner, resource: "descriptors", value: (await readdir(`/proc/${pid}/fd`)).length },
   ];
+}
+
+/** Undefined if the process has exited. */
+async function statusMb(pid: number, field: "VmRSS" | "RssAnon"): Promise<number | undefined> {
+  const status = await ifExists(readFile(`/proc/${pid}/status`, "latin1"));
+  const kilobytes = new RegExp(`^${field}:\\s+(\\d+) kB`, "m").exec(status ?? "")?.[1];
+  return kilobytes === undefined ? undefined : Number(kilobytes) / 1024;
 }
 
 async function measureFiles(path: string, except?: string): Promise<{ files: number; mb: number }> {
