@@ -3,6 +3,7 @@ import type { StatusJson as Status } from "../../../src/json_output/schemas.js";
 import { connect, disconnect } from "../../../src/local_cluster/client.js";
 import { ANSIBLE_DIR, type Controller, PASSWORD } from "./controller.js";
 import type { Engine, Host } from "./engine.js";
+import type { buildLastRelease } from "./packages.js";
 import { withoutClientErrors } from "./pooler_clients.js";
 
 const HEALTHY_MS = 240_000;
@@ -16,6 +17,8 @@ export const PORT = 5432;
 export interface Packages {
   first(): Promise<string>;
   second(): Promise<string>;
+  /** The source and the .deb of the last release. */
+  released(): ReturnType<typeof buildLastRelease>;
 }
 
 /** The hosts of one cluster, and the administrator's machine. */

@@ -55,6 +55,12 @@ export class Controller {
     return copy;
   }
 
+  /** Replaces the role with that of another source tree. */
+  async useRole(source: string): Promise<void> {
+    await this.host.run(`rm -r ${ANSIBLE_DIR}/roles`);
+    await this.host.upload(join(source, "deploy", "ansible", "roles"), `${ANSIBLE_DIR}/roles`);
+  }
+
   async tryPlaybook(options = ""): Promise<PlaybookRun> {
     const groups = {
       quorate_nodes: { hosts: this.nodes },

@@ -3,21 +3,29 @@ import { execFile } from "node:child_process";
 import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
+import { extractCommit, RELEASED } from "../../cluster/harness/released.js";
 
 const execute = promisify(execFile);
 export const ROOT = join(import.meta.dirname, "..", "..", "..");
 const CACHE = join(ROOT, "node_modules", ".cache", "quorate-test-hosts");
 /** The last release that could only be installed with npm. */
 export const NPM_RELEASE = "ae7a391f";
+const LAST_RELEASE = RELEASED.at(-1) ?? "";
 
-/** Builds a .deb of the working tree in `dir`, and returns its path. */
-export async function buildDeb(dir: string, release: number): Promise<string> {
+/** Builds a .deb of `source` in `dir`, and returns its path. */
+export async function buildDeb(dir: string, release: number, source = ROOT): Promise<string> {
   const arch = process.arch === "arm64" ? "arm64" : "amd64";
   const options = ["--arch", arch, "--format", "deb", "--out", dir, "--release", `${release}`];
-  const { stdout } = await execute("npm", ["run", "-s", "package", "--", ...options], { cwd: ROOT });
+  const { stdout } = await execute("npm", ["run", "-s", "package", "--", ...options], { cwd: source });
   const path = stdout.split("\n").find((line) => line.endsWith(".deb"));
   if (path === undefined) throw new Error(`npm run package built no .deb: ${stdout}`);
   return path;
+}
+
+/** Extracts the last release into `dir`, and builds its .deb there. */
+export async function buildLastRelease(dir: string): Promise<{ readonly source: string; readonly deb: string }> {
+  const source = await extractCommit(dir, LAST_RELEASE);
+  return { source, deb: await buildDeb(dir, 1, source) };
 }
 
 /** Runs `npm pack` in NPM_RELEASE, as its manual describes. The result is cached. */

@@ -4,6 +4,7 @@ import type { HostCluster } from "./cluster.js";
 import { installSingleNode, installWithNpm, installWithRole, installWithWitness } from "./installations.js";
 import { installForOverload, OVERLOAD } from "./overload_scenarios.js";
 import * as playbook from "./playbook_scenarios.js";
+import { installLastRelease, othersUpgraded, standbyUpgraded } from "./release_scenarios.js";
 import { FAULTS, leaderLosesPower, type Scenario } from "./scenarios.js";
 import { httpsRequired, installWithVirtualIp, VIRTUAL_IP } from "./virtual_ip_scenarios.js";
 
@@ -30,6 +31,11 @@ export const PLANS: readonly Plan[] = [
     name: "three hosts and an application host from npm",
     install: installWithNpm,
     parts: { npm: [playbook.takenOver, playbook.secondRun, leaderLosesPower] },
+  },
+  {
+    name: "three hosts and an application host with the last release",
+    install: installLastRelease,
+    parts: { release: [standbyUpgraded, othersUpgraded, playbook.secondRun, leaderLosesPower] },
   },
   {
     name: "two data nodes and a witness",

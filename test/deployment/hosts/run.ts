@@ -18,7 +18,7 @@ import { HostCluster, type Packages, PORT } from "./cluster.js";
 import { Controller } from "./controller.js";
 import { Engine } from "./engine.js";
 import { buildImage } from "./images.js";
-import { buildDeb } from "./packages.js";
+import { buildDeb, buildLastRelease } from "./packages.js";
 import { PLANS, type Plan } from "./plans.js";
 import type { Scenario } from "./scenarios.js";
 
@@ -43,7 +43,7 @@ function lazyDeb(release: number): () => Promise<string> {
   let path: Promise<string> | undefined;
   return () => (path ??= buildDeb(dir, release));
 }
-const packages: Packages = { first: lazyDeb(1), second: lazyDeb(2) };
+const packages: Packages = { first: lazyDeb(1), second: lazyDeb(2), released: () => buildLastRelease(dir) };
 
 async function waitForWrites(ledger: Ledger): Promise<void> {
   const { acked } = ledger.counts();
