@@ -2,11 +2,11 @@ import { build } from "esbuild";
 import type { Plugin as VitePlugin } from "vitest/config";
 import { ownUrls } from "../own_urls.js";
 
-const CPU_BOUND = /\/test\/(unit\/core|traces|simulation)\/.*\.long\.test\.ts$/;
+const CPU_BOUND = /\/test\/((unit\/core|traces|simulation)\/.*\.long\.test|simulation\/replay\/replay)\.ts$/;
 
 /**
- * Loads each long test of the core as one bundle. Vitest's module runner reads every imported name through an accessor, which
- * makes the core several times slower. `vi.mock` has no effect in these files.
+ * Loads each long test of the core, and the replay of recordings, as one bundle. Vitest's module runner reads every imported
+ * name through an accessor, which makes the core several times slower. `vi.mock` has no effect in these files.
  */
 export const bundledTests: VitePlugin = {
   name: "bundled-tests",

@@ -11,6 +11,8 @@ const SETTLE_MS = 250;
 const POLL_MS = 5;
 /** A timeout of the hook would be a timer. */
 const NO_TIMEOUT = 0;
+/** This module is bundled with the core (bundled.ts), and stays loaded like src. */
+const REPLAY = "/test/simulation/replay/replay.ts";
 
 const before = processState();
 const isUnchanged = () => !process.getActiveResourcesInfo().includes("Timeout") && processState() === before;
@@ -24,7 +26,7 @@ declare const __vitest_worker__: WorkerGlobalState;
 function resetTestModules(): void {
   const { evaluatedModules, config } = __vitest_worker__;
   for (const [id, module] of evaluatedModules.idToModuleMap) {
-    if (!id.startsWith(`${config.root}/test/`)) continue;
+    if (!id.startsWith(`${config.root}/test/`) || id.endsWith(REPLAY)) continue;
     module.promise = undefined;
     module.exports = undefined;
     module.evaluated = false;
