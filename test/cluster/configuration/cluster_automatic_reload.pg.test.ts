@@ -22,7 +22,7 @@ function probeLiveness(cluster: TestCluster): readonly string[] {
 const untilReloads = (files: MountedFiles, count: number) =>
   waitFor(`${count} reloads`, HEAL_MS, () => files.events("adopted", "not_adopted").length >= count, 500);
 
-test("a changed file is reloaded one node at a time, without interruption", { tags: ["gate"] }, async (context) => {
+test("a changed file is reloaded one node at a time, without interruption", async (context) => {
   const files = await MountedFiles.bootstrap(context);
   const { cluster } = files;
   const verify = await files.expectNoInterruption();

@@ -1,4 +1,3 @@
-/** @module-tag gate */
 import { expect, onTestFinished, test } from "vitest";
 import { parse } from "yaml";
 import { missingBinaries } from "../../../../bench/patroni.js";

@@ -21,7 +21,7 @@ const everywhere = (value: string) => [value, value, value];
 describe("cluster-wide settings", () => {
   const shared = sharedCluster();
 
-  test("are set, refused, changed concurrently and rolled back on all nodes", { tags: ["gate"] }, async () => {
+  test("are set, refused, changed concurrently and rolled back on all nodes", async () => {
     const cluster = shared();
     const invalid = await changeSettings(cluster, "set", "work_mem=8 apples");
     expect([invalid.code, invalid.json.refusal?.code, invalid.json.version]).toEqual([78, "settings_invalid", 0]);
