@@ -9,8 +9,8 @@ import { memoryBudget } from "../../prewarm/decide.js";
 import type { Resources } from "../schema.js";
 
 const GB = 1024 * MB;
-/** The peak of a sidecar in the soak test, its failsafe process and its fencing watchdog. */
-const RESERVED_BYTES = 288 * MB;
+/** The peak of a sidecar and its failsafe process in the soak test, and a margin for their helper processes. */
+const RESERVED_BYTES = 224 * MB;
 export const MEMORY_MIN_BYTES = RESERVED_BYTES + 96 * MB;
 /** The least ratio of all shared memory to `shared_buffers`. */
 const SHARED_MEMORY_RATIO = 1.02;

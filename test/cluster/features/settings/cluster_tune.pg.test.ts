@@ -93,5 +93,5 @@ test("a node that has less memory than its tuned shared_buffers warns until it i
   const hint = await untilHint(cluster, "shared_buffers_exceed_memory");
   await followHint(cluster, hint, "quorate config tune --restart", "--yes");
   await untilRepaired(cluster, "shared_buffers_exceed_memory");
-  expect(await valuesOf(cluster, "shared_buffers")).toEqual(["120MB"]);
+  expect(await valuesOf(cluster, "shared_buffers")).toEqual(["128MB"]);
 });

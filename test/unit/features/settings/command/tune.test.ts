@@ -33,7 +33,7 @@ test("replaces its own values after the hosts have shrunk, also with --reason", 
   await cluster.change(["tune", "--reason", "first day"]);
   cluster.resources = (id) => resourcesOf(id, { bytes: 2 * GB });
   await cluster.change(["tune"]);
-  expect(cluster.settings.map(({ shared_buffers }) => shared_buffers)).toEqual([undefined, "1920MB", "416MB"]);
+  expect(cluster.settings.map(({ shared_buffers }) => shared_buffers)).toEqual([undefined, "1920MB", "448MB"]);
 });
 
 test("changes nothing without a confirmation", async () => {
@@ -81,6 +81,6 @@ test("in Kubernetes, needs a memory limit, and prints the chart's values", async
   await appendFile(cluster.file, "kubernetes: { config_map: shop, bootstrap_config_map: shop-bootstrap }\n");
   expect(await cluster.change(["tune"])).toMatchObject({ code: 78, json: { refusal: { code: "no_memory_limit" } } });
   cluster.resources = (id) => resourcesOf(id, { cgroup: { id: "pod", amount: 2 * GB } });
-  expect(pasted((await cluster.text(["tune", "--yes"])).stdout).postgres.settings.shared_buffers).toBe("416MB");
+  expect(pasted((await cluster.text(["tune", "--yes"])).stdout).postgres.settings.shared_buffers).toBe("448MB");
   expect(cluster.versions).toEqual([]);
 });

@@ -41,21 +41,21 @@ test("sizes a host of 8 GB and 4 CPUs", () => {
 test("lowers the defaults under 512 MB, and warns unless there are few connections", () => {
   const small = { bytes: 64 * GB, cpus: 32, cgroup: { id: "a", amount: 512 * MB } };
   const { values, warnings } = tune([small]);
-  expect(values).toMatchObject({ shared_buffers: "56MB", maintenance_work_mem: "14MB", work_mem: "1MB" });
-  expect(values).toMatchObject({ max_parallel_workers: "1", max_parallel_workers_per_gather: "0" });
+  expect(values).toMatchObject({ shared_buffers: "72MB", maintenance_work_mem: "18MB", work_mem: "1MB" });
+  expect(values).toMatchObject({ max_parallel_workers: "2", max_parallel_workers_per_gather: "1" });
   expect(warnings).toHaveLength(1);
   expect(tune([small], ["", { max_connections: "30" }]).warnings).toEqual([]);
 });
 
 test("without a warning, all sessions and autovacuum workers fit beside the sidecar", () => {
-  for (let bytes = 384 * MB; bytes < 2048 * GB; bytes *= 1.3)
+  for (let bytes = 320 * MB; bytes < 2048 * GB; bytes *= 1.3)
     for (const sessions of [20, 100, 2000]) {
       const { values, warnings } = tune([{ bytes, cpus: 16 }], ["", { max_connections: `${sessions}` }]);
       const size = (name: string, unchanged: string) =>
         1024 * (parseKilobytes(values[name] ?? unchanged) ?? Number.NaN);
       const sorts = 2 * sessions * size("work_mem", "4MB");
       const total = size("shared_buffers", "128MB") + 3 * size("maintenance_work_mem", "64MB") + sorts;
-      if (warnings.length === 0) expect(total + 288 * MB).toBeLessThan(bytes);
+      if (warnings.length === 0) expect(total + 224 * MB).toBeLessThan(bytes);
     }
 });
 
