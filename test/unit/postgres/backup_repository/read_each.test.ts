@@ -30,6 +30,6 @@ test.for([false, true])("the slower repository is awaited only if it is needed: 
       signal.addEventListener("abort", reject);
     });
   const readings = readEach([1_000, 70_000], new AbortController().signal, list, { needsAll });
-  await vi.runAllTimersAsync();
+  await vi.advanceTimersByTimeAsync(10 * 60_000);
   expect((await readings).read).toHaveLength(needsAll ? 2 : 1);
 });

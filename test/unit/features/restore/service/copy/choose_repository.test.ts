@@ -61,6 +61,6 @@ test("with a leader, a second repository that hangs after its listing does not b
   };
   const repositories = [repository("1:1 1:2", 0), { ...repository("1:1 1:2", 1), segments }];
   const planned = planFromEither(repositories, { request: PLAN.request, leader, signal });
-  await vi.runAllTimersAsync();
+  await vi.advanceTimersByTimeAsync(10 * 60_000);
   expect(await planned).toMatchObject({ source: "backup", warnings: [{ code: "backup_repository_unreachable" }] });
 });
