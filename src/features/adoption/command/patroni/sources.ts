@@ -2,7 +2,7 @@
 import { closeSync, constants, existsSync, openSync, readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { isOnThisHost } from "../../../../config/hosts.js";
-import { errorMessage, hasCode } from "../../../../platform/errors.js";
+import { errorParts, hasCode } from "../../../../platform/errors.js";
 import { chooseOsUser } from "../../../../platform/process/os_user.js";
 import { asUser } from "../../../../platform/process/switch_user.js";
 import { decodeUserText, InvalidEncoding, TRAILING_COMMENT } from "../../../../platform/user_text.js";
@@ -157,7 +157,7 @@ async function readServerFile(dataDir: string, path: string): Promise<AccessFile
     if (error instanceof InvalidEncoding) throw invalidInput(path, error.reason, "save it as UTF-8");
     throw invalidInput(
       path,
-      errorMessage(error),
+      errorParts(error).reason,
       "run this command as the PostgreSQL OS user, who must be able to read the file",
     );
   }
