@@ -71,9 +71,7 @@ test(
     const { leader, term } = await cluster.untilHealthy();
     const [upgraded = "", old = ""] = cluster.others(leader);
     const upgrade = async (id: string) => {
-      expect(await cluster.stopSidecar(id)).toBe("exit code 0");
-      cluster.entryPoints.delete(id);
-      cluster.start(id);
+      await cluster.restartSidecarWith(id, null);
       await cluster.untilHealthy();
     };
     await upgrade(upgraded);

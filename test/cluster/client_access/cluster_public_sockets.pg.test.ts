@@ -122,9 +122,7 @@ test(
     expect(await superuserLogins(reloaded)).toEqual(["ENOENT"]);
 
     await cluster.untilHealthy();
-    await cluster.stopSidecar(downgraded);
-    cluster.entryPoints.set(downgraded, released);
-    cluster.start(downgraded);
+    await cluster.restartSidecarWith(downgraded, released);
     await waitFor("PostgreSQL to be restarted", HEAL_MS, async () => {
       expect(await superuserLogins(downgraded)).not.toContain("admitted");
       return ![undefined, before[1]].includes(postmaster(downgraded));

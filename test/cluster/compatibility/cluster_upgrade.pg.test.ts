@@ -39,9 +39,7 @@ async function expectRollingUpgrade(version: Released): Promise<void> {
   const before = postmasters(cluster);
   const load = await loadOn(cluster);
   for (const id of [...cluster.others(leader), leader]) {
-    expect(await cluster.stopSidecar(id)).toBe("exit code 0");
-    cluster.entryPoints.delete(id);
-    cluster.start(id);
+    await cluster.restartSidecarWith(id, null);
     const after = await cluster.untilHealthy();
     expect([after.leader, after.term]).toEqual([leader, term]);
     await load.expectProgress();
@@ -73,10 +71,7 @@ test.for(RECENT)("an upgrade can be rolled back to %s, beginning with the leader
   const before = postmasters(cluster);
   const load = await loadOn(cluster);
   const restart = async (id: string, entryPoint: string | null) => {
-    expect(await cluster.stopSidecar(id)).toBe("exit code 0");
-    if (entryPoint === null) cluster.entryPoints.delete(id);
-    else cluster.entryPoints.set(id, entryPoint);
-    cluster.start(id);
+    await cluster.restartSidecarWith(id, entryPoint);
     await cluster.untilHealthy();
     await load.expectProgress();
   };
@@ -100,9 +95,7 @@ test("0.7.0 restarts no server that this version has started", NEEDS_RELEASED, a
   const before = postmasters(cluster);
   const load = await loadOn(cluster);
   for (const id of [leader, ...cluster.others(leader)]) {
-    expect(await cluster.stopSidecar(id)).toBe("exit code 0");
-    cluster.entryPoints.set(id, released);
-    cluster.start(id);
+    await cluster.restartSidecarWith(id, released);
     await cluster.untilHealthy();
     await load.expectProgress();
   }
@@ -148,9 +141,7 @@ test(
     const load = await loadOn(cluster);
     const [follower = ""] = cluster.others(leader);
     const upgrade = async (id: string) => {
-      expect(await cluster.stopSidecar(id)).toBe("exit code 0");
-      cluster.entryPoints.delete(id);
-      cluster.start(id);
+      await cluster.restartSidecarWith(id, null);
       await cluster.untilHealthy();
     };
     await upgrade(leader);

@@ -50,9 +50,7 @@ test("non-ASCII passwords keep working after an upgrade from 0.5.0", await needs
   await logInAsCommand(cluster, first);
 
   for (const id of [...cluster.others(first), first]) {
-    await cluster.stopSidecar(id);
-    cluster.entryPoints.delete(id);
-    cluster.start(id);
+    await cluster.restartSidecarWith(id, null);
     await cluster.untilHealthy();
   }
   // The standbys must log in again.

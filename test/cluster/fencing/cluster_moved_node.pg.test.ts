@@ -123,10 +123,7 @@ test(
     const clones = cluster.logEvents(moved, "cloning").length;
     const sharedSlot = await slotsOf(cluster, leader, moved);
     const restart = async (id: string, entryPoint: string | null) => {
-      await cluster.stopSidecar(id);
-      if (entryPoint === null) cluster.entryPoints.delete(id);
-      else cluster.entryPoints.set(id, entryPoint);
-      cluster.start(id);
+      await cluster.restartSidecarWith(id, entryPoint);
       await cluster.untilHealthy();
     };
     const activeSlot = () =>

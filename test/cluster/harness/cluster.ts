@@ -270,6 +270,14 @@ export class TestCluster {
     return this.#untilExited(id);
   }
 
+  /** Restarts a sidecar with the entry point of another version, or with null the current one. PostgreSQL keeps running. */
+  async restartSidecarWith(id: string, entryPoint: string | null): Promise<void> {
+    expect(await this.stopSidecar(id)).toBe("exit code 0");
+    if (entryPoint === null) this.entryPoints.delete(id);
+    else this.entryPoints.set(id, entryPoint);
+    this.start(id);
+  }
+
   /** Freezes all processes of a node to simulate a hung host. @returns a function that resumes them. */
   freezeNode(id: string): () => void {
     return freeze(this.processesOf(id));

@@ -143,10 +143,7 @@ test(
     const before = postmasters();
     const load = await loadOn(cluster);
     const restart = async (id: string, entryPoint: string | null) => {
-      expect(await cluster.stopSidecar(id)).toBe("exit code 0");
-      if (entryPoint === null) cluster.entryPoints.delete(id);
-      else cluster.entryPoints.set(id, entryPoint);
-      cluster.start(id);
+      await cluster.restartSidecarWith(id, entryPoint);
       expect(await cluster.untilHealthy()).toMatchObject({ leader, term });
       await load.expectProgress();
     };

@@ -252,9 +252,7 @@ describe("a cluster that 0.6.0 left locked out", NEEDS_RELEASED, () => {
       cluster.log(id).some((entry) => JSON.stringify(entry).includes("session_preload_libraries"));
     await cluster.untilStatus("the lockout", ({ established }) => !established && cluster.ids.every(isRefused));
     for (const id of cluster.ids) {
-      await cluster.stopSidecar(id);
-      cluster.entryPoints.delete(id);
-      cluster.start(id);
+      await cluster.restartSidecarWith(id, null);
     }
     await load.stopAndVerify();
     await expectOnlyOwnRoleRestored(cluster);

@@ -24,9 +24,7 @@ test("regions fail over with mixed versions, and get a home once all are upgrade
   };
   const upgrade = async (...ids: string[]) => {
     for (const id of ids) {
-      expect(await cluster.stopSidecar(id)).toBe("exit code 0");
-      cluster.entryPoints.delete(id);
-      cluster.start(id);
+      await cluster.restartSidecarWith(id, null);
       await expectReplication();
     }
   };

@@ -165,9 +165,7 @@ test("a member with a released sidecar delays the first change until its upgrade
     const { code, json } = await changeSettings(cluster, "set", "work_mem=8MB");
     expect([code, json.refusal]).toMatchObject([4, { code: "older_sidecars", missing: [older] }]);
   }
-  await cluster.stopSidecar(older);
-  cluster.entryPoints.delete(older);
-  cluster.start(older);
+  await cluster.restartSidecarWith(older, null);
   await cluster.untilHealthy();
   await expectChange(cluster, "set", "work_mem=8MB");
   expect(await valuesOf(cluster, "work_mem")).toEqual(everywhere("8MB"));

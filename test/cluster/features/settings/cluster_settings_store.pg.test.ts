@@ -69,16 +69,12 @@ describe("cluster-wide settings", () => {
     const cluster = shared();
     const { leader } = await cluster.untilHealthy();
     const [older = ""] = cluster.others(leader);
-    await cluster.stopSidecar(older);
-    cluster.entryPoints.set(older, entryPoint("ae7a391f"));
-    cluster.start(older);
+    await cluster.restartSidecarWith(older, entryPoint("ae7a391f"));
     await cluster.untilStatus("the older sidecar", ({ nodes }) =>
       nodes.some((node) => node.quorate_version === "0.1.0"),
     );
     expect(await change(cluster, leader, 0, "5MB")).toMatchObject({ code: "older_sidecars", nodes: [older] });
-    await cluster.stopSidecar(older);
-    cluster.entryPoints.delete(older);
-    cluster.start(older);
+    await cluster.restartSidecarWith(older, null);
     await untilApplied(cluster, 0, "4MB");
   });
 
