@@ -18,7 +18,8 @@ export interface HealthCheckOptions {
 
 interface Leader {
   readonly id: NodeId;
-  nextMs: number;
+  /** Only a pass delays the next check. A check fails throughout a promotion, and counts only once it has passed. */
+  readonly nextMs: number;
   /** The check has passed, and has not failed for long while the sidecar was reachable. */
   hasWorked: boolean;
   failingSinceMs: number | null;
@@ -63,7 +64,6 @@ export class HealthCheckMonitor {
     // The port is closed to this node for a reason of its own, which says nothing about load balancers.
     if (after.contactMs - leader.failingSinceMs >= stallMs) leader.hasWorked = false;
     if (!isRepeated || nowMs() - leader.failingSinceMs < stallMs) return null;
-    leader.nextMs = startedMs + INTERVAL_MS;
     return leader.hasWorked && after.isSilent ? this.compare(after, error) : null;
   }
 

@@ -68,6 +68,14 @@ describe("the monitor", () => {
     expect(await run(60, { sidecar: "silent", blocked: ["n1"] })).toEqual([]);
   });
 
+  test.for([3, 5, 6, 7, 8, 9])("reports a failure a second after a promotion that took %i s", async (seconds) => {
+    const run = monitored();
+    await run(seconds, { sidecar: "up", blocked: ["n1"] });
+    await run(1, { sidecar: "up" });
+    const reports = await run(8, { sidecar: "silent", blocked: ["n1"] });
+    expect(reports.at(-1)).toMatchObject({ failed: ["n1"], passed: ["n3"] });
+  });
+
   test("ignores a leader whose check has never passed", async () => {
     const run = monitored();
     await run(6, { sidecar: "up" });
