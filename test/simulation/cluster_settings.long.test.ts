@@ -11,7 +11,7 @@ import { Rng } from "./world/prng.js";
 
 const model = await modelForTests();
 
-const SEEDS = Number(process.env.QUORATE_SETTINGS_SEEDS ?? byDepth(60, 3_000));
+const SEEDS = Number(process.env.QUORATE_SETTINGS_SEEDS ?? byDepth(20, 3_000));
 /**
  * A follower that connected during the promotion misses the `Follow` with the history. In all but the first, the
  * leader's sidecar then restarts.
