@@ -1,6 +1,7 @@
 import { availableParallelism } from "node:os";
 import { defineConfig, type TestProjectInlineConfiguration } from "vitest/config";
 import { V8_FLAGS } from "./test/simulation/running/v8_flags.js";
+import { byDepth } from "./test/support/depth.js";
 import { bundledTests } from "./test/support/runner/bundled.js";
 import { reusedWorkers } from "./test/support/runner/reused_workers.js";
 import { Sequencer } from "./test/support/runner/sequencer.js";
@@ -81,7 +82,8 @@ const PROJECTS: readonly Options[] = [
     isolate: false,
     pool: reusedWorkers,
     setupFiles: ["test/support/runner/reset_worker.ts", "test/support/runner/cluster_environment.ts"],
-    maxWorkers: WORKERS_THAT_WAIT,
+    // An idle cluster uses a quarter of a CPU, so another worker shortens the run but adds to its CPU time.
+    maxWorkers: byDepth(CPUS, WORKERS_THAT_WAIT),
   },
   // These compare failover times or depend on the default timeouts, so nothing else may run beside them.
   { ...withPostgres, name: "alone", include: ["test/**/*.alone.test.ts"], maxWorkers: 1 },
