@@ -1,5 +1,3 @@
-/** @module-tag gate */
-
 import { execFile } from "node:child_process";
 import { once } from "node:events";
 import { existsSync } from "node:fs";

@@ -1,7 +1,4 @@
-/**
- * Runs the smaller commands on a real cluster.
- * @module-tag gate
- */
+/** Runs the smaller commands on a real cluster. */
 import { execFile } from "node:child_process";
 import { appendFile, chmod, mkdir, readFile, stat, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";

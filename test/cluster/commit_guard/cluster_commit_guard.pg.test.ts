@@ -55,7 +55,7 @@ async function falseSuccesses(context: TestContext, commitGuard: boolean): Promi
 
 describe("the commit guard in a cluster", { ...NEEDS_COMPILER, timeout: 3 * HEAL_MS }, () => {
   test("no client of an isolated leader gets success", {
-    tags: ["gate", "gate-newest", "gate-tools"],
+    tags: ["gate-newest", "gate-tools"],
   }, async (context) => {
     expect(await falseSuccesses(context, true)).toEqual([]);
   });

@@ -110,9 +110,7 @@ describe("administrative requests", () => {
     expect(cluster.logEvents(downNode, "cloning")).toHaveLength(clones);
   });
 
-  test("failover replaces a healthy leader, and a switchover to the current leader is refused", {
-    tags: ["gate"],
-  }, async ({ expect }) => {
+  test("failover replaces a healthy leader, and a switchover to the current leader is refused", async ({ expect }) => {
     const cluster = shared();
     const load = await loadOn(cluster);
     const { leader, term } = await cluster.untilHealthy();
@@ -124,9 +122,7 @@ describe("administrative requests", () => {
     await load.stopAndVerify();
   });
 
-  test("pause prevents failover even across a sidecar restart, and resume elects a leader", { tags: ["gate"] }, async ({
-    expect,
-  }) => {
+  test("pause prevents failover even across a sidecar restart, and resume elects a leader", async ({ expect }) => {
     const cluster = shared();
     const { leader, term } = await cluster.untilHealthy();
     const [kept = ""] = cluster.others(leader);

@@ -102,9 +102,7 @@ describe("interfaces for load balancers, monitoring and systemd", () => {
     }
   });
 
-  test("a primary that accepts no new connections reports it, and steps down once failover is resumed", {
-    tags: ["gate"],
-  }, async () => {
+  test("a primary that accepts no new connections reports it, and steps down once failover is resumed", async () => {
     const cluster = shared();
     const { leader: oldLeader } = await cluster.untilHealthy();
     const { dataDir, httpPort } = cluster.node(oldLeader);
@@ -159,9 +157,7 @@ describe("interfaces for load balancers, monitoring and systemd", () => {
     await cluster.untilHealthy();
   });
 
-  test("HAProxy with Patroni's configuration routes clients correctly across a failover", { tags: ["gate"] }, async ({
-    skip,
-  }) => {
+  test("HAProxy with Patroni's configuration routes clients correctly across a failover", async ({ skip }) => {
     skip(haproxy === null, "HAProxy is not installed");
     const cluster = shared();
     const { leader: oldLeader } = await cluster.untilHealthy();

@@ -45,9 +45,7 @@ describe("user-created replication slots", () => {
     return stdout;
   }
 
-  test("physical slots are copied to every node, advance, survive a switchover and are dropped everywhere", {
-    tags: ["gate"],
-  }, async () => {
+  test("physical slots are copied to every node, advance, survive a switchover and are dropped everywhere", async () => {
     const cluster = shared();
     const { leader } = await cluster.untilHealthy();
     // A copy begins at its node's redo point, which may precede the other node's clone. No consumer advances it here.
@@ -110,9 +108,7 @@ describe("user-created replication slots", () => {
     });
   });
 
-  test("logical failover slots survive a switchover and a failover without missing a row", {
-    tags: ["gate-newest"],
-  }, async ({ skip }) => {
+  test("logical failover slots survive a switchover and a failover without missing a row", async ({ skip }) => {
     skip(...unlessPostgres(major, { since: 17 }));
     const cluster = shared();
     const first = (await cluster.untilHealthy()).leader;

@@ -113,7 +113,7 @@ const everyPath = (isShown: boolean) =>
 const withWitness = async (context: TestContext, plan: Partial<ClusterPlan> = {}) =>
   dedicatedCluster(context, await TestCluster.create(3, plan, withLastAsWitness));
 
-test("with tls, no packet shows table contents", { ...NEEDS_CAPTURE, tags: ["gate"] }, async (context) => {
+test("with tls, no packet shows table contents", NEEDS_CAPTURE, async (context) => {
   const cluster = await withWitness(context);
   expect(await captureAllPaths(cluster)).toEqual(everyPath(false));
   const { nodes } = await untilOffers(

@@ -16,9 +16,7 @@ const DISK_MB = 400;
 /** Less than two WAL segments, but enough to keep running for a while. */
 const FREE_MB = 24;
 
-test("a leader with a full disk switches over, and rejoins once disk space is available", {
-  tags: ["gate"],
-}, async (context) => {
+test("a leader with a full disk switches over, and rejoins once disk space is available", async (context) => {
   context.skip(!canMountDisks(), "cannot mount file systems");
   const created = await TestCluster.create();
   const [id = ""] = created.ids;

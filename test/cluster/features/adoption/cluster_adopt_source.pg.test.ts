@@ -326,9 +326,7 @@ test("reports all blockers, survives interruptions, and leaves no slot when canc
 });
 
 // Follows features/adoption/service/source/cutover_checks.ts: adopt
-test("the cutover is refused while a standby of the source is ahead, and then loses no row", {
-  tags: ["gate"],
-}, async (context) => {
+test("the cutover is refused while a standby of the source is ahead, and then loses no row", async (context) => {
   const { old, cluster, adopt, succeed } = await createClusters(context, undefined, 2);
   await Promise.all([startWaiting(cluster), startUnmanagedWithStandbys(old, ["n2"])]);
   const from = ["--from", `postgres://postgres@${["n1", "n2"].map((id) => `${HOST}:${old.node(id).pgPort}`)}`];

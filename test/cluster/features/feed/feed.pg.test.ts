@@ -80,9 +80,7 @@ async function example(name: string, environment: Readonly<Record<string, string
 
 const shopUri = () => cluster.uri.replace(/\/postgres$/, "/shop");
 
-test("the command resumes where it stopped and writes lines in the documented format", {
-  tags: ["gate"],
-}, async () => {
+test("the command resumes where it stopped and writes lines in the documented format", async () => {
   await queryValue(
     cluster.uri,
     "create table lines (id int primary key)",

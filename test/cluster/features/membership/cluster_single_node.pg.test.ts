@@ -26,7 +26,6 @@ async function restartSidecar(cluster: TestCluster, id: string): Promise<void> {
 
 test("one node grows to three, fails over and shrinks to one, under writes", {
   ...LONG,
-  tags: ["gate"],
 }, async (context) => {
   const cluster = await dedicatedCluster(context, await TestCluster.create(1));
   cluster.startAll();

@@ -54,9 +54,7 @@ async function expectSameSchema(pair: MigrationPair): Promise<void> {
 }
 
 describe("the schema of a migration", NEEDS_DUMP, () => {
-  test("an owner's expressions are evaluated as that owner, and comments and names are never executed", {
-    tags: ["gate"],
-  }, async () => {
+  test("an owner's expressions are evaluated as that owner, and comments and names are never executed", async () => {
     const pair = await MigrationPair.begin();
     const asOwner = (sql: string) => pair.source.query(sql, "shop", "guest");
     await pair.run(`create role ${ROLE}; grant create on schema public to guest`);

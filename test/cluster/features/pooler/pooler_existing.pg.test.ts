@@ -1,4 +1,3 @@
-/** @module-tag gate */
 import { readFile, writeFile } from "node:fs/promises";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { socketOf } from "../../../../src/features/pooler/service/console.js";

@@ -1,4 +1,3 @@
-/** @module-tag gate */
 import { mkdir, readdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
