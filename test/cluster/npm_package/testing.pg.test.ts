@@ -11,6 +11,7 @@ import { clusterPathsAt } from "../../../src/local_cluster/cluster_dir.js";
 import { listClusterProcesses } from "../../../src/local_cluster/processes.js";
 import { startCluster } from "../../../src/local_cluster/testing/index.js";
 import { testingPostgres } from "../harness/binaries.js";
+import { TEST_TIMINGS } from "../harness/timings.js";
 
 const ROOT = join(import.meta.dirname, "..", "..", "..");
 const PACKAGES = ["pg", "vitest", "@types/node", "@types/pg", "typescript"];
@@ -91,7 +92,7 @@ test("after a freeze, a switchover and a kill, another node accepts writes at th
   const postgres = await testingPostgres();
   let dir = "";
   {
-    await using cluster = await startCluster({ postgres, settings: { max_connections: 177 }, detect: "600ms" });
+    await using cluster = await startCluster({ postgres, settings: { max_connections: 177 }, ...TEST_TIMINGS });
     dir = dirname(cluster.config);
     expect(() => cluster.poolerUri).toThrow("startCluster({ pooler: true })");
     const queryValue = async (uri: string, query: string) => {
