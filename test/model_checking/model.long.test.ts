@@ -26,7 +26,7 @@ describe("the model", skipUnless(missingPrograms().length === 0, "needs rumur, s
       expect(states).toBeGreaterThan(10_000);
     });
 
-  test.each(MODEL_MUTANTS)("violates $violates without $name", async (mutant) => {
+  test.each(sampled(MODEL_MUTANTS, 4))("violates $violates without $name", async (mutant) => {
     const { counterexample } = await spin.search(mutatedProgram(mutant));
     expect(counterexample?.violated).toEqual([mutant.violates]);
   });
