@@ -1,4 +1,3 @@
-/** @module-tag gate */
 /** Tests what the health probes report about a real server. The `health_*` scripts test the resulting decisions. */
 
 import { readdir, rename } from "node:fs/promises";

@@ -86,9 +86,7 @@ test("startCluster fails on a setting that PostgreSQL rejects", async () => {
   await expect(startCluster({ settings: { work_mem: "9 apples" } })).rejects.toThrow(/settings: .*work_mem/);
 });
 
-test("after a freeze, a switchover and a kill, another node accepts writes at the same address", {
-  tags: ["gate"],
-}, async () => {
+test("after a freeze, a switchover and a kill, another node accepts writes at the same address", async () => {
   const postgres = await testingPostgres();
   let dir = "";
   {
