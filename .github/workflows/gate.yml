@@ -27,6 +27,7 @@ jobs:
           - { script: test, postgres: 19, node: 24 }
           - { script: "test:long", postgres: 19, node: 24 }
           - { script: "test:gate", postgres: 15, node: 24 }
+          - { script: "test:gate:image", postgres: 15, node: 24 }
           - { script: "test:gate:newest", postgres: 19, node: 24 }
           - { script: "test:gate:tools", postgres: 18, node: 24 }
           - { script: "test:smoke", postgres: 19, node: 26 }
