@@ -79,13 +79,16 @@ describe("a node whose address is forwarded by another node", () => {
   const lastStatusFrom = (by: TestPeer, id: string) =>
     by.of("peer_status").findLast(({ arrival }) => arrival.peer === id)?.arrival.status;
 
+  const peerWithLongTimeouts = async (id: string, ...peers: ReturnType<typeof address>[]) =>
+    createPeer({ id, port: await freePort(), peers, timings: LONG_TIMEOUTS });
+
   /** n1 has no configured peers. The others have only n1, and announce their addresses to it. */
   async function joined(...ids: string[]): Promise<{ n1: TestPeer; others: TestPeer[] }> {
-    const n1 = createPeer({ id: "n1", port: await freePort(), peers: [] });
+    const n1 = await peerWithLongTimeouts("n1");
     await n1.transport.start();
     const others: TestPeer[] = [];
     for (const id of ids) {
-      const other = createPeer({ id, port: await freePort(), peers: [address("n1", n1.transport.port())] });
+      const other = await peerWithLongTimeouts(id, address("n1", n1.transport.port()));
       other.transport.publish(sampleStatus(id));
       await other.transport.start();
       await until(`a status from ${id}`, () => lastStatusFrom(n1, id) !== undefined);
@@ -127,7 +130,7 @@ describe("a node whose address is forwarded by another node", () => {
       "n4 and n5 to connect",
       () => lastStatusFrom(n4, "n5") !== undefined && lastStatusFrom(n5, "n4") !== undefined,
     );
-    const n6 = createPeer({ id: "n6", port: await freePort(), peers: [address("n1", n1.transport.port())] });
+    const n6 = await peerWithLongTimeouts("n6", address("n1", n1.transport.port()));
     n6.transport.publish(sampleStatus("n6"));
     await n6.transport.start();
     await until("a status from n6", () => lastStatusFrom(n1, "n6") !== undefined);
