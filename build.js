@@ -75,7 +75,7 @@ async function compile(modules) {
   // This build rewrote every current file. Older ones belong to deleted sources and must not be packed.
   const isStale = (path) => lstatSync(path).mtimeMs < startedAt - 1000;
   for (const entry of readdirSync(DIST, { recursive: true, withFileTypes: true })) {
-    const path = join(entry.parentPath ?? entry.path, entry.name);
+    const path = join(entry.parentPath, entry.name);
     if (entry.isFile() && isStale(path)) rmSync(path);
   }
 }
@@ -133,7 +133,7 @@ async function bundle(modules, outdir = DIST) {
     absWorkingDir: ROOT,
     bundle: true,
     platform: "node",
-    target: "node20.11",
+    target: "node26",
     // Optional dependencies of features that Quorate does not use. They may not be installed.
     external: ["pg-native", "pg-cloudflare", "@grpc/proto-loader"],
     define: {

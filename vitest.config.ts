@@ -113,6 +113,6 @@ export default defineConfig({
     })),
     reporters: ["default", new SummaryReporter()],
     sequence: { sequencer: Sequencer },
-    experimental: { fsModuleCache: true },
+    fsModuleCache: true,
   },
 });

@@ -1,4 +1,4 @@
-import { createServer as createHttp2Server } from "node:http2";
+import { createServer as createHttp2Server, type ServerHttp2Stream } from "node:http2";
 import type { Socket } from "node:net";
 import { createServer, type PeerCertificate, type Server, type TLSSocket } from "node:tls";
 import { type ConnectionInjector, status } from "@grpc/grpc-js";
@@ -110,7 +110,7 @@ export class TlsListener {
     socket.on("close", () => clearTimeout(destroyConnections));
     const responder = createHttp2Server();
     responder.on("sessionError", () => socket.destroy());
-    responder.on("stream", (stream) => {
+    responder.on("stream", (stream: ServerHttp2Stream) => {
       stream.on("error", () => socket.destroy());
       stream.respond(
         {

@@ -16,7 +16,7 @@ export async function bundledScript(contents: string, base: string): Promise<str
     packages: "external",
     platform: "node",
     format: "esm",
-    target: "node20",
+    target: "node26",
     plugins: [ownUrls],
   });
   return outputFiles.map(({ text }) => text).join("");

@@ -17,7 +17,7 @@ export async function recordingServer(respond: (startup: string) => Buffer, path
   const received: Buffer[] = [];
   const server = createServer((socket) => {
     socket.on("error", () => undefined);
-    socket.on("data", (bytes) => {
+    socket.on("data", (bytes: Buffer) => {
       received.push(bytes);
       if (bytes.length === 8 && bytes.readInt32BE(4) === SSL_REQUEST) socket.write("N");
       // A startup packet begins with its length, every other message with a type byte.

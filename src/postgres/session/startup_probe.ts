@@ -67,7 +67,7 @@ function exchange(socket: Socket, packet: Buffer): Promise<ProbeResponse> {
   return new Promise((finish) => {
     let received = Buffer.alloc(0);
     socket.on("connect", () => socket.write(packet));
-    socket.on("data", (chunk) => {
+    socket.on("data", (chunk: Buffer) => {
       received = Buffer.concat([received, chunk]);
       const response = parseProbeResponse(received);
       if (response !== null) finish(response);

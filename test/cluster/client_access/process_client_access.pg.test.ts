@@ -94,7 +94,7 @@ describe("client access", () => {
     const idleSocket = connect({ host: "127.0.0.1", port: instance.port });
     idleSocket.on("error", () => undefined);
     const responses: Buffer[] = [];
-    idleSocket.on("data", (chunk) => responses.push(chunk));
+    idleSocket.on("data", (chunk: Buffer) => responses.push(chunk));
     const closed = new Promise<void>((done) => idleSocket.once("close", () => done()));
     await until("a backend to be forked for the connection", () =>
       listChildren(running.pid).some(({ pid }) => !before.has(pid)),

@@ -48,7 +48,7 @@ export async function bundle(entry: string, mutant: Mutant | null, outfile: stri
     bundle: true,
     platform: "node",
     format: "esm",
-    target: "node20",
+    target: "node26",
     logLevel: "silent",
     plugins: mutant === null ? [] : [substitution(mutant)],
   });

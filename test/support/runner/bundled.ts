@@ -12,8 +12,8 @@ export const bundledTests: VitePlugin = {
   name: "bundled-tests",
   enforce: "pre",
   // The key of the module cache covers only the test file, so a cached bundle would hide a change of the source.
-  configureVitest({ experimental_defineCacheKeyGenerator }) {
-    experimental_defineCacheKeyGenerator(({ id }) => (CPU_BOUND.test(id) ? false : undefined));
+  configureVitest({ defineCacheKeyGenerator }) {
+    defineCacheKeyGenerator(({ id }) => (CPU_BOUND.test(id) ? false : undefined));
   },
   async load(id) {
     if (!CPU_BOUND.test(id)) return null;
@@ -25,7 +25,7 @@ export const bundledTests: VitePlugin = {
       packages: "external",
       platform: "node",
       format: "esm",
-      target: "node20",
+      target: "node26",
       sourcemap: "external",
       plugins: [ownUrls],
     });

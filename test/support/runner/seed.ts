@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 /**
  * A fixed seed, so that results depend on the code and not on chance. Long random walks (`WALKS=...`) and `FC_SEED=N`

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { Policy } from "../../../src/core/ruleset/policy.js";
 import type { Member, Ruleset } from "../../../src/core/ruleset/ruleset.js";
 import { perLeader, satisfiesPolicy } from "./policy_oracle.js";

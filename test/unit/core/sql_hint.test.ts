@@ -1,6 +1,6 @@
 /** @module-tag wording */
 import { execFileSync } from "node:child_process";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { printable } from "../../../src/cli/output/terminal.js";
 import { identifier, literal, psqlCommand, qualifiedName, runOnServer, sql } from "../../../src/core/sql_hint.js";

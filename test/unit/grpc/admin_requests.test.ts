@@ -1,5 +1,5 @@
 import { setTimeout as delay } from "node:timers/promises";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterEach, describe, expect, it, onTestFinished } from "vitest";
 import type { HandoverRequest, HandoverResult } from "../../../src/core/messages/admin_requests.js";
 import { ADMIN_CALLS, sendAdminRequest } from "../../../src/grpc/admin_request_client.js";

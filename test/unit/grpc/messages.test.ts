@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { type FollowRequest, NEVER_PAUSED, type NodeStatus } from "../../../src/core/messages/nodes.js";
 import { receivedCode } from "../../../src/core/messages/status_codes.js";

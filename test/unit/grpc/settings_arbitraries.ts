@@ -1,5 +1,5 @@
 /** Well-formed values of the messages for cluster-wide settings. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { ChangeSettingsRequest, ChangeSettingsResult } from "../../../src/core/messages/cluster_settings.js";
 import { id, text } from "./arbitraries.js";
 

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import type { LocalStatus } from "../../../src/local_cluster/cluster_status.js";
 import { mergePhases, splitOutage } from "../../../src/local_cluster/failover.js";

@@ -73,7 +73,7 @@ async function storedSettings(cluster: TestCluster) {
 async function fingerprint(directory: string): Promise<readonly string[]> {
   const entries = await readdir(directory, { recursive: true, withFileTypes: true });
   const lines = entries.map(async (entry) => {
-    const path = join(entry.parentPath ?? entry.path, entry.name);
+    const path = join(entry.parentPath, entry.name);
     return entry.isFile()
       ? `${path} ${createHash("sha256")
           .update(await readFile(path))

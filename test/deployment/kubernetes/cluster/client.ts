@@ -23,7 +23,7 @@ async function bundle(): Promise<string> {
     write: false,
     bundle: true,
     platform: "node",
-    target: "node20",
+    target: "node26",
     external: ["pg-native", "pg-cloudflare"],
   });
   return outputFiles[0]!.text;

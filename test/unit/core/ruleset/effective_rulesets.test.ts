@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { compact, effectiveRulesetsOf } from "../../../../src/core/ruleset/effective_rulesets.js";
 import type { Ruleset, RulesetRecord } from "../../../../src/core/ruleset/ruleset.js";

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { readPolicy } from "../../../../src/core/ruleset/read_policy.js";
 import { drawRuleset } from "../exhaustive/random_policies.js";

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { holdMs, LEASE_DETECT_MIN_MS, leaseTimings, maxGrantDelayMs } from "../../../../src/core/lease_bounds.js";
 import { blocks } from "../../../../src/core/quorum/sufficiency.js";

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { CLOCK_LAG_MAX_MS, CLOCK_RATIO_MAX, holdMs } from "../../../../src/core/lease_bounds.js";
 import type { NodeStatus } from "../../../../src/core/messages/nodes.js";

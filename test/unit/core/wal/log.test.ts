@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import type { History } from "../../../../src/core/wal/history.js";
 import { contains, switchPoint, validateHistory } from "../../../../src/core/wal/history.js";

@@ -1,6 +1,6 @@
 import { mkdir, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { parseList } from "../../../../src/features/prewarm/reader/page_list.js";
 import { Pass } from "../../../../src/features/prewarm/reader/pass.js";

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { escapeLiteral } from "pg";
 import { describe, expect, test } from "vitest";
 import { createMasker, maskDeep, redactText } from "../../../../src/platform/telemetry/redact.js";

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { ArchiveContinuity } from "../../../../src/postgres/backup_repository/continuity.js";
 import { segmentName } from "../../../../src/postgres/data_directory/segment_name.js";

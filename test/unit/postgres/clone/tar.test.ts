@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { parseBackupMessage } from "../../../../src/postgres/clone/backup_query.js";
 import { TarDamaged, TarReader, type TarSink } from "../../../../src/postgres/clone/tar.js";

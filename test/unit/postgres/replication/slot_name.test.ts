@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { findConflictingName, isNodeName, nameInPostgres } from "../../../../src/core/ruleset/node_names.js";
 import { followerOfSlot, slotName, usesOwnSlot } from "../../../../src/postgres/replication/slots.js";

@@ -1,7 +1,7 @@
 import { truncateSync, writeFileSync } from "node:fs";
 import { readdir, readFile, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { decodeBigintJson, encodeBigintJson } from "../../../../src/core/bigint_json.js";
 import { STATE_FILE_NAME, StateFile } from "../../../../src/sidecar/state_files/state_file.js";

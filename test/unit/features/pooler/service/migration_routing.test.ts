@@ -1,6 +1,6 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import type { MigrationStatus } from "../../../../../src/core/messages/postgres_facts.js";
 import { type Route, routeDuringMigration } from "../../../../../src/core/view/route.js";

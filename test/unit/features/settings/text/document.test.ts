@@ -1,5 +1,5 @@
 import { Readable } from "node:stream";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { parseAssignments } from "../../../../../src/features/settings/command/assignments.js";
 import { parseDocumentFile, readDocumentText } from "../../../../../src/features/settings/command/document_file.js";
