@@ -67,8 +67,8 @@ function walk(
   return { violations, trace, hasLeader: trace.slice(-4).some((line) => line.includes("(established)")) };
 }
 
-it("an adoption loses no commit, modifies no server early, and ends with a leader", () => {
-  fc.assert(
+it("an adoption loses no commit, modifies no server early, and ends with a leader", async () => {
+  await fc.assert(
     fc.property(
       fc.constantFrom("craft n3 foreign=standby log=1 a b c", "configure n3 n1 n2 n3"),
       fc.array(command, { minLength: 5, maxLength: 40 }),

@@ -118,10 +118,10 @@ const REQUIRED_STATES = [
 ];
 
 describe("a random walk with ruleset changes", () => {
-  it("loses no acknowledged write, violates no invariant, and ends with a leader", () => {
+  it("loses no acknowledged write, violates no invariant, and ends with a leader", async () => {
     const hits = REQUIRED_STATES.map(() => 0);
     let walks = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(command, { minLength: 8, maxLength: 45 }), (commands) => {
         walks++;
         const { violations, trace, hasLeader } = walk(commands);
@@ -140,13 +140,14 @@ describe("a random walk with ruleset changes", () => {
       );
   });
 
-  it("serves no stale read from an old leader when leases are enabled", () =>
-    fc.assert(
+  it("serves no stale read from an old leader when leases are enabled", async () => {
+    await fc.assert(
       fc.property(fc.array(leaseCommand, { minLength: 8, maxLength: 45 }), (commands) => {
         const { violations, trace, hasLeader } = walk(commands, "leases");
         expect(violations, trace.join("\n")).toEqual([]);
         if (!commands.includes("wipe n2")) expect(hasLeader, trace.join("\n")).toBe(true);
       }),
       WALK_SIZE,
-    ));
+    );
+  });
 });

@@ -93,8 +93,8 @@ function walk(
   return { violations, trace, hasLeader: trace.slice(-4).some((line) => line.includes("(established)")) };
 }
 
-function checkWalks(policies: readonly string[], commands: typeof command): void {
-  fc.assert(
+async function checkWalks(policies: readonly string[], commands: typeof command): Promise<void> {
+  await fc.assert(
     fc.property(fc.constantFrom(...policies), fc.array(commands, { minLength: 5, maxLength: 40 }), (policy, lines) => {
       const { violations, trace, hasLeader } = walk(policy, lines);
       expect(violations, trace.join("\n")).toEqual([]);

@@ -31,7 +31,7 @@ export const anyRuleset: fc.Arbitrary<Ruleset> = fc
     fc.uniqueArray(fc.nat(6), { minLength: 1, maxLength: 5 }),
     fc.nat(7),
     fc.nat(31),
-    fc.infiniteStream(fc.nat(31)),
+    fc.iterator(fc.nat(31), { minLength: Number.POSITIVE_INFINITY }),
   )
   .map(([members, copies, eligible, draws]) => ({
     policy: policyOver(members.map((n) => `n${n}`).sort(), copies, draws),

@@ -33,8 +33,8 @@ test.each([
 const PIECES = [..."'\"`$\\!;&|<>()*?#~=@%-. \n\t\u001b\u202eü😀a0", "$(echo x)", "password", "password ", "x://u:p@h"];
 const names = fc.array(fc.constantFrom(...PIECES), { minLength: 1, maxLength: 8 }).map((pieces) => pieces.join(""));
 
-test("a shell passes any name on unchanged, also after the masking of passwords and control characters", () => {
-  const cases = fc.sample(names, 300).map((name) => {
+test("a shell passes any name on unchanged, also after the masking of passwords and control characters", async () => {
+  const cases = (await fc.sample(names, { numRuns: 300 })).map((name) => {
     const statements = [sql`DROP ROLE ${identifier(name)}`, sql`SELECT ${literal(name)}, ${literal(name)}`];
     const database = name.startsWith("-") ? `--database=${name}` : name;
     return {
@@ -48,8 +48,8 @@ test("a shell passes any name on unchanged, also after the masking of passwords 
   expect(received).toEqual(cases.flatMap(({ words }) => words));
 });
 
-test("no name can end its quotes in SQL", () => {
-  fc.assert(
+test("no name can end its quotes in SQL", async () => {
+  await fc.assert(
     fc.property(names, (name) => {
       expect(identifier(name).sql).toMatch(/^(U&)?"([\w.:/ -]|\\[0-9a-f]{4}|\\\+[0-9a-f]{6})+"$/);
       expect(literal(name).sql).toMatch(/^E?'([\w.:/ -]|\\u[0-9a-f]{4}|\\U[0-9a-f]{8})+'$/);

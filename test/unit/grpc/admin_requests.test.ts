@@ -15,8 +15,8 @@ afterEach(closeAll);
 const REQUEST: HandoverRequest = { to: "n2", deadlineMs: 1000, cause: "a test" };
 
 function roundTrips<T>(name: string, codec: Codec<T>, body: fc.Arbitrary<T>): void {
-  it(`${name} survives a round trip`, () => {
-    fc.assert(
+  it(`${name} survives a round trip`, async () => {
+    await fc.assert(
       fc.property(any.envelope, body, (envelope, value) => {
         expect(codec.decode(codec.encode(envelope, value))).toEqual({ ok: true, value: { envelope, body: value } });
       }),
@@ -36,9 +36,9 @@ describe("administrative requests", () => {
   roundTrips("cancel request", codecs.cancelRequest, fc.record({ cause: fc.option(any.text(80)) }));
   roundTrips("cancel response", codecs.cancelResponse, any.cancelled);
 
-  it("rejects malformed bytes with a reason", () => {
+  it("rejects malformed bytes with a reason", async () => {
     const all = Object.values(codecs) as AnyCodec[];
-    fc.assert(
+    await fc.assert(
       fc.property(fc.constantFrom(...all), fc.uint8Array({ maxLength: 300 }), (codec, bytes) => {
         expectNoInternalError(codec, bytes);
       }),

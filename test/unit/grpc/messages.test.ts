@@ -29,8 +29,8 @@ const RULESET: Ruleset = { policy: "majority", members: [MEMBER] };
 const updateOf = (status: NodeStatus): codecs.StatusUpdate => ({ status, others: [] });
 
 function roundTrips<T>(name: string, codec: Codec<T>, body: fc.Arbitrary<T>): void {
-  it(`${name} survives a round trip`, () => {
-    fc.assert(
+  it(`${name} survives a round trip`, async () => {
+    await fc.assert(
       fc.property(any.envelope, body, (envelope, value) => {
         expect(codec.decode(codec.encode(envelope, value))).toEqual({ ok: true, value: { envelope, body: value } });
       }),
@@ -126,9 +126,9 @@ describe("malformed messages are rejected with a reason", () => {
     ([, item]) => typeof item === "object" && "encode" in item,
   ) as [string, AnyCodec][];
 
-  it("for arbitrary bytes", () => {
+  it("for arbitrary bytes", async () => {
     expect(everyCodec.length).toBeGreaterThanOrEqual(42);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.constantFrom(...everyCodec), fc.uint8Array({ maxLength: 300 }), ([, codec], bytes) => {
         expectNoInternalError(codec, bytes);
       }),
@@ -136,9 +136,9 @@ describe("malformed messages are rejected with a reason", () => {
     );
   });
 
-  it("for a valid message with any byte changed, or truncated anywhere", () => {
+  it("for a valid message with any byte changed, or truncated anywhere", async () => {
     const change = fc.record({ at: fc.nat(), to: fc.integer({ min: 0, max: 255 }), keep: fc.nat() });
-    fc.assert(
+    await fc.assert(
       fc.property(any.nodeStatus, change, (status, { at, to, keep }) => {
         const bytes = codecs.watchUpdate.encode(ENVELOPE, updateOf(status));
         bytes[at % bytes.length] = to;

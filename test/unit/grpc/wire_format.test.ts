@@ -159,8 +159,8 @@ describe("the .proto files describe the wire format", () => {
       if (Object.hasOwn(core, key)) expectSameFields((core as never)[key], value, `${at}.${key}`);
   }
 
-  it.each(Object.entries({ ...KINDS, ...UNRELEASED }))("%s", (name, { codec, body }) => {
-    fc.assert(
+  it.each(Object.entries({ ...KINDS, ...UNRELEASED }))("%s", async (name, { codec, body }) => {
+    await fc.assert(
       fc.property(any.envelope, body, (envelope, value) => {
         const read = readByProto(name, codec.encode(envelope, value));
         for (const field of fieldsIn(name, read)) coveredFields.add(field);
@@ -188,10 +188,10 @@ describe("the .proto files describe the wire format", () => {
     ["rejoin", "Rejoin"],
     ["restoredCopy", "RestoredCopy"],
     ["restoreState", "RestoreState"],
-  ] as const)("the JSON method %s has the path and the fields of 0.2.0", (name, path) => {
+  ] as const)("the JSON method %s has the path and the fields of 0.2.0", async (name, path) => {
     const { method, request, response } = jsonCall(name);
     expect(method.path).toBe(`/quorate.v1.Admin/${path}`);
-    fc.assert(
+    await fc.assert(
       fc.property(any.envelope, any.text(50), (envelope, json) => {
         // The recorded StatusResponse has the same two fields.
         const bytes = nodes.statusResponse.encode(envelope, json);

@@ -33,9 +33,9 @@ describe("phases", () => {
     expect(splitOutage(1000, 100, phases)).toEqual({ detect_ms: 10, recruit_ms: 20, promote_ms: 30, establish_ms: 40 });
   });
 
-  test("are never negative, and add up to the outage", () => {
+  test("are never negative, and add up to the outage", async () => {
     const ms = fc.double({ min: 0, max: 5000, noNaN: true });
-    fc.assert(
+    await fc.assert(
       fc.property(ms, fc.double({ min: -50, max: 5000, noNaN: true }), ms, ms, (outage, detected, recruit, promote) => {
         const phases = { started_unix_ms: 1_000_000 + detected, recruit_ms: recruit, promote_ms: promote };
         const parts = Object.values(splitOutage(1_000_000, outage, phases));

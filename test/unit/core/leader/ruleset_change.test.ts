@@ -40,9 +40,9 @@ function holds(ruleset: Ruleset, leader: string, nodes: readonly string[]): bool
 }
 
 describe("rulesets that contain two incarnations of a node", () => {
-  it("never count an ack for the other incarnation: a released commit satisfies every ruleset", () => {
+  it("never count an ack for the other incarnation: a released commit satisfies every ruleset", async () => {
     let some = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(several, fc.nat(6), anyIncarnations, (rulesets, n, liveIncarnations) => {
         const leader = `n${n}`;
         const compiled = enforcementFor(rulesets, leader, liveIncarnations);
@@ -61,8 +61,8 @@ describe("rulesets that contain two incarnations of a node", () => {
     expect(some).toBeGreaterThan(50);
   });
 
-  it("have a setting if all live incarnations together satisfy them and the leader alone does not", () => {
-    fc.assert(
+  it("have a setting if all live incarnations together satisfy them and the leader alone does not", async () => {
+    await fc.assert(
       fc.property(several, fc.nat(6), anyIncarnations, (rulesets, n, liveIncarnations) => {
         const leader = `n${n}`;
         const all = [leader, ...followersOf(rulesets, leader)].map((id) => `${id} ${liveIncarnations[id]}`);
@@ -76,9 +76,9 @@ describe("rulesets that contain two incarnations of a node", () => {
     );
   });
 
-  it("the quorum LSN is the highest that a satisfying set has flushed", () => {
+  it("the quorum LSN is the highest that a satisfying set has flushed", async () => {
     const lsns = fc.array(fc.bigInt(1n, 9n), { minLength: 7, maxLength: 7 });
-    fc.assert(
+    await fc.assert(
       fc.property(several, fc.nat(6), anyIncarnations, lsns, (rulesets, n, liveIncarnations, flushed) => {
         const leader = `n${n}`;
         const at = new Map(flushed.map((lsn, i) => [`n${i}`, lsn]));
@@ -93,8 +93,8 @@ describe("rulesets that contain two incarnations of a node", () => {
     );
   });
 
-  it("are resolved idempotently, and are unchanged if each name has one incarnation", () => {
-    fc.assert(
+  it("are resolved idempotently, and are unchanged if each name has one incarnation", async () => {
+    await fc.assert(
       fc.property(several, anyIncarnations, (rulesets, liveIncarnations) => {
         const once = withLiveIncarnations(rulesets, liveIncarnations);
         expect(withLiveIncarnations(once, liveIncarnations)).toEqual(once);
@@ -126,9 +126,9 @@ const request = fc.record({
 const reportedIncarnation = (id: string) => (id === "n5" || id === "n6" ? undefined : id === "n1" ? "n1-b" : `${id}-a`);
 
 describe("the ruleset that an operator requests", () => {
-  it("lets each eligible member lead, or is rejected with a reason and a hint", () => {
+  it("lets each eligible member lead, or is rejected with a reason and a hint", async () => {
     const outcomes = new Set<string>();
-    fc.assert(
+    await fc.assert(
       fc.property(anyRuleset, request, (current, change) => {
         const wanted = buildTargetRuleset(current, change, reportedIncarnation);
         if (!wanted.ok) {
@@ -161,8 +161,8 @@ describe("the ruleset that an operator requests", () => {
     expect([...outcomes].sort()).toEqual(["invalid_ruleset", "member_unknown", "not_enforceable", "ok"]);
   });
 
-  it("keeps the policy, labels, eligibility and incarnations that the request omits", () => {
-    fc.assert(
+  it("keeps the policy, labels, eligibility and incarnations that the request omits", async () => {
+    await fc.assert(
       fc.property(anyRuleset, (current) => {
         const nothing: Pick<RequestedRuleset, "policy" | "targetMembers"> = { policy: null, targetMembers: null };
         expect(buildTargetRuleset(current, nothing, reportedIncarnation)).toEqual({ ok: true, ruleset: current });

@@ -141,12 +141,12 @@ function provenVoid(log: readonly RulesetRecord[], set: readonly NodeReply[]): b
 }
 
 describe("decide", () => {
-  it("finds a leader if and only if some subset of the responses allows one, and proposes accordingly", () => {
+  it("finds a leader if and only if some subset of the responses allows one, and proposes accordingly", async () => {
     let matches = 0;
     let none = 0;
     let caughtUp = 0;
     let voided = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(answersOver, (answers) => {
         const voters = answers.filter((a) => a.voter);
         if (voters.every((a) => isEmptyPosition(a.position))) return;
@@ -202,8 +202,8 @@ describe("decide", () => {
     expect(voided).toBeGreaterThan(5);
   });
 
-  it("ignores non-voters", () => {
-    fc.assert(
+  it("ignores non-voters", async () => {
+    await fc.assert(
       fc.property(answersOver, (answers) => {
         const voters = answers.filter((a) => a.voter);
         const [all, without] = [answers, voters].map((set) => decide(set, INITIAL, byName));
@@ -212,8 +212,8 @@ describe("decide", () => {
     );
   });
 
-  it("does not depend on the order of the responses, and breaks ties by the given preference", () => {
-    fc.assert(
+  it("does not depend on the order of the responses, and breaks ties by the given preference", async () => {
+    await fc.assert(
       fc.property(answersOver, (answers) => {
         const forward = decide(answers, INITIAL, byName);
         const backward = decide([...answers].reverse(), INITIAL, byName);

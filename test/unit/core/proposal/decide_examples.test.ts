@@ -97,8 +97,8 @@ describe("bootstrap", () => {
 });
 
 describe("the nodes of an initial ruleset", () => {
-  it("are the configured nodes regardless of labels, and none for a node that does not bootstrap", () => {
-    fc.assert(
+  it("are the configured nodes regardless of labels, and none for a node that does not bootstrap", async () => {
+    await fc.assert(
       fc.property(
         fc.uniqueArray(fc.stringMatching(/^[a-z][a-z0-9-]{0,9}$/), { minLength: 1, maxLength: 5 }),
         fc.string(),

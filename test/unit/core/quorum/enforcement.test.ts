@@ -20,9 +20,9 @@ function holdAll(rulesets: readonly Ruleset[], leader: string, set: readonly str
 const several = fc.array(anyRuleset, { minLength: 1, maxLength: 3 });
 
 describe("the synchronous_standby_names setting for a list of rulesets", () => {
-  it("releases a commit only for sets that satisfy every ruleset, and for all of them if exact", () => {
+  it("releases a commit only for sets that satisfy every ruleset, and for all of them if exact", async () => {
     const counts = { exact: 0, stricter: 0 };
-    fc.assert(
+    await fc.assert(
       fc.property(several, fc.nat(6), (rulesets, n) => {
         const leader = `n${n}`;
         const enforcement = enforcementFor(rulesets, leader);
@@ -38,8 +38,8 @@ describe("the synchronous_standby_names setting for a list of rulesets", () => {
     expect(Math.min(counts.exact, counts.stricter)).toBeGreaterThan(50);
   });
 
-  it("maximizes the tolerated single failures, then the number of accepted sets", () => {
-    fc.assert(
+  it("maximizes the tolerated single failures, then the number of accepted sets", async () => {
+    await fc.assert(
       fc.property(several, fc.nat(6), fc.nat(63), (rulesets, n, downMask) => {
         const leader = `n${n}`;
         const available = followersOf(rulesets, leader).filter((_, i) => (downMask & (1 << i)) === 0);
@@ -71,8 +71,8 @@ describe("the synchronous_standby_names setting for a list of rulesets", () => {
     );
   });
 
-  it("exists whenever all followers together satisfy the rulesets, and never has an empty list", () => {
-    fc.assert(
+  it("exists whenever all followers together satisfy the rulesets, and never has an empty list", async () => {
+    await fc.assert(
       fc.property(several, fc.nat(6), (rulesets, n) => {
         const leader = `n${n}`;
         const followers = followersOf(rulesets, leader);
@@ -98,10 +98,10 @@ describe("the synchronous_standby_names setting for a list of rulesets", () => {
       }
   });
 
-  it("follows PostgreSQL's grammar: a count and a non-empty list of quoted names with the term", () => {
+  it("follows PostgreSQL's grammar: a count and a non-empty list of quoted names with the term", async () => {
     const rule = { need: 2, followers: ["n-1", "n2", "db"], exact: true };
     expect(formatSyncStandbyNames(rule, 7n)).toBe('ANY 2 ("n-1@7", "n2@7", "db@7")');
-    fc.assert(
+    await fc.assert(
       fc.property(several, fc.nat(6), fc.bigInt(2n, (1n << 31n) - 1n), (rulesets, n, term) => {
         const result = enforcementFor(rulesets, `n${n}`);
         if (!result.ok) return;

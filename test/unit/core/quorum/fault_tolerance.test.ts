@@ -34,9 +34,9 @@ const zoned = fc
   .map(([policy, zones]): Ruleset => ({ policy, members: membersIn(zones) }));
 
 describe("the fault tolerance of a ruleset", () => {
-  it("matches a brute-force check of every set of lost nodes", () => {
+  it("matches a brute-force check of every set of lost nodes", async () => {
     let evaluated = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(anyRuleset, zoned), (rules) => {
         if (validateRuleset(rules) !== null) return;
         evaluated++;

@@ -32,8 +32,8 @@ describe("a policy, for every membership of up to six nodes", () => {
 describe("the quorum LSN", () => {
   const flushed = fc.uniqueArray(fc.tuple(fc.nat(6), fc.bigInt(0n, 5n)), { selector: ([n]) => n, maxLength: 7 });
 
-  it("is the highest LSN that a satisfying set has flushed", () => {
-    fc.assert(
+  it("is the highest LSN that a satisfying set has flushed", async () => {
+    await fc.assert(
       fc.property(
         fc.array(anyRuleset, { minLength: 1, maxLength: 3 }),
         fc.nat(6),
@@ -52,8 +52,8 @@ describe("the quorum LSN", () => {
     );
   });
 
-  it("never decreases when a node flushes more", () => {
-    fc.assert(
+  it("never decreases when a node flushes more", async () => {
+    await fc.assert(
       fc.property(anyRuleset, flushed, fc.nat(6), fc.bigInt(0n, 9n), (ruleset, entries, who, more) => {
         const before = new Map(entries.map(([n, lsn]) => [`n${n}`, lsn] as const));
         const after = new Map(before).set(`n${who}`, (before.get(`n${who}`) ?? 0n) + more);
@@ -102,8 +102,8 @@ describe("a recruitment, for every membership of up to six nodes, policy and mix
     }
   });
 
-  it("intersects every other sufficient recruitment that shares one of its rulesets", () => {
-    fc.assert(
+  it("intersects every other sufficient recruitment that shares one of its rulesets", async () => {
+    await fc.assert(
       fc.property(anyRuleset, anyRuleset, anyRuleset, (common, first, second) => {
         const everybody = [...new Set([common, first, second].flatMap(ids))];
         const winners = (rulesets: Parameters<typeof suffices>[0]) =>
@@ -128,8 +128,8 @@ describe("a recruitment, for every membership of up to six nodes, policy and mix
       }
   });
 
-  it("reports exactly the smallest additions that would make it sufficient", () => {
-    fc.assert(
+  it("reports exactly the smallest additions that would make it sufficient", async () => {
+    await fc.assert(
       fc.property(anyRuleset, fc.nat(127), (ruleset, mask) => {
         const have = ids(ruleset).filter((_, i) => (mask & (1 << i)) !== 0);
         const wins = (set: readonly string[]) => set.some((c) => suffices([ruleset], new Set(set), c));
@@ -149,8 +149,8 @@ describe("a recruitment, for every membership of up to six nodes, policy and mix
 });
 
 describe("sets of nodes", () => {
-  it("the followers are all members except the leader, sorted and without duplicates", () => {
-    fc.assert(
+  it("the followers are all members except the leader, sorted and without duplicates", async () => {
+    await fc.assert(
       fc.property(fc.array(anyRuleset, { maxLength: 3 }), fc.nat(6), (rulesets, n) => {
         const expected = new Set(rulesets.flatMap(ids));
         expected.delete(`n${n}`);

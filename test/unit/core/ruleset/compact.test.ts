@@ -45,8 +45,8 @@ const histories = fc
   });
 
 describe("compacted ruleset records", () => {
-  it("are equivalent to the whole history, and compaction is idempotent", () => {
-    fc.assert(
+  it("are equivalent to the whole history, and compaction is idempotent", async () => {
+    await fc.assert(
       fc.property(histories, (records) => {
         const short = compact(records);
         expect(effectiveRulesetsOf(short)).toEqual(effectiveRulesetsOf(records));
@@ -56,8 +56,8 @@ describe("compacted ruleset records", () => {
     );
   });
 
-  it("are restored when rewritten into a table that has lost its oldest rows or all rows", () => {
-    fc.assert(
+  it("are restored when rewritten into a table that has lost its oldest rows or all rows", async () => {
+    await fc.assert(
       fc.property(histories, fc.nat({ max: 12 }), (records, lost) => {
         const left = records.slice(lost);
         const holdsAll = compact(records).every((s) =>

@@ -142,14 +142,14 @@ describe("the effective rulesets", () => {
     expect(rules).toMatchObject({ newestNumber: { term: 4n, subterm: 0 }, newestDecided: false });
   });
 
-  it("always start with the decided ruleset, include the newest and have no duplicates", () => {
+  it("always start with the decided ruleset, include the newest and have no duplicates", async () => {
     const record = fc.tuple(
       fc.constantFrom("proposed", "decided", "void"),
       fc.nat(2),
       fc.nat(1),
       fc.constantFrom(A, B, C),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(record, { maxLength: 12 }), (steps) => {
         let term = 2n;
         const log = steps.map(([state, jump, subterm, r]) => {
@@ -176,8 +176,8 @@ describe("the effective rulesets", () => {
 });
 
 describe("ruleset equality", () => {
-  it("is an equivalence relation that detects every relevant difference", () => {
-    fc.assert(
+  it("is an equivalence relation that detects every relevant difference", async () => {
+    await fc.assert(
       fc.property(anyRuleset, anyRuleset, (a, b) => {
         expect(sameRuleset(a, structuredClone(a))).toBe(true);
         expect(sameRuleset(a, b)).toBe(sameRuleset(b, a));

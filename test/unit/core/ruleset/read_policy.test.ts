@@ -38,9 +38,9 @@ const likePolicies = fc.letrec((tie) => ({
   ),
 })).node;
 
-it("returns an error message for invalid input and never throws", () => {
+it("returns an error message for invalid input and never throws", async () => {
   const counts = { policies: 0, faults: 0 };
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(fc.jsonValue(), likePolicies), (value) => {
       const read = readPolicy(value);
       counts[read.ok ? "policies" : "faults"]++;

@@ -32,8 +32,8 @@ describe("blocking, for every membership of up to five nodes, policy and mix of 
     }
   });
 
-  it("is monotone and ignores unknown nodes", () => {
-    fc.assert(
+  it("is monotone and ignores unknown nodes", async () => {
+    await fc.assert(
       fc.property(anyRuleset, fc.nat(127), fc.nat(6), (ruleset, mask, more) => {
         const set = ids(ruleset).filter((_, i) => (mask & (1 << i)) !== 0);
         const before = blocks(ruleset, new Set(set));
@@ -50,8 +50,8 @@ describe("the expiry of a leader's lease", () => {
     maxLength: 6,
   });
 
-  it("is the last moment at which unexpired grants block every election under each ruleset", () => {
-    fc.assert(
+  it("is the last moment at which unexpired grants block every election under each ruleset", async () => {
+    await fc.assert(
       fc.property(fc.array(anyRuleset, { minLength: 1, maxLength: 3 }), fc.nat(6), grants, (rulesets, self, given) => {
         const leader = { id: `n${self}`, incarnation: `n${self}-a` };
         const held = Object.fromEntries(
@@ -88,16 +88,16 @@ describe("the expiry of a leader's lease", () => {
 describe("the lease duration", () => {
   const detects = fc.integer({ min: LEASE_DETECT_MIN_MS, max: 120_000 });
 
-  it("ends on a follower within the failure detection timeout", () => {
-    fc.assert(
+  it("ends on a follower within the failure detection timeout", async () => {
+    await fc.assert(
       fc.property(detects, (detectMs) => {
         expect(holdMs(leaseTimings(detectMs).leaseMs)).toBeLessThanOrEqual(detectMs);
       }),
     );
   });
 
-  it("tolerates one lost message and one late message", () => {
-    fc.assert(
+  it("tolerates one lost message and one late message", async () => {
+    await fc.assert(
       fc.property(detects, (detectMs) => {
         expect(maxGrantDelayMs(leaseTimings(detectMs))).toBeGreaterThan(detectMs / 10);
       }),

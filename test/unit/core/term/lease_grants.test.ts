@@ -62,8 +62,8 @@ describe("stale reads with the maximum permitted clock drift", () => {
   const rate = fc.double({ min: 1, max: CLOCK_RATIO_MAX, noNaN: true });
   const ms = (max: number) => fc.double({ min: 0, max, noNaN: true });
 
-  it("are impossible for any clock rates and message delays, because the old leader is fenced first", () => {
-    fc.assert(
+  it("are impossible for any clock rates and message delays, because the old leader is fenced first", async () => {
+    await fc.assert(
       fc.property(
         fc.record({
           rates: fc.tuple(rate, rate, rate),

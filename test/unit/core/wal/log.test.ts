@@ -28,8 +28,8 @@ describe("an LSN", () => {
     expect(parseLsn("0/03000060")).toBe(0x3000060n);
   });
 
-  it("survives a round trip", () => {
-    fc.assert(fc.property(lsn, (value) => parseLsn(formatLsn(value)) === value));
+  it("survives a round trip", async () => {
+    await fc.assert(fc.property(lsn, (value) => parseLsn(formatLsn(value)) === value));
   });
 
   it("is rejected if malformed or out of range", () => {
@@ -52,8 +52,8 @@ describe("an LSN", () => {
     for (const value of [-1n, LSN_MAX + 1n]) expect(() => formatLsn(value)).toThrow(RangeError);
   });
 
-  it("has a minimum and a maximum of two values", () => {
-    fc.assert(
+  it("has a minimum and a maximum of two values", async () => {
+    await fc.assert(
       fc.property(lsn, lsn, (a, b) => {
         const sorted = [a, b].sort((x, y) => (x < y ? -1 : x > y ? 1 : 0));
         expect([minLsn(a, b), maxLsn(a, b)]).toEqual(sorted);
@@ -68,8 +68,8 @@ const position: fc.Arbitrary<Position> = fc.record({
 });
 
 describe("the order of positions", () => {
-  it("is antisymmetric, transitive and total", () => {
-    fc.assert(
+  it("is antisymmetric, transitive and total", async () => {
+    await fc.assert(
       fc.property(position, position, position, (a, b, c) => {
         expect(Math.sign(comparePositions(a, b))).toBe(-Math.sign(comparePositions(b, a)) + 0);
         expect(comparePositions(a, b) === 0).toBe(a.timeline === b.timeline && a.lsn === b.lsn);
@@ -79,9 +79,9 @@ describe("the order of positions", () => {
     );
   });
 
-  it("ranks by timeline before LSN, with the empty position lowest", () => {
+  it("ranks by timeline before LSN, with the empty position lowest", async () => {
     expect(comparePositions({ timeline: 3n, lsn: 1n }, { timeline: 2n, lsn: LSN_MAX })).toBeGreaterThan(0);
-    fc.assert(fc.property(position, (p) => comparePositions(POSITION_EMPTY, p) < 0 && !isEmptyPosition(p)));
+    await fc.assert(fc.property(position, (p) => comparePositions(POSITION_EMPTY, p) < 0 && !isEmptyPosition(p)));
     expect(formatPosition(POSITION_EMPTY)).toBe("empty");
     expect(formatPosition({ timeline: 7n, lsn: 255n })).toBe("7:0/FF");
   });
@@ -113,8 +113,8 @@ const logs = fc
   });
 
 describe("a history", () => {
-  it("contains a position if and only if the records up to it are a prefix of its WAL", () => {
-    fc.assert(
+  it("contains a position if and only if the records up to it are a prefix of its WAL", async () => {
+    await fc.assert(
       fc.property(logs, (all) => {
         for (const leader of all)
           for (const other of all) {

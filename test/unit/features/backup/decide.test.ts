@@ -88,7 +88,7 @@ describe("the schedule", () => {
     expect(decideBackup(situation([FULL, future], SUNDAY + DAY_MS))).toMatchObject({ slotMs: SUNDAY + DAY_MS });
   });
 
-  test("takes each slot once, under leaders with skewed clocks whose backups may be aborted", () => {
+  test("takes each slot once, under leaders with skewed clocks whose backups may be aborted", async () => {
     const step = fc.record({
       passesMs: fc.nat(DAY_MS / 2),
       skewMs: fc.integer({ min: -60_000, max: 60_000 }),
@@ -110,7 +110,7 @@ describe("the schedule", () => {
       }
       expect(slots).toEqual([...new Set(slots)].sort((a, b) => a - b));
     });
-    fc.assert(property, { seed: 1, numRuns: 30 });
+    await fc.assert(property, { seed: 1, numRuns: 30 });
   });
 });
 

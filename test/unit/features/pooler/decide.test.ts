@@ -230,8 +230,8 @@ describe("for any sequence of events", () => {
     fc.constant({ kind: "time" } as const),
   );
 
-  it("no pause exceeds the timeout, and routing never moves to a lower term of the same cluster", () => {
-    fc.assert(
+  it("no pause exceeds the timeout, and routing never moves to a lower term of the same cluster", async () => {
+    await fc.assert(
       fc.property(fc.array(fc.tuple(events, fc.nat(HOLD_MS)), { maxLength: 60 }), (steps) => {
         let [routing, nowMs] = [initialRoutingState(NODES), 0];
         for (const [event, ms] of steps) {

@@ -53,7 +53,7 @@ test.each([line("1663 .. 100 0 0", 1), line("1663 5 PG_VERSION 0 0", 1), line("1
 
 const masks = fc.array(fc.nat(31), { maxLength: 20 }).map((bits) => bits.reduce((mask, n) => mask | (1 << n), 0));
 
-test.each([0, 1, 2, 3, 4])("reads cover the hot blocks and the gaps of up to %i", (gap) => {
+test.each([0, 1, 2, 3, 4])("reads cover the hot blocks and the gaps of up to %i", async (gap) => {
   const matchesOracle = (mask: number) => {
     const runs = [
       ...(mask >>> 0)
@@ -64,7 +64,7 @@ test.each([0, 1, 2, 3, 4])("reads cover the hot blocks and the gaps of up to %i"
     const expected = runs.map(({ index, 0: { length } }) => ({ first: 32 - index - length, count: length }));
     expect(runsOf(withGaps(mask, gap))).toEqual(expected);
   };
-  fc.assert(fc.property(masks, matchesOracle), { examples: [[-1]] });
+  await fc.assert(fc.property(masks, matchesOracle), { examples: [[-1]] });
 });
 
 test.each([
@@ -110,7 +110,7 @@ test("passes with a changing list read every hot page, and at most half as many 
       [previous, previousHot] = [current, hot];
     }
   };
-  await fc.assert(fc.asyncProperty(lists, staysWithinLimit), { numRuns: 40 });
+  await fc.assert(fc.property(lists, staysWithinLimit), { numRuns: 40 });
 });
 
 test("a later pass reads a sample and the new pages, and all pages after an eviction", async () => {

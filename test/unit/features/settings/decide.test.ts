@@ -2,9 +2,9 @@ import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { diffLines, mergeDocuments } from "../../../../src/features/settings/decide.js";
 
-test("a diff of lines contains both lists in their order", () => {
+test("a diff of lines contains both lists in their order", async () => {
   const lines = fc.array(fc.constantFrom("a", "b", "c", ""), { maxLength: 8 });
-  fc.assert(
+  await fc.assert(
     fc.property(lines, lines, (from, to) => {
       const without = (sign: string) => diffLines(from, to).flatMap((line) => (line[0] === sign ? [] : line.slice(2)));
       expect([without("+"), without("-")]).toEqual([from, to]);

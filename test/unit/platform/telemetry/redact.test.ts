@@ -22,9 +22,9 @@ describe("redaction of passwords in text", () => {
     expect(redactText(text)).toBe(expected);
   });
 
-  test("no part of a password remains in a connection string, also within an SQL literal", () => {
+  test("no part of a password remains in a connection string, also within an SQL literal", async () => {
     const passwords = fc.string({ unit: fc.constantFrom(..."§ '\\@:/?&=%\n"), minLength: 1 });
-    fc.assert(
+    await fc.assert(
       fc.property(passwords, (password) => {
         const parameters = { user: "u", password, host: "h" };
         for (const text of [conninfo(parameters), conninfoUri(parameters)])

@@ -27,9 +27,9 @@ function archiveOf(length: number) {
   return { names, listings, gapsUpTo };
 }
 
-test("finds exactly the missing segments of the history, as the archive grows", () =>
-  fc.assert(
-    fc.asyncProperty(fc.subarray(numbers(0, 60)), async (lost) => {
+test("finds exactly the missing segments of the history, as the archive grows", async () =>
+  await fc.assert(
+    fc.property(fc.subarray(numbers(0, 60)), async (lost) => {
       const { names, gapsUpTo } = archiveOf(60);
       for (const n of lost) names.delete(nameOf(n));
       for (const end of [10, 21, 22, 60]) {

@@ -73,8 +73,8 @@ function file(name: string, content = ""): Entry {
 }
 
 describe("tar reader", () => {
-  it("reads the same entries for any chunking, from a reused buffer", () => {
-    fc.assert(
+  it("reads the same entries for any chunking, from a reused buffer", async () => {
+    await fc.assert(
       fc.property(
         fc.array(entry, { maxLength: 8 }),
         fc.array(fc.integer({ min: 1, max: 700 }), { minLength: 1, maxLength: 40 }),
@@ -108,8 +108,8 @@ describe("tar reader", () => {
     expect(() => new TarReader(new Recorder()).write(archive([file(outside)]))).toThrow(TarDamaged);
   });
 
-  it("rejects a header with a flipped bit", () => {
-    fc.assert(
+  it("rejects a header with a flipped bit", async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 0, max: 511 }), fc.integer({ min: 0, max: 6 }), (at, bit) => {
         const bytes = archive([file("base/1/1259", "x")]);
         bytes[at] = (bytes[at] ?? 0) ^ (1 << bit);

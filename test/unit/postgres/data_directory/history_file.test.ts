@@ -83,8 +83,8 @@ describe("timeline history file", () => {
     if (parsed.kind === "refused") expect(parsed.reason).toContain("00000007.history");
   });
 
-  it("survives a round trip", () => {
-    fc.assert(
+  it("survives a round trip", async () => {
+    await fc.assert(
       fc.property(history, (generated) => {
         expect(parseHistoryFile(generated.timeline, bytes(formatHistoryFile(generated, 19)))).toEqual({
           kind: "history",
@@ -94,16 +94,16 @@ describe("timeline history file", () => {
     );
   });
 
-  it("never throws on arbitrary bytes", () => {
-    fc.assert(
+  it("never throws on arbitrary bytes", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 300 }), fc.bigInt({ min: 2n, max: 9n }), (junk, timeline) => {
         expect(["history", "placeholder", "refused"]).toContain(parseHistoryFile(timeline, junk).kind);
       }),
     );
   });
 
-  it("never yields a partial LSN when truncated", () => {
-    fc.assert(
+  it("never yields a partial LSN when truncated", async () => {
+    await fc.assert(
       fc.property(history, fc.nat(), (generated, cut) => {
         const whole = formatHistoryFile(generated, 15);
         const parsed = parseHistoryFile(generated.timeline, bytes(whole.slice(0, cut % whole.length)));
@@ -115,8 +115,8 @@ describe("timeline history file", () => {
 });
 
 describe("timeline of the record that ends at an LSN", () => {
-  it("is the parent's at the switch point itself, and the child's one byte later", () => {
-    fc.assert(
+  it("is the parent's at the switch point itself, and the child's one byte later", async () => {
+    await fc.assert(
       fc.property(history, (generated) => {
         for (const { end } of generated.ancestors) {
           const owner = generated.ancestors.find((ancestor) => ancestor.end === end)?.timeline;

@@ -16,9 +16,9 @@ describe("slot name of a node", () => {
     expect(slotName({ id, incarnation: incarnation.replaceAll("-", "") })).toBe(name);
   });
 
-  test("is valid in PostgreSQL and unique among nodes that can be in the same cluster", () => {
+  test("is valid in PostgreSQL and unique among nodes that can be in the same cluster", async () => {
     const id = fc.stringMatching(/^[A-Za-z][A-Za-z0-9_.-]{0,39}$/);
-    fc.assert(
+    await fc.assert(
       fc.property(id, id, (a, b) => {
         expect(isNodeName(a)).toBe(true);
         expect(slotName({ id: a, incarnation })).toMatch(/^[a-z0-9_]{1,63}$/);
@@ -38,8 +38,8 @@ describe("slot name of a node", () => {
     for (const name of names) expect([followerOfSlot(name), usesOwnSlot("n2@7", name)]).toEqual(["n2", true]);
   });
 
-  test("is unchanged for every node name that older versions accepted", () => {
-    fc.assert(
+  test("is unchanged for every node name that older versions accepted", async () => {
+    await fc.assert(
       fc.property(fc.stringMatching(/^[a-z][a-z0-9-]{0,39}$/), (id) => {
         expect(nameInPostgres(id)).toBe(id.replaceAll("-", "_"));
       }),

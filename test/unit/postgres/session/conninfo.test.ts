@@ -63,8 +63,8 @@ describe("compared with libpq", skipUnless(HAS_LIBPQ, "python3 or libpq is not i
       "URIs",
       fc.tuple(fc.constantFrom("postgres://", "postgresql://"), join(URI_PARTS, 9)).map((parts) => parts.join("")),
     ],
-  ])("accepts the same %s, with the same values", (_, arbitrary) => {
-    const texts = fc.sample(arbitrary, RUNS);
+  ])("accepts the same %s, with the same values", async (_, arbitrary) => {
+    const texts = await fc.sample(arbitrary, { numRuns: RUNS });
     const expected = parseWithLibpq(texts);
     const accepted = expected.filter((each) => each !== null).length;
     expect(Math.min(accepted, RUNS - accepted)).toBeGreaterThan(RUNS / 10);
@@ -75,13 +75,13 @@ describe("compared with libpq", skipUnless(HAS_LIBPQ, "python3 or libpq is not i
     }
   });
 
-  test("libpq reads what is written, in both forms", () => {
+  test("libpq reads what is written, in both forms", async () => {
     const value = join([..."aé '\\@:/?&=%+#[]\n"], 5);
     const host = fc.constantFrom("db", "::1", "fe80::1%eth0", "/run/my dir", "");
     const port = fc.constantFrom("5433", "");
-    const all = fc.sample(
+    const all = await fc.sample(
       fc.record({ host, port, user: value, password: value, dbname: value, options: value }, { requiredKeys: [] }),
-      1_000,
+      { numRuns: 1_000 },
     );
     expect(parseWithLibpq(all.map((each) => conninfo({ ...each })))).toEqual(all);
     expect(parseWithLibpq(all.map(conninfoUri))).toEqual(all);

@@ -172,7 +172,7 @@ describe("state file", () => {
 });
 
 describe("JSON with bigints", () => {
-  test("survives a round trip", () => {
+  test("survives a round trip", async () => {
     const tree = fc.letrec((tie) => ({
       value: fc.oneof(
         { depthSize: "small" },
@@ -185,7 +185,7 @@ describe("JSON with bigints", () => {
         fc.dictionary(fc.string(), tie("value"), { noNullPrototype: true }),
       ),
     })).value;
-    fc.assert(
+    await fc.assert(
       fc.property(tree, (value) => {
         fc.pre(!JSON.stringify(value, (_k, v) => (typeof v === "bigint" ? "" : v)).includes("__proto__"));
         expect(decodeBigintJson(encodeBigintJson(value))).toEqual(value);

@@ -105,14 +105,14 @@ describe("client routing during a migration between clusters", () => {
     expect(over).toMatchObject({ leader: { node: "old" }, pausedSinceMs: null });
   });
 
-  it("routes only to a cluster last reported as open, and eventually to the one that is open", () => {
+  it("routes only to a cluster last reported as open, and eventually to the one that is open", async () => {
     const step = fc.record({
       clusterName: fc.constantFrom<ClusterName>("old", "fresh"),
       name: fc.constantFrom<StepName>("block", "unblock", "leave", "enter"),
       /** The cluster whose next queued report is delivered. */
       delivered: fc.constantFrom<ClusterName | null>("old", "fresh", null),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
         const accessStates: Record<ClusterName, Access> = {
           old: { state: "open", turn: 0, attempt: null },

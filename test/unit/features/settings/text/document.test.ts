@@ -69,12 +69,12 @@ describe("a file of settings", () => {
     });
   });
 
-  test("is read back as it was printed", () => {
+  test("is read back as it was printed", async () => {
     const parts = [..."a1 #:'\"-.,[{%&*!|>~\\\t\né", "null", "true", `\${X}`, "---", "0x1F", "1e3"];
     const text = fc.array(fc.constantFrom(...parts), { maxLength: 5 }).map((each) => each.join(""));
     const lines = fc.option(fc.array(text, { maxLength: 3 }));
     const settings = fc.dictionary(fc.constantFrom("work_mem", "a.b", "constructor"), text, { noNullPrototype: true });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.record({ settings, hba: lines, ident: lines }), (document) => {
         expect(parseDocumentText("s.yaml", formatDocument(document))).toEqual({ kind: "document", document });
       }),
