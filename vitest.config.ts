@@ -17,9 +17,6 @@ const CPUS = availableParallelism();
 /** For tests that wait for timeouts much of the time. */
 const WORKERS_THAT_WAIT = CPUS + 1;
 
-/** Node.js 20 parses these certificates at startup, which triples the cost of starting a process. */
-const NO_EXTRA_CA = { NODE_EXTRA_CA_CERTS: "" };
-
 const tags = [
   { name: "wording", description: "The subject of the test is the text of a message." },
   { name: "gate", description: "A real-PostgreSQL test that runs for every change." },
@@ -52,7 +49,6 @@ const PROJECTS: readonly Options[] = [
     include: ["test/**/*.test.ts"],
     exclude: ["test/**/*.{smoke,long,pg,alone,container,kubernetes}.test.ts"],
     globalSetup: ["test/support/runner/run_directory.ts"],
-    env: NO_EXTRA_CA,
     execArgv: V8_FLAGS,
     isolate: false,
     pool: reusedWorkers,
@@ -63,7 +59,6 @@ const PROJECTS: readonly Options[] = [
     ...withPostgres,
     name: "smoke",
     include: ["test/**/*.smoke.test.ts"],
-    env: NO_EXTRA_CA,
     maxWorkers: WORKERS_THAT_WAIT,
     // Beside the unit tests.
     sequence: { groupOrder: 1 },
@@ -75,16 +70,6 @@ const PROJECTS: readonly Options[] = [
     execArgv: V8_FLAGS,
     testTimeout: LONG_TIMEOUT_MS,
   },
-  {
-    ...withPostgres,
-    name: "pg",
-    include: ["test/**/*.pg.test.ts"],
-    isolate: false,
-    pool: reusedWorkers,
-    setupFiles: ["test/support/runner/reset_worker.ts", "test/support/runner/cluster_environment.ts"],
-    // An idle cluster uses a quarter of a CPU, so another worker shortens the run but adds to its CPU time.
-    maxWorkers: byDepth(CPUS, WORKERS_THAT_WAIT),
-  },
   // These compare failover times or depend on the default timeouts, so nothing else may run beside them.
   { ...withPostgres, name: "alone", include: ["test/**/*.alone.test.ts"], maxWorkers: 1 },
   {
@@ -94,6 +79,17 @@ const PROJECTS: readonly Options[] = [
     maxWorkers: 1,
     // The tests remove what they create. Ryuk would do so too, but its image may be unavailable.
     env: { TESTCONTAINERS_RYUK_DISABLED: "true" },
+  },
+  // After the two small projects, so that a deadline does not always exclude those.
+  {
+    ...withPostgres,
+    name: "pg",
+    include: ["test/**/*.pg.test.ts"],
+    isolate: false,
+    pool: reusedWorkers,
+    setupFiles: ["test/support/runner/reset_worker.ts", "test/support/runner/cluster_environment.ts"],
+    // An idle cluster uses a quarter of a CPU, so another worker shortens the run but adds to its CPU time.
+    maxWorkers: byDepth(CPUS, WORKERS_THAT_WAIT),
   },
   {
     tags,

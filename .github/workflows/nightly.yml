@@ -10,45 +10,40 @@ permissions:
 
 jobs:
   all:
-    name: PostgreSQL ${{ matrix.postgres }}, Node.js ${{ matrix.node }}, shard ${{ matrix.shard }}
+    name: PostgreSQL ${{ matrix.postgres }}, shard ${{ matrix.shard }}
     runs-on: ubuntu-24.04
     timeout-minutes: 180
     strategy:
       fail-fast: false
       matrix:
         postgres: [15, 16, 17, 18, 19]
-        node: [20, 24]
         shard: [1/2, 2/2]
     steps:
       - uses: actions/checkout@v6
         with:
-          # The upgrade tests build released versions from the history.
+          # The upgrade tests build the last release from the history.
           fetch-depth: 0
       - uses: ./.github/actions/setup
         with:
-          node: ${{ matrix.node }}
           postgres: ${{ matrix.postgres }}
       # As root, so that the tests of mounts, loop devices and privileges are not skipped.
       - run: sudo -E env "PATH=$PATH" npm run -s test:all -- --project smoke --project pg --project alone --shard ${{ matrix.shard }}
 
   # These do not depend on the installed PostgreSQL.
   once:
-    name: Project ${{ matrix.project }}, Node.js ${{ matrix.node }}
+    name: Project ${{ matrix.project }}
     runs-on: ubuntu-24.04
     timeout-minutes: 180
     strategy:
       fail-fast: false
       matrix:
         project: [unit, long, containers]
-        node: [24]
-        include: [{ project: unit, node: 20 }]
     steps:
       - uses: actions/checkout@v6
         with:
           fetch-depth: 0
       - uses: ./.github/actions/setup
         with:
-          node: ${{ matrix.node }}
           postgres: 18
       - uses: ./.github/actions/packaging
       - run: sudo -E env "PATH=$PATH" npm run -s test:all -- --project ${{ matrix.project }}
@@ -66,7 +61,6 @@ jobs:
       - uses: actions/checkout@v6
       - uses: ./.github/actions/setup
         with:
-          node: 24
           postgres: 18
       - run: npm run -s ${{ matrix.script }}
 
@@ -79,7 +73,7 @@ jobs:
       - uses: actions/checkout@v6
       - uses: actions/setup-node@v6
         with:
-          node-version: 24
+          node-version: 26
       - name: Packages that Quorate ships, at any severity
         run: npm audit --omit=dev --audit-level=low
       - name: All packages, at high or critical severity
@@ -100,12 +94,12 @@ jobs:
           fetch-depth: 0
       - uses: actions/setup-node@v6
         with:
-          node-version: 24
+          node-version: 26
           cache: npm
       - run: npm ci --no-audit --no-fund
       - uses: ./.github/actions/packaging
       - run: docker build -f deploy/docker/Dockerfile -t "$QUORATE_TEST_KUBERNETES_IMAGE" .
-      - run: git archive 0ae1c980 | docker build -f deploy/docker/Dockerfile -t "$QUORATE_TEST_KUBERNETES_RELEASED_IMAGE" -
+      - run: git archive ad5addc4e | docker build -f deploy/docker/Dockerfile -t "$QUORATE_TEST_KUBERNETES_RELEASED_IMAGE" -
       # Four nodes on one kernel can exceed the default limits.
       - run: sudo sysctl fs.inotify.max_user_instances=1024 fs.inotify.max_user_watches=524288
       - run: kind create cluster --config test/deployment/kubernetes/cluster/kind.yaml --wait 5m
@@ -121,7 +115,7 @@ jobs:
       - uses: actions/checkout@v6
       - uses: actions/setup-node@v6
         with:
-          node-version: 24
+          node-version: 26
           cache: npm
       - run: npm ci --no-audit --no-fund
       - name: The demo reports that the platform is not supported

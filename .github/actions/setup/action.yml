@@ -1,9 +1,6 @@
 name: Set up the test environment
 description: Installs Node.js, PostgreSQL, the programs that the tests use beside it, and the npm packages.
 inputs:
-  node:
-    description: Node.js major version
-    required: true
   postgres:
     description: PostgreSQL major version of the clusters. Versions 15 to 18 are always installed too, for migrations and upgrades.
     required: true
@@ -12,7 +9,7 @@ runs:
   steps:
     - uses: actions/setup-node@v6
       with:
-        node-version: ${{ inputs.node }}
+        node-version: 26
         cache: npm
     - name: Install PostgreSQL, PgBouncer, HAProxy, pgBackRest, Patroni, promtool and tcpdump
       shell: bash

@@ -1,4 +1,13 @@
-import type { Reporter, SerializedError, TestCase, TestModule, TestRunEndReason, Vitest } from "vitest/node";
+import { relative } from "node:path";
+import type {
+  Reporter,
+  SerializedError,
+  TestCase,
+  TestModule,
+  TestRunEndReason,
+  TestSpecification,
+  Vitest,
+} from "vitest/node";
 import { isAllowedSkip } from "./allowed_skips.js";
 import { type FileResult, IS_TEST_ALL, isFiltered, type Journal, journalOf } from "./journal.js";
 
@@ -8,7 +17,10 @@ const ERROR_LINES = 25;
 /** Ends a run with the skipped tests and their reasons, the failures, and the line `N passed, N failed`. */
 export class SummaryReporter implements Reporter {
   #journal: Journal | null = null;
-  #unhandled: () => readonly unknown[] = () => [];
+  #vitest!: Vitest;
+  #files: readonly string[] = [];
+  /** The files that had not finished at the deadline. Null unless the run was stopped there. */
+  #notReached: readonly string[] | null = null;
   #unhandledSeen = 0;
   #results: FileResult[] = [];
   #isFiltered = false;
@@ -19,7 +31,7 @@ export class SummaryReporter implements Reporter {
     this.#isFiltered = isFiltered(vitest.config);
     // All files may have passed before. This reporter fails a run that selects nothing.
     if (this.#journal !== null) vitest.config.passWithNoTests = true;
-    this.#unhandled = () => vitest.state.getUnhandledErrors();
+    this.#vitest = vitest;
     vitest.onCancel(() => {
       this.#isCancelled = true;
     });
@@ -29,12 +41,23 @@ export class SummaryReporter implements Reporter {
     });
   }
 
-  onTestRunStart(): void {
+  onTestRunStart(specifications: readonly TestSpecification[]): void {
+    this.#files = specifications.map(({ moduleId }) => relative(this.#vitest.config.root, moduleId));
     this.#results = [];
     this.#unhandledSeen = 0;
   }
 
+  /** Ends the run without failing it. The tests that have ended count, but not the errors that the interruption causes. */
+  stopAtDeadline(): void {
+    const finished = new Set(this.#results.map(({ file }) => file));
+    const running = this.#vitest.state.getTestModules().filter((module) => !finished.has(module.relativeModuleId));
+    this.#results.push(...running.map((module) => this.#resultOf(module)), this.#unhandledResult());
+    this.#notReached = this.#files.filter((file) => !finished.has(file));
+    void this.#vitest.cancelCurrentRun("deadline");
+  }
+
   onTestModuleEnd(module: TestModule): void {
+    if (this.#notReached !== null) return;
     const moduleResult = this.#resultOf(module);
     const result = { ...moduleResult, failed: [...moduleResult.failed, ...this.#newUnhandled()] };
     this.#results.push(result);
@@ -43,11 +66,8 @@ export class SummaryReporter implements Reporter {
 
   onTestRunEnd(modules: readonly TestModule[], _unhandled: unknown, reason: TestRunEndReason): void {
     const reused = this.#journal?.reused ?? [];
-    const results = [
-      ...reused,
-      ...this.#results,
-      { file: "the run", passed: 0, skipped: [], failed: this.#newUnhandled() },
-    ];
+    const isStopped = this.#notReached !== null;
+    const results = [...reused, ...this.#results, ...(isStopped ? [] : [this.#unhandledResult()])];
     const skipped = results.flatMap(({ file, skipped }) =>
       skipped.map(({ test, reason }) => `SKIPPED ${file}: ${test}\n    ${reason}`),
     );
@@ -56,22 +76,35 @@ export class SummaryReporter implements Reporter {
     );
     const passed = results.reduce((sum, result) => sum + result.passed, 0);
     // vitest reports "failed" without any module if the global setup throws.
-    const isComplete = reason === "passed" || (reason === "failed" && modules.length > 0);
+    const isComplete = isStopped || reason === "passed" || (reason === "failed" && modules.length > 0);
     if (!isComplete) failed.push("FAILED: the run did not complete");
-    if (passed + failed.length + skipped.length === 0) failed.push("FAILED: no test was selected");
+    if (!isStopped && passed + failed.length + skipped.length === 0) failed.push("FAILED: no test was selected");
     // vitest does not know that a skip can be a failure.
     if (failed.length > 0) process.exitCode = 1;
+    // vitest fails every run that was cancelled.
+    else if (isStopped) process.once("exit", () => (process.exitCode = 0));
     if (reused.length > 0) {
       const commits = [...new Set(reused.map(({ commit }) => commit))].join(", ");
       process.stdout.write(`the results of ${reused.length} files are from earlier runs, at ${commits}\n`);
     }
-    const lines = [...skipped, ...failed, `${skipped.length} skipped`, `${passed} passed, ${failed.length} failed`];
+    const notReached = (this.#notReached ?? []).map((file) => `NOT FINISHED before the deadline: ${file}`);
+    const lines = [
+      ...skipped,
+      ...notReached,
+      ...failed,
+      `${skipped.length} skipped`,
+      `${passed} passed, ${failed.length} failed`,
+    ];
     process.stdout.write(`${lines.join("\n")}\n`);
+  }
+
+  #unhandledResult(): FileResult {
+    return { file: "the run", passed: 0, skipped: [], failed: this.#newUnhandled(), seconds: 0 };
   }
 
   /** They are stored with the next file that ends, so that a resumed run still reports them. */
   #newUnhandled(): FileResult["failed"] {
-    const errors = this.#unhandled().slice(this.#unhandledSeen) as SerializedError[];
+    const errors = this.#vitest.state.getUnhandledErrors().slice(this.#unhandledSeen) as SerializedError[];
     this.#unhandledSeen += errors.length;
     return errors.map((error) => ({
       test: "an unhandled error, possibly from another file",

@@ -58,7 +58,9 @@ function measureWriteDowntime(load: Load): () => number {
   return () => longest;
 }
 
-test("adopts a primary with two standbys under load, without data loss or cloning", async (context) => {
+test("adopts a primary with two standbys under load, without data loss or cloning", {
+  tags: ["gate"],
+}, async (context) => {
   const cluster = await dedicatedCluster(context);
   await startUnmanagedWithStandbys(cluster, ["n2", "n3"]);
   const postmasters = cluster.ids.map((id) => cluster.postgresOf(id)[0]?.pid);

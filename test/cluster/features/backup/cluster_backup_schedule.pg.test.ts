@@ -48,7 +48,7 @@ async function damage(path: string, offset: number): Promise<Buffer> {
 }
 
 describe("backups with pgBackRest", await needsRepository("directory"), () => {
-  test("the leader takes a first backup, which a follower verifies", async (context) => {
+  test("the leader takes a first backup, which a follower verifies", { tags: ["gate"] }, async (context) => {
     const { cluster, repository, leader, follower, first, job, list, scratch } = await clusterWithBackup(context);
     await cluster.queryValue(leader, "create table orders as select generate_series(1, 1000) as n");
     await repository.archiveAll(leader);

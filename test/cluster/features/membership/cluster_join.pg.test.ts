@@ -34,7 +34,9 @@ describe("membership changes in a running cluster", () => {
     expect(after.ruleset).toMatchObject({ decided: true, cohort: ["n1", "n2", "n3"] });
   });
 
-  test("adds a node that no other configuration lists, and removes a dead node and the leader", async () => {
+  test("adds a node that no other configuration lists, and removes a dead node and the leader", {
+    tags: ["gate"],
+  }, async () => {
     const cluster = shared();
     const { leader } = await cluster.untilHealthy();
     const [dead = "", other = ""] = cluster.others(leader);

@@ -1,3 +1,4 @@
+/** @module-tag gate */
 import { mkdir, readdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";

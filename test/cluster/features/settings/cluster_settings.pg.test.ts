@@ -24,7 +24,9 @@ describe("changing PostgreSQL settings in the configuration", () => {
     return { code, json: JSON.parse(stdout) as RestartJson, stderr };
   }
 
-  test("applies reloadable settings, reports pending restarts, and restarts node by node under load", async () => {
+  test("applies reloadable settings, reports pending restarts, and restarts node by node under load", {
+    tags: ["gate"],
+  }, async () => {
     const cluster = shared();
     const { leader, term } = await cluster.untilHealthy();
     const [first = "", second = ""] = cluster.others(leader);
