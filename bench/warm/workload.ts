@@ -101,7 +101,7 @@ export class Readers {
     await client.query(COMMIT);
     if (!this.firstCommitMs.has(id)) this.firstCommitMs.set(id, performance.now());
     const pick = () => this.pages[Math.floor(Math.random() * this.pages.length)];
-    for (let dueMs = performance.now(); !this.isStopped; ) {
+    for (let dueMs = performance.now(); !this.isStopped;) {
       await read(client, Array.from({ length: PAGES_PER_QUERY }, pick));
       const nowMs = performance.now();
       this.completedMs.push(nowMs);

@@ -124,7 +124,7 @@ async function pollStatus({
     // No later frame would correct the only one.
     if (count === 1) await polling.complete;
     else await Promise.race([polling.complete, abortableSleep(FIRST_FRAME_TIMEOUT_MS, stop.signal)]);
-    for (let updates = 0; !stop.signal.aborted; ) {
+    for (let updates = 0; !stop.signal.aborted;) {
       if (terminal.ready()) {
         view.show(polling.answers());
         updates += 1;

@@ -262,7 +262,7 @@ class Connection {
   }
 
   private async sendUpTo(wal: ServedWal, from: Lsn, end: Lsn): Promise<void> {
-    for (let at = from; at < end && !this.socket.destroyed; ) {
+    for (let at = from; at < end && !this.socket.destroyed;) {
       const length = end - at < CHUNK_BYTES ? Number(end - at) : CHUNK_BYTES;
       const bytes = await wal.read(at, length);
       if (bytes.length === 0) throw new Error(`no WAL found at ${formatLsn(at)}`);
