@@ -1,22 +1,14 @@
-import { fileURLToPath } from "node:url";
-import ts from "typescript";
+import { API } from "typescript/sync";
 import { findDynamicKeyReads } from "./dynamic_keys.js";
+import { ROOT } from "./sources.js";
 
-/**
- * `npm run check:lookups`: lists the reads by dynamic key in src that bypass `lookUp`, and exits with 1 if there are any. It
- * needs the compiler API of TypeScript 6.
- */
-const root = fileURLToPath(new URL("../../", import.meta.url));
-const configHost = { ...ts.sys, onUnRecoverableConfigFileDiagnostic: () => undefined };
-const config = ts.getParsedCommandLineOfConfigFile(`${root}tsconfig.json`, {}, configHost);
-if (config === undefined) throw new Error("could not read tsconfig.json");
-const host = ts.createCompilerHost(config.options);
-// As in tsc.
-host.jsDocParsingMode = ts.JSDocParsingMode.ParseForTypeErrors;
-const sources = config.fileNames.filter((file) => file.startsWith(`${root}src/`));
-const program = ts.createProgram(sources, config.options, host);
+/** `npm run check:lookups`: lists the reads by dynamic key in src that bypass `lookUp`, and exits with 1 if there are any. */
+using compiler = new API({ cwd: ROOT });
+const { fileNames, options, errors } = compiler.parseConfigFile(`${ROOT}tsconfig.json`);
+if (errors.length > 0) throw new Error(`could not read tsconfig.json: ${errors.map(({ text }) => text).join(" ")}`);
+const sources = fileNames.filter((file) => file.startsWith(`${ROOT}src/`));
 
-const violations = findDynamicKeyReads(program, root);
+const violations = findDynamicKeyReads(compiler.createProgram(sources, options), ROOT);
 if (violations.length > 0) {
   const hint = "An external key may be `constructor`. Use lookUp(record, name) from src/core/lookup.ts.";
   process.stderr.write(`${violations.join("\n")}\n${hint}\n`);

@@ -1,5 +1,6 @@
-import ts from "typescript";
+import * as ts from "typescript/ast";
 import type { Source } from "./sources.js";
+import { lineOf, nodesOf, parse } from "./syntax_tree.js";
 
 /** The Node.js functions and the command that change an owner by path. */
 const BY_PATH: ReadonlySet<string> = new Set(["chown", "chownSync", "lchown", "lchownSync"]);
@@ -9,19 +10,11 @@ const FILE_HANDLE_ARGUMENT_COUNT = 2;
 /** Finds the calls that change an owner by path. Another user could have replaced the path with a symlink. */
 export function findChownByPath(sources: readonly Source[]): readonly string[] {
   const candidates = sources.filter(({ text }) => [...BY_PATH].some((name) => text.includes(name)));
-  return candidates.flatMap(({ path, text }) => {
-    const file = ts.createSourceFile(path, text, ts.ScriptTarget.Latest, true);
-    const violations: string[] = [];
-    const visit = (node: ts.Node): void => {
-      if (isByPath(node))
-        violations.push(
-          `${path}:${file.getLineAndCharacterOfPosition(node.getStart(file)).line + 1}: ${node.getText(file)}`,
-        );
-      ts.forEachChild(node, visit);
-    };
-    visit(file);
-    return violations;
-  });
+  return candidates.flatMap((source) =>
+    nodesOf(parse(source))
+      .filter(isByPath)
+      .map((node) => `${source.path}:${lineOf(node)}: ${node.getText()}`),
+  );
 }
 
 function isByPath(node: ts.Node): boolean {
@@ -31,5 +24,5 @@ function isByPath(node: ts.Node): boolean {
   if (ts.isPropertyAccessExpression(expression) && BY_PATH.has(expression.name.text))
     return args.length !== FILE_HANDLE_ARGUMENT_COUNT;
   const [program] = args;
-  return program !== undefined && ts.isStringLiteralLike(program) && BY_PATH.has(program.text);
+  return program !== undefined && ts.isStringLiteralLikeNode(program) && BY_PATH.has(program.text);
 }

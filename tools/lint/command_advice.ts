@@ -2,10 +2,11 @@
  * Finds the messages that name a command, and compares them with the command line and with the tests that follow them.
  * @module-tag wording
  */
-import ts from "typescript";
+import * as ts from "typescript/ast";
 import type { CommandEntry } from "../../src/cli/output/command_tree.js";
 import { isHelp, textOf } from "./host_advice.js";
 import type { Source } from "./sources.js";
+import { parse } from "./syntax_tree.js";
 
 export interface Advice {
   /** Relative to src. */
@@ -43,9 +44,9 @@ export function findCommandAdvice(sources: readonly Source[], root: CommandEntry
       const words = textOf(node);
       if (words !== null && !isInText && !isHelp(node) && !words.includes("Examples:\n"))
         found.push(...commandsIn(words, root));
-      ts.forEachChild(node, (child) => visit(child, words !== null && ts.isBinaryExpression(node)));
+      node.forEachChild((child) => visit(child, words !== null && ts.isBinaryExpression(node)));
     };
-    visit(ts.createSourceFile(path, text, ts.ScriptTarget.Latest, true), false);
+    visit(parse({ path, text }), false);
     return found.map((each) => ({ path: path.replace(/^src\//, ""), ...each }));
   });
 }

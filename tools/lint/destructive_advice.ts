@@ -2,9 +2,10 @@
  * Finds messages that advise deleting or replacing a node's data, which may be the last copy.
  * @module-tag wording
  */
-import ts from "typescript";
+import * as ts from "typescript/ast";
 import { isHelp, textOf } from "./host_advice.js";
 import type { Source } from "./sources.js";
+import { parse } from "./syntax_tree.js";
 
 const DATA = "(data_dir|pgdata|(data|state) director(y|ies)|volumes?|pvc)";
 const DESTRUCTIVE = new RegExp(
@@ -38,9 +39,9 @@ export function findDestructiveAdvice(sources: readonly Source[]): readonly stri
     const visit = (node: ts.Node): void => {
       const advice = DESTRUCTIVE.exec(textOf(node) ?? "")?.[0];
       if (advice !== undefined && !isHelp(node)) violations.push(`${path}: ${advice}`);
-      else ts.forEachChild(node, visit);
+      else node.forEachChild(visit);
     };
-    visit(ts.createSourceFile(path, text, ts.ScriptTarget.Latest, true));
+    visit(parse({ path, text }));
     return violations;
   });
 }

@@ -1,6 +1,7 @@
 /** Finds code that searches a text for its hint, and errors that have their hint in the text instead of the field. */
-import ts from "typescript";
+import * as ts from "typescript/ast";
 import type { Source } from "./sources.js";
+import { lineOf, parse } from "./syntax_tree.js";
 
 const SEARCHES =
   /(\.(split|includes|indexOf|lastIndexOf|startsWith|endsWith|search|match|matchAll|replace|replaceAll)|^RegExp)$/;
@@ -29,15 +30,13 @@ function violationOf(node: ts.Node, path: string): string | null {
 export function findHintsInText(sources: readonly Source[]): readonly string[] {
   return sources.flatMap(({ path, text }) => {
     if (path === DECODER || !(LABEL.test(text) || text.includes("decodeMessage"))) return [];
-    const file = ts.createSourceFile(path, text, ts.ScriptTarget.Latest, true);
     const found = new Set<string>();
     const visit = (node: ts.Node): void => {
       const violation = violationOf(node, path);
-      if (violation !== null)
-        found.add(`${path}:${file.getLineAndCharacterOfPosition(node.getStart()).line + 1}: ${violation}`);
-      ts.forEachChild(node, visit);
+      if (violation !== null) found.add(`${path}:${lineOf(node)}: ${violation}`);
+      node.forEachChild(visit);
     };
-    visit(file);
+    visit(parse({ path, text }));
     return [...found];
   });
 }

@@ -2,8 +2,9 @@
  * Finds messages that give advice for a host with systemd although the cluster may run in Kubernetes.
  * @module-tag wording
  */
-import ts from "typescript";
+import * as ts from "typescript/ast";
 import type { Source } from "./sources.js";
+import { lineOf, parse } from "./syntax_tree.js";
 
 const HOST_ADVICE =
   /\b(systemctl|journalctl|sudo|runuser|scp|ssh) |\/etc\/quorate\/|founded: true|quorate tls init|^as root:|\bon (every|each) host\b/;
@@ -30,24 +31,22 @@ const HOSTS_ONLY: readonly RegExp[] = [
 export function findHostAdvice(sources: readonly Source[]): readonly string[] {
   const candidates = sources.filter(({ path }) => !HOSTS_ONLY.some((pattern) => pattern.test(path)));
   return candidates.flatMap(({ path, text }) => {
-    const file = ts.createSourceFile(path, text, ts.ScriptTarget.Latest, true);
     const violations: string[] = [];
     const visit = (node: ts.Node): void => {
       const words = textOf(node);
       const advice = HOST_ADVICE.exec(words ?? "")?.[0];
       if (advice !== undefined && !isHelp(node) && !isGuarded(node)) {
-        const line = file.getLineAndCharacterOfPosition(node.getStart(file)).line + 1;
-        violations.push(`${path}:${line}: ${advice.trim()}`);
-      } else ts.forEachChild(node, visit);
+        violations.push(`${path}:${lineOf(node)}: ${advice.trim()}`);
+      } else node.forEachChild(visit);
     };
-    visit(file);
+    visit(parse({ path, text }));
     return violations;
   });
 }
 
 /** The fixed text of a literal or concatenation, because a line break may fall between two words. */
 export function textOf(node: ts.Node): string | null {
-  if (ts.isStringLiteralLike(node)) return node.text;
+  if (ts.isStringLiteralLikeNode(node)) return node.text;
   if (ts.isTemplateExpression(node))
     return [node.head, ...node.templateSpans.map(({ literal }) => literal)].map(({ text }) => text).join("X");
   if (!ts.isBinaryExpression(node) || node.operatorToken.kind !== ts.SyntaxKind.PlusToken) return null;

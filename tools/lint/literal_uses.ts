@@ -1,5 +1,6 @@
 /** Follows each literal of a file through constants, tables and local functions to where it is used. */
-import ts from "typescript";
+import * as ts from "typescript/ast";
+import { nodesOf } from "./syntax_tree.js";
 
 /** The vitest tag of a test whose subject is the text of a message. Such a test may assert that text. */
 export const TAG = "wording";
@@ -9,19 +10,20 @@ const MATCHER =
 const TITLED = /^(it|test|describe)\b|^expect$|(^|\.)(waitFor\w*|until)$/;
 
 type Use = "matched" | "supplied" | "title";
+export type Literal = ts.RegularExpressionLiteral | ts.StringLiteral | ts.TemplateLiteralToken;
 
 export interface Literals {
   /** Regular expressions, and strings that are only compared with something. */
-  readonly matched: readonly ts.LiteralLikeNode[];
+  readonly matched: readonly Literal[];
   /** Strings that are passed on. Titles, and whatever only tagged tests use, are in neither list. */
-  readonly supplied: readonly ts.LiteralLikeNode[];
+  readonly supplied: readonly Literal[];
 }
 
 export function literalsOf(file: ts.SourceFile): Literals {
-  const nodes = descendantsOf(file);
+  const nodes = nodesOf(file);
   const flow = new Flow(nodes);
-  const matched: ts.LiteralLikeNode[] = [];
-  const supplied: ts.LiteralLikeNode[] = [];
+  const matched: Literal[] = [];
+  const supplied: Literal[] = [];
   for (const node of nodes) {
     const isPattern = ts.isRegularExpressionLiteral(node);
     if (!isPattern && !ts.isStringLiteral(node) && !ts.isTemplateLiteralToken(node)) continue;
@@ -32,19 +34,9 @@ export function literalsOf(file: ts.SourceFile): Literals {
   return { matched, supplied };
 }
 
-function descendantsOf(root: ts.Node): readonly ts.Node[] {
-  const nodes: ts.Node[] = [];
-  const visit = (node: ts.Node): void => {
-    nodes.push(node);
-    ts.forEachChild(node, visit);
-  };
-  visit(root);
-  return nodes;
-}
-
 class Flow {
   readonly #identifiers: readonly ts.Identifier[];
-  readonly #functions: readonly ts.Node[];
+  readonly #functions: readonly (ts.FunctionDeclaration | ts.ArrowFunction)[];
   /** The names that are being followed, which ends the search in recursive code. */
   readonly #following = new Set<ts.Node>();
 
@@ -90,7 +82,7 @@ class Flow {
   }
 
   #functionNamed(name: string): ts.SignatureDeclaration | undefined {
-    return this.#functions.filter(ts.isFunctionLike).find((node) => ts.getNameOfDeclaration(node)?.getText() === name);
+    return this.#functions.find((node) => ts.getNameOfDeclaration(node)?.getText() === name);
   }
 
   #usesOfName(name: ts.BindingName | undefined, indexes: readonly number[]): readonly Use[] {
@@ -140,5 +132,8 @@ function isTagged(node: ts.Node): boolean {
   return node.arguments
     .filter(ts.isObjectLiteralExpression)
     .flatMap(({ properties }) => properties)
-    .some((option) => option.name?.getText() === "tags" && option.getText().includes(`"${TAG}"`));
+    .some(
+      (option) =>
+        ts.isPropertyAssignment(option) && option.name.getText() === "tags" && option.getText().includes(`"${TAG}"`),
+    );
 }

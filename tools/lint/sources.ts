@@ -7,7 +7,7 @@ export interface Source {
   readonly text: string;
 }
 
-const ROOT = fileURLToPath(new URL("../../", import.meta.url));
+export const ROOT = fileURLToPath(new URL("../../", import.meta.url));
 
 /** Returns the files of one language under `dir`, excluding generated code. A missing directory has none. */
 export function sourcesBelow(dir: string, suffix = ".ts"): readonly Source[] {

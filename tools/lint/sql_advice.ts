@@ -2,9 +2,10 @@
  * Finds messages that advise SQL without src/core/sql_hint.ts, which quotes names and states where to run it.
  * @module-tag wording
  */
-import ts from "typescript";
+import * as ts from "typescript/ast";
 import { isHelp, textOf } from "./host_advice.js";
 import type { Source } from "./sources.js";
+import { lineOf, parse } from "./syntax_tree.js";
 
 const OBJECT =
   "(database|role|user|schema|table|index|function|extension|publication|subscription|tablespace|event trigger)";
@@ -55,20 +56,17 @@ const NO_ADVICE: readonly (readonly [path: string, text: RegExp])[] = [
 
 export function findSqlAdvice(sources: readonly Source[]): readonly string[] {
   return sources.flatMap(({ path, text }) => {
-    const file = ts.createSourceFile(path, text, ts.ScriptTarget.Latest, true);
     const violations: string[] = [];
     const visit = (node: ts.Node): void => {
       if (ts.isTaggedTemplateExpression(node) && node.tag.getText() === "sql") return;
       const words = textOf(node) ?? "";
       const isExecuted = EXECUTED.test(words) && !isHint(node);
       const statement = (isExecuted ? COMPUTED_HINT : STATEMENT).exec(words)?.[0];
-      if (statement === undefined) return isExecuted ? undefined : ts.forEachChild(node, visit);
+      if (statement === undefined) return isExecuted ? undefined : node.forEachChild(visit);
       if (isHelp(node) || NO_ADVICE.some(([where, pattern]) => where === path && pattern.test(words))) return;
-      violations.push(
-        `${path}:${file.getLineAndCharacterOfPosition(node.getStart(file)).line + 1}: ${statement.trim()}`,
-      );
+      violations.push(`${path}:${lineOf(node)}: ${statement.trim()}`);
     };
-    visit(file);
+    visit(parse({ path, text }));
     return violations;
   });
 }

@@ -1,5 +1,6 @@
-import ts from "typescript";
+import * as ts from "typescript/ast";
 import type { Source } from "./sources.js";
+import { parse } from "./syntax_tree.js";
 
 /** The calls that change each part of the state, and the index of the argument that names the fields. */
 const WRITERS: readonly { readonly call: RegExp; readonly part: string; readonly argument: number }[] = [
@@ -26,9 +27,9 @@ export function stateWrites(sources: readonly Source[]): ReadonlyMap<string, Rea
           writes.set(key, (writes.get(key) ?? new Set()).add(moduleOf(path)));
         }
       }
-      ts.forEachChild(node, visit);
+      node.forEachChild(visit);
     };
-    visit(ts.createSourceFile(path, text, ts.ScriptTarget.Latest, true));
+    visit(parse({ path, text }));
   }
   return writes;
 }

@@ -1,7 +1,8 @@
 import { posix } from "node:path";
-import ts from "typescript";
-import { literalsOf, TAG } from "./literal_uses.js";
+import * as ts from "typescript/ast";
+import { type Literal, literalsOf, TAG } from "./literal_uses.js";
 import type { Source } from "./sources.js";
+import { lineOf, parse, pathOf } from "./syntax_tree.js";
 
 /** An assertion that matches the English text of one of our messages. */
 export interface WordingAssertion {
@@ -35,9 +36,9 @@ const NOT_WORDING = [
 export function wordingAssertions(sources: readonly Source[], tests: readonly Source[]): readonly WordingAssertion[] {
   const messages = wordsOf(sources.flatMap((source) => literalsOf(parse(source)).supplied.filter(isProse).map(textOf)));
   const files = tests.filter(({ text }) => !text.includes(`@module-tag ${TAG}`)).map(parse);
-  const literals = new Map(files.map((file) => [file.fileName, literalsOf(file)]));
+  const literals = new Map(files.map((file) => [pathOf(file), literalsOf(file)]));
   return files.flatMap((file) => {
-    const { fileName: path } = file;
+    const path = pathOf(file);
     const supplied = wordsOf(
       [path, ...importsOf(file)].flatMap((each) => literals.get(each)?.supplied ?? []).map(textOf),
     );
@@ -47,20 +48,16 @@ export function wordingAssertions(sources: readonly Source[], tests: readonly So
         .flatMap((words) => [words, ...runsOf(words)])
         .find((words) => messages.includes(wordsOf([words])) && !supplied.includes(wordsOf([words])));
       if (phrase === undefined) return [];
-      return [{ path, line: file.getLineAndCharacterOfPosition(literal.getStart()).line + 1, phrase }];
+      return [{ path, line: lineOf(literal), phrase }];
     });
   });
-}
-
-function parse({ path, text }: Source): ts.SourceFile {
-  return ts.createSourceFile(path, text, ts.ScriptTarget.Latest, true);
 }
 
 function importsOf(file: ts.SourceFile): readonly string[] {
   return file.statements
     .filter(ts.isImportDeclaration)
     .map(({ moduleSpecifier }) => moduleSpecifier.getText().slice(1, -1).replace(/\.js$/, ".ts"))
-    .map((specifier) => posix.join(posix.dirname(file.fileName), specifier));
+    .map((specifier) => posix.join(posix.dirname(pathOf(file)), specifier));
 }
 
 /** Surrounds each word with spaces, so that `includes` finds whole words only. */
@@ -68,12 +65,12 @@ function wordsOf(texts: readonly string[]): string {
   return texts.map((text) => ` ${text.split(/([^\w' -])/).join(" ")} `).join("\n");
 }
 
-function textOf({ text }: ts.LiteralLikeNode): string {
+function textOf({ text }: Literal): string {
   return text;
 }
 
 /** A part of a template is classified by the whole template. */
-function isProse(literal: ts.LiteralLikeNode): boolean {
+function isProse(literal: Literal): boolean {
   const whole = ts.isTemplateSpan(literal.parent) ? literal.parent.parent : literal.parent;
   const text = ts.isTemplateExpression(whole) ? whole.getText().slice(1, -1) : literal.text;
   return !SQL.test(text) && !HBA.test(text);

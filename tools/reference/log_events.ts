@@ -1,6 +1,7 @@
 /** docs/reference/log-events.md: the event names that the sources log, with the meanings in log_event_meanings.ts. */
-import ts from "typescript";
+import * as ts from "typescript/ast";
 import type { Source } from "../lint/sources.js";
+import { nodesOf, parse, pathOf } from "../lint/syntax_tree.js";
 import { code, codeBlock, page, paragraph, requireNone, table } from "./markdown.js";
 
 /** Section title, event name, meaning. */
@@ -12,23 +13,13 @@ export type LogEvents = ReadonlyMap<string, ReadonlySet<string>>;
 const LEVELS = ["trace", "debug", "info", "warn", "error"];
 const MAY_LOG = /\.logEvent\(|\bmark\b|\.(info|warn)\(|\bBlocked\b|\bblocked\(/;
 
-function nodesOf(root: ts.Node): readonly ts.Node[] {
-  const nodes: ts.Node[] = [];
-  const visit = (node: ts.Node) => {
-    nodes.push(node);
-    ts.forEachChild(node, visit);
-  };
-  visit(root);
-  return nodes;
-}
-
 function calleeOf({ expression }: ts.CallExpression): string {
   return (ts.isPropertyAccessExpression(expression) ? expression.name : expression).getText();
 }
 
 function stringsOf(node: ts.Node | undefined): readonly string[] {
   if (node !== undefined && ts.isConditionalExpression(node)) return [node.whenTrue, node.whenFalse].flatMap(stringsOf);
-  return node !== undefined && ts.isStringLiteralLike(node) ? [node.text] : [];
+  return node !== undefined && ts.isStringLiteralLikeNode(node) ? [node.text] : [];
 }
 
 function propertiesOf(root: ts.Node, name: string): readonly ts.PropertyAssignment[] {
@@ -81,15 +72,15 @@ function eventsOfCall(call: ts.CallExpression, files: readonly ts.SourceFile[]):
   const [first, second] = call.arguments;
   const callee = calleeOf(call);
   if (second === undefined) return [];
-  const { fileName } = call.getSourceFile();
-  if (LEVELS.includes(callee) && fileName.startsWith("src/features/pooler/"))
+  const path = pathOf(call);
+  if (LEVELS.includes(callee) && path.startsWith("src/features/pooler/"))
     return stringsOf(second)
       .filter((name) => /^\w+$/.test(name))
       .map((name) => [name, callee]);
-  if (callee !== "logEvent" || !fileName.startsWith("src/core/") || call.arguments.length < 3) return [];
+  if (callee !== "logEvent" || !path.startsWith("src/core/") || call.arguments.length < 3) return [];
   const [levels, names] = [stringsOf(first), namesOf(second, files)];
   if (levels.length === 0 || names.length === 0)
-    throw new Error(`${fileName}: could not determine the log event ${second.getText()}`);
+    throw new Error(`${path}: could not determine the log event ${second.getText()}`);
   return names.flatMap((name) => levels.map((level): Logged => [name, level]));
 }
 
@@ -107,15 +98,13 @@ function eventsOfFields({ initializer, parent: fields }: ts.PropertyAssignment):
 }
 
 export function logEvents(sources: readonly Source[]): LogEvents {
-  const files = sources
-    .filter(({ text }) => MAY_LOG.test(text))
-    .map(({ path, text }) => ts.createSourceFile(path, text, ts.ScriptTarget.Latest, true));
+  const files = sources.filter(({ text }) => MAY_LOG.test(text)).map(parse);
   const logged = files.flatMap((file) => [
     ...nodesOf(file)
       .filter(ts.isCallExpression)
       .flatMap((call) => eventsOfCall(call, files)),
     // In the core, `mark` is a field of the leader's state.
-    ...(file.fileName.startsWith("src/core/") ? [] : propertiesOf(file, "mark").flatMap(eventsOfFields)),
+    ...(pathOf(file).startsWith("src/core/") ? [] : propertiesOf(file, "mark").flatMap(eventsOfFields)),
     // The fencing watchdog is a shell script that prints its own JSON.
     ...[...file.text.matchAll(/"level":"(\w+)".*"mark":"(\w+)"/g)].map(
       ([, level = "", name = ""]): Logged => [name, level],

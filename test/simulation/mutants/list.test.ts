@@ -1,6 +1,7 @@
 import { existsSync, readFileSync } from "node:fs";
-import ts from "typescript";
+import * as ts from "typescript/ast";
 import { describe, expect, it } from "vitest";
+import { nodesOf, parse } from "../../../tools/lint/syntax_tree.js";
 import { readExpectedKills, withKill } from "./expected_kills.js";
 import { MUTANTS } from "./list.js";
 import { editsOf, type Mutant } from "./mutant.js";
@@ -10,15 +11,9 @@ const namesOf = (isWrong: (mutant: Mutant) => boolean) => MUTANTS.filter(isWrong
 
 /** The ranges of a source text that are message prose: two consecutive words, or a word next to a placeholder. */
 function proseRanges(text: string): (readonly [number, number])[] {
-  const ranges: (readonly [number, number])[] = [];
-  const file = ts.createSourceFile("source.ts", text, ts.ScriptTarget.Latest);
-  const visit = (node: ts.Node): void => {
-    if ((ts.isStringLiteral(node) || ts.isTemplateLiteralToken(node)) && /[a-z] | [a-z]/.test(node.text))
-      ranges.push([node.getStart(file) + 1, node.end - 1]);
-    ts.forEachChild(node, visit);
-  };
-  visit(file);
-  return ranges;
+  return nodesOf(parse({ path: "source.ts", text }))
+    .filter((node) => (ts.isStringLiteral(node) || ts.isTemplateLiteralToken(node)) && /[a-z] | [a-z]/.test(node.text))
+    .map((node) => [node.getStart() + 1, node.end - 1]);
 }
 
 describe("each mutant", () => {

@@ -1,4 +1,4 @@
-import ts from "typescript";
+import { typeCheck } from "../../../tools/lint/type_check.js";
 import type { Mutant } from "./mutant.js";
 import { mutatedSources, ROOT } from "./substitute.js";
 
@@ -7,23 +7,13 @@ import { mutatedSources, ROOT } from "./substitute.js";
  * error.
  */
 export function typeErrors(mutants: readonly Mutant[]): string[] {
-  const { config } = ts.readConfigFile(`${ROOT}tsconfig.json`, ts.sys.readFile);
-  const { options } = ts.convertCompilerOptionsFromJson(config.compilerOptions, ROOT);
-  const files = new Map(
-    mutants.flatMap((mutant, i) =>
-      [...mutatedSources(mutant)].map(
-        ([path, text]) => [path.replace(/ts$/, `${i}.ts`), { name: mutant.name, text }] as const,
-      ),
-    ),
+  const files = mutants.flatMap((mutant, i) =>
+    [...mutatedSources(mutant)].map(([path, text]) => ({
+      name: mutant.name,
+      path: path.replace(/ts$/, `${i}.ts`),
+      text,
+    })),
   );
-  const host = ts.createCompilerHost(options);
-  host.readFile = (path) => files.get(path)?.text ?? ts.sys.readFile(path);
-  const program = ts.createProgram([...files.keys()], options, host);
-  return [...files].flatMap(([path, { name }]) => {
-    const file = program.getSourceFile(path);
-    if (file === undefined) throw new Error(`${name}: ${path} is not in the program`);
-    return [...program.getSyntacticDiagnostics(file), ...program.getSemanticDiagnostics(file)].map(
-      ({ messageText }) => `${name}: ${ts.flattenDiagnosticMessageText(messageText, " ")}`,
-    );
-  });
+  const errors = typeCheck(`${ROOT}tsconfig.json`, new Map(files.map(({ path, text }) => [path, text])));
+  return files.flatMap(({ name, path }) => errors.get(path)!.map((message) => `${name}: ${message}`));
 }

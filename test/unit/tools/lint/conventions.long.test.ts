@@ -1,11 +1,11 @@
 import { fileURLToPath } from "node:url";
-import ts from "typescript";
 import { describe, expect, test } from "vitest";
 import { findDestructiveAdvice } from "../../../../tools/lint/destructive_advice.js";
 import { findHintsInText } from "../../../../tools/lint/hint_fields.js";
 import { findHostAdvice } from "../../../../tools/lint/host_advice.js";
 import { sourcesBelow } from "../../../../tools/lint/sources.js";
 import { findSqlAdvice } from "../../../../tools/lint/sql_advice.js";
+import { typeCheck } from "../../../../tools/lint/type_check.js";
 
 const CORE = fileURLToPath(new URL("../../../../src/core/", import.meta.url));
 
@@ -73,22 +73,7 @@ describe("coding conventions", () => {
 /** Returns the compiler's diagnostics for a file placed in src/core, with the core's tsconfig. */
 function compileInCore(text: string): readonly string[] {
   const file = `${CORE}planted_by_a_test.ts`;
-  const settings = ts.getParsedCommandLineOfConfigFile(`${CORE}tsconfig.json`, undefined, {
-    ...ts.sys,
-    onUnRecoverableConfigFileDiagnostic: (diagnostic) => {
-      throw new Error(ts.flattenDiagnosticMessageText(diagnostic.messageText, "\n"));
-    },
-  });
-  if (settings === undefined) throw new Error("could not read src/core/tsconfig.json");
-  const host = ts.createCompilerHost(settings.options);
-  const readFromDisk = host.getSourceFile.bind(host);
-  host.getSourceFile = (name, options, onError) =>
-    name === file ? ts.createSourceFile(name, text, options) : readFromDisk(name, options, onError);
-  const program = ts.createProgram([file], settings.options, host);
-  const planted = program.getSourceFile(file);
-  return program
-    .getSemanticDiagnostics(planted)
-    .map((diagnostic) => ts.flattenDiagnosticMessageText(diagnostic.messageText, "\n"));
+  return typeCheck(`${CORE}tsconfig.json`, new Map([[file, text]])).get(file)!;
 }
 
 describe("the core is pure", () => {

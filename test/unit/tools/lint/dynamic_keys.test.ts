@@ -1,6 +1,6 @@
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import ts from "typescript";
+import { API } from "typescript/sync";
 import { expect, test } from "vitest";
 import { findDynamicKeyReads } from "../../../../tools/lint/dynamic_keys.js";
 import { tempDir } from "../../../support/temp_dir.js";
@@ -17,7 +17,8 @@ test("finds exactly the reads by dynamic key", async () => {
   await mkdir(join(root, "src"));
   const file = join(root, "src/planted.ts");
   await writeFile(file, PLANTED);
-  const program = ts.createProgram([file], { strict: true, noLib: true, types: [] });
+  using compiler = new API();
+  const program = compiler.createProgram([file], { strict: true, noLib: true, types: [] });
   expect(findDynamicKeyReads(program, root)).toEqual([
     "src/planted.ts:3: peers[name]",
     "src/planted.ts:3: name in peers",
