@@ -21,6 +21,9 @@ import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { pathToFileURL } from "node:url";
+import { exitIfUnsupported } from "./bin/node_version.cjs";
+
+exitIfUnsupported();
 
 const ROOT = import.meta.dirname;
 const DIST = join(ROOT, "dist");
@@ -136,11 +139,7 @@ async function bundle(modules, outdir = DIST) {
     target: "node26",
     // Optional dependencies of features that Quorate does not use. They may not be installed.
     external: ["pg-native", "pg-cloudflare", "@grpc/proto-loader"],
-    define: {
-      // On Node.js 20, `pg` probes this global, which loads an HTTP client: 11 MB and 0.1 s in every process.
-      Response: "undefined",
-      BUILT_FROM: JSON.stringify(JSON.stringify(sourceCommit(ROOT, process.env))),
-    },
+    define: { BUILT_FROM: JSON.stringify(JSON.stringify(sourceCommit(ROOT, process.env))) },
     plugins: [requiredBuiltins],
     logLevel: "warning",
   };

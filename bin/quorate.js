@@ -1,5 +1,8 @@
 #!/usr/bin/env node
 import { fileURLToPath } from "node:url";
+import { exitIfUnsupported } from "./node_version.cjs";
+
+exitIfUnsupported();
 
 /** The CLI entry point. Prints a hint instead of a stack trace if the checkout is not built or dependencies are missing. */
 try {

@@ -16,7 +16,7 @@ import { getHeapSpaceStatistics } from "node:v8";
 process.on("exit", () => {
   const kept = [];
   for (let i = 0; i < 1e6; i++) kept.push(JSON.parse('{"n":1}'));
-  // On Node.js 24, many survivors add pages until the next collection.
+  // Many survivors add pages until the next collection.
   for (let i = 0; i < 1e6; i++) JSON.parse('{"n":1}');
   const young = getHeapSpaceStatistics().find(({ space_name }) => space_name === "new_space");
   const nice = getPriority();

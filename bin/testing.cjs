@@ -1,0 +1,5 @@
+/** `quorate/testing`. An `import` would parse the library before the check, or make it unavailable to `require()`. */
+"use strict";
+
+require("./node_version.cjs").throwIfUnsupported();
+exports.startCluster = require("../dist/testing.js").startCluster;
