@@ -1,6 +1,5 @@
 /** Switches a root process to an unprivileged user, temporarily or permanently. */
 import { userInfo } from "node:os";
-import { errorMessage, HintedError } from "../errors.js";
 import type { OsUser } from "./os_user.js";
 
 type UserIds = Pick<OsUser, "name" | "uid" | "gid">;
@@ -41,16 +40,7 @@ export function switchUserPermanently({ name, uid, gid }: UserIds): void {
 
 /** Node.js has `initgroups`, but its type declarations omit it. */
 function initGroups(name: string, gid: number): void {
-  try {
-    (process as { initgroups?: (user: string, group: number) => void }).initgroups?.(name, gid);
-  } catch (error) {
-    // Node.js 20 refuses every change of the user if it loads a shared libuv 1.45 or later. That error has no code.
-    if (!errorMessage(error).includes("io_uring")) throw error;
-    throw new HintedError(`could not switch to user ${name}, because this build of Node.js does not allow it`, {
-      hint: `run the command as ${name}, or use an official build of Node.js or version 24`,
-      cause: error,
-    });
-  }
+  (process as { initgroups?: (user: string, group: number) => void }).initgroups?.(name, gid);
 }
 
 function canRegainRoot(): boolean {

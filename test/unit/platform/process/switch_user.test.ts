@@ -1,5 +1,4 @@
 import { expect, onTestFinished, test, vi } from "vitest";
-import { HintedError } from "../../../../src/platform/errors.js";
 import { asUser, switchUserPermanently } from "../../../../src/platform/process/switch_user.js";
 import { NEEDS_LINUX } from "../../../support/runner/skip.js";
 
@@ -12,16 +11,11 @@ function refuseWith(error: Error): void {
   onTestFinished(() => spy.mockRestore());
 }
 
-test("a build of Node.js that cannot change its user gets a hint, and runs nothing as root", NEEDS_LINUX, () => {
-  refuseWith(new Error("initgroups() disabled: io_uring may be enabled. See CVE-2024-22017."));
-  const action = vi.fn();
-  expect(() => asUser(USER, action)).toThrow(HintedError);
-  expect(() => switchUserPermanently(USER)).toThrow(HintedError);
-  expect(action).not.toHaveBeenCalled();
-});
-
-test("any other failure is passed on", NEEDS_LINUX, () => {
+test("a failure to set the groups is passed on, and nothing runs as root", NEEDS_LINUX, () => {
   const error = new Error("EPERM, Operation not permitted");
   refuseWith(error);
-  expect(() => asUser(USER, vi.fn())).toThrow(error);
+  const action = vi.fn();
+  expect(() => asUser(USER, action)).toThrow(error);
+  expect(() => switchUserPermanently(USER)).toThrow(error);
+  expect(action).not.toHaveBeenCalled();
 });
