@@ -1,4 +1,5 @@
 import { existsSync } from "node:fs";
+import { writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { driverSettings } from "../src/admin_client/connection/driver_settings.js";
@@ -29,4 +30,20 @@ export async function loadBuild(checkout: string): Promise<Build> {
 /** The command line that runs a checkout's script, or a package's launcher. */
 export function commandOf(program: string): readonly string[] {
   return program.endsWith(".js") ? [process.execPath, program] : [program];
+}
+
+/** The script of a built checkout, or the launcher of an unpacked tarball. */
+export function programIn(dir: string): string {
+  const program = ["bin/quorate.js", "bin/quorate"].map((path) => resolve(dir, path)).find((path) => existsSync(path));
+  if (program === undefined)
+    throw new UsageError(`could not find Quorate in ${dir}. Hint: name a built checkout or an unpacked tarball.`);
+  return program;
+}
+
+/** A local cluster starts scripts. For a launcher, this writes one into `dir` that replaces its process with it. */
+export async function scriptFor(program: string, dir: string): Promise<string> {
+  if (program.endsWith(".js")) return program;
+  const [script, launcher] = [join(dir, "launch.cjs"), JSON.stringify(program)];
+  await writeFile(script, `process.execve(${launcher}, [${launcher}, ...process.argv.slice(2)]);\n`);
+  return script;
 }

@@ -1,5 +1,5 @@
 import { execFile } from "node:child_process";
-import { join, resolve } from "node:path";
+import { join } from "node:path";
 import { promisify } from "node:util";
 import type * as z from "zod";
 import { destroyLocalCluster } from "../src/local_cluster/cleanup.js";
@@ -9,6 +9,7 @@ import { HOST } from "../src/local_cluster/plan.js";
 import { listProc, type ProcEntry } from "../src/local_cluster/proc_files.js";
 import { quorateCommand } from "../src/local_cluster/sidecars.js";
 import { type Bench, describeMachine, leaderIn, runBench, startCluster } from "./bench.js";
+import { commandOf, programIn, scriptFor } from "./build.js";
 import type { benchIdleShape } from "./json_schemas.js";
 import { monitor } from "./monitoring_load.js";
 import { choicesFlag, flag, integerFlag } from "./options.js";
@@ -25,7 +26,8 @@ import { quantile, rounded } from "./statistics.js";
 
 /**
  * Measures what an idle, healthy cluster costs: the CPU time and memory of its sidecars (unless `--seconds 0`), and then
- * the CPU time of frequent commands. `--beside DIR` measures another version, given as a built checkout, at the same time.
+ * the CPU time of frequent commands. `--beside DIR` measures another version at the same time, and `--checkout DIR`
+ * replaces this one. DIR is a built checkout, or an unpacked tarball, which runs on its own Node.js.
  * With `--monitored on`, the sidecars serve health checks and metrics meanwhile.
  */
 
@@ -55,9 +57,10 @@ const TIMED = 'TIMEFORMAT="%3U %3S"; time "$@" > /dev/null 2>&1';
 async function measure(bench: Bench): Promise<Result> {
   const seconds = integerFlag(bench.flags, "seconds", 0);
   const rounds = integerFlag(bench.flags, "rounds", 1);
-  const checkout = flag(bench.flags, "beside");
-  const other = checkout === "" ? null : resolve(checkout, "bin/quorate.js");
-  const cluster = await startCluster(bench);
+  const [ownDir, otherDir] = [flag(bench.flags, "checkout"), flag(bench.flags, "beside")];
+  const program = ownDir === "" ? quorateCommand() : programIn(ownDir);
+  const other = otherDir === "" ? null : programIn(otherDir);
+  const cluster = await startCluster(bench, { entryPoint: await scriptFor(program, bench.home.dir) });
   const [summary = null, beside = null] = seconds === 0 ? [] : await measureSidecars(bench, cluster, other, seconds);
   return {
     schema: "quorate.bench/1",
@@ -66,7 +69,7 @@ async function measure(bench: Bench): Promise<Result> {
     settings: { nodes: cluster.plan.nodes.length, seconds, rounds },
     summary,
     beside,
-    commands: await measureCommands(bench, other, rounds),
+    commands: await measureCommands(bench, program, other, rounds),
   };
 }
 
@@ -92,7 +95,7 @@ async function measureSidecars(bench: Bench, own: LocalCluster, other: string | 
   if (other === null) return [await costOf(own, ownPostmasters)];
   const home = await createClusterDir(join(bench.home.dir, "beside"));
   try {
-    const beside = await startCluster({ ...bench, home }, { entryPoint: other });
+    const beside = await startCluster({ ...bench, home }, { entryPoint: await scriptFor(other, home.dir) });
     const postmasters = await createDatabases(bench, beside);
     return await Promise.all([costOf(own, ownPostmasters), costOf(beside, postmasters)]);
   } finally {
@@ -108,13 +111,13 @@ async function createDatabases({ flags, signal }: Bench, cluster: LocalCluster):
   return nodes.flatMap(({ postmaster_pid }) => postmaster_pid ?? []);
 }
 
-async function measureCommands(bench: Bench, other: string | null, rounds: number): Promise<Result["commands"]> {
+async function measureCommands(bench: Bench, program: string, other: string | null, rounds: number) {
   const runs = COMMANDS.map((args) => ({ args, own: [] as number[], beside: [] as number[] }));
   for (let round = 1; round <= rounds; round++) {
     bench.log(`commands: round ${round} of ${rounds}`);
     for (const { args, own, beside } of runs) {
-      own.push(await measureCpuMs(bench, [quorateCommand(), ...args]));
-      if (other !== null) beside.push(await measureCpuMs(bench, [other, ...args]));
+      own.push(await measureCpuMs(bench, [...commandOf(program), ...args]));
+      if (other !== null) beside.push(await measureCpuMs(bench, [...commandOf(other), ...args]));
     }
   }
   const median = (times: readonly number[]) => rounded(quantile(times, 0.5) ?? 0, 0);
@@ -129,10 +132,7 @@ async function measureCpuMs({ home, signal }: Bench, command: readonly string[])
   const env: NodeJS.ProcessEnv = { ...process.env, QUORATE_CONFIG: home.config };
   // With this variable, Node.js loads all system certificates at startup.
   delete env.NODE_EXTRA_CA_CERTS;
-  const { stderr } = await promisify(execFile)("bash", ["-c", TIMED, "bash", process.execPath, ...command], {
-    env,
-    signal,
-  });
+  const { stderr } = await promisify(execFile)("bash", ["-c", TIMED, "bash", ...command], { env, signal });
   const [user, system] = stderr.trim().split(" ").map(Number);
   return ((user ?? Number.NaN) + (system ?? Number.NaN)) * 1000;
 }
@@ -161,4 +161,5 @@ function render({ summary, beside, commands }: Result): string {
   return lines.join("\n");
 }
 
-await runBench({ seconds: "60", rounds: "15", beside: "", databases: "1", monitored: "off" }, measure, render);
+const DEFAULTS = { seconds: "60", rounds: "15", checkout: "", beside: "", databases: "1", monitored: "off" };
+await runBench(DEFAULTS, measure, render);
