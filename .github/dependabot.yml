@@ -11,15 +11,7 @@ updates:
       npm-minor:
         update-types: [minor, patch]
     ignore:
-      # Their next major versions do not support Node.js 20.
-      - { dependency-name: commander, update-types: ["version-update:semver-major"] }
-      - { dependency-name: dependency-cruiser, update-types: ["version-update:semver-major"] }
-      - { dependency-name: testcontainers, update-types: ["version-update:semver-major"] }
-      - { dependency-name: vitest, update-types: ["version-update:semver-major"] }
-      # Version 3 needs Node.js 20.19, and Quorate runs on 20.11.
-      - { dependency-name: "@peculiar/x509", update-types: ["version-update:semver-major"] }
-      # These types must match commander, and the oldest supported Node.js.
-      - { dependency-name: "@commander-js/extra-typings", update-types: ["version-update:semver-major"] }
+      # These types must match the oldest supported Node.js.
       - { dependency-name: "@types/node", update-types: ["version-update:semver-major"] }
       # typescript stays at 6 for the tools that need the compiler's API. The alias typescript-7 checks the types.
       - { dependency-name: typescript, update-types: ["version-update:semver-major"] }

@@ -3,7 +3,7 @@ import { spawnSync } from "node:child_process";
 import { ROOT, readJson } from "./tools.js";
 
 /** The Node.js that local builds bundle. The release workflow bundles the newest release of this major version. */
-export const NODE_VERSION = "24.16.0";
+export const NODE_VERSION = "26.10.0";
 
 export const ARCHITECTURES = {
   amd64: { conda: "linux-64", node: "x64", rpm: "x86_64", elf: "Advanced Micro Devices X86-64" },

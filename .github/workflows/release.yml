@@ -25,7 +25,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v6
         with:
-          node-version: 24
+          node-version: 26
       - run: npm ci --ignore-scripts --no-audit --no-fund
       - run: >-
           npm run -s release -- --tag "$GITHUB_REF_NAME" --registry "$RELEASE_REGISTRY" --repository "$GITHUB_REPOSITORY"
@@ -47,7 +47,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v6
         with:
-          node-version: 24
+          node-version: 26
       - uses: ./.github/actions/packaging
       - run: npm ci --no-audit --no-fund
       - name: Download the newest release of the bundled Node.js major version
@@ -131,7 +131,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v6
         with:
-          node-version: 24
+          node-version: 26
       - run: npm ci --ignore-scripts --no-audit --no-fund
       - uses: actions/download-artifact@v7
         with:

@@ -6,7 +6,7 @@
 # --build-arg UPGRADE_FROM="15 16" adds older versions, for `quorate upgrade`: docs/operations/major-upgrade-containers.md
 # --build-arg EXTRA_PACKAGES="postgresql-18-pgvector postgresql-18-cron" adds extensions: docs/operations/extensions.md
 # The base stays on Debian 12, because another glibc may sort text differently, which would corrupt existing indexes.
-ARG BASE=node:24-bookworm-slim
+ARG BASE=node:26-bookworm-slim
 ARG POSTGRES=18
 ARG UPGRADE_FROM=""
 

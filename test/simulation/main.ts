@@ -36,7 +36,7 @@ Examples:
   npm run -s sim -- --seed 185
   npm run -s sim -- --seed 185 --shrink
   npm run -s sim -- --replay n1.record n2.record n3.record
-  npx -y node@24 --import tsx test/simulation/main.ts --hashes
+  npm run -s sim -- --hashes
   npm run -s sim:soak -- --minutes 60
 
 Exit codes: 0 success, 1 invariant violation, rejected run, missing program or (with 20000 seeds or more) unreached

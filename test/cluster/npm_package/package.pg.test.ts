@@ -1,6 +1,6 @@
 import { execFile } from "node:child_process";
 import { existsSync } from "node:fs";
-import { chmod, chown, cp, mkdtemp, rm } from "node:fs/promises";
+import { chmod, chown, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
@@ -68,12 +68,8 @@ describe("the tarball from npm pack", () => {
   let command = "";
 
   beforeAll(async () => {
-    // npm 10 runs `prepare` despite --ignore-scripts, and would rebuild `dist` while other tests use it.
-    const copy = join(directory, "source");
-    await cp(ROOT, copy, { recursive: true, verbatimSymlinks: true, filter: (path) => path !== join(ROOT, ".git") });
     const pack = ["pack", "--silent", "--ignore-scripts", "--pack-destination", directory];
-    const { stdout } = await run("npm", pack, { cwd: copy });
-    await rm(copy, { recursive: true });
+    const { stdout } = await run("npm", pack, { cwd: ROOT });
     command = await install("file", join(directory, stdout.trim()));
   });
 

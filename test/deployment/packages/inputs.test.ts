@@ -77,17 +77,17 @@ describe("--runtime", firstSkip(NEEDS_LINUX, needsPrograms("readelf")), () => {
   }
 
   test("takes the binary, its version and its license", async () => {
-    expect(officialRuntime(await distribution(24), ARCH, 24)).toMatchObject({
+    expect(officialRuntime(await distribution(26), ARCH, 26)).toMatchObject({
       files: ["bin/node"],
       glibc: expect.stringMatching(/^2\.[1-9]\d*$/),
-      components: [{ version: "24.2.3", licenseText: "the license" }],
+      components: [{ version: "26.2.3", licenseText: "the license" }],
     });
   });
 
   test("refuses another major version, another architecture and an empty directory", async () => {
-    const [old, current, empty] = [await distribution(22), await distribution(24), await tempDir()];
-    expect(() => officialRuntime(old, ARCH, 24)).toThrow(BuildError);
-    expect(() => officialRuntime(current, ARCH === "amd64" ? "arm64" : "amd64", 24)).toThrow(BuildError);
-    expect(() => officialRuntime(empty, ARCH, 24)).toThrow(BuildError);
+    const [old, current, empty] = [await distribution(24), await distribution(26), await tempDir()];
+    expect(() => officialRuntime(old, ARCH, 26)).toThrow(BuildError);
+    expect(() => officialRuntime(current, ARCH === "amd64" ? "arm64" : "amd64", 26)).toThrow(BuildError);
+    expect(() => officialRuntime(empty, ARCH, 26)).toThrow(BuildError);
   });
 });

@@ -18,10 +18,8 @@ async function packedFiles(): Promise<ReadonlySet<string>> {
   const copy = await mkdtemp(join(tmpdir(), "quorate-test-"));
   try {
     await cp(ROOT, copy, { recursive: true, filter: (path) => !EXCLUDED.has(relative(ROOT, path)) });
-    // npm 10 runs `prepare` despite --ignore-scripts.
-    const withoutBuild = { ...manifest, bundleDependencies: false, scripts: {} };
-    await writeFile(join(copy, "package.json"), JSON.stringify(withoutBuild));
-    const pack = ["pack", "--dry-run", "--json"];
+    await writeFile(join(copy, "package.json"), JSON.stringify({ ...manifest, bundleDependencies: false }));
+    const pack = ["pack", "--dry-run", "--ignore-scripts", "--json"];
     const { stdout } = await promisify(execFile)("npm", pack, { cwd: copy });
     const [tarball] = JSON.parse(stdout) as readonly { readonly files: readonly { readonly path: string }[] }[];
     return new Set(tarball?.files.map(({ path }) => path));
