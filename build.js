@@ -220,7 +220,9 @@ if (process.argv[2] === "--bundle") {
     process.stderr.write("installing dependencies and building quorate; this takes a minute or two\n");
     run("npm", ["ci", "--silent", "--omit=dev", "--omit=optional", ...NESTED_NPM_OPTIONS]);
   }
-  const hasTools = ["typescript", "esbuild"].every((name) => existsSync(join(LOCAL_MODULES, name)));
+  // The compiler's executable is an optional dependency, which `npm ci --omit=optional` leaves out.
+  const tools = ["typescript", `@typescript/typescript-${process.platform}-${process.arch}`, "esbuild"];
+  const hasTools = tools.every((name) => existsSync(join(LOCAL_MODULES, name)));
   if (hasTools) await compile(LOCAL_MODULES);
   else await compileWithTemporaryTools();
   compileMemoryLock();
