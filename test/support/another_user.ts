@@ -3,6 +3,7 @@ import { expect, onTestFinished } from "vitest";
 
 /** The usual uid of `nobody`. */
 export const ANOTHER_USER = 65534;
+const START_TIMEOUT_MS = 60_000;
 
 /**
  * Runs a script as another user in place of a sidecar. The script receives the port and prints `listens` once bound.
@@ -20,6 +21,6 @@ export async function listenAsAnotherUser(script: string, port: number): Promise
   child.stdout.on("data", (text: Buffer) => {
     output += text;
   });
-  await expect.poll(() => output).toBe("listens\n");
+  await expect.poll(() => output, { timeout: START_TIMEOUT_MS }).toBe("listens\n");
   return () => output;
 }

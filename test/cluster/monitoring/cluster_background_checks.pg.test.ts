@@ -51,7 +51,9 @@ describe("background checks", await needsRepository("directory"), () => {
 
     // A file cannot be renamed over a directory.
     const positions = join(cluster.node(leader).dataDir, "state/positions.json");
-    await expect.poll(() => rm(positions, { force: true }).then(() => mkdir(positions))).toBeUndefined();
+    await expect
+      .poll(() => rm(positions, { force: true }).then(() => mkdir(positions)), { timeout: HEAL_MS })
+      .toBeUndefined();
     await cluster.queryValue(leader, "create table t ()");
     await chmod(backups, 0o555);
     expect(await backupJob(cluster, "now", "--type", "full")).toMatchObject({ exitCode: 1 });

@@ -45,8 +45,9 @@ test("the documented example type-checks and passes verbatim", async () => {
   await run(process.execPath, [tsc, ...types, "--types", "node", "orders.test.ts"], { cwd: project });
   const vitest = join(ROOT, "node_modules", "vitest", "vitest.mjs");
   const options = { cwd: project, env: environment() };
-  const { stdout } = await run(process.execPath, [vitest, "run", "--reporter=json"], options);
-  expect(JSON.parse(stdout)).toMatchObject({ success: true, numPassedTests: 2 });
+  const report = join(project, "report.json");
+  await run(process.execPath, [vitest, "run", "--reporter=json", `--outputFile=${report}`], options);
+  expect(JSON.parse(await readFile(report, "utf8"))).toMatchObject({ success: true, numPassedTests: 2 });
   expect(await readdir(join(project, "tmp"))).toEqual([]);
 });
 
