@@ -53,7 +53,7 @@ export class SummaryReporter implements Reporter {
     const running = this.#vitest.state.getTestModules().filter((module) => !finished.has(module.relativeModuleId));
     this.#results.push(...running.map((module) => this.#resultOf(module)), this.#unhandledResult());
     this.#notReached = this.#files.filter((file) => !finished.has(file));
-    void this.#vitest.cancelCurrentRun("deadline");
+    void this.#vitest.cancelCurrentRun("keyboard-input");
   }
 
   onTestModuleEnd(module: TestModule): void {
