@@ -5,7 +5,6 @@ import { sameFields } from "../shallow_equal.js";
 import type { Term } from "../wal/position.js";
 import type { Durable } from "./durable.js";
 import { withPromise } from "./durable.js";
-import { copyLeading, copyPostgres, copyVolatile } from "./fast_copy.js";
 import type { Leading } from "./leading.js";
 import type { LocalPostgres } from "./postgres.js";
 import type { State, Volatile } from "./state.js";
@@ -72,7 +71,7 @@ export class StepContext {
   }
 
   set(change: Partial<Volatile>): void {
-    if (!sameFields(this.volatile, change)) this.replace(this.durable, copyVolatile(this.volatile, change));
+    if (!sameFields(this.volatile, change)) this.replace(this.durable, { ...this.volatile, ...change });
   }
 
   private replace(durable: Durable, volatile: Volatile): void {
@@ -83,7 +82,7 @@ export class StepContext {
     const { postgres } = this.volatile;
     // Most polls change nothing. Keep the same object in that case, so that `===` detects changes.
     if (sameFields(postgres, change)) return;
-    this.set({ postgres: copyPostgres(postgres, change) });
+    this.set({ postgres: { ...postgres, ...change } });
   }
 
   emit(effect: Effect): void {
@@ -114,5 +113,5 @@ export class StepContext {
 export function updateLeading(ctx: StepContext, change: Partial<Leading>): void {
   const { leading } = ctx.volatile;
   assert(leading !== null, "cannot update the leader state on a node that is not the leader");
-  if (!sameFields(leading, change)) ctx.set({ leading: copyLeading(leading, change) });
+  if (!sameFields(leading, change)) ctx.set({ leading: { ...leading, ...change } });
 }

@@ -22,7 +22,6 @@
  * **Informational fields** are removed: phases, faults, percentages, published statuses and position estimates.
  */
 import type { Election } from "../../../src/core/state/election.js";
-import { copyPostgres, copyVolatile } from "../../../src/core/state/fast_copy.js";
 import type { LocalPostgres } from "../../../src/core/state/postgres.js";
 import type { State, Volatile } from "../../../src/core/state/state.js";
 import { initialState } from "../../../src/core/state/state.js";
@@ -45,8 +44,8 @@ export interface Retained {
 /** Completes the retained parts with the state of a sidecar that has just started. */
 export function canonical(config: State["config"], { durable, volatile, postgres }: Retained): State {
   const fresh = initialState(config, durable, { present: false, previousDataKept: false }, 0).volatile;
-  const change = { ...volatile, nowMs: NOW, nextOp: NEXT_OP, postgres: copyPostgres(fresh.postgres, postgres) };
-  return { config, durable, volatile: copyVolatile(fresh, change) };
+  const change = { ...volatile, nowMs: NOW, nextOp: NEXT_OP, postgres: { ...fresh.postgres, ...postgres } };
+  return { config, durable, volatile: { ...fresh, ...change } };
 }
 
 export function retainedOf({ durable, volatile }: State, opInFlight: boolean): Retained {

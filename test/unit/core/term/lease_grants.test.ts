@@ -4,7 +4,6 @@ import { CLOCK_LAG_MAX_MS, CLOCK_RATIO_MAX, holdMs } from "../../../../src/core/
 import type { NodeStatus } from "../../../../src/core/messages/nodes.js";
 import type { Ruleset } from "../../../../src/core/ruleset/ruleset.js";
 import { initialDurable } from "../../../../src/core/state/durable.js";
-import { copyVolatile } from "../../../../src/core/state/fast_copy.js";
 import type { Leading } from "../../../../src/core/state/leading.js";
 import { initialState } from "../../../../src/core/state/state.js";
 import { StepContext } from "../../../../src/core/state/step_context.js";
@@ -150,7 +149,7 @@ describe("a grant", () => {
 
   it("is reported in full after a restart, for an unknown leader of at most the promised term", () => {
     const ctx = nodeAt("n2", 1_000_000);
-    expect(unexpiredGrants({ ...ctx.state(), volatile: copyVolatile(ctx.volatile, { nowMs: 100 }) })).toEqual([
+    expect(unexpiredGrants({ ...ctx.state(), volatile: { ...ctx.volatile, nowMs: 100 } })).toEqual([
       { leader: null, term: ctx.durable.promise.term, ms: holdMs(2676) - 100 },
     ]);
     const never = initialState(
