@@ -1,4 +1,4 @@
-import picocolors from "picocolors";
+import { styleText } from "node:util";
 import type { Output } from "../../admin_client/context.js";
 
 /** The terminal operations that `quorate watch` needs. Tests inject their own. */
@@ -86,11 +86,12 @@ function truncate(line: string, columns: number): string {
   return left < 0 && coloured ? `${kept.join("")}${ESC}[0m` : kept.join("");
 }
 
-export type Paint = ReturnType<typeof picocolors.createColors>;
+export type Paint = (style: "bold" | "dim" | "green" | "red" | "yellow", text: string) => string;
 
 /** Enables colors only on a terminal, and only if NO_COLOR is not set (https://no-color.org). */
 export function paintFor(env: Readonly<Record<string, string | undefined>>, isTty: boolean): Paint {
-  return picocolors.createColors(isTty && (env.NO_COLOR ?? "") === "" && env.TERM !== "dumb");
+  const hasColours = isTty && (env.NO_COLOR ?? "") === "" && env.TERM !== "dumb";
+  return (style, text) => (hasColours ? styleText(style, text, { validateStream: false }) : text);
 }
 
 /** Matches bidirectional text controls, and control characters other than newlines, tabs and color sequences. */

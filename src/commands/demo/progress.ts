@@ -1,5 +1,5 @@
-import picocolors from "picocolors";
 import type { Output } from "../../admin_client/context.js";
+import type { Paint } from "../../cli/output/terminal.js";
 import { formatSeconds } from "../../platform/format.js";
 
 const FIRST_NOTICE_MS = 2_000;
@@ -8,19 +8,19 @@ const NOTICE_INTERVAL_MS = 5_000;
 /** Prints the progress of the demo, with the elapsed time. */
 export class Progress {
   readonly #output: Output;
-  readonly #paint: ReturnType<typeof picocolors.createColors>;
+  readonly #paint: Paint;
   readonly #startedAt = performance.now();
   #muted = false;
 
-  constructor(output: Output, colours: boolean) {
+  constructor(output: Output, paint: Paint) {
     this.#output = output;
-    this.#paint = picocolors.createColors(colours);
+    this.#paint = paint;
   }
 
   /** Prints a step with the elapsed time. */
   step(text: string): void {
     const seconds = ((performance.now() - this.#startedAt) / 1000).toFixed(1).padStart(6);
-    this.line(`${this.#paint.dim(`${seconds} s`)}  ${text}`);
+    this.line(`${this.#paint("dim", `${seconds} s`)}  ${text}`);
   }
 
   /** Periodically reports what a long wait is for, so that it does not look like a hang. */
@@ -39,7 +39,7 @@ export class Progress {
 
   /** Prints a detail of the last step. */
   detail(text: string): void {
-    this.line(`          ${this.#paint.dim(text)}`);
+    this.line(`          ${this.#paint("dim", text)}`);
   }
 
   line(text = ""): void {
@@ -47,15 +47,15 @@ export class Progress {
   }
 
   good(text: string): string {
-    return this.#paint.green(text);
+    return this.#paint("green", text);
   }
 
   bad(text: string): string {
-    return this.#paint.red(text);
+    return this.#paint("red", text);
   }
 
   strong(text: string): string {
-    return this.#paint.bold(text);
+    return this.#paint("bold", text);
   }
 
   /** Suppresses all output, which would fail once the terminal is closed. */

@@ -4,6 +4,7 @@ import { invocationCommand } from "../../admin_client/context.js";
 import { CommandFailed, EXIT, errorCodeOf } from "../../admin_client/errors.js";
 import type { CliContext } from "../../cli/context.js";
 import { writeJson } from "../../cli/output/render.js";
+import { paintFor } from "../../cli/output/terminal.js";
 import type { Policy } from "../../core/ruleset/policy.js";
 import { destroyLocalCluster } from "../../local_cluster/cleanup.js";
 import { ConfigRefused } from "../../local_cluster/cluster.js";
@@ -38,7 +39,7 @@ export interface DemoOptions {
 export async function runDemo(options: DemoOptions, context: CliContext): Promise<void> {
   const json = options.output === "json";
   const tty = json ? process.stderr.isTTY : process.stdout.isTTY;
-  const progress = new Progress(json ? context.stderr : context.stdout, tty === true);
+  const progress = new Progress(json ? context.stderr : context.stdout, paintFor(context.env, tty === true));
   // Install the handlers before any directory or process exists, so that a signal always leads to cleanup.
   const interruption = catchInterruption((name, first) => {
     if (name === "SIGHUP") progress.mute();

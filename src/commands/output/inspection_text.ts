@@ -106,8 +106,8 @@ function formatTimestamp(iso: string): string {
 
 export function renderExplanation(explanation: ExplainJson, paint: Paint): string {
   const { cluster, summary, reasons, enough, next_step, writable, nodes } = explanation;
-  const colour = explanation.state === "healthy" ? paint.green : writable ? paint.yellow : paint.red;
-  const lines = [`${cluster}: ${colour(summary)}`];
+  const colour = explanation.state === "healthy" ? "green" : writable ? "yellow" : "red";
+  const lines = [`${cluster}: ${paint(colour, summary)}`];
   // With --without, show only the simulation.
   if (explanation.what_if !== undefined) return [...lines, "", explanation.what_if.says].join("\n");
   if (reasons.length > 0) lines.push("", ...reasons.map((reason) => `  ${reason}`));

@@ -27,9 +27,9 @@ const MIN_DISPLAYED_REPLAY_MS = 50;
 
 export function formatClusterState(status: StatusJson, answers: readonly StatusResponse[], paint: Paint): string {
   if (answers.every((a) => a.status === null))
-    return paint.red(`no sidecar responded${status.unsupervised === undefined ? "" : `; ${headline(status)}`}`);
-  const colour = { healthy: paint.green, degraded: paint.yellow, no_leader: paint.red }[clusterState(status)];
-  return colour(headline(status));
+    return paint("red", `no sidecar responded${status.unsupervised === undefined ? "" : `; ${headline(status)}`}`);
+  const colour = ({ healthy: "green", degraded: "yellow", no_leader: "red" } as const)[clusterState(status)];
+  return paint(colour, headline(status));
 }
 
 function leaseField({ lease }: StatusJson): [string, string][] {
@@ -213,12 +213,12 @@ function memberLines(status: StatusJson): string[] {
 function blockedLines(status: StatusJson, paint: Paint): string[] {
   const { blocked } = status;
   if (blocked === null) return [];
-  return [`${paint.red("blocked")}: ${blocked.reason}`, `next: ${blocked.next_step}`, ...quorumLossLines(status)];
+  return [`${paint("red", "blocked")}: ${blocked.reason}`, `next: ${blocked.next_step}`, ...quorumLossLines(status)];
 }
 
 function unsupervisedLines(unsupervised: NonNullable<StatusJson["unsupervised"]>, paint: Paint): string[] {
   const { text, next } = describeUnsupervised(unsupervised);
-  return [`${paint.red("problem")}: ${text}`, `next: ${next}`];
+  return [`${paint("red", "problem")}: ${text}`, `next: ${next}`];
 }
 
 /** Lists problems and next steps, the most urgent first. */
@@ -227,7 +227,7 @@ export function adviceLines(status: StatusJson, paint: Paint): string[] {
   const settings = settingLines(status);
   const next = settings.length === 0 ? null : restartHint(status);
   return [
-    ...(paused ? [paint.red(blocked?.code === "uninstalled" ? PAUSED : `${PAUSED}. Hint: run quorate resume`)] : []),
+    ...(paused ? [paint("red", blocked?.code === "uninstalled" ? PAUSED : `${PAUSED}. Hint: run quorate resume`)] : []),
     ...(status.unsupervised === undefined
       ? blockedLines(status, paint)
       : unsupervisedLines(status.unsupervised, paint)),
@@ -235,12 +235,12 @@ export function adviceLines(status: StatusJson, paint: Paint): string[] {
     ...memberLines(status),
     ...adminRequestLines(status),
     ...[...problemLines(status, "problem"), ...poolerLines(status, "problem")].map(
-      (line) => `${paint.yellow("problem")}: ${line}`,
+      (line) => `${paint("yellow", "problem")}: ${line}`,
     ),
     ...settings,
     ...(next === null ? [] : [`next: ${next}`]),
     ...[...problemLines(status, "warning"), ...poolerLines(status, "warning"), ...(status.warnings ?? [])].map(
-      (text) => `${paint.yellow("warning")}: ${text}`,
+      (text) => `${paint("yellow", "warning")}: ${text}`,
     ),
   ];
 }

@@ -45,7 +45,7 @@ export function renderFrame(frame: WatchFrame, columns = Number.POSITIVE_INFINIT
     [...advice, ...reasons],
     facts,
     recentChanges.length === 0 ? [] : ["recent changes", ...recentChanges],
-    [paint.dim(`${at}  ${every}`)],
+    [paint("dim", `${at}  ${every}`)],
   ];
   return parts
     .filter((part) => part.length > 0)
@@ -63,7 +63,7 @@ function nodeTable({ nodes, leader }: StatusJson, paint: Paint, wide: boolean): 
   ]);
   const head = ["node", "role", "postgres", "behind", ...(wide ? ["address", "flushed"] : [])];
   const [title = "", ...lines] = renderTable(head, rows).split("\n");
-  return [paint.dim(title), ...lines.map((line, i) => (nodes[i]?.id === leader ? paint.bold(line) : line))];
+  return [paint("dim", title), ...lines.map((line, i) => (nodes[i]?.id === leader ? paint("bold", line) : line))];
 }
 
 const ESC = String.fromCharCode(27);

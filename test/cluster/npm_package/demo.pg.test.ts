@@ -29,7 +29,7 @@ test.each(CASES)("the demo loses no row and cleans up when the leader's %s is ki
   const binDir = binaries.binDir;
   const plan = { cluster: "demo", nodes, policy, settings: LOW_MEMORY_SETTINGS, binDir, password: null } as const;
   const lines: string[] = [];
-  const progress = new Progress({ write: (text) => lines.push(text) }, false);
+  const progress = new Progress({ write: (text) => lines.push(text) }, (_, text) => text);
   const stage = { home, plan, fault, progress, signal: new AbortController().signal };
   const report = emptyReport(stage);
   await runScenario(stage, report).catch((error: unknown) => {

@@ -211,7 +211,7 @@ describe("colors", () => {
     [{ NO_COLOR: "" }, true, true],
     [{ TERM: "dumb" }, true, false],
   ])("environment %j, terminal %s: %s", (env, isTty, colored) => {
-    expect(paintFor(env, isTty).red("x") !== "x").toBe(colored);
+    expect(paintFor(env, isTty)("red", "x") !== "x").toBe(colored);
   });
 });
 
