@@ -69,4 +69,12 @@ describe("the package", () => {
     expect([...packed].filter((path) => /^(src|bench)\/|\.[cm]?tsx?$/.test(path))).toEqual([]);
     expect(manifest.bundleDependencies).toEqual(Object.keys(manifest.dependencies ?? {}));
   });
+
+  // npm does not pack a package that is installed only as a peer. Add it to `dependencies`.
+  test("bundles the peer dependencies of its dependencies", () => {
+    const { packages } = JSON.parse(readFileSync(join(ROOT, "package-lock.json"), "utf8")) as {
+      readonly packages: Readonly<Record<string, { readonly inBundle?: true; readonly peer?: true }>>;
+    };
+    expect(Object.entries(packages).filter(([, { inBundle, peer }]) => inBundle && peer)).toEqual([]);
+  });
 });
