@@ -125,6 +125,8 @@ function newProgram(context: CliContext): Command {
     .configureOutput({
       writeOut: (text) => context.stdout.write(text),
       writeErr: (text) => context.stderr.write(redactText(text)),
+      // commander lists the excess arguments, which may be the rest of an unquoted password.
+      outputError: (text, write) => write(text.replace(/^(error: too many arguments.*? but got \d+): .*/s, "$1.\n")),
     })
     .showSuggestionAfterError()
     .hook("preAction", (_, command) => applyDefaultConfig(command, context))

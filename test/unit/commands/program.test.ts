@@ -53,6 +53,12 @@ describe("exit codes of the command line", () => {
     expect((await cli(argv)).code).toBe(code);
   });
 
+  test("does not print excess arguments, which may be part of a password", async () => {
+    const { code, stderr } = await cli(["config", "check", "password=open", "sesame"]);
+    expect({ code, stderr }).toEqual({ code: 64, stderr: expect.stringMatching(/\b2\b/) });
+    expect(stderr).not.toContain("sesame");
+  });
+
   test("a typo gets a suggestion on stderr", async () => {
     const { stdout, stderr } = await cli(["verison"]);
     expect(stdout).toBe("");
