@@ -103,38 +103,45 @@ export function parseTime(text: string): string {
       `invalid recovery target ${JSON.stringify(text)}: expected a time such as "2026-03-01 14:05:09+01", an LSN or ` +
         "latest. Hint: specify a restore point with --to-name, and a transaction with --to-xid.",
     );
-  const [offsetMs, ...others] = offsetsOf(zone, ms);
+  const offsets = offsetsOf(zone, ms);
+  const [offsetMs, ...others] = offsets ?? [];
   if (offsetMs !== undefined && others.length === 0)
     return formatMicros(BigInt(ms - offsetMs) * 1000n + BigInt(fraction.slice(0, 6).padEnd(6, "0")));
-  const fault = offsetMs === undefined ? "has no time zone in which that time exists" : `is ambiguous in ${zone}`;
   throw new CommandFailed(
     EXIT.usage,
     "time_zone_missing",
-    `the recovery target ${JSON.stringify(text)} ${zone === "" ? "has no time zone" : fault}. Hint: use Z for UTC, or ` +
-      "an offset such as +01 or -05:30.",
+    `the recovery target ${JSON.stringify(text)} ${zoneFault(zone, offsets)}. Hint: use Z for UTC, or an offset such ` +
+      "as +01 or -05:30.",
   );
 }
 
-/** All offsets in milliseconds that the zone can have at this local time. */
-function offsetsOf(zone: string, localMs: number): readonly number[] {
+function zoneFault(zone: string, offsets: readonly number[] | null): string {
+  if (zone === "") return "has no time zone";
+  if (offsets === null) return `has the unknown time zone ${JSON.stringify(zone)}`;
+  return offsets.length === 0 ? `does not exist in ${zone}, whose clocks skip that time` : `is ambiguous in ${zone}`;
+}
+
+/** All offsets in milliseconds that the zone can have at this local time. Null if the zone is unknown. */
+function offsetsOf(zone: string, localMs: number): readonly number[] | null {
   const [, sign, hours, minutes = "0"] = OFFSET.exec(zone) ?? [];
   if (sign !== undefined) return [(sign === "-" ? -1 : 1) * (Number(hours) * 60 + Number(minutes)) * 60_000];
   if (zone.includes("/")) return offsetsOfRegion(zone, localMs);
   const meanings = lookUp(REGIONS, zone.toUpperCase()) ?? [];
   const ofHost = meanings.find(([region]) => region.test(new Intl.DateTimeFormat().resolvedOptions().timeZone));
   const known = ofHost?.[1] ?? lookUp(ABBREVIATIONS, zone.toUpperCase());
-  return known === undefined ? meanings.map(([, each]) => each * HOUR_MS) : [known * HOUR_MS];
+  if (known !== undefined) return [known * HOUR_MS];
+  return meanings.length === 0 ? null : meanings.map(([, each]) => each * HOUR_MS);
 }
 
-/** A change of daylight saving time skips or repeats an hour. */
-function offsetsOfRegion(timeZone: string, localMs: number): readonly number[] {
+/** A change of daylight saving time skips or repeats an hour. conda-forge's build of Node.js lacks `Temporal`. */
+function offsetsOfRegion(timeZone: string, localMs: number): readonly number[] | null {
   try {
     const format = new Intl.DateTimeFormat("en-US", { timeZone, timeZoneName: "longOffset" });
-    const at = (ms: number) => offsetsOf(format.format(ms).split("GMT")[1] || "Z", ms);
+    const at = (ms: number) => offsetsOf(format.format(ms).split("GMT")[1] || "Z", ms) ?? [];
     const nearby = new Set([...at(localMs - 24 * HOUR_MS), ...at(localMs + 24 * HOUR_MS)]);
     return [...nearby].filter((offset) => at(localMs - offset).includes(offset));
   } catch (error) {
-    if (error instanceof RangeError) return [];
+    if (error instanceof RangeError) return null;
     throw error;
   }
 }

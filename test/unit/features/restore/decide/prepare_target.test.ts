@@ -52,3 +52,13 @@ test.for([
 ] as const)("reports %s for %j", ([code, flags]) => {
   expect(() => parseTarget(flags)).toThrow(expect.objectContaining({ code, exitCode: 64 }));
 });
+
+test.for([
+  ["2026-03-01 14:05 Europe/Nowhere", true],
+  ["2026-03-01 14:05 XYZ", true],
+  ["2026-03-29 02:30 Europe/Berlin", false],
+  ["2026-10-25 02:30 Europe/Berlin", false],
+  ["2026-03-01 14:05", false],
+] as const)("reports the zone of %s as unknown: %s", ([to, isUnknown]) => {
+  expect(() => parseTarget({ to })).toThrow(isUnknown ? /unknown/ : /^(?!.*unknown)/);
+});
