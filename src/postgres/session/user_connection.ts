@@ -147,14 +147,21 @@ async function logIn(
   }
 }
 
-/** Node.js cannot set the other TCP parameters. Callers detect a failed host with `requireLiveServer`. */
+/** Node.js cannot set `tcp_user_timeout`. Callers detect a failed host with `requireLiveServer`. */
 async function dial(socket: ResolvingSocket, server: Conninfo): Promise<void> {
-  const { host = "localhost", hostaddr = host, port = "5432", keepalives, keepalives_idle: idle } = server;
+  const { host = "localhost", hostaddr = host, port = "5432" } = server;
   if (hostaddr.startsWith("/")) socket.connect(`${hostaddr}/.s.PGSQL.${Number(port)}`);
   else socket.connect(port, hostaddr);
   await once(socket, "connect");
-  const idleS = Number(idle) > 0 ? Number(idle) : KEEPALIVE_IDLE_S;
-  socket.setNoDelay(true).setKeepAlive(Number(keepalives || 1) !== 0, idleS * 1000);
+  // As in libpq, zero selects the default.
+  const positive = (text: string | undefined, scale = 1) => (Number(text) > 0 ? Number(text) * scale : undefined);
+  socket.setNoDelay(true);
+  socket.setKeepAlive(
+    Number(server.keepalives || 1) !== 0,
+    positive(server.keepalives_idle, 1000) ?? KEEPALIVE_IDLE_S * 1000,
+    positive(server.keepalives_interval, 1000),
+    positive(server.keepalives_count),
+  );
 }
 
 /** Returns whether the server accepts. https://www.postgresql.org/docs/current/protocol-flow.html#PROTOCOL-FLOW-SSL */

@@ -1,5 +1,6 @@
 /** Every command that logs in with a user's connection string, against a server that requests a cleartext password. */
 import { writeFile } from "node:fs/promises";
+import { Socket } from "node:net";
 import { join } from "node:path";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { readSource } from "../../../src/features/adoption/command/source_input.js";
@@ -148,6 +149,16 @@ describe.each(Object.entries(CALLERS))("%s", (_, caller) => {
     ["service=old", { PGHOST: "127.0.0.1", PGPORT: "PORT" }, "sesame"],
   ])("finds the password of %s %j", async (text, env, password) => {
     expect((await run(text, { env })).logins[0]).toMatchObject({ password, startup: { user: "boss" } });
+  });
+
+  test.each([
+    ["", [true, 60_000, undefined, undefined]],
+    ["keepalives_idle=5 keepalives_interval=2 keepalives_count=3", [true, 5_000, 2_000, 3]],
+    ["keepalives=0 keepalives_idle=0 keepalives_interval=0 keepalives_count=-1", [false, 60_000, undefined, undefined]],
+  ])("sets the TCP keepalives of %j", async (parameters, expected) => {
+    using setKeepAlive = vi.spyOn(Socket.prototype, "setKeepAlive");
+    await run(`${KEYWORDS} ${parameters}`);
+    expect(setKeepAlive).toHaveBeenLastCalledWith(...expected);
   });
 
   test("sends the options of the user before its own", async () => {
