@@ -57,20 +57,13 @@ async function runQuery(query: AdminQuery, call: Call<null, string>): Promise<St
   const { host, deadlineMs, signal } = query;
   await hostResolver.prepare(host, signal);
   if (query.excludesOwnDelay !== true) return send(query, call);
-  // `AbortSignal.any` would leak memory in a command that polls with one signal.
-  const cancellation = new AbortController();
-  const cancel = () => cancellation.abort();
-  signal?.addEventListener("abort", cancel);
-  if (signal?.aborted) cancel();
-  const reply = send({ ...query, deadlineMs: deadlineMs + BUSY_MAX_MS, signal: cancellation.signal }, call);
-  try {
-    return await withTimeoutExcludingOwnDelay(reply, deadlineMs, () => {
-      cancel();
-      return { ok: false, refused: false, reason: failure(status.DEADLINE_EXCEEDED, undefined).reason };
-    });
-  } finally {
-    signal?.removeEventListener("abort", cancel);
-  }
+  const late = new AbortController();
+  const cancelled = signal === undefined ? late.signal : AbortSignal.any([signal, late.signal]);
+  const reply = send({ ...query, deadlineMs: deadlineMs + BUSY_MAX_MS, signal: cancelled }, call);
+  return withTimeoutExcludingOwnDelay(reply, deadlineMs, () => {
+    late.abort();
+    return { ok: false, refused: false, reason: failure(status.DEADLINE_EXCEEDED, undefined).reason };
+  });
 }
 
 function send(

@@ -97,8 +97,7 @@ interface RpcError {
 }
 
 type Admitted<T> =
-  | { readonly ok: true; readonly from: Sender; readonly body: T }
-  | { readonly ok: false; readonly fault: RpcError };
+  { readonly ok: true; readonly from: Sender; readonly body: T } | { readonly ok: false; readonly fault: RpcError };
 
 /**
  * The server side of the transport. It authorizes calls, matches responses to them by id, and publishes the status to
@@ -194,7 +193,7 @@ export class PeerServer {
     this.watchers.close();
     this.poolers.close();
     const ended = this.listener.close();
-    // On Node.js 24, the callback does not wait for injected connections, whose responses may still be unsent.
+    // The callback does not wait for injected connections, whose responses may still be unsent.
     this.server.tryShutdown(() => undefined);
     const force = setTimeout(() => {
       this.server.forceShutdown();

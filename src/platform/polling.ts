@@ -66,8 +66,9 @@ export async function withTimeout<T, U>(
 }
 
 /**
- * Aborts with any of `signals`, or with a TimeoutError after `ms`. On Node.js 20, an `AbortSignal.timeout` that only
- * `AbortSignal.any` refers to is garbage collected, and never fires. Here the timer refers to the controller.
+ * Aborts with any of `signals`, or with a TimeoutError after `ms`. An `AbortSignal.timeout` that only `AbortSignal.any`
+ * refers to is garbage collected once its own last listener is removed, and never fires. It also rejects a fractional
+ * `ms`. Here the timer refers to the controller.
  */
 export function abortAfter(ms: number, ...signals: readonly AbortSignal[]): AbortSignal {
   const timeout = new AbortController();

@@ -140,8 +140,6 @@ export async function watchProgress<T>(
   } finally {
     void timer.stop();
     running.delete(work);
-    // Before Node.js 24, an enabled context slows down every promise.
-    if (running.size === 0) enclosing.disable();
   }
 }
 

@@ -51,7 +51,13 @@ describe("abortAfter", () => {
 
   it("fires after a garbage collection", { timeout: 60_000 }, async () => {
     const script = `
-      const signal = (${abortAfter})(200, new AbortController().signal);
+      const signal = (() => {
+        const timeout = (${abortAfter})(200);
+        const combined = AbortSignal.any([timeout, new AbortController().signal]);
+        timeout.addEventListener("abort", console.log);
+        timeout.removeEventListener("abort", console.log);
+        return combined;
+      })();
       setImmediate(gc);
       setTimeout(() => console.log(signal.reason?.name), 300);`;
     const { stdout } = await promisify(execFile)(process.execPath, ["--expose-gc", "-e", script]);

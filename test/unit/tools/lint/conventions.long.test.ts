@@ -41,7 +41,7 @@ describe("coding conventions", () => {
     expect(findSqlAdvice(sources)).toEqual([]);
   }, 60_000);
 
-  // Any callee may pass a signal to AbortSignal.any, after which Node.js 20 can collect it. Use `abortAfter`.
+  // Any callee may pass a signal to AbortSignal.any, after which it can be garbage collected. Use `abortAfter`.
   test("no module calls AbortSignal.timeout", () => {
     const callers = [...sources, ...sourcesBelow("bench")].filter(({ text }) => /AbortSignal\s*\.timeout\(/.test(text));
     expect(callers.map(({ path }) => path)).toEqual([]);
