@@ -8,9 +8,7 @@ const parsed = new Map<string, Cron>();
 
 /** Without a function, the library starts no timer. */
 function parse(expression: string): Cron {
-  const cron = parsed.get(expression) ?? new Cron(expression, { utcOffset: 0, mode: "5-or-6-parts" });
-  parsed.set(expression, cron);
-  return cron;
+  return parsed.getOrInsertComputed(expression, () => new Cron(expression, { utcOffset: 0, mode: "5-or-6-parts" }));
 }
 
 /** Returns why the expression is not a recurring schedule, or null. A sixth field, in front, gives the second. */

@@ -123,7 +123,8 @@ async function startSidecar(
   const registries = { problems, duties, jobs };
   const context: NodeContext = { config, node, environment, certificates, core, clock, log, logEvent, ...registries };
   const httpsCertificate = await openHttpsCertificate(context);
-  const { failed, fail } = createFailureSignal();
+  // The first fatal error that any component reports.
+  const { promise: failed, resolve: fail } = Promise.withResolvers<string>();
   const services = await createServices(context, { loadStatus, apply, privileged, kubernetes, failed, upgrade });
   const { local, onDisk, membership } = services;
   registerCheckAges(metrics.registry, () => services.checks.ages());
@@ -238,15 +239,6 @@ function snapshotOf({ config, core, jobs }: NodeContext, { all }: NodeServices, 
   const options = { ...snapshotOptions(config), jobs: jobs.status() };
   for (const service of all) Object.assign(options, service.status?.());
   return buildSnapshot(state, options, core.loop.replay);
-}
-
-/** Returns a promise that resolves with the first fatal error that any component reports. */
-function createFailureSignal(): { readonly failed: Promise<string>; readonly fail: (reason: string) => void } {
-  let fail: (reason: string) => void = () => undefined;
-  const failed = new Promise<string>((resolve) => {
-    fail = resolve;
-  });
-  return { failed, fail };
 }
 
 function logCoreEvent(event: LogEvent, metrics: EventMetrics, log: Log): void {

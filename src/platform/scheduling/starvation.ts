@@ -112,11 +112,8 @@ export async function withTimeoutUnlessStarved<T, U>(
 ): Promise<T | U> {
   const startedMs = performance.now();
   let [checkedMs, starvedMs, busyMs] = [startedMs, startedMs, 0];
-  let expire: () => void;
-  const expired = new Promise<void>((resolve) => {
-    expire = resolve;
-  });
-  let timer = setTimeout(() => expire(), ms);
+  const { promise: expired, resolve: expire } = Promise.withResolvers<void>();
+  let timer = setTimeout(expire, ms);
   const check = () => {
     const [wasBusy, isStarved, nowMs] = [isBusy(), probe?.() != null, performance.now()];
     const sinceMs = nowMs - checkedMs;

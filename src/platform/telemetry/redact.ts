@@ -79,7 +79,7 @@ export function createMasker({ passwords, withheld, publicWords }: Secrets): (te
 
 /** A short secret is masked only as a whole word. */
 function asPattern(secret: string): string {
-  const escaped = secret.replace(/[.*+?^${}()|[\]\\/-]/g, "\\$&");
+  const escaped = RegExp.escape(secret);
   return secret.length >= WORD_MIN ? escaped : `(?<!\\w)${escaped}(?!\\w)`;
 }
 

@@ -58,7 +58,7 @@ async function findLogs({ dataDir, userSettings }: Options) {
   const { directory, filename } = logLocationOf(dataDir, await readConfigParts(dataDir, userSettings));
   if (NOT_A_LOG_DIRECTORY.test(relative(dataDir, directory))) return null;
   const literals = filename.replace(/\.log$/, "").split(/%./);
-  const pattern = new RegExp(`^${literals.map((text) => text.replace(/\W/g, "\\$&")).join(".*")}(\\.(log|csv|json))?$`);
+  const pattern = new RegExp(`^${literals.map(RegExp.escape).join(".*")}(\\.(log|csv|json))?$`);
   return { directory, list: async () => (await listFiles(directory)).filter((name) => pattern.test(name)) };
 }
 

@@ -86,14 +86,9 @@ export async function copyLargeObjects(
   const [expected, actual] = await Promise.all([firstValue(from, COUNT), firstValue(to, COUNT)]);
   if (since === null || expected !== actual) {
     const [originals, copies] = await Promise.all([oidsOf(from, ALL), oidsOf(to, ALL)]);
-    await synchronize(from, to, [...without(copies, originals), ...without(originals, copies)], report);
+    await synchronize(from, to, [...new Set(copies).symmetricDifference(new Set(originals))], report);
   }
   return position;
-}
-
-function without(these: readonly string[], those: readonly string[]): string[] {
-  const excluded = new Set(those);
-  return these.filter((oid) => !excluded.has(oid));
 }
 
 async function synchronize(from: Client, to: Client, oids: readonly string[], report: (line: string) => void) {

@@ -81,7 +81,7 @@ function prefixPattern(prefix: string): string {
   for (const [text, code] of prefix.matchAll(/%-?\d*(.)|[^%]/g)) {
     if (code === "q") break;
     if (code === "p" && !pattern.includes("<pid>")) pattern += " *(?<pid>\\d+) *";
-    else if (code === undefined || code === "%") pattern += (code ?? text).replace(/\W/, "\\$&");
+    else if (code === undefined || code === "%") pattern += RegExp.escape(code ?? text);
     else pattern += ".*?";
   }
   return pattern;

@@ -40,9 +40,9 @@ export function saveRows(directory: string, withDatabase: WithDatabase, progress
     };
     const batch: RowLocation[] = [];
     const flush = async () => {
-      for (const [database, locations] of groupBy(batch.splice(0), (each) => each.database))
+      for (const [database, locations] of Map.groupBy(batch.splice(0), (each) => each.database))
         await withDatabase(database, async (session) => {
-          for (const [oid, ofTable] of groupBy(locations, (each) => each.oid))
+          for (const [oid, ofTable] of Map.groupBy(locations, (each) => each.oid))
             await saveTable(session, oid, ofTable, write);
         });
     };
@@ -79,14 +79,4 @@ async function saveTable(session: SqlRunner, oid: number, all: readonly RowLocat
     const unread = { code: error instanceof CodedError ? code : "table_unreadable", text: errorMessage(error) };
     await write(jsonLines(locations.map((location) => line(location, null, unread))));
   }
-}
-
-function groupBy<Key>(locations: readonly RowLocation[], keyOf: (location: RowLocation) => Key) {
-  const groups = new Map<Key, RowLocation[]>();
-  for (const location of locations) {
-    const group = groups.get(keyOf(location)) ?? [];
-    group.push(location);
-    groups.set(keyOf(location), group);
-  }
-  return groups;
 }
