@@ -14,9 +14,12 @@ import type {
   RepositoryContents,
 } from "../../../../../src/postgres/backup_repository/repository.js";
 import type { BackupConfig } from "../../../../../src/postgres/backup_repository/settings.js";
+import { readControlData } from "../../../../../src/postgres/data_directory/control_data.js";
 import { JobRegistry } from "../../../../../src/sidecar/node/jobs.js";
 import { BACKUP_STATUS } from "../samples.js";
 import { at, backupAt, HISTORY, WEEKLY } from "./samples.js";
+
+vi.mock("../../../../../src/postgres/data_directory/control_data.js", { spy: true });
 
 const SUNDAY = at("2026-03-01T02:00:00");
 const FULL = backupAt(SUNDAY, "full", [2n, 500n]);
@@ -30,9 +33,9 @@ afterEach(() => void vi.useRealTimers());
 async function pass(seconds: number): Promise<void> {
   for (let i = 0; i < seconds; i++) {
     await vi.advanceTimersByTimeAsync(1000);
-    // A poll reads files, which takes real time.
+    // A poll reads the control file, which takes real time.
     do await turn();
-    while (process.getActiveResourcesInfo().some((kind) => kind.startsWith("FSReq")));
+    while (vi.mocked(readControlData).mock.settledResults.some(({ type }) => type === "incomplete"));
   }
 }
 
