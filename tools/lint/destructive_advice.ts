@@ -2,7 +2,7 @@
  * Finds messages that advise deleting or replacing a node's data, which may be the last copy.
  * @module-tag wording
  */
-import * as ts from "typescript/ast";
+import type * as ts from "typescript/ast";
 import { isHelp, textOf } from "./host_advice.js";
 import type { Source } from "./sources.js";
 import { parse } from "./syntax_tree.js";
