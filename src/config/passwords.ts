@@ -71,8 +71,7 @@ function rolesOf(file: FileConfig, id: string): readonly RoleName[] {
 }
 
 type FileRead =
-  | { readonly kind: "read"; readonly password: string }
-  | { readonly kind: "refused"; readonly message: string };
+  { readonly kind: "read"; readonly password: string } | { readonly kind: "refused"; readonly message: string };
 
 export async function readPasswordFile(path: string): Promise<FileRead> {
   const refused = (message: string): FileRead => ({ kind: "refused", message });

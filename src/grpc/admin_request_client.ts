@@ -28,8 +28,7 @@ const CONNECT_MIN_MS = 3_000;
 
 /** If `ok` is false and the request was not `denied`, it is unknown whether the request was executed. */
 export type AdminRequestReply<T> =
-  | { readonly ok: true; readonly result: T }
-  | ({ readonly ok: false } & Omit<Failure, "kind">);
+  { readonly ok: true; readonly result: T } | ({ readonly ok: false } & Omit<Failure, "kind">);
 
 /**
  * Sends an administrative request to one sidecar. Never rejects. The signal stops the wait but does not cancel the

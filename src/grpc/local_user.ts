@@ -53,7 +53,7 @@ function* linesOf(path: string): Generator<string, void, undefined> {
   try {
     const part = Buffer.allocUnsafe(PAGE_BYTES);
     let isHeader = true;
-    for (let rest = ""; ; ) {
+    for (let rest = ""; ;) {
       const bytes = readSync(table, part, 0, PAGE_BYTES, null);
       if (bytes === 0) return;
       const lines = `${rest}${part.toString("latin1", 0, bytes)}`.split("\n");

@@ -54,7 +54,7 @@ function findModifiableComponent(path: string, access: UntrustedAccess): string 
   const { owns, mayWrite, includesOwnedFiles, trustedUid } = access;
   const remaining = splitPath(resolve(path));
   let current = "/";
-  for (let links = 0; links < LINKS_MAX; ) {
+  for (let links = 0; links < LINKS_MAX;) {
     const directory = lstatSync(current);
     const shared = mayWrite(directory);
     if (owns(directory.uid) || (shared && (directory.mode & STICKY) === 0)) return current;

@@ -16,8 +16,7 @@ import { takeoverConsequence, unfitRank } from "./takeover_summary.js";
 export type NodeSelector = { readonly node: string } | { readonly label: string; readonly value: string };
 
 export type WhatIf =
-  | { readonly ok: true; readonly answer: WhatIfJson }
-  | { readonly ok: false; readonly reason: string };
+  { readonly ok: true; readonly answer: WhatIfJson } | { readonly ok: false; readonly reason: string };
 
 export function whatIf(status: StatusJson, lost: readonly NodeSelector[]): WhatIf {
   const rulesets = rulesetsFromStatus(status);

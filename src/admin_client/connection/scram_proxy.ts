@@ -152,7 +152,7 @@ interface AuthProgress {
 /** Inspects the server's messages until authentication completes. */
 export function login(received: Buffer): AuthProgress {
   const forward: Buffer[] = [];
-  for (let rest = received; ; ) {
+  for (let rest = received; ;) {
     const size = rest.length < 5 ? 0 : 1 + rest.readInt32BE(1);
     const result = (state: AuthProgress["state"]): AuthProgress => ({ forward: Buffer.concat(forward), rest, state });
     if (size > MESSAGE_MAX) return result("refused");

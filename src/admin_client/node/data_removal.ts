@@ -55,8 +55,7 @@ export function isUnrecorded({ hasData, stored }: NodeDataDeletion): boolean {
 }
 
 export type RemovalSafety =
-  | { readonly deletion: NodeDataDeletion; readonly refusal: null }
-  | { readonly refusal: Refusal };
+  { readonly deletion: NodeDataDeletion; readonly refusal: null } | { readonly refusal: Refusal };
 
 /** Returns why the data cannot be removed by deleting it from `data_dir`, or null if it can. */
 export async function dataRemovalBlocker(

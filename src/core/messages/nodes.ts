@@ -415,8 +415,7 @@ export interface Blocked<Code extends string = BlockedCode | ReceivedCode> {
 export const UNREPORTED_VERSION = "0.1.0";
 
 export type RecruitResult =
-  | { readonly ok: true; readonly answer: RecruitReply }
-  | { readonly ok: false; readonly refusal: Refusal };
+  { readonly ok: true; readonly answer: RecruitReply } | { readonly ok: false; readonly refusal: Refusal };
 
 export type PromoteResult = { readonly ok: true } | { readonly ok: false; readonly refusal: Refusal };
 
@@ -424,8 +423,7 @@ export type PromoteResult = { readonly ok: true } | { readonly ok: false; readon
 export type CatchUpResult = { readonly ok: true } | { readonly ok: false; readonly refusal: Refusal };
 
 export type FollowResult =
-  | { readonly ok: true; readonly contained: boolean | null }
-  | { readonly ok: false; readonly refusal: Refusal };
+  { readonly ok: true; readonly contained: boolean | null } | { readonly ok: false; readonly refusal: Refusal };
 
 /** The newest request to pause or resume elections. Each node persists it and propagates it to its peers. */
 export interface Pause {

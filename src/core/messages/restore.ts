@@ -10,8 +10,7 @@ import type { AdminResult, LeaderTerm } from "./admin_requests.js";
 
 /** A restored copy, or the previous data that the restore of `term` replaced. The core only passes it on. */
 export type RestoreSource =
-  | { readonly kind: "restored"; readonly id: string }
-  | { readonly kind: "previous"; readonly term: Term };
+  { readonly kind: "restored"; readonly id: string } | { readonly kind: "previous"; readonly term: Term };
 
 /** Sent to the node that has the directory. */
 export interface CommitRestoreRequest {

@@ -109,8 +109,7 @@ export function isAmong(nodes: readonly NodeIdentity[], { id, incarnation }: Nod
 }
 
 type RemainingRuleset =
-  | { readonly ok: true; readonly ruleset: Ruleset }
-  | { readonly ok: false; readonly fault: RulesetViolation };
+  { readonly ok: true; readonly ruleset: Ruleset } | { readonly ok: false; readonly fault: RulesetViolation };
 
 /**
  * The newest ruleset without the force-removed nodes. If no remaining node is eligible, all data nodes become eligible,

@@ -24,8 +24,7 @@ export interface SyncStandbyRule {
 }
 
 export type Enforcement =
-  | { readonly ok: true; readonly rule: SyncStandbyRule }
-  | { readonly ok: false; readonly reason: string };
+  { readonly ok: true; readonly rule: SyncStandbyRule } | { readonly ok: false; readonly reason: string };
 
 const NONE_LIVE: LiveIncarnations = {};
 

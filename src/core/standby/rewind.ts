@@ -48,8 +48,7 @@ export interface RejoinChoiceFacts {
 }
 
 export type RejoinMethod =
-  | { readonly method: "rewind" | "wait" }
-  | { readonly method: "clone"; readonly code: string; readonly why: string };
+  { readonly method: "rewind" | "wait" } | { readonly method: "clone"; readonly code: string; readonly why: string };
 
 /** A clone from the leader would wait for the same checkpoint, so this limit is only for one that fails. */
 const CHECKPOINT_WAIT_MS = 600_000;

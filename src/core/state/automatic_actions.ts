@@ -3,12 +3,7 @@ import type { Problem } from "../messages/postgres_facts.js";
 
 /** The faults that a sidecar answers with a disruptive action. `automation/faults.ts` describes them. */
 export type Fault =
-  | "primary_stalled"
-  | "primary_unusable"
-  | "operations_fail"
-  | "disk_full"
-  | "logins_fail"
-  | "wal_unavailable";
+  "primary_stalled" | "primary_unusable" | "operations_fail" | "disk_full" | "logins_fail" | "wal_unavailable";
 
 /** Times are in ms on this node's clock. */
 export interface FaultTimes {

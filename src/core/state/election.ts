@@ -152,5 +152,4 @@ export interface FailedCatchUp {
 }
 
 export type Decision =
-  | { readonly ok: true; readonly proposal: Proposal }
-  | { readonly ok: false; readonly blocked: Blocked };
+  { readonly ok: true; readonly proposal: Proposal } | { readonly ok: false; readonly blocked: Blocked };

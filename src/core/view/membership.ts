@@ -118,7 +118,7 @@ function trustedRulesets(
   const local = effectiveRulesetsOf(state.volatile.postgres.rulesets);
   const rules = local === undefined ? [] : [local];
   let others = reporting;
-  for (let before = -1; before !== others.length; ) {
+  for (let before = -1; before !== others.length;) {
     before = others.length;
     others = others.filter(([id, { status }]) => {
       const isSurvivor = hasReplaced(state, local, status);

@@ -20,8 +20,7 @@ export interface NodeConfiguration {
 }
 
 export type RereadResult =
-  | ({ readonly kind: "taken" } & NodeConfiguration)
-  | { readonly kind: "refused"; readonly refusal: AdminRefusal };
+  ({ readonly kind: "taken" } & NodeConfiguration) | { readonly kind: "refused"; readonly refusal: AdminRefusal };
 
 export interface RereadOptions {
   readonly current: NodeConfiguration;

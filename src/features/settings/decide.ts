@@ -79,7 +79,7 @@ export function diffLines(from: readonly string[], to: readonly string[]): strin
       lengths[i * width + j] =
         from[i] === to[j] ? common(i + 1, j + 1) + 1 : Math.max(common(i + 1, j), common(i, j + 1));
   const lines: string[] = [];
-  for (let i = 0, j = 0; i < from.length || j < to.length; ) {
+  for (let i = 0, j = 0; i < from.length || j < to.length;) {
     if (from[i] === to[j]) {
       lines.push(`  ${from[i++]}`);
       j++;

@@ -20,7 +20,7 @@ export function hasSupervisor(ppid = process.ppid, env = process.env): boolean {
 /** Whether this process or its supervisor is the main process of a container, whose stop also ends PostgreSQL. */
 export function isContainerMainProcess(ppid = process.ppid, readProcess = readParent, env = process.env): boolean {
   if (hasSupervisor(ppid, env)) return true;
-  for (let pid = ppid; pid !== 0; ) {
+  for (let pid = ppid; pid !== 0;) {
     const parent = readProcess(pid);
     if (parent === null || !INIT_PROCESSES.includes(parent.name)) return false;
     pid = parent.ppid;

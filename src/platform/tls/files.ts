@@ -43,7 +43,7 @@ export async function readAtMost(path: string, bytesMax: number): Promise<Buffer
   const file = await open(path);
   try {
     const parts: Buffer[] = [];
-    for (let bytes = 0; bytes <= bytesMax; ) {
+    for (let bytes = 0; bytes <= bytesMax;) {
       const { bytesRead, buffer } = await file.read(Buffer.allocUnsafe(CHUNK_BYTES), 0, CHUNK_BYTES, null);
       if (bytesRead === 0) return Buffer.concat(parts);
       parts.push(buffer.subarray(0, bytesRead));

@@ -93,7 +93,7 @@ function directoriesOf(span: WalSpan): Directory[] {
   const [capacity, last] = [DIRECTORY_BYTES / segmentBytes, (to - 1n) / segmentBytes];
   const branches = history.ancestors.map(({ end }) => end / segmentBytes);
   const directories: Directory[] = [];
-  for (let number = from / segmentBytes; number <= last; ) {
+  for (let number = from / segmentBytes; number <= last;) {
     const base = number - (number % capacity);
     const end = minLsn(minLsn(base + capacity, last + 1n), branches.find((each) => each > number) ?? last + 1n);
     const needed = (1n << (end - base)) - (1n << (number - base));

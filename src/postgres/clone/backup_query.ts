@@ -190,7 +190,7 @@ export class BackupQuery implements Submittable {
 
   #write(bytes: Buffer): void {
     if (this.#manifestFd === null) this.#archive?.write(bytes);
-    else for (let at = 0; at < bytes.length; ) at += writeSync(this.#manifestFd, bytes, at);
+    else for (let at = 0; at < bytes.length;) at += writeSync(this.#manifestFd, bytes, at);
   }
 
   #endArchive(): void {

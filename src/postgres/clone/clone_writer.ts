@@ -59,7 +59,7 @@ export class CloneWriter implements TarSink {
     const { fd, path, isIgnored } = this.#file;
     if (isIgnored) return;
     try {
-      for (let at = 0; at < chunk.length; ) at += writeSync(fd, chunk, at);
+      for (let at = 0; at < chunk.length;) at += writeSync(fd, chunk, at);
     } catch (cause) {
       if (hasCode(cause, "ENOSPC")) throw new DiskSpaceError(dirname(path), "the disk is full");
       throw cause;

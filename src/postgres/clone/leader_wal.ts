@@ -156,7 +156,7 @@ async function streamUntil(leader: LeaderServer, state: LeaderState, options: Ap
     if (isDone()) done.abort();
   };
   try {
-    for (let failures = 0; !isDone(); ) {
+    for (let failures = 0; !isDone();) {
       const from = segmentStartOf(sink);
       const error: unknown = await withConnection(leader, (client) =>
         streamWal({ client, log: alongHistory(sink, state), slot: null, signal, moved }),

@@ -253,7 +253,7 @@ async function watchSource(
   finished: AbortSignal,
   onSourceLost: () => Promise<unknown>,
 ): Promise<void> {
-  for (let failures = 0; !finished.aborted; ) {
+  for (let failures = 0; !finished.aborted;) {
     await delay(SOURCE_CHECK_INTERVAL_MS, undefined, { signal: finished }).catch(() => undefined);
     if (finished.aborted) return;
     const isLeader = await check().then(

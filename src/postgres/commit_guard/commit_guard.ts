@@ -115,7 +115,7 @@ export class CommitGuard {
   /** Fencing and a shutdown wait for a start in progress, so they end this wait. */
   private async awaitVerdict(start: SafeStartOptions): Promise<Verdict> {
     const pending = this.verifier.verify(start);
-    for (const deadline = deadlineAfter(TEST_WAIT_MS); !deadline.hasPassed(); ) {
+    for (const deadline = deadlineAfter(TEST_WAIT_MS); !deadline.hasPassed();) {
       const verdict = await withTimeout(pending, ABORT_POLL_MS, () => null);
       this.closing.throwIfAborted();
       start.fenced?.throwIfAborted();

@@ -140,7 +140,7 @@ export async function* scanPages(files: DataFiles, from = ""): AsyncGenerator<Sc
 
 /** Ends at the first corrupt page. */
 async function* scanFile(files: DataFiles, file: string): AsyncGenerator<ScanStep, void> {
-  for (let block = 0; ; ) {
+  for (let block = 0; ;) {
     const valid = await verifyPages(files, { file, block }, BLOCKS_PER_READ);
     const bytes = valid.length * files.blockBytes;
     for (const isValidPage of valid) {

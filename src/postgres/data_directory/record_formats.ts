@@ -66,7 +66,7 @@ export interface RecordParts {
 export function splitRecord(body: Buffer): RecordParts {
   const blocks: BlockReference[] = [];
   let [payloadBytes, dataBytes, hasOrigin] = [0, 0, false];
-  for (let at = 0; body.length - at > payloadBytes; ) {
+  for (let at = 0; body.length - at > payloadBytes;) {
     const id = body.readUInt8(at);
     if (id === ID.dataShort || id === ID.dataLong) {
       dataBytes = id === ID.dataShort ? body.readUInt8(at + 1) : body.readUInt32LE(at + 1);

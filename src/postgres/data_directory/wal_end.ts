@@ -196,7 +196,7 @@ export class WalFiles {
       ...options,
     });
     const part = Buffer.allocUnsafeSlow(READ_BYTES);
-    for (let at = from; at / this.segmentBytes <= lastSegment && at <= (until ?? at); ) {
+    for (let at = from; at / this.segmentBytes <= lastSegment && at <= (until ?? at);) {
       const bytes = await this.read(at, part);
       if (bytes.length === 0 || !walk.push(bytes)) break;
       at += BigInt(bytes.length);

@@ -318,7 +318,7 @@ const TOP_XID = 252;
 
 /** Returns the main data of a record without block references, or null for any other record. */
 function mainData(body: Buffer): Buffer | null {
-  for (let at = 0; at < body.length; ) {
+  for (let at = 0; at < body.length;) {
     const id = body.readUInt8(at);
     if (id === DATA_SHORT) return body.subarray(at + 2);
     if (id === DATA_LONG) return body.subarray(at + 5);

@@ -116,7 +116,7 @@ export class StartingServer {
    * its position. Returns false if the start settles or the wait is cancelled first.
    */
   async untilBlocked(wal: WalOnDisk, isCancelled: () => boolean): Promise<boolean> {
-    for (let polls = 0; polls < (this.wasBlocked ? POLLS_AT_NEW_END : POLLS_AT_END); ) {
+    for (let polls = 0; polls < (this.wasBlocked ? POLLS_AT_NEW_END : POLLS_AT_END);) {
       if (!(await this.outlasts(POLL_MS)) || isCancelled()) return false;
       const isReady = (await readPostmasterPid(this.dataDir))?.status === "ready";
       this.readyPolls = isReady ? this.readyPolls + 1 : 0;

@@ -176,7 +176,7 @@ function mainDataOffset(record: Buffer): number {
 /** Splits a record at the page headers that interrupt it. */
 function recordPieces(start: Lsn, bytes: number, segmentBytes: bigint) {
   const pieces: { readonly lsn: Lsn; readonly from: number; readonly length: number }[] = [];
-  for (let lsn = start, from = 0; from < bytes; ) {
+  for (let lsn = start, from = 0; from < bytes;) {
     const length = Math.min(bytes - from, PAGE_BYTES - Number(lsn % BigInt(PAGE_BYTES)));
     pieces.push({ lsn, from, length });
     from += length;

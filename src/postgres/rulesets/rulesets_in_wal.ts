@@ -132,7 +132,7 @@ export async function mentions(files: Pick<WalFiles, "read" | "segmentBytes">, t
   for (const [index, oid] of table.split("/", 2).entries()) locator.writeUInt32LE(Number(oid), 4 * index);
   const [part, records] = [Buffer.allocUnsafeSlow(SEARCH_BYTES), Buffer.allocUnsafeSlow(SEARCH_BYTES)];
   let skipped = Number(from % BigInt(PAGE_BYTES));
-  for (let at = from - BigInt(skipped), length = 0; at < end; ) {
+  for (let at = from - BigInt(skipped), length = 0; at < end;) {
     const bytes = await files.read(at, part);
     if (bytes.length === 0) return true;
     // A page header, or the end of a read, can divide the locator.

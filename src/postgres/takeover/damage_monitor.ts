@@ -190,7 +190,7 @@ export class DamageMonitor {
   /** Returns whether the scan has ended. */
   private async advance(scan: Scan): Promise<boolean> {
     const deadline = deadlineAfter(SCAN_MS_PER_PASS);
-    for (let bytes = 0; bytes < SCAN_BYTES_PER_PASS && !deadline.hasPassed(); ) {
+    for (let bytes = 0; bytes < SCAN_BYTES_PER_PASS && !deadline.hasPassed();) {
       const { done, value } = await scan.steps.next();
       if (done) return true;
       bytes += value.bytes;

@@ -42,7 +42,7 @@ async function walkTail(context: CheckContext, files: WalFiles, effects: TailEff
   const options = { from, segmentBytes, checked: true, chained: true, keeps: () => true };
   const walk = new WalWalk({ ...options, onEvent: () => undefined, onRecord });
   const piece = Buffer.allocUnsafeSlow(PIECE_BYTES);
-  for (let at = from; obstacle === null; ) {
+  for (let at = from; obstacle === null;) {
     signal.throwIfAborted();
     if (at - branch.lsn > TAIL_BYTES_MAX) return TOO_LARGE;
     const bytes = await files.read(at, piece);

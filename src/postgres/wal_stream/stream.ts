@@ -194,7 +194,7 @@ class Writer {
         this.listeners.caughtUp();
         // Append at most one segment at a time. After a crash, a witness verifies no more than that for unacknowledged
         // WAL. Like PostgreSQL, split a record only at a page boundary (`isRecordEnd`).
-        for (let at = 0; at < bytes.length; ) {
+        for (let at = 0; at < bytes.length;) {
           const end = at + this.log.segmentBytes - Number(this.log.flushedTo % BigInt(PAGE_BYTES));
           await this.log.append(this.timeline, [bytes.subarray(at, end)]);
           at = end;

@@ -45,8 +45,7 @@ export interface View {
 
 /** `stuck` means that the main loop is unresponsive, so its last state may be stale. */
 export type ViewResult =
-  | { readonly kind: "current"; readonly view: View }
-  | { readonly kind: "stuck"; readonly reason: string };
+  { readonly kind: "current"; readonly view: View } | { readonly kind: "stuck"; readonly reason: string };
 
 export interface StatusSource {
   readView(): Promise<ViewResult>;

@@ -120,7 +120,7 @@ function refusedBy(directory: string, path: string, owner: Owner | "unreadable")
 async function tryTake(path: string, draft: string): Promise<"taken" | "again" | "unreadable" | Owner> {
   if (await tryLink(draft, path)) return "taken";
   const dead: (Owner | TornOwner)[] = [];
-  for (let currentPath = path; dead.length < ROUNDS_MAX; ) {
+  for (let currentPath = path; dead.length < ROUNDS_MAX;) {
     const owner = await readOwner(currentPath);
     if (owner === "gone") return "again";
     if (owner === "unreadable") return owner;

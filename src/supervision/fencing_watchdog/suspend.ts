@@ -11,7 +11,7 @@ export function suspendServer(postmaster: ProcessId | undefined): void {
   if (postmaster === undefined) throw new Error("the server's processes cannot be listed without /proc");
   const deadline = deadlineAfter(STOP_TIMEOUT_MS);
   signal(postmaster, "SIGSTOP");
-  for (let isLast = false; !isLast; ) {
+  for (let isLast = false; !isLast;) {
     // A fork that is in progress completes before the postmaster stops.
     isLast = isStopped(postmaster) || deadline.hasPassed();
     for (const child of listChildren(postmaster.pid)) signal(child, "SIGSTOP");

@@ -11,7 +11,7 @@ export async function shrink<T>(
   let [remaining, size, attempts] = [items, Math.ceil(items.length / 2), 0];
   while (remaining.length > 0) {
     let shrunk = false;
-    for (let from = 0; from < remaining.length; ) {
+    for (let from = 0; from < remaining.length;) {
       if (attempts >= tries) return remaining;
       attempts += 1;
       const rest = [...remaining.slice(0, from), ...remaining.slice(from + size)];

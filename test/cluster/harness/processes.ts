@@ -17,7 +17,7 @@ export function listNode({ sidecarPid, dataDir }: NodeProcesses): readonly ProcE
     if (entry.pid === sidecarPid || isUnder(entry.cwd, dataDir) || entry.args.some((arg) => isUnder(arg, dataDir)))
       matches.set(entry.pid, entry);
   }
-  for (let before = -1; before !== matches.size; ) {
+  for (let before = -1; before !== matches.size;) {
     before = matches.size;
     for (const entry of all) if (matches.has(entry.parent)) matches.set(entry.pid, entry);
   }

@@ -62,7 +62,7 @@ describe("WAL after the last complete record", () => {
    * erased.
    */
   async function eraseWalFrom(node: Node, from: Lsn, until: Lsn): Promise<void> {
-    for (let at = from; at < until; ) {
+    for (let at = from; at < until;) {
       const start = (at / SEGMENT) * SEGMENT;
       const path = join(node.dataDir, "pg_wal", segmentName({ timeline: 2n, number: start / SEGMENT }, SEGMENT));
       if (at === start) await unlink(path);

@@ -90,7 +90,7 @@ describe("the WAL of a witness", () => {
       0,
       Number(upTo - from),
     );
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       const chunks: Buffer[] = [];
       for (let i = 0; i < 500 && at < bytes.length; i++) {
         const size = rng.pick([1, 3, 24, 500, 8192]);

@@ -66,7 +66,7 @@ const BLOCKED_DETECTS = 12;
 /** I9 for machines that need not elect a leader: unless they have one, they report why, and stop holding elections. */
 export function waitForVerdict(world: World, set: readonly Machine[], boundUs: number): void {
   const untilUs = world.nowUs + boundUs;
-  for (let steady = 0; steady < BLOCKED_DETECTS; ) {
+  for (let steady = 0; steady < BLOCKED_DETECTS;) {
     if (world.nowUs > untilUs)
       world.violate("I9", `no leader, and no steady report of the reason: ${set.map(describeMachine).join("; ")}`);
     const term = highestTerm(set);

@@ -7,8 +7,7 @@ import(workerData.url).then((module) => parentPort.postMessage(module[workerData
 
 /** The outcome of a call. A mutant may loop forever. */
 export type Outcome<T> =
-  | { readonly kind: "returned"; readonly value: T }
-  | { readonly kind: "threw" | "hung"; readonly reason: string };
+  { readonly kind: "returned"; readonly value: T } | { readonly kind: "threw" | "hung"; readonly reason: string };
 
 /** Calls an exported function of a bundle in a worker thread, for at most `deadlineMs`. */
 export function callInWorker<T>(

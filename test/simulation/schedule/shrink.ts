@@ -35,7 +35,7 @@ export function shrink(model: Model, whole: Scenario, invariant: string, tries: 
   };
   let { config, schedule } = whole;
   for (let size = Math.ceil(schedule.length / 2); size >= 1; size = size === 1 ? 0 : Math.ceil(size / 2)) {
-    for (let at = 0; at < schedule.length; ) {
+    for (let at = 0; at < schedule.length;) {
       const fewer = [...schedule.slice(0, at), ...schedule.slice(at + size)];
       if (fails({ config, schedule: fewer })) schedule = fewer;
       else at += size;
@@ -56,7 +56,7 @@ export function shrink(model: Model, whole: Scenario, invariant: string, tries: 
 
 function withoutSingles({ config, schedule }: Scenario, fails: (scenario: Scenario) => boolean): readonly Action[] {
   let left = schedule;
-  for (let i = 0; i < left.length; ) {
+  for (let i = 0; i < left.length;) {
     const fewer = [...left.slice(0, i), ...left.slice(i + 1)];
     if (fails({ config, schedule: fewer })) left = fewer;
     else i++;

@@ -91,7 +91,7 @@ export function towards(from: Tip, to: Tip, records: number): Tip {
   const beyond = recordsBetween(from, to) - records;
   if (beyond <= 0) return to;
   let left = beyond;
-  for (let at: Tip = to; ; ) {
+  for (let at: Tip = to; ;) {
     if (at.branch === from.branch || left < at.count || at.branch.parent === null)
       return { branch: at.branch, count: at.count - left };
     left -= at.count;

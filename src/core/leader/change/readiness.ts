@@ -27,8 +27,7 @@ interface Blocker {
 }
 
 type LeadershipCheck =
-  | { readonly ok: true; readonly leading: Leading }
-  | { readonly ok: false; readonly refusal: AdminRefusal };
+  { readonly ok: true; readonly leading: Leading } | { readonly ok: false; readonly refusal: AdminRefusal };
 
 /** Only an established leader changes the ruleset, one change at a time. */
 export function checkLeadershipForChange(ctx: StepContext): LeadershipCheck {

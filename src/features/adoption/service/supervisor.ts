@@ -25,7 +25,7 @@ export function findSupervisor(postmaster: number, attempts = 3): Supervisor | n
   let child = readProcess(postmaster);
   // When PID 1 exits, the container stops, and the container runtime restarts both.
   if (postmaster === 1) return { pid: 1, command: "the container runtime" };
-  for (let childPid = postmaster, pid = child?.parent ?? 0; pid !== 0; ) {
+  for (let childPid = postmaster, pid = child?.parent ?? 0; pid !== 0;) {
     const parent = readProcess(pid);
     // The parent has just exited, or the host hides other users' processes (`hidepid`).
     if (parent === null && attempts > 1) return findSupervisor(postmaster, attempts - 1);

@@ -78,7 +78,7 @@ export async function compareWalSample(
 
 function splitBySegment({ segmentBytes }: Wal, { timeline, from, to }: WalRange): readonly WalRange[] {
   const parts: WalRange[] = [];
-  for (let at = from; at < to; ) {
+  for (let at = from; at < to;) {
     const end = (at / segmentBytes + 1n) * segmentBytes;
     parts.push({ timeline, from: at, to: end < to ? end : to });
     at = end;

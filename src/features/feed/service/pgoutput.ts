@@ -9,9 +9,7 @@ import { type Lsn, parseLsn } from "../../../core/wal/lsn.js";
 import type { Change, Row, Table } from "../api.js";
 
 export type Message =
-  | { readonly kind: "begin"; readonly lsn: Lsn; readonly committedAt: Date }
-  | Change
-  | { readonly kind: "commit" };
+  { readonly kind: "begin"; readonly lsn: Lsn; readonly committedAt: Date } | Change | { readonly kind: "commit" };
 
 const UNKNOWN: Table = { schema: "", name: "", columns: [] };
 

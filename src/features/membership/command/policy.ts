@@ -75,8 +75,7 @@ function configUpdateHint(given: PolicyArgument, { after }: RulesetChangePlan): 
 
 /** The argument of `quorate policy`: a policy, in short form or as JSON, or a configuration file. */
 export type PolicyArgument =
-  | { readonly kind: "policy"; readonly policy: Policy }
-  | { readonly kind: "file"; readonly file: string };
+  { readonly kind: "policy"; readonly policy: Policy } | { readonly kind: "file"; readonly file: string };
 
 export function readPolicyArgument(text: string): PolicyArgument {
   const read = readPolicy(/^\s*[{["]/.test(text) ? parseYaml(text) : text);

@@ -49,7 +49,7 @@ export function firstChunks({ path, chunks }: HotFile, count: number): HotFile {
 export function without(file: HotFile, other: HotFile): HotFile {
   if (file.chunks.equals(other.chunks)) return firstChunks(file, 0);
   const chunks = Buffer.from(file.chunks);
-  for (let i = 0, j = 0; i < chunkCount(file) && j < chunkCount(other); ) {
+  for (let i = 0, j = 0; i < chunkCount(file) && j < chunkCount(other);) {
     const order = indexAt(file, i) - indexAt(other, j);
     if (order === 0) chunks.writeInt32BE(maskAt(file, i) & ~maskAt(other, j), i * CHUNK_BYTES + 4);
     if (order <= 0) i++;

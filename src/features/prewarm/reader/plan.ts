@@ -23,7 +23,7 @@ export function withGaps(mask: number, gap: number): number {
 /** The runs of consecutive blocks, the last first. */
 export function runsOf(mask: number): { readonly first: number; readonly count: number }[] {
   const runs = [];
-  for (let rest = mask; rest !== 0; ) {
+  for (let rest = mask; rest !== 0;) {
     const skipped = Math.clz32(rest);
     const count = Math.clz32(~(rest << skipped));
     const first = 32 - skipped - count;

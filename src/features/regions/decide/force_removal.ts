@@ -28,8 +28,7 @@ export interface ForceRemovalPlan {
 }
 
 export type PlanResult =
-  | { readonly ok: true; readonly plan: ForceRemovalPlan }
-  | { readonly ok: false; readonly refusal: Refusal };
+  { readonly ok: true; readonly plan: ForceRemovalPlan } | { readonly ok: false; readonly refusal: Refusal };
 
 export interface PlanInput {
   readonly nodes: readonly NodeId[];

@@ -46,7 +46,7 @@ function unreadable(detail: string): CommandFailed {
 /** Reads in pages, because one response holds only as many versions as fit into a message. */
 async function readVersions({ sidecars }: Session, node: NodeConfig, upTo: number, limit: number) {
   const versions: SettingsVersion[] = [];
-  for (let next = upTo; next >= 1 && versions.length < limit; ) {
+  for (let next = upTo; next >= 1 && versions.length < limit;) {
     const reply = await sidecars.read(node, { limit: Math.min(limit - versions.length, next), upTo: next });
     if (!reply.ok) throw unreadable(`${node.id}: ${reply.reason}`);
     const page = reply.result.versions.filter(({ version }) => version <= next);

@@ -40,7 +40,7 @@ export async function* readLines<Shape extends z.ZodType>(
 ): AsyncGenerator<z.output<Shape>, undefined> {
   const decoder = new StringDecoder("utf8");
   let rest = "";
-  for (let offset = 0; ; ) {
+  for (let offset = 0; ;) {
     const { base64 } = await askSidecar(cluster, node, { kind: "read", incarnation, file, offset }, ["bytes"]);
     const bytes = Buffer.from(base64, "base64");
     if (bytes.length === 0) break;

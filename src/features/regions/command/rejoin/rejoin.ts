@@ -98,7 +98,7 @@ async function renew(cluster: Cluster, { node, state: { incarnation } }: Returni
   const first = await askNode(cluster, node, request);
   if (first.state === null) throw failure(what, first.reason);
   let reason = "its sidecar has not restarted";
-  for (const deadline = deadlineAfter(RESTART_TIMEOUT_MS); !deadline.hasPassed(); ) {
+  for (const deadline = deadlineAfter(RESTART_TIMEOUT_MS); !deadline.hasPassed();) {
     await sleep(POLL_INTERVAL_MS);
     const reply = await askNode(cluster, node, request);
     if (reply.state === null) reason = reply.reason;

@@ -15,8 +15,7 @@ const DEADLINE_MS = 120_000;
 const DISCARD_DEADLINE_MS = 3_600_000;
 
 export type RejoinReply =
-  | { readonly state: RejoinStateJson }
-  | { readonly state: null; readonly reason: string; readonly isOlder: boolean };
+  { readonly state: RejoinStateJson } | { readonly state: null; readonly reason: string; readonly isOlder: boolean };
 
 /** Returns the error instead of throwing it, because nodes are expected to be down or restarting. */
 export async function askNode(cluster: Cluster, node: NodeConfig, body: RejoinRequest): Promise<RejoinReply> {

@@ -98,7 +98,7 @@ export function askPeer<Kind extends LastCopyResponse["kind"]>(
 /** Returns null if the node does not have this segment of its history. */
 export async function readPeerSegment(context: NodeContext, peer: NodeConfig, number: bigint): Promise<Buffer | null> {
   const pieces: Buffer[] = [];
-  for (let offset = 0; ; ) {
+  for (let offset = 0; ;) {
     const { base64 } = await askPeer(context, peer, { kind: "read", segment: Number(number), offset }, "bytes");
     const piece = Buffer.from(base64, "base64");
     if (piece.length === 0) return offset === 0 ? null : Buffer.concat(pieces);

@@ -66,7 +66,7 @@ export async function readRows(
   await session.query(BEGIN);
   try {
     await session.query(cursorOf(table.name, table.columns), [xids, ...bounds]);
-    for (let count = 1; ; ) {
+    for (let count = 1; ;) {
       const rows = await session.query<{ xid: string; texts: (string | null)[] | null; bytes: number }>(
         `fetch ${count} from lost_rows`,
       );

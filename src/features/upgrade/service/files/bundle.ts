@@ -74,7 +74,7 @@ class Reader {
   }
 
   async *take(bytes: number): AsyncGenerator<Buffer> {
-    for (let left = bytes; left > 0; ) {
+    for (let left = bytes; left > 0;) {
       const part = await this.next(() => left);
       left -= part.length;
       yield part;
