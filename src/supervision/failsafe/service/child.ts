@@ -10,8 +10,8 @@ import type { Instructions, Report } from "../instructions.js";
 import { READY_NAME } from "../names.js";
 import { SCRIPT } from "./script.js";
 
-/** These keep the process small. */
-const NODE_OPTIONS = ["--max-semi-space-size=1", "--v8-pool-size=1", "--max-lazy", "--no-opt"];
+/** These keep the process small. `--no-opt` disables only one of the two optimizing compilers. */
+const NODE_OPTIONS = ["--max-semi-space-size=1", "--v8-pool-size=1", "--max-lazy", "--no-opt", "--no-maglev"];
 /** The PostgreSQL user may be unable to reach `process.execPath`, as in /root/.nvm, and an upgrade may have removed it. */
 const NODE_BINARY = "/proc/self/exe";
 
