@@ -114,9 +114,10 @@ async function bundleProgram(build, common, outdir) {
     lineLimit: 200,
     write: false,
   });
-  // The bundler leaves such characters in regular expressions. One of them would double the size of the source in memory.
+  // The bundler leaves such characters in regular expressions. With any that is not ASCII, reading the source takes twice
+  // the memory.
   const ascii = outputFiles[0].text.replace(
-    /[\u0100-\uffff]/g,
+    /[\u0080-\uffff]/g,
     (c) => `\\u${c.charCodeAt(0).toString(16).padStart(4, "0")}`,
   );
   const program = `(async function (require, moduleUrl, isWarmUp) { "use strict";\n${ascii}})\n`;
