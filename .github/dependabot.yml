@@ -13,8 +13,6 @@ updates:
     ignore:
       # These types must match the oldest supported Node.js.
       - { dependency-name: "@types/node", update-types: ["version-update:semver-major"] }
-      # typescript stays at 6 for the tools that need the compiler's API. The alias typescript-7 checks the types.
-      - { dependency-name: typescript, update-types: ["version-update:semver-major"] }
       # Existing data opens only with its own major version of PostgreSQL.
       - { dependency-name: "@embedded-postgres/*", versions: [">=19.0.0-0"] }
 
