@@ -12,8 +12,12 @@ const FLAGS = [
   { flag: "--heap-growing-percent=30", overriddenBy: /--heap[-_]growing/ },
 ];
 
+/** One small buffer that stays in use keeps its whole pool allocated, which has 64 kB by default. */
+const BUFFER_POOL_BYTES = 8192;
+
 /** Call this before large modules are loaded. The user's own options to Node.js take precedence. */
 export function limitHeapGrowth(): void {
   const given = [...process.execArgv, process.env.NODE_OPTIONS].join(" ");
   for (const { flag, overriddenBy } of FLAGS) if (!overriddenBy.test(given)) setFlagsFromString(flag);
+  Buffer.poolSize = BUFFER_POOL_BYTES;
 }
