@@ -1,11 +1,9 @@
 import { rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { expect, onTestFailed, onTestFinished, test } from "vitest";
+import { expect, test } from "vitest";
 import { configText } from "../../../src/local_cluster/plan.js";
-import { changeMembership } from "../features/membership/harness/membership_request.js";
-import { HEAL_MS, TestCluster } from "../harness/cluster.js";
+import { HEAL_MS, type TestCluster } from "../harness/cluster.js";
 import { quorate } from "../harness/command.js";
-import { FIRST_RELEASED, needsReleasedSidecars, releasedEntryPoints } from "../harness/released.js";
 import { dedicatedCluster, loadOn } from "../harness/scenarios.js";
 import { waitFor } from "../harness/waiting.js";
 
@@ -55,48 +53,3 @@ test("node names with uppercase letters, `_` and `.` work in bootstrap, failover
     expect(patroni).toContain(`"${name}"`);
   }
 });
-
-const NEEDS_RELEASED = await needsReleasedSidecars();
-const releasedBinary = releasedEntryPoints(NEEDS_RELEASED, [FIRST_RELEASED]);
-
-test(
-  "a node with such a name can join only after all members are upgraded, and disrupts none before",
-  NEEDS_RELEASED,
-  async () => {
-    const cluster = await TestCluster.create();
-    onTestFinished(() => cluster.destroy());
-    onTestFailed(() => void process.stderr.write(`${cluster.logTail()}\n`));
-    for (const id of cluster.ids) cluster.entryPoints.set(id, releasedBinary(FIRST_RELEASED));
-    cluster.startAll();
-    const { leader, term } = await cluster.untilHealthy();
-    const [upgraded = "", old = ""] = cluster.others(leader);
-    const upgrade = async (id: string) => {
-      await cluster.restartSidecarWith(id, null);
-      await cluster.untilHealthy();
-    };
-    await upgrade(upgraded);
-    await upgrade(leader);
-    const added = await cluster.addNode("DB4");
-    cluster.start(added);
-    await cluster.untilStatus(`${added} to be reachable`, ({ nodes }) =>
-      nodes.some(({ id, reachable }) => id === added && reachable),
-    );
-    // The load also reads from the new node once that accepts clients.
-    const load = await loadOn(cluster);
-    expect(await changeMembership(cluster, "join", added)).toMatchObject({
-      code: 4,
-      refusal: {
-        code: "invalid_ruleset",
-        reason: expect.stringMatching(new RegExp(`^(?=.*${old})(?=.*DB4)`)),
-        next_step: expect.stringContaining(old),
-      },
-    });
-    await load.expectProgress();
-    // The old sidecar still accepts heartbeats from the leader, which knows the new node.
-    expect(await cluster.untilHealthy()).toMatchObject({ leader, term });
-    await upgrade(old);
-    expect(await changeMembership(cluster, "join", added)).toMatchObject({ code: 0, ok: true });
-    await load.stopAndVerify();
-    expect((await cluster.untilHealthy()).ruleset?.cohort).toEqual([...cluster.ids].sort());
-  },
-);

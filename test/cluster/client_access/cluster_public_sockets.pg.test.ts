@@ -14,7 +14,6 @@ import {
 } from "../features/adoption/harness/unmanaged.js";
 import { HEAL_MS, TestCluster } from "../harness/cluster.js";
 import { quorate } from "../harness/command.js";
-import { buildReleased, needsReleasedSidecars } from "../harness/released.js";
 import { dedicatedCluster } from "../harness/scenarios.js";
 import { waitFor } from "../harness/waiting.js";
 import { binaries, testUser } from "../server_harness/instance.js";
@@ -98,39 +97,25 @@ test("local clients log in as their lines demand, and follow a switchover", {
   expect(await superuserLogins(leader)).toEqual([REJECTED]);
 });
 
-test(
-  "a socket stays protected after its key is removed, also from an older sidecar",
-  firstSkip(NEEDS_USERS, await needsReleasedSidecars()),
-  async (context) => {
-    const released = await buildReleased("ae7a391f");
-    const { cluster, leader, at, run, superuserLogins, nodeStatus } = await clusterWithSocket(context);
-    const [reloaded = "", downgraded = ""] = cluster.others(leader);
-    const postmaster = (id: string) => cluster.postgresOf(id)[0]?.pid;
-    const before = [postmaster(reloaded), postmaster(downgraded)];
-    await configure(cluster, { socket_dirs: undefined, ident: undefined });
+test("a socket stays protected after its key is removed", NEEDS_USERS, async (context) => {
+  const { cluster, leader, at, run, superuserLogins, nodeStatus } = await clusterWithSocket(context);
+  const [reloaded = ""] = cluster.others(leader);
+  const postmaster = (id: string) => cluster.postgresOf(id)[0]?.pid;
+  const before = postmaster(reloaded);
+  await configure(cluster, { socket_dirs: undefined, ident: undefined });
 
-    await cluster.stopSidecar(reloaded);
-    cluster.start(reloaded);
-    await cluster.untilHealthy();
-    await waitFor("the pending restart", HEAL_MS, async () =>
-      JSON.stringify(await nodeStatus(reloaded)).includes("unix_socket_directories"),
-    );
-    expect(postmaster(reloaded)).toBe(before[0]);
-    expect(await superuserLogins(reloaded)).toEqual([REJECTED]);
-    expect(await loginAs(otherUid(), at(reloaded, "app"))).toBe(REJECTED);
-    await run("restart", reloaded);
-    expect(await superuserLogins(reloaded)).toEqual(["ENOENT"]);
-
-    await cluster.untilHealthy();
-    await cluster.restartSidecarWith(downgraded, released);
-    await waitFor("PostgreSQL to be restarted", HEAL_MS, async () => {
-      expect(await superuserLogins(downgraded)).not.toContain("admitted");
-      return ![undefined, before[1]].includes(postmaster(downgraded));
-    });
-    await cluster.untilHealthy();
-    expect(await superuserLogins(downgraded)).not.toContain("admitted");
-  },
-);
+  await cluster.stopSidecar(reloaded);
+  cluster.start(reloaded);
+  await cluster.untilHealthy();
+  await waitFor("the pending restart", HEAL_MS, async () =>
+    JSON.stringify(await nodeStatus(reloaded)).includes("unix_socket_directories"),
+  );
+  expect(postmaster(reloaded)).toBe(before);
+  expect(await superuserLogins(reloaded)).toEqual([REJECTED]);
+  expect(await loginAs(otherUid(), at(reloaded, "app"))).toBe(REJECTED);
+  await run("restart", reloaded);
+  expect(await superuserLogins(reloaded)).toEqual(["ENOENT"]);
+});
 
 test("cluster-wide maps apply without a restart", NEEDS_USERS, async (context) => {
   const { cluster, leader, at, run } = await clusterWithSocket(context);

@@ -1,33 +1,20 @@
 /** Version 0.5.0 normalized every password: docs/development/sessions.md#password-normalization */
-import { readFile, writeFile } from "node:fs/promises";
-import { join } from "node:path";
 import { Client } from "pg";
 import { expect, test } from "vitest";
-import { parseDocument } from "yaml";
 import { openSession, WRONG_PASSWORD } from "../../../src/features/feed/sessions.js";
 import { HOST } from "../../../src/local_cluster/plan.js";
 import { forceRemove } from "../features/regions/harness/last_copy.js";
-import { TestCluster } from "../harness/cluster.js";
+import type { TestCluster } from "../harness/cluster.js";
 import { paste, untilAdvised } from "../harness/hints.js";
-import { buildReleased, needsReleasedCommits } from "../harness/released.js";
-import { dedicatedCluster } from "../harness/scenarios.js";
+import { PROTECTED_DATABASE } from "./samples/passwords.js";
+import { NEEDS_RESETWAL, restoreSample, startAndResume } from "./samples/restore.js";
+import { readSample } from "./samples/sample_file.js";
 
-/** SASLprep rejects the first. The second has text in both directions only after normalization. */
-const PASSWORDS = { superuser: "a²₹", replication: "\u05d0™\u05d1" };
-
-async function configurePasswords({ home }: TestCluster): Promise<void> {
-  const file = parseDocument(await readFile(home.config, "utf8"));
-  for (const [role, password] of Object.entries(PASSWORDS)) {
-    const path = join(home.dir, `${role}.password`);
-    await writeFile(path, password, { mode: 0o600 });
-    file.setIn(["postgres", role, "password_file"], path);
-  }
-  file.setIn(["postgres", "hba"], [`host template1 all ${HOST}/32 scram-sha-256`, `host all all ${HOST}/32 trust`]);
-  await writeFile(home.config, file.toString());
-}
+const SAMPLE = await readSample("0.5.0");
+const PASSWORDS = SAMPLE.passwords ?? expect.unreachable();
 
 const uriOf = (cluster: TestCluster, id: string, password: string) =>
-  `postgresql://postgres:${encodeURIComponent(password)}@${HOST}:${cluster.node(id).pgPort}/template1?`;
+  `postgresql://postgres:${encodeURIComponent(password)}@${HOST}:${cluster.node(id).pgPort}/${PROTECTED_DATABASE}?`;
 
 /** As `quorate migrate` and `quorate feed` do, with a stored password and with one in the URI. */
 async function logInAsCommand(cluster: TestCluster, id: string, password = PASSWORDS.superuser): Promise<void> {
@@ -40,19 +27,10 @@ async function logInWithNodePostgres(cluster: TestCluster, id: string): Promise<
   await client.connect().finally(() => client.end());
 }
 
-test("non-ASCII passwords keep working after an upgrade from 0.5.0", await needsReleasedCommits(), async (context) => {
-  const cluster = await dedicatedCluster(context, await TestCluster.create(3, { detect: "5s" }));
-  await configurePasswords(cluster);
-  for (const id of cluster.ids) cluster.entryPoints.set(id, await buildReleased("8909ff55"));
-  cluster.startAll();
-  const first = await cluster.leader();
-  await logInWithNodePostgres(cluster, first);
-  await logInAsCommand(cluster, first);
-
-  for (const id of [...cluster.others(first), first]) {
-    await cluster.restartSidecarWith(id, null);
-    await cluster.untilHealthy();
-  }
+test("non-ASCII passwords keep working after an upgrade from 0.5.0", NEEDS_RESETWAL, async (context) => {
+  const cluster = await restoreSample(context, SAMPLE);
+  await startAndResume(cluster);
+  await cluster.untilHealthy();
   // The standbys must log in again.
   expect(await paste(cluster, "quorate switchover")).toMatchObject({ code: 0 });
   const leader = await cluster.leader();

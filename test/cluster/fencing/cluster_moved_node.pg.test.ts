@@ -8,13 +8,11 @@ import { freePorts } from "../../../src/local_cluster/free_ports.js";
 import { configText } from "../../../src/local_cluster/plan.js";
 import type { TestCluster } from "../harness/cluster.js";
 import { listPostgresOf } from "../harness/processes.js";
-import { buildReleased, needsReleasedSidecars } from "../harness/released.js";
 import { dedicatedCluster } from "../harness/scenarios.js";
 import { beginUnderLoad, outlastLease, POLL, statusOf } from "./unsupervised.js";
 
-async function begin(context: TestContext, prepare?: (cluster: TestCluster) => void) {
+async function begin(context: TestContext) {
   const cluster = await dedicatedCluster(context);
-  prepare?.(cluster);
   cluster.startAll();
   return { cluster, ...(await beginUnderLoad(cluster)) };
 }
@@ -110,37 +108,3 @@ test("an empty host replaces a standby whose former server is still streaming", 
   await expectFormerServerReported(cluster, leader, replaced);
   await expect.poll(() => listPostgresOf(former), POLL).toEqual([]);
 });
-
-test(
-  "a node moves under a leader of 0.7.0, and changes its slot when the leader is upgraded",
-  await needsReleasedSidecars("ea7d7be66"),
-  async (context) => {
-    const released = await buildReleased("ea7d7be66");
-    const { cluster, leader, term, followers, expectNoLoss } = await begin(context, ({ ids, entryPoints }) => {
-      for (const id of ids) entryPoints.set(id, released);
-    });
-    const [moved = ""] = followers;
-    const clones = cluster.logEvents(moved, "cloning").length;
-    const sharedSlot = await slotsOf(cluster, leader, moved);
-    const restart = async (id: string, entryPoint: string | null) => {
-      await cluster.restartSidecarWith(id, entryPoint);
-      await cluster.untilHealthy();
-    };
-    const activeSlot = () =>
-      cluster.queryValue(
-        leader,
-        `select slot_name from pg_replication_slots where active and slot_name ~ '_${moved}_'`,
-      );
-    await cluster.killNode(moved);
-    cluster.entryPoints.delete(moved);
-    await move(cluster, moved);
-    await cluster.untilHealthy();
-    expect(await activeSlot()).toBe(sharedSlot);
-    await restart(leader, null);
-    await expect.poll(async () => [null, sharedSlot].includes(await activeSlot()), POLL).toBe(false);
-    await restart(moved, released);
-    await expect.poll(activeSlot, POLL).toBe(sharedSlot);
-    expect(await expectNoLoss()).toMatchObject({ leader, term });
-    expect(cluster.logEvents(moved, "cloning")).toHaveLength(clones);
-  },
-);

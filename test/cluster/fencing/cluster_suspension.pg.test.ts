@@ -7,13 +7,13 @@ import { sendSignal } from "../../../src/local_cluster/proc_files.js";
 import { deadlineAfter } from "../../../src/platform/polling.js";
 import { HEAL_MS, TestCluster } from "../harness/cluster.js";
 import { quorate } from "../harness/command.js";
-import { buildReleased, needsReleasedSidecars } from "../harness/released.js";
+import { buildLastRelease, needsLastRelease } from "../harness/released.js";
 import { dedicatedCluster, loadOn, sharedCluster } from "../harness/scenarios.js";
 import { DEFAULT_TIMINGS } from "../harness/timings.js";
 import { waitFor } from "../harness/waiting.js";
 import { openTransactions, untilSuspended } from "./suspension.js";
 
-const NEEDS_RELEASED = await needsReleasedSidecars("f9681936");
+const NEEDS_RELEASED = await needsLastRelease();
 const shared = sharedCluster(DEFAULT_TIMINGS);
 const GATE = { tags: ["gate"] };
 
@@ -116,12 +116,12 @@ test("a single node keeps running while its sidecar is stalled", async (context)
 });
 
 test(
-  "with a 0.4.0 follower, the leader resumes, and either version replaces the other",
+  "with a follower of the last release, the leader resumes, and either version replaces the other",
   NEEDS_RELEASED,
   async (context) => {
     const cluster = await dedicatedCluster(context, await TestCluster.create(3, DEFAULT_TIMINGS));
     const [, old = ""] = cluster.ids;
-    cluster.entryPoints.set(old, await buildReleased("f9681936"));
+    cluster.entryPoints.set(old, await buildLastRelease());
     cluster.startAll();
     if ((await cluster.untilHealthy()).leader === old) await run(cluster, "switchover");
     const load = await loadOn(cluster);

@@ -13,8 +13,7 @@ import { capture, needsTcpdump } from "../harness/capture.js";
 import { HEAL_MS, TestCluster } from "../harness/cluster.js";
 import { quorate } from "../harness/command.js";
 import { REMOVES_FILE } from "../harness/diverge.js";
-import { buildReleased, needsReleasedSidecars } from "../harness/released.js";
-import { dedicatedCluster, loadOn } from "../harness/scenarios.js";
+import { dedicatedCluster } from "../harness/scenarios.js";
 import { waitFor } from "../harness/waiting.js";
 import { testUser } from "../server_harness/instance.js";
 
@@ -127,51 +126,6 @@ test("with tls, no packet shows table contents", NEEDS_CAPTURE, async (context) 
 test("without tls, the same captures show table contents", NEEDS_CAPTURE, async (context) => {
   expect(await captureAllPaths(await withWitness(context, { tls: false }))).toEqual(everyPath(true));
 });
-
-test(
-  "a rolling upgrade ends encrypted, and a rollback keeps replicating",
-  await needsReleasedSidecars(),
-  async (context) => {
-    const released = await buildReleased("ae7a391f");
-    // On a busy machine a restart of a sidecar can take longer than the default timeout.
-    const cluster = await withWitness(context, { detect: "10s" });
-    for (const id of cluster.ids) cluster.entryPoints.set(id, released);
-    cluster.startAll();
-    const { leader, term } = await cluster.untilHealthy();
-    const follower = followerOf(cluster, leader);
-    const postmasters = () => [leader, follower].map((id) => cluster.postgresOf(id)[0]?.pid);
-    const before = postmasters();
-    const load = await loadOn(cluster);
-    const restart = async (id: string, entryPoint: string | null) => {
-      await cluster.restartSidecarWith(id, entryPoint);
-      expect(await cluster.untilHealthy()).toMatchObject({ leader, term });
-      await load.expectProgress();
-    };
-    expect(await cluster.queryValue(leader, UNENCRYPTED_SENDERS)).toBe("2");
-    for (const id of [follower, WITNESS, leader]) await restart(id, null);
-    await untilValue(cluster, leader, ENCRYPTED_SENDERS, "2");
-    await untilValue(
-      cluster,
-      follower,
-      "select conninfo from pg_stat_wal_receiver",
-      /channel_binding=require.*sslmode=verify-ca/,
-    );
-    await untilPlainLogin(cluster, leader, "28000");
-
-    // The old witness cannot encrypt, so the leader must admit it again.
-    await restart(WITNESS, released);
-    expect(await cluster.queryValue(leader, UNENCRYPTED_SENDERS)).toBe("1");
-    // The old leader turns `ssl` off, so the follower must stop requiring it.
-    await restart(leader, released);
-    await untilValue(cluster, leader, "show ssl", "off");
-    await cluster.queryValue(leader, "select count(pg_terminate_backend(pid)) from pg_stat_replication");
-    await untilValue(cluster, leader, UNENCRYPTED_SENDERS, "2");
-    for (const id of [leader, WITNESS]) await restart(id, null);
-    await untilValue(cluster, leader, ENCRYPTED_SENDERS, "2");
-    expect(postmasters()).toEqual(before);
-    await load.stopAndVerify();
-  },
-);
 
 test("nodes follow a renewal, the user's certificate and `ssl = off`, and refuse an unannounced certificate", async (context) => {
   const cluster = await dedicatedCluster(context, await TestCluster.create(3, { detect: "30s" }));

@@ -4,6 +4,8 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { describe, expect, onTestFinished, type TestContext, test } from "vitest";
 import type { ClusterPlan, NodePlan } from "../../../src/local_cluster/plan.js";
+import { NEEDS_RESETWAL, restoreSample, startAndResume } from "../compatibility/samples/restore.js";
+import { readSample } from "../compatibility/samples/sample_file.js";
 import { addRepository, needsRepository } from "../features/backup/harness/backup_repository.js";
 import { forceRemove } from "../features/regions/harness/last_copy.js";
 import { expectReplaced, prepareCopy } from "../features/restore/harness/restore_commit.js";
@@ -11,7 +13,6 @@ import { clusterBinaries } from "../harness/binaries.js";
 import { HEAL_MS, TestCluster } from "../harness/cluster.js";
 import { CREATE_CLIENT_ROLE, INSTALL_USER, withInstallUser } from "../harness/hardening.js";
 import { followHint, problemsWith, untilAdvised, untilHint, untilRepaired } from "../harness/hints.js";
-import { needsReleasedSidecars, releasedEntryPoints } from "../harness/released.js";
 import { dedicatedCluster, loadOn } from "../harness/scenarios.js";
 import { SqlClients } from "../harness/sql_clients.js";
 import { waitFor } from "../harness/waiting.js";
@@ -25,7 +26,6 @@ const HAS_OWN_SESSIONS =
 const OUTLASTS_STALL_MS = 20_000;
 const LONG_TEST_MS = 400_000;
 
-const NEEDS_RELEASED = await needsReleasedSidecars("807b19bb");
 const NEEDS_REPOSITORY = await needsRepository("directory");
 
 interface Setup {
@@ -34,11 +34,10 @@ interface Setup {
   readonly customize?: (node: NodePlan) => Partial<NodePlan>;
   readonly hasPublicSocket?: boolean;
   readonly hasRepository?: boolean;
-  readonly entryPoint?: string;
 }
 
 async function startCluster(context: TestContext, setup: Setup) {
-  const { count = 3, plan, customize, hasPublicSocket, hasRepository, entryPoint } = setup;
+  const { count = 3, plan, customize, hasPublicSocket, hasRepository } = setup;
   const withFallback = (node: NodePlan): NodePlan => ({
     ...withInstallUser(node, hasPublicSocket ? { socket_dirs: [join(node.dataDir, "..", "sockets")] } : {}),
     ...customize?.(node),
@@ -46,7 +45,6 @@ async function startCluster(context: TestContext, setup: Setup) {
   const cluster = await TestCluster.create(count, plan, (nodes) => nodes.map(withFallback));
   await dedicatedCluster(context, cluster);
   await mkdir(join(cluster.home.dir, "sockets")).then(() => chmod(join(cluster.home.dir, "sockets"), 0o1777));
-  if (entryPoint !== undefined) for (const id of cluster.ids) cluster.entryPoints.set(id, entryPoint);
   if (hasRepository) await addRepository(cluster);
   cluster.startAll();
   const first = await sessionOn(cluster, await cluster.untilLeader(), INSTALL_USER);
@@ -240,21 +238,13 @@ describe("data that was written during a lockout", () => {
   });
 });
 
-describe("a cluster that 0.6.0 left locked out", NEEDS_RELEASED, () => {
-  const released = releasedEntryPoints(NEEDS_RELEASED, ["807b19bb"]);
-
-  test("elects a leader once its sidecars are upgraded", async (context) => {
-    const { cluster, dba } = await startCluster(context, { entryPoint: released("807b19bb") });
-    const load = await loadOn(cluster);
-    await dba.query(`alter role ${INSTALL_USER} nologin; alter role dba nologin`);
-    await dba.query(REVOKE);
-    const isRefused = (id: string) =>
-      cluster.log(id).some((entry) => JSON.stringify(entry).includes("session_preload_libraries"));
-    await cluster.untilStatus("the lockout", ({ established }) => !established && cluster.ids.every(isRefused));
-    for (const id of cluster.ids) {
-      await cluster.restartSidecarWith(id, null);
-    }
-    await load.stopAndVerify();
-    await expectOnlyOwnRoleRestored(cluster);
-  });
+test("a cluster that 0.6.0 left locked out elects a leader", NEEDS_RESETWAL, async (context) => {
+  // The harness logs in as the superuser of the sample, so that role keeps its login and another takes its place.
+  const lockout = `create role ${INSTALL_USER} superuser nologin; ${REVOKE}`;
+  const cluster = await restoreSample(context, await readSample("0.6.0"), lockout);
+  cluster.plan = { ...cluster.plan, nodes: cluster.plan.nodes.map((node) => withInstallUser(node)) };
+  await cluster.configure({});
+  await startAndResume(cluster);
+  await (await loadOn(cluster)).stopAndVerify();
+  await expectOnlyOwnRoleRestored(cluster);
 });

@@ -4,7 +4,8 @@ import { HOST } from "../../../src/local_cluster/plan.js";
 import { createTable, readAllNodes, verifyRows } from "../../../src/local_cluster/verify.js";
 import { Writer } from "../../../src/local_cluster/writer.js";
 import { shutdownCause } from "../../../src/sidecar/node/shutdown.js";
-import { FIRST_RELEASED, hasReleased } from "../../cluster/harness/released.js";
+import { hasCommit } from "../../cluster/harness/release_build.js";
+import { LAST_RELEASE_COMMIT } from "../../cluster/harness/released.js";
 import { byDepth } from "../../support/depth.js";
 import { ContainerCluster } from "./cluster.js";
 import { dockerSkipReason } from "./docker.js";
@@ -17,9 +18,9 @@ import { httpGet, restartsIn, signalSidecar } from "./sidecar_process.js";
 const NO_DOCKER = await dockerSkipReason();
 /** The upgrade test needs a second image, from which the cluster starts. */
 const testsUpgrade = byDepth(false, true);
-const released = testsUpgrade && (await hasReleased());
+const released = testsUpgrade && (await hasCommit(LAST_RELEASE_COMMIT));
 const NO_UPGRADE = testsUpgrade
-  ? `commit ${FIRST_RELEASED} is missing from the git history (git fetch --unshallow)`
+  ? `commit ${LAST_RELEASE_COMMIT} is missing from the git history (git fetch --unshallow)`
   : "runs with QUORATE_TEST_DEPTH=full";
 
 const startedAt = performance.now();
@@ -138,8 +139,8 @@ describe("the cluster of docker-compose.yml", () => {
     released ? null : NO_UPGRADE,
   );
 
-  scenario("the commit guard is enabled in a new cluster, and not by an upgrade", async () => {
-    await cluster.healthy(({ nodes }) => nodes.every(({ commit_guard }) => (commit_guard === undefined) === released));
+  scenario("the commit guard is enabled in a new cluster", async () => {
+    await cluster.healthy(({ nodes }) => nodes.every(({ commit_guard }) => commit_guard !== undefined));
   });
 
   scenario("`docker stop` of the leader switches over and shuts PostgreSQL down cleanly", async () => {

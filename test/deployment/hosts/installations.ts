@@ -112,7 +112,7 @@ function selfContainedNode(): string {
   return realpathSync(node);
 }
 
-/** Installs Node.js and npm from this machine, and with them the old release. */
+/** Installs Node.js and npm from this machine, and with them the last release. */
 async function installNpmRelease(host: Host, prefix: string): Promise<void> {
   const modules = execFileSync("npm", ["root", "--global"], { encoding: "utf8" }).trim();
   await host.run(`mkdir -p ${prefix}/lib/node_modules`);
@@ -123,7 +123,7 @@ async function installNpmRelease(host: Host, prefix: string): Promise<void> {
     npm install -g --offline /root/quorate.tgz && test -L ${prefix}/bin/quorate`);
 }
 
-/** Runs the installation commands of the old release's manual. Its `founded: true` is left out. */
+/** Runs the installation commands of the last release's manual. Its `founded: true` is left out. */
 export async function installWithNpm(cluster: HostCluster): Promise<void> {
   const image = await buildImage("postgres");
   for (const id of IDS) await cluster.addNode(id, image);

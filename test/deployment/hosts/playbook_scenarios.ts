@@ -1,10 +1,10 @@
 /** Operations with the Ansible role on a running cluster. */
 import assert from "node:assert/strict";
+import { LAST_RELEASE } from "../../cluster/harness/released.js";
 import type { HostCluster } from "./cluster.js";
 import { ANSIBLE_DIR, PASSWORD } from "./controller.js";
 import type { Host } from "./engine.js";
 import { postgresReleases } from "./installations.js";
-import { NPM_RELEASE } from "./packages.js";
 import type { Scenario } from "./scenarios.js";
 
 const TLS_DIR = `${ANSIBLE_DIR}/quorate-tls`;
@@ -248,7 +248,7 @@ export const grown: Scenario = {
 };
 
 export const takenOver: Scenario = {
-  name: `the playbook replaces ${NPM_RELEASE} from npm, without a client error, an election or a PostgreSQL restart`,
+  name: `the playbook replaces ${LAST_RELEASE} from npm, without a client error, an election or a PostgreSQL restart`,
   async run(cluster) {
     const { controller } = cluster;
     const [before, { term }] = [await pids(cluster), await cluster.leader()];

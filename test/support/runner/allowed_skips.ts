@@ -3,8 +3,6 @@ import { VERSION_REASON } from "./postgres_versions.js";
 /** The reasons for which a test does not apply to the versions or the user under test. A missing program is not one. */
 const NOT_APPLICABLE: readonly RegExp[] = [
   VERSION_REASON,
-  /^no 0\.1\.0 build runs on PostgreSQL 17/,
-  /^PostgreSQL 19 needs release 0\.3\.0/,
   /^the extension packages are those of PostgreSQL 15$/,
   /^root can write anywhere$/,
 ];

@@ -7,9 +7,7 @@ import { HOST, type NodePlan } from "../../../../src/local_cluster/plan.js";
 import { readMaterial } from "../../../../src/platform/tls/material.js";
 import { HEAL_MS, TestCluster } from "../../harness/cluster.js";
 import { paste, untilAdvised } from "../../harness/hints.js";
-import { buildReleased, needsReleasedSidecars } from "../../harness/released.js";
 import { dedicatedCluster } from "../../harness/scenarios.js";
-import { ADMINISTRATOR } from "../../harness/tls.js";
 import { changeMembership } from "../membership/harness/membership_request.js";
 import { ADD_ROWS, COUNT, forceRemove, untilRows } from "./harness/last_copy.js";
 
@@ -96,31 +94,3 @@ test("a removed node can read WAL only once the cluster is lost", async (context
   cluster.runCommandsOn(KEPT);
   await expectAllRows(cluster, `--keep ${KEPT}`);
 });
-
-test(
-  "a 0.6.0 witness stops the plan until it is stopped or upgraded",
-  await needsReleasedSidecars("807b19bb"),
-  async (context) => {
-    const released = await buildReleased("807b19bb");
-    const cluster = await start(context, { observer: true });
-    await loseMembers(cluster);
-    await restart(cluster, WITNESS, released);
-    const refusal = async () => (await forceRemove(cluster, `--keep ${KEPT} --yes`)).refusal;
-    const refused = { code: "source_unreadable", next_step: expect.stringContaining("0.6.0") };
-
-    // Only the command can notice it here.
-    await restart(cluster, KEPT, released);
-    cluster.runCommandsOn(ADMINISTRATOR);
-    expect(await refusal()).toMatchObject(refused);
-
-    await restart(cluster, KEPT);
-    cluster.runCommandsOn(KEPT);
-    expect(await refusal()).toMatchObject(refused);
-    expect(await forceRemove(cluster, `${LOST.join(" ")} --yes`)).toMatchObject({ ok: false });
-    await cluster.stopSidecar(WITNESS);
-    expect(await forceRemove(cluster, `--keep ${KEPT} --dry-run`)).toMatchObject({ ok: true });
-
-    await restart(cluster, WITNESS);
-    await expectAllRows(cluster, LOST.join(" "));
-  },
-);

@@ -3,7 +3,6 @@ import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../../../../src/lo
 import { HOST } from "../../../../src/local_cluster/plan.js";
 import { HEAL_MS } from "../../harness/cluster.js";
 import { quorate } from "../../harness/command.js";
-import { buildReleased, needsReleasedSidecars } from "../../harness/released.js";
 import { dedicatedCluster, loadOn, sharedCluster } from "../../harness/scenarios.js";
 import { waitFor } from "../../harness/waiting.js";
 import {
@@ -146,27 +145,5 @@ test("apply can be retried from the start of a new cluster with TLS until it suc
     return code === 0;
   });
   await cluster.untilHealthy();
-  expect(await valuesOf(cluster, "work_mem")).toEqual(everywhere("8MB"));
-});
-
-const NEEDS_RELEASED = await needsReleasedSidecars();
-
-test("a member with a released sidecar delays the first change until its upgrade", NEEDS_RELEASED, async (context) => {
-  const cluster = await dedicatedCluster(context);
-  const [older = "", current = ""] = cluster.ids;
-  cluster.entryPoints.set(older, await buildReleased("ae7a391f"));
-  cluster.startAll();
-  for (const leader of [older, current]) {
-    await waitFor(`${leader} to be the leader`, HEAL_MS, async () => {
-      if ((await cluster.leader()) === leader) return true;
-      await quorate(["switchover", "--to", leader, "-c", cluster.home.config]);
-      return false;
-    });
-    const { code, json } = await changeSettings(cluster, "set", "work_mem=8MB");
-    expect([code, json.refusal]).toMatchObject([4, { code: "older_sidecars", missing: [older] }]);
-  }
-  await cluster.restartSidecarWith(older, null);
-  await cluster.untilHealthy();
-  await expectChange(cluster, "set", "work_mem=8MB");
   expect(await valuesOf(cluster, "work_mem")).toEqual(everywhere("8MB"));
 });

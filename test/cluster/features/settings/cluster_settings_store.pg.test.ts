@@ -8,12 +8,8 @@ import type { Call } from "../../../../src/grpc/calls.js";
 import { HOST } from "../../../../src/local_cluster/plan.js";
 import { HEAL_MS, type TestCluster } from "../../harness/cluster.js";
 import { quorate } from "../../harness/command.js";
-import { needsReleasedSidecars, releasedEntryPoints } from "../../harness/released.js";
 import { sharedCluster } from "../../harness/scenarios.js";
 import { waitFor } from "../../harness/waiting.js";
-
-const released = await needsReleasedSidecars();
-const entryPoint = releasedEntryPoints(released, ["ae7a391f"]);
 
 const HBA = ["host all all 127.0.0.0/8 trust", "host all all 10.9.8.0/24 reject"];
 
@@ -64,19 +60,6 @@ async function untilApplied(cluster: TestCluster, version: number, work_mem: str
 
 describe("cluster-wide settings", () => {
   const shared = sharedCluster();
-
-  test("are refused beside an older sidecar", released, async () => {
-    const cluster = shared();
-    const { leader } = await cluster.untilHealthy();
-    const [older = ""] = cluster.others(leader);
-    await cluster.restartSidecarWith(older, entryPoint("ae7a391f"));
-    await cluster.untilStatus("the older sidecar", ({ nodes }) =>
-      nodes.some((node) => node.quorate_version === "0.1.0"),
-    );
-    expect(await change(cluster, leader, 0, "5MB")).toMatchObject({ code: "older_sidecars", nodes: [older] });
-    await cluster.restartSidecarWith(older, null);
-    await untilApplied(cluster, 0, "4MB");
-  });
 
   test("survive a dropped table, a failover and a damaged cache, and stay in effect after leave", async () => {
     const cluster = shared();

@@ -6,7 +6,6 @@ import { withLastAsWitness } from "../../../../src/local_cluster/plan.js";
 import { firstSkip } from "../../../support/runner/skip.js";
 import { HEAL_MS, type TestCluster } from "../../harness/cluster.js";
 import { quorate } from "../../harness/command.js";
-import { buildReleased, needsReleasedCommits } from "../../harness/released.js";
 import { waitForValue } from "../../harness/waiting.js";
 import { privateModulePath } from "../../server_harness/commit_guard.js";
 import { Bouncer, NEEDS_PGBOUNCER } from "../pooler/harness/bouncer.js";
@@ -155,16 +154,3 @@ test("with TLS, the commit guard, a separate WAL disk and observers", NEEDS_PAIR
   expect(await expectWhole(cluster)).toBe(PAIR.next.major);
   expect(await readdir(disk)).not.toContain("quorate_old");
 });
-
-test(
-  "a sidecar of 0.4.0 is named, and nothing begins",
-  firstSkip(NEEDS_PAIR, await needsReleasedCommits()),
-  async (context) => {
-    const cluster = await oldCluster(context, { plan: { upgradeBinDir: undefined } });
-    cluster.entryPoints.set("n3", await buildReleased("f9681936"));
-    cluster.startAll();
-    await cluster.untilHealthy();
-    expect(await expectRefused(cluster, "old_sidecar")).toContain("n3");
-    expect(countEvents(cluster, "upgrade_step")).toBe(0);
-  },
-);

@@ -3,9 +3,6 @@ import { existsSync } from "node:fs";
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { callJsonRpc } from "../../../../src/admin_client/sidecars/json_request.js";
-import { loadConfig } from "../../../../src/config/load.js";
-import { UPGRADE_RPC, UPGRADE_STATE_RPC } from "../../../../src/features/upgrade/schema.js";
 import { renderUpgrade } from "../../../../src/features/upgrade/text.js";
 import { connect, disconnect } from "../../../../src/local_cluster/client.js";
 import { HOST, withLastAsWitness } from "../../../../src/local_cluster/plan.js";
@@ -15,12 +12,10 @@ import { firstSkip, skipUnless } from "../../../support/runner/skip.js";
 import { HEAL_MS } from "../../harness/cluster.js";
 import { quorate } from "../../harness/command.js";
 import { paste, untilHint, untilRepaired } from "../../harness/hints.js";
-import { buildReleased, needsReleasedCommits } from "../../harness/released.js";
 import { testUser } from "../../server_harness/instance.js";
 import { runSudoHint } from "../adoption/harness/debian.js";
 import {
   CONSENT,
-  countEvents,
   expectRefused,
   expectUpgraded,
   expectWhole,
@@ -36,7 +31,6 @@ const NO_PAIR = "two versions with pg_upgrade are needed (QUORATE_TEST_UPGRADE_P
 const NEEDS_17 = skipUnless(FROM_17 !== null, NO_PAIR);
 
 /** Sidecars before 0.8.0 refuse 19 as the target. */
-const BEFORE_19 = PAIR.next.major < 19 ? PAIR : findPair(PAIR.old.major, 18);
 
 /** conda-forge's builds have no JIT compiler. */
 async function hasJit({ binDir }: Binaries): Promise<boolean> {
@@ -164,34 +158,3 @@ test("17 to 18 names the indexes to rebuild and a standby's slot, and starts wit
     expect(await paste(cluster, command)).toMatchObject({ code: 0 });
   expect(await inShop(found)).toBe("1|1");
 });
-
-test(
-  "a sidecar of 0.5.0 is named, whichever node leads",
-  firstSkip(NEEDS_PAIR, skipUnless(BEFORE_19 !== null, NO_PAIR), await needsReleasedCommits()),
-  async (context) => {
-    const pair = BEFORE_19 ?? PAIR;
-    const to = pair.next.major;
-    const cluster = await oldCluster(context, { nodes: 2, pair });
-    cluster.entryPoints.set("n2", await buildReleased("8909ff55"));
-    cluster.startAll();
-    const { leader } = await cluster.untilHealthy();
-    expect(await expectRefused(cluster, "old_sidecar", CONSENT, to)).toContain("n2");
-    expect(countEvents(cluster, "upgrade_step")).toBe(0);
-
-    // The command of 0.5.0 sends this request without that check.
-    const loaded = await loadConfig({ file: cluster.home.config, env: {}, secrets: "skip" });
-    if (loaded.kind !== "loaded") throw new Error("invalid configuration");
-    const target = { config: loaded.config, tls: cluster.adminTls };
-    for (const id of [leader, ...cluster.others(leader)]) {
-      if (id !== leader) expect(await paste(cluster, `quorate switchover --to ${id} --yes`)).toMatchObject({ code: 0 });
-      await cluster.untilHealthy();
-      const node = loaded.config.nodes.find((each) => each.id === id)!;
-      await callJsonRpc(target, node, UPGRADE_RPC, { kind: "rehearse", id, to, cause: "" }, HEAL_MS);
-      await expect
-        .poll(() => callJsonRpc(target, node, UPGRADE_STATE_RPC, {}, HEAL_MS), { timeout: HEAL_MS, interval: 500 })
-        .toMatchObject({
-          result: { ended: { failure: { code: "old_sidecar", message: expect.stringContaining("n2") } } },
-        });
-    }
-  },
-);

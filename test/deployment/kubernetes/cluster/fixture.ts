@@ -3,7 +3,8 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, beforeEach, expect, onTestFailed } from "vitest";
-import { extractCommit, type Released } from "../../../cluster/harness/released.js";
+import { extractCommit } from "../../../cluster/harness/release_build.js";
+import { LAST_RELEASE_COMMIT } from "../../../cluster/harness/released.js";
 import { skipUnless } from "../../../support/runner/skip.js";
 import { run } from "./commands.js";
 import type { ClusterEvent } from "./events.js";
@@ -12,19 +13,19 @@ import { Testbed } from "./testbed.js";
 
 export const NEEDS_KUBERNETES = skipUnless(IMAGE !== "", NO_IMAGE);
 
-/** Installs the chart of a release, with the image in the variable `QUORATE_TEST_KUBERNETES_${imageSetting}` if it is set. */
-export const installReleased = (commit: Released, imageSetting: string) => async (release: Release) => {
+/** Installs the chart of the last release, with the image in QUORATE_TEST_KUBERNETES_RELEASED_IMAGE if that is set. */
+export async function installLastRelease(release: Release): Promise<void> {
   await release.markSpent();
   const directory = await mkdtemp(join(tmpdir(), "quorate-chart-"));
-  const image = imageValues(process.env[`QUORATE_TEST_KUBERNETES_${imageSetting}`] || IMAGE);
+  const image = imageValues(process.env.QUORATE_TEST_KUBERNETES_RELEASED_IMAGE || IMAGE);
   try {
-    const chart = join(await extractCommit(directory, commit), "deploy/helm/quorate");
+    const chart = join(await extractCommit(directory, LAST_RELEASE_COMMIT), "deploy/helm/quorate");
     const install = release.command("helm", "install", "pg", chart, "-f", "-", "--wait", TIMEOUT);
     await run(install, JSON.stringify({ ...release.values, image }));
   } finally {
     await rm(directory, { recursive: true });
   }
-};
+}
 
 /** Shares one release between the tests of a suite. Prints diagnostics after a failure. */
 export function sharedTestbed(values: Values, suffix: string, install: (release: Release) => Promise<void>) {

@@ -1,17 +1,17 @@
-/** Changes to a release that was installed with the chart of 0.2.0. */
+/** Changes to a release that was installed with the chart of the last release. */
 import assert from "node:assert/strict";
 import { describe, expect, test } from "vitest";
-import { needsReleasedCommits } from "../../../cluster/harness/released.js";
+import { needsLastRelease } from "../../../cluster/harness/released.js";
 import { firstSkip } from "../../../support/runner/skip.js";
 import { attempt, eventually, run } from "./commands.js";
-import { expectNoLoss, installReleased, NEEDS_KUBERNETES, sharedTestbed } from "./fixture.js";
+import { expectNoLoss, installLastRelease, NEEDS_KUBERNETES, sharedTestbed } from "./fixture.js";
 import { CHART, TIMEOUT } from "./release.js";
 import { VALUES } from "./testbed.js";
 
 const values = { ...VALUES, pooler: { ...VALUES.pooler, replicas: 1 }, storage: { size: "1.5Gi" } };
 
-describe("operations", firstSkip(NEEDS_KUBERNETES, await needsReleasedCommits()), () => {
-  const testbed = sharedTestbed(values, "-operations", installReleased("0ae1c980", "RELEASED_IMAGE"));
+describe("operations", firstSkip(NEEDS_KUBERNETES, await needsLastRelease()), () => {
+  const testbed = sharedTestbed(values, "-operations", installLastRelease);
   const psql = (pod: string, ...statements: string[]) =>
     testbed().release.exec(
       pod,

@@ -1,16 +1,16 @@
-/** The Services across an upgrade from the chart of 0.7.0, whose sidecars remove no pod from them, and a rollback to it. */
+/** The Services across an upgrade from the chart of the last release, and a rollback to it. */
 import assert from "node:assert/strict";
 import { describe, expect, test } from "vitest";
-import { needsReleasedCommits } from "../../../cluster/harness/released.js";
+import { needsLastRelease } from "../../../cluster/harness/released.js";
 import { firstSkip } from "../../../support/runner/skip.js";
 import { eventually, run } from "./commands.js";
 import { untilAllInService } from "./events.js";
-import { expectNoLoss, installReleased, NEEDS_KUBERNETES, sharedTestbed } from "./fixture.js";
+import { expectNoLoss, installLastRelease, NEEDS_KUBERNETES, sharedTestbed } from "./fixture.js";
 import { TIMEOUT } from "./release.js";
 import { VALUES } from "./testbed.js";
 
-describe("routes", firstSkip(NEEDS_KUBERNETES, await needsReleasedCommits()), () => {
-  const testbed = sharedTestbed(VALUES, "-routes", installReleased("ea7d7be66", "IMAGE_0_7_0"));
+describe("routes", firstSkip(NEEDS_KUBERNETES, await needsLastRelease()), () => {
+  const testbed = sharedTestbed(VALUES, "-routes", installLastRelease);
   const poolerSlice = (path: string) =>
     testbed().release.kubectl("get", "endpointslice", "pg-pooler", "--ignore-not-found", "-o", `jsonpath={${path}}`);
 

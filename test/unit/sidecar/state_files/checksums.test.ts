@@ -9,7 +9,6 @@ import type { OsUser } from "../../../../src/platform/process/os_user.js";
 import { AcceptedFile } from "../../../../src/postgres/validation/stored.js";
 import { KNOWN_POSITIONS_FILE, KnownPositionsFile } from "../../../../src/sidecar/state_files/known_positions_file.js";
 import { WalStore } from "../../../../src/witness/wal_store.js";
-import { extractCommit, needsReleasedCommits, type Released } from "../../../cluster/harness/released.js";
 import { tempDir } from "../../../support/temp_dir.js";
 import { NoopRecords } from "../../witness/noop_records.js";
 
@@ -78,33 +77,4 @@ test("a changed value is detected in a witness's metadata and in a stored valida
   await new AcceptedFile(path, user).write(VALIDATION);
   await replaceIn(path, '"d"', '"e"');
   expect(await new AcceptedFile(path, user).read()).toBeNull();
-});
-
-const WITHOUT_CHECKSUMS: Released = "ec86a2eb";
-
-test("0.3.0 and this version use each other's files", {
-  ...(await needsReleasedCommits()),
-  timeout: 120_000,
-}, async () => {
-  const source = join(await extractCommit(await tempDir(), WITHOUT_CHECKSUMS), "src");
-  const current = { KnownPositionsFile, AcceptedFile, WalStore };
-  const released: typeof current = {
-    ...(await import(join(source, "store/known_positions_file.ts"))),
-    ...(await import(join(source, "postgres/validation/stored.ts"))),
-    ...(await import(join(source, "witness/wal_store.ts"))),
-  };
-  for (const [writer, reader] of [
-    [current, released],
-    [released, current],
-  ] as const) {
-    const dir = await tempDir();
-    await writePositions(writer.KnownPositionsFile, dir);
-    expect(await readPositions(reader.KnownPositionsFile, dir)).toEqual({ known: KNOWN, warnings: [] });
-    await new writer.AcceptedFile(join(dir, "accepted.json"), user).write(VALIDATION);
-    expect(await new reader.AcceptedFile(join(dir, "accepted.json"), user).read()).toEqual(VALIDATION);
-    await writeWal(writer.WalStore, join(dir, "wal"));
-    const store = await reader.WalStore.open(join(dir, "wal"), user);
-    expect(store?.from).toBe(ORIGIN.from);
-    await store?.close();
-  }
 });

@@ -1,12 +1,8 @@
-import { copyFile, rename } from "node:fs/promises";
+import { rename } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import type { ReloadAllJson } from "../../../../src/json_output/operation_schemas.js";
 import { removalAnnotations } from "../../../../src/postgres/backup_repository/forks.js";
-import { firstSkip } from "../../../support/runner/skip.js";
-import { errorCode } from "../../../unit/cli/cli_run.js";
 import { HEAL_MS, TestCluster } from "../../harness/cluster.js";
-import { needsReleasedCommits, releasedEntryPoints } from "../../harness/released.js";
 import { dedicatedCluster } from "../../harness/scenarios.js";
 import { waitFor } from "../../harness/waiting.js";
 import { prepareCopy, runJson } from "../restore/harness/restore_commit.js";
@@ -20,10 +16,8 @@ import {
   setSection,
 } from "./harness/backup_repository.js";
 
-const requirement = firstSkip(await needsRepository("directory"), await needsReleasedCommits());
-const entryPoint = releasedEntryPoints(requirement, ["ec86a2eb"]);
+const requirement = await needsRepository("directory");
 const signal = new AbortController().signal;
-const REFUSAL = { code: "earlier_version", missing: ["n3"] };
 
 async function run(cluster: TestCluster, ...args: string[]) {
   const { code, stdout, stderr } = await runJson(cluster, ...args);
@@ -53,30 +47,13 @@ async function restart(cluster: TestCluster, id: string): Promise<void> {
   );
 }
 
-async function expectReloadRefused(cluster: TestCluster): Promise<void> {
-  const { nodes } = JSON.parse((await runJson(cluster, "reload", "--all", "--force")).stdout) as ReloadAllJson;
-  const refusals = nodes.flatMap(({ node, refusal }) => (node === "n3" || refusal === null ? [] : [refusal]));
-  expect(refusals).toMatchObject([REFUSAL, REFUSAL]);
-  const local = await runJson(cluster, "reload", "n2");
-  expect([local.code, JSON.parse(local.stdout)]).toMatchObject([4, { refusal: REFUSAL }]);
-}
-
-async function startBesideOlderLeader(cluster: TestCluster): Promise<void> {
+async function addSecond(cluster: TestCluster): Promise<void> {
   await lead(cluster, "n3");
   for (const id of ["n1", "n2"]) await restart(cluster, id);
-  await untilProblem(cluster, "backup_repository_not_shared");
-  expect(JSON.parse((await runJson(cluster, "reload", "n2")).stdout)).toMatchObject({
-    refusal: { code: "not_the_unit" },
-  });
   await lead(cluster, "n1");
+  await restart(cluster, "n3");
   await cluster.untilStatus("the second backup", ({ backup }) => backup?.second?.last != null);
   await cluster.untilHealthy();
-  // The second warning is about the replication lease, which the older sidecar does not honor.
-  expect((await run(cluster, "status")).warnings).toEqual([
-    expect.stringMatching(/backup\.second.* n3 /),
-    expect.stringMatching(/ n3 /),
-  ]);
-  expect(errorCode(await runJson(cluster, "restore", "--to", "latest", "--repo", "2"))).toBe("backup_not_configured");
   await lead(cluster, "n3");
   await cluster.queryValue("n3", "create table t as select 1 as n");
   await archiveAll(cluster, "n3");
@@ -86,7 +63,6 @@ async function startBesideOlderLeader(cluster: TestCluster): Promise<void> {
 
 async function cloneFromSecond(cluster: TestCluster): Promise<void> {
   await cluster.stopSidecar("n3", "SIGHUP");
-  cluster.entryPoints.delete("n3");
   await run(cluster, "reinit", "n3", "--from", "backup", "--yes");
   const before = cluster.log("n3").length;
   cluster.start("n3");
@@ -116,38 +92,20 @@ async function recordRemovalInSecond(cluster: TestCluster): Promise<void> {
   await second.annotate((await second.list(signal))?.backups[0]?.label ?? "", annotations, signal);
 }
 
-test("a second repository waits for the upgrade, then serves a clone, a fork check and leave", {
+test("a second repository that is added node by node serves a copy, a clone, a fork check and leave", {
   ...requirement,
   timeout: 1_200_000,
 }, async (context) => {
   const cluster = await dedicatedCluster(context, await TestCluster.create(3, { walSegment: "1MB", detect: "10s" }));
   const { section, directory } = await addRepository(cluster);
   const { tool: _, ...location } = (await createStorage(join(cluster.home.dir, "far"), "directory")).section;
-  const original = join(cluster.home.dir, "original.yaml");
-  await copyFile(cluster.home.config, original);
-  cluster.entryPoints.set("n3", entryPoint("ec86a2eb"));
   cluster.startAll();
   await cluster.untilStatus("the first backup", ({ backup }) => backup?.last != null);
   await cluster.untilHealthy();
 
-  await setSection(cluster, "http", { https: "optional", cert: "https.crt", key: "https.key" });
-  expect(JSON.parse((await runJson(cluster, "reload", "--all")).stdout).nodes).toContainEqual(
-    expect.objectContaining({ refusal: expect.objectContaining(REFUSAL) }),
-  );
-  await setSection(cluster, "http", {});
   await setSection(cluster, "backup", { ...section, schedule: "off", second: { ...location, schedule: "off" } });
-  await expectReloadRefused(cluster);
-  await startBesideOlderLeader(cluster);
-
-  // The copy needs the WAL of the older leader, and a downgraded sidecar cannot read its marker.
+  await addSecond(cluster);
   await prepareCopy(cluster, "--to", "latest", "--repo", "2", "--on", "n2");
-  cluster.entryPoints.set("n2", entryPoint("ec86a2eb"));
-  cluster.configs.set("n2", original);
-  await restart(cluster, "n2");
-  cluster.entryPoints.delete("n2");
-  cluster.configs.delete("n2");
-  await restart(cluster, "n2");
-  await cluster.untilHealthy();
 
   await rename(directory, `${directory}.aside`);
   await archiveAll(cluster, "n1");
