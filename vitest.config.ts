@@ -80,7 +80,6 @@ const PROJECTS: readonly Options[] = [
     // The tests remove what they create. Ryuk would do so too, but its image may be unavailable.
     env: { TESTCONTAINERS_RYUK_DISABLED: "true" },
   },
-  // After the two small projects, so that a deadline does not always exclude those.
   {
     ...withPostgres,
     name: "pg",

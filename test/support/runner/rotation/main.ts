@@ -2,13 +2,14 @@
 import { execFileSync } from "node:child_process";
 import { globSync, readFileSync } from "node:fs";
 import { relative } from "node:path";
-import { Command, InvalidArgumentError } from "@commander-js/extra-typings";
+import { Command, InvalidArgumentError, Option } from "@commander-js/extra-typings";
 import { BaseSequencer, createVitest, type TestSpecification } from "vitest/node";
 import { SummaryReporter } from "../summary.js";
 import { SHARES, select } from "./selection.js";
 
 /** Without a base, the change consists of the commits of this period before HEAD. */
 const CHANGE_SECONDS = 3 * 60 * 60;
+const SUFFIXES = { parallel: "pg", serial: "{alone,container}", all: "{pg,alone,container}" };
 const ALL_IN_GATE = /@module-tag gate(?![\w-])/;
 
 const git = (...args: string[]) => execFileSync("git", args, { encoding: "utf8", maxBuffer: 2 ** 26 }).trim();
@@ -28,6 +29,12 @@ const options = new Command("npm run test:rotation --")
   .option("--run <number>", "select the share and the order (default: the number of commits)", wholeNumber)
   .option("--base <commit>", "compare the work tree with this commit (default: three hours before HEAD)")
   .option("--seconds <number>", "stop after this time, and name the files that did not finish", wholeNumber)
+  .addOption(
+    new Option("--only <kind>", "select only the files that run in parallel, or the others").choices([
+      "parallel",
+      "serial",
+    ] as const),
+  )
   .option("--list", "only print the selection")
   .parse()
   .opts();
@@ -35,7 +42,7 @@ const options = new Command("npm run test:rotation --")
 const run = options.run ?? Number(git("rev-list", "--count", "HEAD"));
 const base = git("rev-parse", "--short", "--verify", `${options.base ?? recentBase()}^{commit}`);
 const changed = [git("diff", "--name-only", "--no-renames", base), git("ls-files", "--others", "--exclude-standard")];
-const tests = globSync("test/**/*.{pg,alone,container}.test.ts").filter(
+const tests = globSync(`test/**/*.${SUFFIXES[options.only ?? "all"]}.test.ts`).filter(
   (file) => !ALL_IN_GATE.test(readFileSync(file, "utf8")),
 );
 const { share, affected, rotating, order } = select(tests, changed.join("\n").split("\n"), run);
@@ -47,11 +54,12 @@ const lines = [
   ...affected.toSorted().map((file) => `  ${file}`),
   `${rotating.length} other files are in share ${share} of ${SHARES}:`,
   ...rotating.toSorted().map((file) => `  ${file}`),
-  `to repeat this selection: ${prefix}npm run test:rotation -- --run ${run} --base ${base}`,
+  `to repeat this selection: ${prefix}npm run test:rotation -- --run ${run} --base ${base}${options.only ? ` --only ${options.only}` : ""}`,
   `to repeat one file: ${prefix}npx vitest run FILE`,
 ];
 process.stdout.write(`${lines.join("\n")}\n`);
-if (!options.list) await runSelection();
+// Without a filter, vitest would run every test.
+if (!options.list && order.length > 0) await runSelection();
 
 async function runSelection(): Promise<void> {
   const place = ({ moduleId }: TestSpecification) => order.indexOf(relative(".", moduleId));

@@ -1,0 +1,3 @@
+import { testPlan } from "./plan_test.js";
+
+testPlan("overload");
