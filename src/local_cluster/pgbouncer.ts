@@ -1,10 +1,11 @@
 /** Runs PgBouncer and its Quorate agent in front of a local cluster. */
-import { type ChildProcess, spawn } from "node:child_process";
+import type { ChildProcess, SpawnOptions } from "node:child_process";
 import { once } from "node:events";
 import { constants, existsSync } from "node:fs";
 import { mkdir, open, writeFile } from "node:fs/promises";
 import { delimiter, join } from "node:path";
 import { PGBOUNCER_LINES } from "../config/pgbouncer_settings.js";
+import { requireChild } from "../platform/process/start_child.js";
 import { HOST } from "./plan.js";
 import { quorateCommand } from "./sidecars.js";
 
@@ -85,7 +86,8 @@ export function runPooler(options: BouncerOptions, config: string, extraArgs: re
 }
 
 function runAs({ drop, uid, gid }: BouncerOptions["user"], binary: string, args: readonly string[]): ChildProcess {
-  const child = spawn(binary, args, { ...(drop ? { uid, gid } : {}), cwd: "/", stdio: ["ignore", "ignore", "pipe"] });
+  const options: SpawnOptions = { ...(drop ? { uid, gid } : {}), cwd: "/", stdio: ["ignore", "ignore", "pipe"] };
+  const child = requireChild(binary, args, options);
   // Drain stderr, or the process would block when the pipe fills.
   child.stderr?.resume();
   return child;

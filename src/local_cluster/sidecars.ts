@@ -1,8 +1,8 @@
-import { spawn } from "node:child_process";
 import { closeSync, existsSync, openSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { requireChild } from "../platform/process/start_child.js";
 import type { ClusterPaths } from "./cluster_dir.js";
 import { readEntry } from "./proc_files.js";
 import { CLUSTER_DIR_VARIABLE } from "./processes.js";
@@ -44,21 +44,17 @@ export function startSidecar(
   const owner = `${process.pid}:${readEntry(process.pid)?.startTicks}`;
   const log = openSync(logFile(paths, id), "a");
   try {
-    const child = spawn(process.execPath, [entryPoint, "run", "-c", paths.config, "--node", id, ...extraArgs], {
+    const child = requireChild(process.execPath, [entryPoint, "run", "-c", paths.config, "--node", id, ...extraArgs], {
       cwd: paths.dir,
       detached: true,
       stdio: ["ignore", log, log],
       env: { ...process.env, [CLUSTER_DIR_VARIABLE]: paths.dir, QUORATE_DEMO_OWNER: owner },
     });
     let exit: string | null = null;
-    child.once("error", (error) => {
-      exit = error.message;
-    });
     child.once("exit", (code, signal) => {
       exit = signal ?? `exit code ${code}`;
     });
     child.unref();
-    if (child.pid === undefined) throw new Error(`could not start ${process.execPath}`);
     return { id, pid: child.pid, exit: () => exit };
   } finally {
     closeSync(log);

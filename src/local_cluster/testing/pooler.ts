@@ -1,9 +1,9 @@
 /** Runs PgBouncer and its agent in front of the cluster, as on an application host (docs/connecting/pgbouncer.md). */
-import { spawn } from "node:child_process";
 import { closeSync, constants, openSync } from "node:fs";
 import { mkdir, open } from "node:fs/promises";
 import { join } from "node:path";
 import { chooseOsUser } from "../../platform/process/os_user.js";
+import { requireChild } from "../../platform/process/start_child.js";
 import type { ClusterPaths } from "../cluster_dir.js";
 import { findBinary } from "../pgbouncer.js";
 import { CLUSTER_DIR_VARIABLE } from "../processes.js";
@@ -56,14 +56,12 @@ export async function startPooler(paths: ClusterPaths, binary: string, port: num
   const task: PoolerTask = { binary, directory, port, config: paths.config, uid, gid };
   const log = openSync(logFile(paths, POOLER), "a");
   try {
-    const child = spawn(process.execPath, [builtScriptPath("pooler_main"), JSON.stringify(task)], {
+    const child = requireChild(process.execPath, [builtScriptPath("pooler_main"), JSON.stringify(task)], {
       cwd: paths.dir,
       detached: true,
       stdio: ["ignore", log, log],
       env: { ...process.env, [CLUSTER_DIR_VARIABLE]: paths.dir },
     });
-    // A failed start is reported when the first client cannot connect.
-    child.on("error", () => undefined);
     child.unref();
   } finally {
     closeSync(log);

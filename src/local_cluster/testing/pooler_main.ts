@@ -3,11 +3,11 @@
  * root, before it switches to PgBouncer's user, who may not have access.
  */
 import "../../startup/no_debugger.js";
-import { spawn } from "node:child_process";
 import { readFile, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { loadConfig } from "../../config/load.js";
 import { Agent } from "../../features/pooler/agent.js";
+import { requireChild } from "../../platform/process/start_child.js";
 import { bouncerConfig, hostsFile } from "../pgbouncer.js";
 import { PASSWORD_FILE } from "../plan.js";
 import { POOLER, type PoolerTask } from "./pooler.js";
@@ -32,7 +32,7 @@ const files = {
   "quorate.ini": "",
 };
 for (const [name, text] of Object.entries(files)) await writeFile(join(directory, name), text, { mode: 0o600 });
-spawn(binary, ["-q", join(directory, "pgbouncer.ini")], { cwd: directory, stdio: "inherit" }).on(
+requireChild(binary, ["-q", join(directory, "pgbouncer.ini")], { cwd: directory, stdio: "inherit" }).on(
   "exit",
   (code, signal) => {
     logLine(`PgBouncer exited: ${signal ?? `exit code ${code}`}`);

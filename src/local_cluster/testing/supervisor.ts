@@ -1,7 +1,8 @@
-import { type ChildProcess, spawn } from "node:child_process";
+import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import type { Socket } from "node:net";
 import { createInterface } from "node:readline";
+import { requireChild } from "../../platform/process/start_child.js";
 import { destroyLocalCluster } from "../cleanup.js";
 import type { ClusterPaths } from "../cluster_dir.js";
 import { builtScriptPath } from "./built_script.js";
@@ -23,7 +24,7 @@ export class Supervisor {
   constructor(paths: ClusterPaths, task: Omit<SupervisorTask, "dir">) {
     this.#paths = paths;
     // Run it in a new session, so that Ctrl-C reaches only the test run.
-    this.#child = spawn(
+    this.#child = requireChild(
       process.execPath,
       [builtScriptPath("supervisor_main"), JSON.stringify({ ...task, dir: paths.dir })],
       {
@@ -32,7 +33,6 @@ export class Supervisor {
         stdio: ["pipe", "pipe", "ignore"],
       },
     );
-    this.#child.on("error", () => undefined);
     this.#child.stdin?.on("error", () => undefined);
     if (this.#child.stdout === null) throw new Error("cluster supervisor process has no stdout");
     this.#lines = createInterface({ input: this.#child.stdout })[Symbol.asyncIterator]();

@@ -148,6 +148,12 @@ export function signal(id: ProcessId, name: NodeJS.Signals): boolean {
   }
 }
 
+/** For a PID that PostgreSQL has just reported. Ignores 0 and negative values, which `kill` takes for process groups. */
+export function signalPid(pid: number, name: NodeJS.Signals): boolean {
+  const id = identify(pid);
+  return id !== null && signal(id, name);
+}
+
 function pids(): number[] {
   return readdirSync(PROC).flatMap((name) => (/^\d+$/.test(name) ? [Number(name)] : []));
 }

@@ -2,10 +2,10 @@
  * A small `sh` process that keeps root privileges after its parent has permanently dropped them. Its script accepts a
  * fixed set of commands. It exits when its standard input closes, and therefore with its parent.
  */
-import { type ChildProcessByStdio, spawn } from "node:child_process";
+import type { SpawnOptions } from "node:child_process";
 import type { Socket } from "node:net";
-import type { Readable, Writable } from "node:stream";
 import { namedScript } from "./process_name.js";
+import { startChild } from "./start_child.js";
 
 export interface RootShellOptions {
   /** The name shown in process listings, of at most 15 characters. */
@@ -24,7 +24,8 @@ interface PendingRequest {
 }
 
 export class RootShell {
-  private readonly child: ChildProcessByStdio<Writable, Readable, null>;
+  /** Null if the shell could not be started. */
+  private readonly pipes: { readonly stdin: Socket; readonly stdout: Socket } | null = null;
   private readonly pending: PendingRequest[] = [];
   private buffered = "";
   private exitError: Error | null = null;
@@ -32,21 +33,22 @@ export class RootShell {
   /** Must be called while this process has the privileges that the script needs. */
   constructor({ name, script, args, env, exitMessage }: RootShellOptions) {
     const named = namedScript(name, script);
-    // No `argv0`: BusyBox selects its command by that, and bash its POSIX mode.
-    this.child = spawn("/bin/sh", [...named.args, ...args], {
+    const options: SpawnOptions = {
       // Ctrl-C at the terminal must reach only the parent.
       detached: true,
       cwd: "/",
       env: { ...env, ...named.env },
       stdio: ["pipe", "pipe", "ignore"],
-    });
-    this.child.once("error", (error) => this.end(error));
-    this.child.once("exit", () => this.end(new Error(exitMessage)));
+    };
+    // No `argv0`: BusyBox selects its command by that, and bash its POSIX mode.
+    const child = startChild("/bin/sh", [...named.args, ...args], options, (error) => this.end(error));
+    if (child === null) return;
+    child.once("exit", () => this.end(new Error(exitMessage))).unref();
+    this.pipes = { stdin: child.stdin as Socket, stdout: child.stdout as Socket };
     // A write error means that the shell has exited, which the exit event reports.
-    this.child.stdin.on("error", () => undefined);
-    this.child.stdout.setEncoding("utf8").on("data", (text: string) => this.receive(text));
-    this.child.unref();
-    for (const pipe of [this.child.stdin, this.child.stdout]) (pipe as Socket).unref();
+    this.pipes.stdin.on("error", () => undefined).unref();
+    this.pipes.stdout.setEncoding("utf8").on("data", (text: string) => this.receive(text));
+    this.pipes.stdout.unref();
   }
 
   request(command: string): Promise<string> {
@@ -54,8 +56,8 @@ export class RootShell {
       if (this.exitError !== null) return fail(this.exitError);
       this.pending.push({ done, fail });
       // Keep the event loop alive until the response arrives.
-      (this.child.stdout as Socket).ref();
-      this.child.stdin.write(`${command}\n`);
+      this.pipes?.stdout.ref();
+      this.pipes?.stdin.write(`${command}\n`);
     });
   }
 
@@ -63,7 +65,7 @@ export class RootShell {
     const responses = (this.buffered + text).split("\0");
     this.buffered = responses.pop() ?? "";
     for (const response of responses) this.pending.shift()?.done(response);
-    if (this.pending.length === 0) (this.child.stdout as Socket).unref();
+    if (this.pending.length === 0) this.pipes?.stdout.unref();
   }
 
   private end(reason: Error): void {

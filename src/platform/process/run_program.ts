@@ -1,6 +1,6 @@
 /** Runs a program to its end, without a shell. */
 
-import { type ChildProcess, type StdioOptions, spawn } from "node:child_process";
+import type { ChildProcess, StdioOptions } from "node:child_process";
 import { createInterface } from "node:readline";
 import type { Readable } from "node:stream";
 import { hasCode } from "../errors.js";
@@ -8,6 +8,7 @@ import { noteProcess, processProgress, watchProgress } from "../progress.js";
 import { atLowPriority } from "../scheduling/low_priority.js";
 import { withOrdinaryPriority } from "../scheduling/priority.js";
 import { HAS_PROC } from "./proc_table.js";
+import { type StartedChild, startChild } from "./start_child.js";
 
 export interface ProgramOptions {
   /** An `OsUser`. By default, the user of this process. */
@@ -76,14 +77,21 @@ export async function runProgram(
   const [file, words] = options.lowPriority
     ? atLowPriority([program, args], options.processGroup === true)
     : [program, args];
-  const child = spawn(file, words, { ...identity, cwd, env, stdio, detached: options.processGroup });
+  const failed = Promise.withResolvers<never>();
+  const child = startChild(
+    file,
+    words,
+    { ...identity, cwd, env, stdio, detached: options.processGroup },
+    failed.reject,
+  );
+  if (child === null) return failed.promise;
   if (!options.lowPriority && !options.keepsPriority) withOrdinaryPriority(child);
   const stdout = collect(child.stdout, onLine?.stdout, tailBytes?.stdout);
   const stderr = collect(child.stderr, onLine?.stderr, tailBytes?.stderr);
   // A write fails if the program exits without reading its input. The exit status reports why.
   child.stdin?.on("error", () => undefined).end(input);
   options.onSpawn?.(child);
-  const exit = await untilEndedOrStalled(child, options);
+  const exit = await Promise.race([untilEndedOrStalled(child, options), failed.promise]);
   signal?.throwIfAborted();
   const stdoutBytes = stdout();
   return {
@@ -127,7 +135,7 @@ function collect(stream: Readable | null, onLine?: LineHandler, tailBytes = Numb
   return () => Buffer.concat(chunks).subarray(Math.max(0, bytes - tailBytes));
 }
 
-function untilEndedOrStalled(child: ChildProcess, options: ProgramOptions): Promise<Exit> {
+function untilEndedOrStalled(child: StartedChild, options: ProgramOptions): Promise<Exit> {
   const { stallMs: limitMs } = options;
   if (limitMs === undefined || !HAS_PROC) return untilEnded(child, options);
   return watchProgress(
@@ -139,7 +147,7 @@ function untilEndedOrStalled(child: ChildProcess, options: ProgramOptions): Prom
   );
 }
 
-function untilEnded(child: ChildProcess, options: ProgramOptions, stalled?: AbortSignal): Promise<Exit> {
+function untilEnded(child: StartedChild, options: ProgramOptions, stalled?: AbortSignal): Promise<Exit> {
   const { signal, timeoutMs, killSignal = "SIGTERM", processGroup } = options;
   noteProcess(child);
   const timers: NodeJS.Timeout[] = [];
@@ -149,7 +157,6 @@ function untilEnded(child: ChildProcess, options: ProgramOptions, stalled?: Abor
     const end = (code: number | null, killedBy: NodeJS.Signals | null) => resolve({ code, signal: killedBy, timedOut });
     const send = (name: NodeJS.Signals) => {
       try {
-        if (child.pid === undefined) return;
         if (processGroup) process.kill(-child.pid, name);
         else child.kill(name);
       } catch (error) {

@@ -2,10 +2,11 @@
  * Raises the priority of the server processes that commits and the lease depend on: docs/development/detection.md#overload.
  * The sidecar loses that privilege with root, so a helper keeps it. `LimitNICE` would give it to all of PostgreSQL.
  */
-import { spawn } from "node:child_process";
+import type { SpawnOptions } from "node:child_process";
 import type { Socket } from "node:net";
 import { childEnvironment } from "../process/child_environment.js";
 import { namedBashScript } from "../process/process_name.js";
+import { startChild } from "../process/start_child.js";
 import { cpuProtection } from "./priority.js";
 
 /** Ten times the share of an ordinary backend. */
@@ -25,17 +26,20 @@ export function startPriorityHelper({ uid, gid }: { readonly uid: number; readon
   if (cpuProtection() !== "raised") return;
   // `setpriv` cannot set the `argv0` of its command.
   const renice = ["bash", "--norc", "-p", "-c", 'exec -a "$0" bash "$@"', HELPER.name, ...HELPER.args];
-  const helper = spawn("setpriv", [`--reuid=${uid}`, `--regid=${gid}`, ...ONLY_SYS_NICE, ...renice], {
+  const args = [`--reuid=${uid}`, `--regid=${gid}`, ...ONLY_SYS_NICE, ...renice];
+  const options: SpawnOptions = {
     cwd: "/",
     env: { ...childEnvironment(process.env), ...HELPER.env },
     // `renice` prints each change, and fails for a process that has exited.
     stdio: ["pipe", "ignore", "ignore"],
-  });
+  };
   const ended = () => {
     requests = null;
   };
+  const helper = startChild("setpriv", args, options, ended);
+  if (helper === null) return;
   requests = (helper.stdin as Socket).on("error", ended).unref();
-  helper.on("error", ended).on("exit", ended).unref();
+  helper.on("exit", ended).unref();
 }
 
 export function canRaiseServerProcesses(): boolean {

@@ -1,6 +1,6 @@
 /** Clones a running server with BASE_BACKUP, in a child process: docs/development/clones.md#clones */
 
-import { type ChildProcess, fork } from "node:child_process";
+import type { ChildProcess, SpawnOptions } from "node:child_process";
 import { constants } from "node:fs";
 import { access, mkdir, rename, rm, symlink } from "node:fs/promises";
 import { dirname, extname, join, resolve } from "node:path";
@@ -11,6 +11,7 @@ import { errorMessage } from "../../platform/errors.js";
 import { exists } from "../../platform/exists.js";
 import { childEnvironment } from "../../platform/process/child_environment.js";
 import { chownToUser, type OsUser } from "../../platform/process/os_user.js";
+import { startChild } from "../../platform/process/start_child.js";
 import { withOrdinaryPriority } from "../../platform/scheduling/priority.js";
 import { isMountPoint } from "../data_directory/data_dir.js";
 import { listExternalDirs, listOtherLinks } from "../data_directory/external_dirs.js";
@@ -223,8 +224,10 @@ async function runInProcess(options: BaseBackupOptions, start: StartBackup): Pro
   throw toCloneFailed(end, null, null, options);
 }
 
-function runChild(options: BaseBackupOptions, start: StartBackup): Promise<BackupRange> {
-  const child = forkChild();
+async function runChild(options: BaseBackupOptions, start: StartBackup): Promise<BackupRange> {
+  const failure = Promise.withResolvers<Error>();
+  const child = forkChild(failure.resolve);
+  if (child === null) throw new CloneFailed("could not start the clone process", { cause: await failure.promise });
   const stop = () => child.kill("SIGKILL");
   options.signal?.addEventListener("abort", stop, { once: true });
   child.send(start, () => undefined);
@@ -235,14 +238,15 @@ function runChild(options: BaseBackupOptions, start: StartBackup): Promise<Backu
 const EXTENSION = extname(MODULE_PATH);
 const CHILD = join(dirname(MODULE_PATH), `base_backup_child${EXTENSION}`);
 
-function forkChild(): ChildProcess {
-  const child = fork(CHILD, [], {
+function forkChild(onError: (error: Error) => void): ChildProcess | null {
+  const loader = EXTENSION === ".ts" ? ["--import", "tsx"] : [];
+  const options: SpawnOptions = {
     cwd: dirname(MODULE_PATH),
-    execArgv: EXTENSION === ".ts" ? ["--import", "tsx"] : [],
     env: { ...childEnvironment(process.env), UV_THREADPOOL_SIZE: CHILD_THREADS },
     stdio: ["ignore", "ignore", "inherit", "ipc"],
-  });
-  return withOrdinaryPriority(child);
+  };
+  const child = startChild(process.execPath, [...loader, CHILD], options, onError);
+  return child && withOrdinaryPriority(child);
 }
 
 /** Whether this user can execute Node.js and read the child. A build includes its dependencies in the same directory. */
@@ -281,7 +285,7 @@ function watchChild(child: ChildProcess, options: BaseBackupOptions): Promise<Ba
       handleMessage(last);
       if (last.kind === "done" || last.kind === "failed") child.kill("SIGKILL");
     });
-    child.once("error", (cause) => fail(new CloneFailed("could not start the clone process", { cause })));
+    child.once("error", (cause) => fail(new CloneFailed("could not stop the clone process", { cause })));
     child.once("close", (code, signal) => {
       if (last?.kind === "done") done(parseBackupRange(last.ends));
       else fail(toCloneFailed(last, code, signal, options));

@@ -1,11 +1,12 @@
 /** Starts and ends one run of a private server's postmaster. */
-import { spawn } from "node:child_process";
+import type { SpawnOptions } from "node:child_process";
 import { mkdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { syncDirectory, writeFileDurably } from "../../platform/durable_files.js";
 import { CodedError } from "../../platform/errors.js";
 import { chownToUser } from "../../platform/process/os_user.js";
 import { identify, type ProcessId } from "../../platform/process/proc_table.js";
+import { startChild } from "../../platform/process/start_child.js";
 import { readControlData } from "../data_directory/control_data.js";
 import { formatHistoryFileFor, historyFileName, readHistory } from "../data_directory/history_file.js";
 import { findPostmaster, PID_FILE } from "../data_directory/postmaster_pid.js";
@@ -131,13 +132,10 @@ export async function setSignalFile(
  */
 export function endWithSidecar(server: PostgresChild): void {
   const script = 'read -r _; kill -QUIT "$1"';
-  const shell = spawn("/bin/sh", ["-c", script, "quorate-private-server", String(server.pid)], {
-    detached: true,
-    cwd: "/",
-    env: {},
-    stdio: ["pipe", "ignore", "ignore"],
-  });
-  shell.on("error", () => undefined);
+  const args = ["-c", script, "quorate-private-server", String(server.pid)];
+  const options: SpawnOptions = { detached: true, cwd: "/", env: {}, stdio: ["pipe", "ignore", "ignore"] };
+  const shell = startChild("/bin/sh", args, options, () => undefined);
+  if (shell === null) return;
   shell.unref();
   void server.exited.then(() => shell.kill("SIGKILL"));
 }

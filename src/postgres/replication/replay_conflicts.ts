@@ -1,4 +1,4 @@
-import { hasCode } from "../../platform/errors.js";
+import { signalPid } from "../../platform/process/proc_table.js";
 import type { SqlRunner } from "../session/runner.js";
 import { IN_CONFLICT } from "../sql/replication.js";
 
@@ -58,16 +58,8 @@ export class ReplayConflicts {
     ]);
     for (const { pid } of rows) if (pid !== null) this.cancelled.set(pid, (this.cancelled.get(pid) ?? 0) + 1);
     const startup = rows[0]?.startup_pid;
-    if (startup !== undefined) wake(startup);
+    // The startup process sleeps for up to a second between conflict checks. Any signal interrupts the sleep.
+    if (startup !== undefined) signalPid(startup, "SIGHUP");
     this.nextMs = performance.now() + PAUSE_MS;
-  }
-}
-
-/** The startup process sleeps for up to a second between conflict checks. Any signal interrupts the sleep. */
-function wake(startupPid: number): void {
-  try {
-    process.kill(startupPid, "SIGHUP");
-  } catch (error) {
-    if (!hasCode(error, "ESRCH")) throw error;
   }
 }

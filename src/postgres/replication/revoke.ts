@@ -10,6 +10,7 @@ import { formatLsn, parseLsn } from "../../core/wal/lsn.js";
 import type { Position, Term } from "../../core/wal/position.js";
 import { hasCode } from "../../platform/errors.js";
 import { deadlineAfter, poll } from "../../platform/polling.js";
+import { signalPid } from "../../platform/process/proc_table.js";
 import { noteProgress, type ProgressDeadline } from "../../platform/progress.js";
 import { readControlData } from "../data_directory/control_data.js";
 import { readHistory } from "../data_directory/history_file.js";
@@ -109,7 +110,8 @@ export async function revoke({
     if (state.receiverPid === null) emptyPolls++;
     else {
       emptyPolls = 0;
-      terminate(state.receiverPid);
+      // pg_terminate_backend refuses auxiliary processes.
+      signalPid(state.receiverPid, "SIGTERM");
     }
     return emptyPolls >= EMPTY_POLLS && reloadObserved ? true : undefined;
   });
@@ -118,15 +120,6 @@ export async function revoke({
       `could not stop streaming replication within ${deadlineMs} ms; PostgreSQL must be fenced and restarted as a ` +
         "standby",
     );
-  }
-}
-
-/** pg_terminate_backend refuses auxiliary processes, so the sidecar sends the signal itself. */
-function terminate(pid: number): void {
-  try {
-    process.kill(pid, "SIGTERM");
-  } catch (error) {
-    if (!hasCode(error, "ESRCH")) throw error;
   }
 }
 
@@ -225,7 +218,7 @@ export async function replayUntil(
     last = state;
     if (state.pauseState !== NOT_PAUSED) await session.query(REPLAY_RESUME);
     // The startup process started another walreceiver before it loaded the empty primary_conninfo.
-    else if (state.receiverPid !== null) terminate(state.receiverPid);
+    else if (state.receiverPid !== null) signalPid(state.receiverPid, "SIGTERM");
     else if (state.inConflict) await conflicts.resolve();
     else if (state.replayLsn !== null) {
       const hasEnded = state.startupWait === WAIT_END_OF_WAL || (await rereadsLastRecord(state.replayLsn, state));

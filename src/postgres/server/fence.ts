@@ -3,11 +3,9 @@
  * clean shutdown and cleanup after a kill. docs/development/server.md#fencing
  */
 
-import { execFile } from "node:child_process";
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import { promisify } from "node:util";
 import { CodedError } from "../../platform/errors.js";
 import { readIfExists } from "../../platform/exists.js";
 import { pollUntil } from "../../platform/polling.js";
@@ -18,8 +16,7 @@ import { noteProgress, ProgressDeadline, processProgress } from "../../platform/
 import { findPostmaster, PID_FILE } from "../data_directory/postmaster_pid.js";
 import { knownPostmaster } from "./postmaster_record.js";
 import { serverDeadline } from "./server_progress.js";
-
-const run = promisify(execFile);
+import { programOutput } from "../../platform/process/run_program.js";
 
 const GRACE_MS = 100;
 const DEADLINE_MS = 10_000;
@@ -181,7 +178,7 @@ export async function releaseSharedMemory(dataDir: string): Promise<boolean> {
   const segment = segments.find((each) => isRecordedIn(lock, each));
   if (segment === undefined) return true;
   if (segment.attached > 0) return false;
-  return run("ipcrm", ["-m", String(segment.id)]).then(
+  return programOutput("ipcrm", ["-m", String(segment.id)]).then(
     () => true,
     () => false,
   );

@@ -1,12 +1,12 @@
 /** Starts the postmaster with its own environment, as a process that outlives the sidecar. */
 
-import type { ChildProcess } from "node:child_process";
-import { spawn } from "node:child_process";
+import type { SpawnOptions } from "node:child_process";
 import { open } from "node:fs/promises";
 import { join } from "node:path";
 import { postgresEnvironment } from "../../platform/process/child_environment.js";
 import type { OsUser } from "../../platform/process/os_user.js";
 import { chownToUser, spawnIdentity } from "../../platform/process/os_user.js";
+import { type StartedChild, startChild } from "../../platform/process/start_child.js";
 import { noteProcess, noteProgress } from "../../platform/progress.js";
 import { atLowPriority } from "../../platform/scheduling/low_priority.js";
 import { withOrdinaryPriority } from "../../platform/scheduling/priority.js";
@@ -43,33 +43,44 @@ export async function spawnPostgres(options: SpawnPostgresOptions): Promise<Post
   try {
     await chownToUser(options.user, options.logFile);
     const binary = join(options.binaries.binDir, "postgres");
-    return await watch(spawnPrivately(binary, options, log.fd), binary);
+    const failure = Promise.withResolvers<Error>();
+    const child = spawnPrivately(binary, options, log.fd, failure.resolve);
+    if (child !== null) return watch(child);
+    throw new Error(`could not run ${binary}. Hint: check that PostgreSQL's OS user has permission to execute it.`, {
+      cause: await failure.promise,
+    });
   } finally {
     await log.close();
   }
 }
 
-function spawnPrivately(binary: string, options: SpawnPostgresOptions, logFd: number): ChildProcess {
+function spawnPrivately(
+  binary: string,
+  options: SpawnPostgresOptions,
+  logFd: number,
+  onError: (error: Error) => void,
+): StartedChild | null {
   const command = [binary, ["-D", options.dataDir, ...options.args]] as const;
   const [program, args] = options.lowPriority ? atLowPriority(command, true) : command;
   // The child inherits the umask and spawn has no option for it, so change it for this call only.
   const umaskBefore = process.umask(0o077);
   try {
-    const child = spawn(program, args, {
+    const spawnOptions: SpawnOptions = {
       ...spawnIdentity(options.user),
       // In its own session, PostgreSQL outlives the sidecar and does not receive Ctrl-C from the terminal.
       detached: true,
       cwd: "/",
       env: postgresEnvironment(process.env),
       stdio: ["ignore", logFd, logFd],
-    });
-    return options.lowPriority ? child : withOrdinaryPriority(child);
+    };
+    const child = startChild(program, args, spawnOptions, onError);
+    return child === null || options.lowPriority ? child : withOrdinaryPriority(child);
   } finally {
     process.umask(umaskBefore);
   }
 }
 
-function watch(child: ChildProcess, binary: string): Promise<PostgresChild> {
+function watch(child: StartedChild): PostgresChild {
   let status: ExitStatus | null = null;
   const exited = new Promise<ExitStatus>((done) => {
     child.once("exit", (code, signal) => {
@@ -81,18 +92,5 @@ function watch(child: ChildProcess, binary: string): Promise<PostgresChild> {
   noteProcess(child);
   // The time that the preparations took must not count against this server.
   noteProgress();
-  return new Promise((done, fail) => {
-    child.once("error", (cause) =>
-      fail(
-        new Error(`could not run ${binary}. Hint: check that PostgreSQL's OS user has permission to execute it.`, {
-          cause,
-        }),
-      ),
-    );
-    child.once("spawn", () => {
-      const { pid } = child;
-      if (pid === undefined) fail(new Error(`could not run ${binary}: no process ID was returned`));
-      else done({ pid, exited, exitStatus: () => status });
-    });
-  });
+  return { pid: child.pid, exited, exitStatus: () => status };
 }

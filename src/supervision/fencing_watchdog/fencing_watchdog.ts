@@ -8,7 +8,7 @@
  * between its decision and SIGCONT would otherwise resume a server that has been replaced.
  */
 
-import { type ChildProcess, spawn } from "node:child_process";
+import type { ChildProcess, SpawnOptions } from "node:child_process";
 import { closeSync, fchownSync, openSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { isDeepStrictEqual } from "node:util";
 import type { FailsafeProof } from "../../core/messages/failsafe.js";
@@ -19,6 +19,7 @@ import { deadlineAfter, pollUntil } from "../../platform/polling.js";
 import { childEnvironment } from "../../platform/process/child_environment.js";
 import type { OsUser } from "../../platform/process/os_user.js";
 import { HAS_PROC, identify, isRunning, type ProcessId, signal } from "../../platform/process/proc_table.js";
+import { type StartedChild, startChild } from "../../platform/process/start_child.js";
 import { bootId, knownPostmaster } from "../../postgres/server/postmaster_record.js";
 import { pidFilePath, proofFileOf, readWatchdogPids } from "../../postgres/watchdog_files/pid_file.js";
 import { ProofFile } from "../../postgres/watchdog_files/proof_file.js";
@@ -166,7 +167,7 @@ export class FencingWatchdog {
 
   /** Whether the watchdog is running. Without it, nothing stops PostgreSQL after the sidecar has exited. */
   get running(): boolean {
-    return this.child !== null && this.child.pid !== undefined && this.child.exitCode === null;
+    return this.child !== null && this.child.exitCode === null;
   }
 
   /** Renews the deadline as of `nowMs`. An earlier deadline or a changed restart record is sent immediately. */
@@ -300,7 +301,7 @@ export class FencingWatchdog {
     const { dataDir, stateDir, user, afterFencing } = this.options;
     this.updatePostmaster();
     const args = [...WATCHDOG.args, dataDir, restartRecordPath(stateDir), ...this.fields(), this.postmaster];
-    const child = spawn("bash", [...args, this.role, `${this.options.suspendLimitMs}`], {
+    const options: SpawnOptions = {
       argv0: WATCHDOG.name,
       detached: true,
       // As the PostgreSQL user, the watchdog needs no capability to inspect and kill the server or to write the restart
@@ -310,11 +311,21 @@ export class FencingWatchdog {
       // Other users can read a command line, and the callbacks may contain a secret.
       env: { ...childEnvironment(process.env), ...WATCHDOG.env, QUORATE_AFTER_FENCING: afterFencing ?? "" },
       stdio: ["pipe", "ignore", "inherit", "ignore", this.proofs?.fd ?? "ignore"],
-    });
+    };
+    const child: StartedChild | null = startChild(
+      "bash",
+      [...args, this.role, `${this.options.suspendLimitMs}`],
+      options,
+      (error) => this.handleExit(child, error.message),
+    );
     this.child = child;
+    this.process = child === null ? null : identify(child.pid);
+    if (child === null) {
+      this.restartAtMs = this.options.nowMs() + RESTART_DELAY_MS;
+      return;
+    }
     // The exit event reports a watchdog that has terminated.
     child.stdin?.on("error", () => undefined);
-    child.once("error", (error) => this.handleExit(child, error.message));
     child.once("exit", (code, name) =>
       this.handleExit(
         child,
@@ -327,10 +338,9 @@ export class FencingWatchdog {
     child.unref();
     // Node.js treats the pipe as a socket, and would not exit while it is open.
     if (child.stdin !== null && "unref" in child.stdin && typeof child.stdin.unref === "function") child.stdin.unref();
-    this.process = child.pid === undefined ? null : identify(child.pid);
   }
 
-  private handleExit(child: ChildProcess, cause: string, hasExpired = false): void {
+  private handleExit(child: ChildProcess | null, cause: string, hasExpired = false): void {
     if (this.stopped || this.child !== child) return;
     const { warn, nowMs } = this.options;
     this.child = null;

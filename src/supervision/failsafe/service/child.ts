@@ -1,6 +1,6 @@
 /** Starts a failsafe process, and exchanges messages with it. */
 
-import { type ChildProcess, spawn } from "node:child_process";
+import type { ChildProcess, SpawnOptions } from "node:child_process";
 import { closeSync } from "node:fs";
 import type { Server } from "node:net";
 import { createMemoryFile } from "../../../platform/memory_file.js";
@@ -9,6 +9,7 @@ import type { OsUser } from "../../../platform/process/os_user.js";
 import type { Instructions, Report } from "../instructions.js";
 import { READY_NAME } from "../names.js";
 import { SCRIPT } from "./script.js";
+import { startChild } from "../../../platform/process/start_child.js";
 
 /** These keep the process small. `--no-opt` disables only one of the two optimizing compilers. */
 const NODE_OPTIONS = ["--max-semi-space-size=1", "--v8-pool-size=1", "--max-lazy", "--no-opt", "--no-maglev"];
@@ -25,7 +26,8 @@ export interface ChildOptions {
 }
 
 export class FailsafeChild {
-  private readonly child: ChildProcess;
+  /** Null if the process could not be started. */
+  private readonly child: ChildProcess | null;
   /** The messages that have not been written to the channel yet. */
   unsent = 0;
 
@@ -35,7 +37,7 @@ export class FailsafeChild {
     const input = createMemoryFile("quorate-failsafe", SCRIPT, user);
     // Other versions read the first and last of these. The package scripts find the versions in use by `execPath`.
     const labels = ["quorate-failsafe", process.execPath, dataDir];
-    const child = spawn(NODE_BINARY, [...NODE_OPTIONS, "-", ...labels], {
+    const options: SpawnOptions = {
       argv0: READY_NAME,
       detached: true,
       ...(user.drop ? { uid: user.uid, gid: user.gid } : {}),
@@ -43,11 +45,12 @@ export class FailsafeChild {
       env: { ...childEnvironment(process.env), UV_THREADPOOL_SIZE: "2" },
       stdio: [input, "ignore", "inherit", "ipc", proofFd],
       serialization: "advanced",
-    });
+    };
+    const child = startChild(NODE_BINARY, [...NODE_OPTIONS, "-", ...labels], options, (error) => onExit(error.message));
     closeSync(input);
     this.child = child;
+    if (child === null) return;
     child.on("message", onReport);
-    child.on("error", (error) => onExit(error.message));
     child.once("exit", (code, signal) => onExit(`it exited (${signal ?? `exit code ${code}`})`));
     child.unref();
     child.channel?.unref();
@@ -57,7 +60,7 @@ export class FailsafeChild {
   /** @param socket is sent as a bare handle: Node.js would start to accept connections on a server that it receives. */
   send(changes: Partial<Instructions>, socket?: Server): void {
     const { child } = this;
-    if (!child.connected) return;
+    if (!child?.connected) return;
     const handle = (socket as { readonly _handle?: Server } | undefined)?._handle;
     this.unsent++;
     // Sending fails only if the process has exited.
@@ -66,10 +69,10 @@ export class FailsafeChild {
 
   /** Leaves the process running. */
   release(): void {
-    if (this.child.connected) this.child.disconnect();
+    if (this.child?.connected) this.child.disconnect();
   }
 
   kill(): void {
-    this.child.kill("SIGKILL");
+    this.child?.kill("SIGKILL");
   }
 }
