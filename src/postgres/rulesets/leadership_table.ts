@@ -3,6 +3,7 @@
  * rulesets: it survives restarts and failovers, every node can show it, and a wiped node regains it with its clone.
  */
 
+import { setImmediate } from "node:timers/promises";
 import * as z from "zod";
 import { type DivergedWalRecord, distinctDivergedWal } from "../../core/status/diverged_wal.js";
 import type { LeadershipLog, LoggedRecord, SlotRecord } from "../../core/status/leaderships.js";
@@ -151,7 +152,7 @@ export async function recordSlots(session: SqlRunner, { term, leader, ...slots }
 export async function readSlotRecord(session: SqlRunner): Promise<SlotRecord | null> {
   const { present } = await oneRow<{ present: boolean }>(session, LEADERSHIP_PRESENT);
   if (!present || !(await mayReadSchema(session))) return null;
-  const [newest] = (await selectRows<LeadershipSelectRow>(session, LEADERSHIP_SELECT)).flatMap(parseSlots);
+  const [newest] = await parseRows(await selectRows<LeadershipSelectRow>(session, LEADERSHIP_SELECT), parseSlots);
   if (newest === undefined) return null;
   const isCopy = (await readRestores(session)).some(({ term, previous }) => previous === null && term > newest.term);
   return isCopy ? null : newest;
@@ -187,17 +188,35 @@ async function prepareTable(session: SqlRunner): Promise<void> {
     await session.query(LEADERSHIP_CREATE);
 }
 
+/** Most rows lack most keys, and a failed validation takes far longer than a successful one. */
+function parseKey<T>(schema: z.ZodType<T>, key: string, evidence: string): T | undefined {
+  return evidence.includes(`"${key}"`) ? schema.safeParse(JSON.parse(evidence)).data : undefined;
+}
+
 function parseOutages({ evidence }: { readonly evidence: string }): OutageRecord[] {
-  return OUTAGES.safeParse(JSON.parse(evidence)).data?.outages ?? [];
+  return parseKey(OUTAGES, "outages", evidence)?.outages ?? [];
 }
 
 function parseDivergedWal({ evidence }: { readonly evidence: string }): DivergedWalRecord[] {
-  return DIVERGED_WAL.safeParse(JSON.parse(evidence)).data?.diverged_wal ?? [];
+  return parseKey(DIVERGED_WAL, "diverged_wal", evidence)?.diverged_wal ?? [];
 }
 
 function parseSlots({ term, leader, evidence }: LeadershipSelectRow): SlotRecord[] {
-  const slots = SLOTS.safeParse(JSON.parse(evidence)).data?.slots;
+  const slots = parseKey(SLOTS, "slots", evidence)?.slots;
   return slots === undefined ? [] : [{ term: Number(term), leader, ...slots }];
+}
+
+/** Parsing this many rows takes a few milliseconds. */
+const ROWS_PER_TURN = 250;
+
+/** Like `flatMap`, but lets the event loop run between parts of a long history. */
+async function parseRows<Row, T>(rows: readonly Row[], parse: (row: Row) => readonly T[]): Promise<T[]> {
+  const parsed: T[] = [];
+  for (const [index, row] of rows.entries()) {
+    if ((index + 1) % ROWS_PER_TURN === 0) await setImmediate();
+    parsed.push(...parse(row));
+  }
+  return parsed;
 }
 
 type LeadershipSelectRow = { term: string; leader: string; evidence: string };
@@ -231,14 +250,15 @@ export async function readLeadershipLog(session: SqlRunner): Promise<LeadershipL
   if (!(await mayReadSchema(session))) return { records: [], evidence: [] };
   const records = await selectRows<RulesetLogRow>(session, RULESET_LOG);
   const evidenceRows = await selectRows<LeadershipSelectRow>(session, LEADERSHIP_SELECT);
-  const log = { records: records.reverse().flatMap(parseRecord), evidence: evidenceRows.flatMap(parseEvidence) };
+  const log = {
+    records: await parseRows(records.toReversed(), parseRecord),
+    evidence: await parseRows(evidenceRows, parseEvidence),
+  };
   const restores = await readRestores(session);
-  const outages = evidenceRows.toReversed().flatMap(parseOutages);
-  const divergedWal = evidenceRows.toReversed().flatMap(parseDivergedWal);
-  const lostSlots = evidenceRows
-    .toReversed()
-    .flatMap(parseSlots)
-    .flatMap(({ lost }) => lost);
+  const oldestFirst = evidenceRows.toReversed();
+  const outages = await parseRows(oldestFirst, parseOutages);
+  const divergedWal = await parseRows(oldestFirst, parseDivergedWal);
+  const lostSlots = (await parseRows(oldestFirst, parseSlots)).flatMap(({ lost }) => lost);
   return {
     ...log,
     ...(restores.length > 0 && { restores }),
