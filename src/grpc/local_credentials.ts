@@ -56,9 +56,10 @@ async function checkUserOnceAccepted(socket: Socket, sidecarUser?: number): Prom
   // An unhandled error event would terminate the process.
   socket.on("error", () => undefined);
   for (let waitMs = POLL_MS.first; ; waitMs = Math.min(2 * waitMs, POLL_MS.last)) {
-    const rejection = checkPeerUser(socket, sidecarUser);
-    // If data has arrived, the connection has been accepted.
-    if (rejection !== GONE || socket.destroyed || socket.readableLength > 0) return rejection;
+    // If data has arrived before the check, the connection has been accepted.
+    const wasAccepted = socket.readableLength > 0;
+    const rejection = await checkPeerUser(socket, sidecarUser);
+    if (rejection !== GONE || socket.destroyed || wasAccepted) return rejection;
     await delay(waitMs, undefined, { ref: false });
   }
 }

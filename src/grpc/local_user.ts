@@ -3,8 +3,11 @@
  * users must not run administrative commands or impersonate a node. It works only on Linux; elsewhere every user is
  * trusted.
  */
-import { closeSync, openSync, readSync } from "node:fs";
+import { closeSync, openSync, read } from "node:fs";
 import type { Socket as NetSocket } from "node:net";
+import { promisify } from "node:util";
+
+const readPart = promisify(read);
 
 const TABLES = ["/proc/net/tcp", "/proc/net/tcp6"];
 /** `::1`, the only IPv6 loopback address. */
@@ -27,23 +30,24 @@ interface Socket {
 const UNOWNED = { uid: 0, inode: "0" };
 
 /** Finds the peer's socket. Undefined if the connection is closed. */
-function findPeerSocket(socket: NetSocket): Socket | undefined {
+async function findPeerSocket(socket: NetSocket): Promise<Socket | undefined> {
   const local = formatEndpoint(socket.localAddress, socket.localPort);
   const remote = formatEndpoint(socket.remoteAddress, socket.remotePort);
-  if (local === null || remote === null) return undefined;
+  if (local === null || remote === null || socket.destroyed) return undefined;
   // Generating a table takes the kernel milliseconds even with few sockets, so read the second one only if needed.
   for (const path of TABLES) {
-    for (const line of linesOf(path)) {
-      if (!line.includes(`${remote} `)) continue;
-      const entry = socketOf(line);
-      if (entry.local.endsWith(remote) && entry.remote.endsWith(local)) return entry;
+    for await (const lines of pagesOf(path)) {
+      if (socket.destroyed) return undefined;
+      const entries = lines.filter((line) => line.includes(`${remote} `)).map(socketOf);
+      const entry = entries.find((each) => each.local.endsWith(remote) && each.remote.endsWith(local));
+      if (entry !== undefined) return entry;
     }
   }
   return undefined;
 }
 
-/** Yields the lines after the header. The kernel generates them as they are read. */
-function* linesOf(path: string): Generator<string, void, undefined> {
+/** Yields the complete lines of each page. The kernel generates them as they are read. */
+async function* pagesOf(path: string): AsyncGenerator<readonly string[], void, undefined> {
   let table: number;
   try {
     table = openSync(path, "r");
@@ -52,16 +56,12 @@ function* linesOf(path: string): Generator<string, void, undefined> {
   }
   try {
     const part = Buffer.allocUnsafe(PAGE_BYTES);
-    let isHeader = true;
     for (let rest = ""; ;) {
-      const bytes = readSync(table, part, 0, PAGE_BYTES, null);
-      if (bytes === 0) return;
-      const lines = `${rest}${part.toString("latin1", 0, bytes)}`.split("\n");
+      const { bytesRead } = await readPart(table, part, 0, PAGE_BYTES, null);
+      if (bytesRead === 0) return;
+      const lines = `${rest}${part.toString("latin1", 0, bytesRead)}`.split("\n");
       rest = lines.pop() ?? "";
-      for (const line of lines) {
-        if (!isHeader) yield line;
-        isHeader = false;
-      }
+      yield lines;
     }
   } finally {
     closeSync(table);
@@ -85,6 +85,15 @@ function formatEndpoint(address: string | undefined, port: number | undefined): 
   return `${ip}:${hex(port, 4)}`;
 }
 
+/**
+ * If the peer has reset the connection during the lookup, the line may be that of a new one with the same endpoints. This
+ * asks the kernel: Node.js caches `remoteAddress`, and notices a reset only once it has read the data before it.
+ */
+function isConnected(socket: NetSocket): boolean {
+  const { _handle: handle } = socket as { readonly _handle?: { getpeername(result: object): number } | null };
+  return handle?.getpeername({}) === 0;
+}
+
 /** Whether this platform exposes the owner of a connection. */
 const canIdentifyUsers = process.platform === "linux";
 
@@ -94,10 +103,10 @@ export const GONE = "connection was closed";
  * Returns an error if the process at the other end belongs to an untrusted user. Root is trusted, because it can do
  * anything anyway.
  */
-export function checkPeerUser(socket: NetSocket, sidecarUser = process.geteuid?.()): string | undefined {
+export async function checkPeerUser(socket: NetSocket, sidecarUser = process.geteuid?.()): Promise<string | undefined> {
   if (!canIdentifyUsers) return undefined;
-  const { uid, inode } = findPeerSocket(socket) ?? UNOWNED;
-  if (inode === UNOWNED.inode) return GONE;
+  const { uid, inode } = (await findPeerSocket(socket)) ?? UNOWNED;
+  if (inode === UNOWNED.inode || !isConnected(socket)) return GONE;
   if (uid === 0 || uid === process.geteuid?.() || uid === sidecarUser) return undefined;
   return (
     `the peer process belongs to user ID ${uid}; without \`tls\`, sidecars on loopback trust only their own user ` +

@@ -1,5 +1,6 @@
 import { createServer, type Server, type Socket } from "node:net";
 import type { ConnectionInjector } from "@grpc/grpc-js";
+import { Mutex } from "../platform/mutex.js";
 import { type ListenAddress, listenOn } from "./listening.js";
 import { checkPeerUser, GONE } from "./local_user.js";
 
@@ -22,6 +23,8 @@ export function checkPeerLabel(peer = UNKNOWN): string | undefined {
 export class PlainListener {
   private readonly server: Server;
   private readonly sockets = new Set<Socket>();
+  /** A flood of connections must not fill the thread pool. */
+  private readonly userChecks = new Mutex();
 
   /**
    * @param injector receives the accepted connections.
@@ -54,11 +57,18 @@ export class PlainListener {
   private accept(socket: Socket): void {
     // An unhandled error event would terminate the process.
     socket.on("error", () => undefined);
-    if (this.local) labelWithUserCheck(socket);
     this.sockets.add(socket);
     socket.on("close", () => this.sockets.delete(socket));
     if (this.sockets.size > CONNECTIONS_MAX) connectionToEvict(this.sockets)?.destroy();
-    this.injector.injectConnection(socket);
+    if (this.local) this.admitLocal(socket).catch((error: Error) => socket.destroy(error));
+    else this.injector.injectConnection(socket);
+  }
+
+  /** The gRPC server receives no byte of a connection before its user is known. */
+  private async admitLocal(socket: Socket): Promise<void> {
+    await this.userChecks.run(() => labelWithUserCheck(socket));
+    if (socket.destroyed || !this.server.listening) socket.destroy();
+    else this.injector.injectConnection(socket);
   }
 }
 
@@ -78,7 +88,7 @@ function connectionToEvict(sockets: Iterable<Socket>): Socket | undefined {
  * exposes about a call's connection. The real address is not a safe key: a disconnected client has none, and a new
  * client can reuse it.
  */
-function labelWithUserCheck(socket: Socket): void {
-  const result = checkPeerUser(socket) ?? TRUSTED;
+async function labelWithUserCheck(socket: Socket): Promise<void> {
+  const result = (await checkPeerUser(socket)) ?? TRUSTED;
   Object.defineProperties(socket, { remoteAddress: { value: result }, remotePort: { value: undefined } });
 }

@@ -33,6 +33,6 @@ export async function servedCluster() {
  * that a test serves belong to its own user.
  */
 function trustLocalPeers(): void {
-  const check = vi.spyOn(localUser, "checkPeerUser").mockReturnValue(undefined);
+  const check = vi.spyOn(localUser, "checkPeerUser").mockResolvedValue(undefined);
   onTestFinished(() => check.mockRestore());
 }

@@ -44,19 +44,45 @@ async function serverOf(uid?: number): Promise<Socket> {
 
 describe("peer user of a loopback connection", NEEDS_LINUX, () => {
   test("is trusted if it is the same user", async () => {
-    for (const host of [HOST, "127.0.0.2", "::1"]) expect(checkPeerUser(await clientOf(host))).toBeUndefined();
-    expect(checkPeerUser(await serverOf())).toBeUndefined();
+    for (const host of [HOST, "127.0.0.2", "::1"]) expect(await checkPeerUser(await clientOf(host))).toBeUndefined();
+    expect(await checkPeerUser(await serverOf())).toBeUndefined();
   });
 
   test("is not trusted without an open connection", async () => {
-    expect(checkPeerUser(new Socket())).toBe(GONE);
+    expect(await checkPeerUser(new Socket())).toBe(GONE);
     const client = await clientOf(HOST);
     client.destroy();
-    expect(checkPeerUser(client)).toBe(GONE);
+    expect(await checkPeerUser(client)).toBe(GONE);
+  });
+
+  test("is not trusted if the connection is reset during the lookup", async () => {
+    const server = createServer({ pauseOnConnect: true }).listen(0, HOST);
+    onTestFinished(() => void server.close());
+    await once(server, "listening");
+    const target = { host: HOST, port: (server.address() as { port: number }).port };
+    const first = connect(target);
+    const [[accepted]] = await Promise.all([once(server, "connection"), once(first, "connect")]);
+    onTestFinished(() => accepted.destroy());
+    // Node.js remembers the endpoints from now on.
+    const localPort = accepted.remotePort;
+    await once(first.resetAndDestroy(), "close");
+    const second = connect({ ...target, localPort });
+    const [[next]] = await Promise.all([once(server, "connection"), once(second, "connect")]);
+    onTestFinished(() => void [second.destroy(), next.destroy()]);
+    expect(await checkPeerUser(next)).toBeUndefined();
+    expect(await checkPeerUser(accepted)).toBe(GONE);
+  });
+
+  test("is looked up while the event loop runs", async () => {
+    const socket = await clientOf(HOST);
+    let hasLoopRun = false;
+    setImmediate(() => (hasLoopRun = true));
+    for (let i = 0; i < 50 && !hasLoopRun; i++) expect(await checkPeerUser(socket)).toBeUndefined();
+    expect(hasLoopRun).toBe(true);
   });
 
   test("is not trusted if it is another user", NEEDS_ROOT, async () => {
-    expect(checkPeerUser(await clientOf(HOST, OTHER))).toContain(`${OTHER}`);
-    expect(checkPeerUser(await serverOf(OTHER))).toContain(`${OTHER}`);
+    expect(await checkPeerUser(await clientOf(HOST, OTHER))).toContain(`${OTHER}`);
+    expect(await checkPeerUser(await serverOf(OTHER))).toContain(`${OTHER}`);
   });
 });
