@@ -10,7 +10,8 @@ import { encodeBuffers } from "../../src/features/prewarm/service/buffers.js";
 import { fetchList, partOf } from "../../src/features/prewarm/service/transfer.js";
 import { pause } from "../../src/local_cluster/waiting.js";
 import { MB } from "../../src/platform/format.js";
-import { isRunning, listChildren, signal, title } from "../../src/platform/process/proc_table.js";
+import { isRunning, listChildren, signal } from "../../src/platform/process/proc_table.js";
+import { readTitle } from "../../src/platform/process/titles.js";
 import { integerFlag } from "../options.js";
 import { cpuTimes } from "../process_usage.js";
 import { mean, pairedRatio, quantile, rounded } from "../statistics.js";
@@ -41,8 +42,10 @@ async function commitP99({ primary, bench }: Quorate): Promise<number> {
   return quantile(latencies, 0.99) ?? Number.NaN;
 }
 
-function readerOf(system: Quorate) {
-  return listChildren(system.pidOf(system.standby)).find(({ pid }) => title(pid)?.includes("prewarm_child"));
+async function readerOf(system: Quorate) {
+  for (const child of listChildren(system.pidOf(system.standby)))
+    if ((await readTitle(child.pid))?.includes("prewarm_child")) return child;
+  return undefined;
 }
 
 /** Stops and continues the reader process of a warming standby, so that the machine's drift affects both sides. */
@@ -77,7 +80,7 @@ export async function measureSteadyState(system: Quorate, { pages, hotMb }: Scen
   await evict([control]);
   await system.untilReady(hotMb);
   // The CPU time of the first pass counts once its process has exited.
-  await waitFor(bench, "the reader to exit", async () => readerOf(system) === undefined || null);
+  await waitFor(bench, "the reader to exit", async () => (await readerOf(system)) === undefined || null);
   await readFile(control);
   const readers = new Readers([system.primary], pages, integerFlag(bench.flags, "queries", 1));
   const observe = async (role: "primary" | "standby" | "other") => {

@@ -1,4 +1,4 @@
-import { statfsSync, statSync } from "node:fs";
+import { stat, statfs } from "node:fs/promises";
 import { formatMegabytes } from "./format.js";
 
 /** A clone can exceed PostgreSQL's estimate, because WAL is written and files grow during the copy. */
@@ -18,8 +18,12 @@ export class DiskSpaceError extends Error {
 }
 
 /** Describes the shortage if `bytes` do not fit, otherwise returns null. Space reserved for root does not count. */
-export function describeSpaceShortage(directory: string, bytes: number, keepFreeBytes: number): string | null {
-  const { bavail, bsize } = statfsSync(directory);
+export async function describeSpaceShortage(
+  directory: string,
+  bytes: number,
+  keepFreeBytes: number,
+): Promise<string | null> {
+  const { bavail, bsize } = await statfs(directory);
   const freeBytes = bavail * bsize;
   const neededBytes = bytes * SIZE_MARGIN_RATIO + keepFreeBytes;
   return freeBytes >= neededBytes
@@ -33,16 +37,16 @@ export interface SpaceRequirement {
 }
 
 /** Adds up the requirements of directories on the same device. @throws {DiskSpaceError} */
-export function checkDiskSpace(needed: readonly SpaceRequirement[], keepFreeBytes: number): void {
+export async function checkDiskSpace(needed: readonly SpaceRequirement[], keepFreeBytes: number): Promise<void> {
   const disks = new Map<number, { readonly directory: string; bytes: number }>();
   for (const { directory, bytes } of needed) {
-    const { dev } = statSync(directory);
+    const { dev } = await stat(directory);
     const disk = disks.get(dev);
     if (disk === undefined) disks.set(dev, { directory, bytes });
     else disk.bytes += bytes;
   }
   for (const { directory, bytes } of disks.values()) {
-    const shortage = describeSpaceShortage(directory, bytes, keepFreeBytes);
+    const shortage = await describeSpaceShortage(directory, bytes, keepFreeBytes);
     if (shortage !== null) throw new DiskSpaceError(directory, shortage);
   }
 }

@@ -5,7 +5,6 @@
  * observations, WAL heartbeats and checkpoints run outside it.
  */
 
-import { existsSync } from "node:fs";
 import { setImmediate as immediate } from "node:timers/promises";
 import type { OpId, PostgresAction, PostgresReport } from "../core/messages/postgres.js";
 import type { RestoreAction } from "../core/messages/restore.js";
@@ -14,6 +13,7 @@ import type { PostgresPort } from "../core/ports.js";
 import type { NodeId } from "../core/ruleset/ruleset.js";
 import type { SlotOwner } from "../core/ruleset/slot_owner.js";
 import { errorMessage } from "../platform/errors.js";
+import { exists } from "../platform/exists.js";
 import { withTimeout } from "../platform/polling.js";
 import { isStopped } from "../platform/process/proc_table.js";
 import { SerialQueue } from "../platform/serial_queue.js";
@@ -255,7 +255,7 @@ export class LocalPostgres implements PostgresPort {
     void this.restores.previous.check();
     return {
       present,
-      previousDataKept: existsSync(this.rejoining.paths.oldDir),
+      previousDataKept: await exists(this.rejoining.paths.oldDir),
       rewindIncomplete: await isRewindIncomplete(dataDir),
       running: runningInstance?.facts ?? null,
     };

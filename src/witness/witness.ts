@@ -3,13 +3,13 @@
  * `postgres/local_postgres.ts`, it performs the core's actions one at a time. It rejects those that require a database.
  */
 
-import { existsSync } from "node:fs";
 import type { OpId, PostgresAction, PostgresReport } from "../core/messages/postgres.js";
 import type { StartupData } from "../core/messages/postgres_facts.js";
 import type { PostgresPort } from "../core/ports.js";
 import type { RulesetRecord } from "../core/ruleset/ruleset.js";
 import { historyOfTimeline } from "../core/wal/history.js";
 import { errorMessage } from "../platform/errors.js";
+import { exists } from "../platform/exists.js";
 import { Mutex } from "../platform/mutex.js";
 import { Periodic } from "../platform/periodic.js";
 import { SerialQueue } from "../platform/serial_queue.js";
@@ -74,7 +74,7 @@ export class Witness implements PostgresPort {
     }
     await this.keptData.check();
     await this.walsender.start();
-    return { present: this.data === "present", previousDataKept: existsSync(old) };
+    return { present: this.data === "present", previousDataKept: await exists(old) };
   }
 
   private async openWal(): Promise<void> {

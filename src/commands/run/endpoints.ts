@@ -221,7 +221,7 @@ export class Endpoints {
     this.options.page.close();
     this.options.httpsCertificate.close();
     if (this.postgresState === "stopping") this.postgresState = "stopped";
-    for (const callback of this.callbacks) callback.close();
+    await Promise.all(this.callbacks.map((callback) => callback.close()));
     await this.options.http.release();
   }
 

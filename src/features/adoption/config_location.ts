@@ -5,7 +5,7 @@
 import { readdir, realpath } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { hasCode } from "../../platform/errors.js";
-import { readDataMajorVersion } from "../../postgres/binaries/selection.js";
+import { readDataMajorVersionSync } from "../../postgres/binaries/selection.js";
 import { readConfigFile, settingValue } from "../../postgres/validation/parts.js";
 
 export const CONFIG_FILE = "postgresql.conf";
@@ -37,7 +37,7 @@ export function debianRoot(): string {
 /** After a major upgrade, Debian's cluster of the old version no longer applies. */
 export async function findConfigLocation(dataDir: string, root: string = debianRoot()): Promise<ConfigLocation> {
   const found = (await findDebianClusters(dataDir, root)).find(
-    ({ isExplicit, version }) => isExplicit && String(readDataMajorVersion(dataDir) ?? version) === version,
+    ({ isExplicit, version }) => isExplicit && String(readDataMajorVersionSync(dataDir) ?? version) === version,
   );
   return found ?? { dir: dataDir, file: CONFIG_FILE, debian: null };
 }

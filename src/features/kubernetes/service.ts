@@ -81,7 +81,7 @@ export class KubernetesNode {
    * leader's version by itself, but a restore has no leader.
    */
   async selectRecordedVersion({ programs, dataDir }: Pick<NodeEnvironment, "programs" | "dataDir">): Promise<void> {
-    if (programs === null || readDataMajorVersion(dataDir) !== null) return;
+    if (programs === null || (await readDataMajorVersion(dataDir)) !== null) return;
     try {
       await programs.select(await lookUpMajor(this.context));
     } catch (error) {

@@ -2,6 +2,7 @@
 import { Client, type ClientConfig, escapeIdentifier, escapeLiteral } from "pg";
 import { CodedError, errorMessage } from "../../platform/errors.js";
 import { Periodic } from "../../platform/periodic.js";
+import { UnixSocket } from "../../platform/unix_socket.js";
 import type { PrivateServer } from "../../postgres/private_server/private_server.js";
 import { destroyClient } from "../../postgres/session/destroy_client.js";
 import type { SqlRunner } from "../../postgres/session/runner.js";
@@ -53,7 +54,7 @@ export async function maskCopy(
 }
 
 async function runFile(server: Server, login: ClientConfig, sql: string): Promise<void> {
-  const client = new Client({ host: server.socketDir, port: server.port, ...login });
+  const client = new Client({ host: server.socketDir, port: server.port, stream: () => new UnixSocket(), ...login });
   // The pending query rejects too.
   client.on("error", () => undefined);
   try {

@@ -52,7 +52,7 @@ async function readRecord({ stateDir, durable }: NodeEnvironment, liveDir: strin
 async function swapData({ dataDir, user, programs }: NodeEnvironment, { plan, checkpoint }: UpgradeRecord) {
   const oldDir = `${dataDir}.old`;
   await finishSwap(dataDir, user);
-  if (readDataMajorVersion(dataDir) !== plan.to) {
+  if ((await readDataMajorVersion(dataDir)) !== plan.to) {
     // A server that was started by hand would have changed the linked files.
     await fence({ dataDir });
     await requireShutDownAt(dataDir, { timeline: BigInt(plan.term), lsn: BigInt(checkpoint ?? 0) });

@@ -12,7 +12,6 @@ import {
   readFileSync,
   readlinkSync,
   readSync,
-  realpathSync,
   statSync,
 } from "node:fs";
 import { basename, isAbsolute, join } from "node:path";
@@ -20,6 +19,7 @@ import { CodedError, hasCode } from "../errors.js";
 import { isHiddenFromProcess } from "../mounts.js";
 import { listProcessesAs, type Owner } from "./run_as_user.js";
 import { type LockedBy, listSegments, parseLock, runsOnDirectory } from "./server_memory.js";
+import { type Directory, lookUpDirectory, worksIn } from "./working_directory.js";
 
 /** Identifies a process. A later process that reuses the PID has different `startTicks`. */
 export interface ProcessId {
@@ -41,7 +41,7 @@ interface ProcStat {
 }
 
 /**
- * This module is synchronous so that no event can run between listing processes and signaling them during fencing.
+ * Listing is synchronous so that no event can run between listing processes and signaling them during fencing.
  * /proc never waits for a disk, and scanning a few hundred processes takes a few milliseconds.
  */
 const PROC = "/proc";
@@ -276,82 +276,52 @@ export interface DataDirProcess extends ProcessId {
   readonly parent: number;
 }
 
+/** See `dataDirLister`. */
+export async function listByDataDir(dataDir: string): Promise<DataDirProcess[]> {
+  return (await dataDirLister(dataDir))();
+}
+
 /**
- * Lists all PostgreSQL processes whose working directory is the data directory, including the postmaster. Directories
- * are compared by device and inode, because the path can be spelled differently or renamed.
- * @throws if a possible match cannot be inspected: an empty list would be mistaken for a fenced server.
+ * Looks up the data directory, and returns a function that lists all PostgreSQL processes whose working directory it is,
+ * including the postmaster. The path can be spelled differently or renamed. A hung or failed disk blocks neither step.
+ * @throws in either step if a possible match cannot be inspected: an empty list would be mistaken for a fenced server.
  */
-export function listByDataDir(dataDir: string): DataDirProcess[] {
-  if (!HAS_PROC) return listByPidFile(dataDir);
-  let directory: BigIntStats;
-  try {
-    directory = statSync(dataDir, { bigint: true });
-    directoryCache.set(dataDir, {
-      path: realpathSync.native(dataDir),
-      uid: Number(directory.uid),
-      inode: directory.ino,
-    });
-  } catch (error) {
-    if (hasCode(error, "ENOENT")) return [];
-    const cached = directoryCache.get(dataDir);
-    if (cached === undefined || !hasCode(error, "EIO")) throw error;
-    return listOnFailedDisk(cached);
-  }
-  const uid = Number(directory.uid);
+export async function dataDirLister(dataDir: string): Promise<() => DataDirProcess[]> {
+  if (!HAS_PROC) return () => listByPidFile(dataDir);
+  const directory = await lookUpDirectory(dataDir);
+  return () => (directory === null ? [] : listIn(directory, dataDir));
+}
+
+function listIn(directory: Directory, dataDir: string): DataDirProcess[] {
+  const { stats, responds } = directory;
+  const uid = Number(stats.uid);
   // By group: a child sees only the processes that have its own.
   const visibleToOwner = new Map<number, ReadonlySet<number> | null>();
   return pids().flatMap((pid) => {
-    // Most processes belong to root. Letting `stat` throw for each would take several times as long as this check.
+    // Most processes belong to root. Letting `readlink` throw for each would take several times as long as this check.
     if (!existsSync(join(PROC, String(pid), "exe")) && maybeOwnerOf(pid, uid) === null) return [];
     try {
-      // This comes first, because another process may work in a directory that does not respond, as on NFS.
-      if (!isPostgres(pid)) return [];
-      const cwd = statSync(join(PROC, String(pid), "cwd"), { bigint: true });
-      if (cwd.ino !== directory.ino || cwd.dev !== directory.dev) return [];
+      if (!isPostgres(pid) || !worksIn(pid, directory)) return [];
     } catch (error) {
       // Ignore a process that has exited, is a zombie, is not PostgreSQL, or does not run as the directory's owner,
       // which PostgreSQL requires.
-      const owner = isDenied(error) ? maybeOwnerOf(pid, uid) : null;
+      const owner = hasCode(error, "ENOENT", "ESRCH") ? null : maybeOwnerOf(pid, uid);
       if (owner === null) return [];
+      if (!isDenied(error)) {
+        if (isExiting(pid) || identify(pid) === null) return [];
+        throw error;
+      }
       if (!visibleToOwner.has(owner.gid))
-        visibleToOwner.set(owner.gid, process.geteuid?.() === 0 ? listProcessesAs(owner, dataDir) : null);
+        visibleToOwner.set(owner.gid, responds && process.geteuid?.() === 0 ? listProcessesAs(owner, dataDir) : null);
       const belongs =
         visibleToOwner.get(owner.gid)?.has(pid) ??
         decideHidden({ pid, uid, dataDir, cause: error }, () => {
+          if (!responds) return hasMemoryOf(pid, uid, stats.ino, null);
           // In a container, the same path can be a different directory.
           if (isHiddenFromProcess(pid, dataDir)) return false;
-          return hasMemoryOf(pid, uid, directory.ino, readLock(dataDir)) ?? isStartedFor(pid, directory);
+          return hasMemoryOf(pid, uid, stats.ino, readLock(dataDir)) ?? isStartedFor(pid, stats);
         });
       if (!belongs) return [];
-    }
-    const stat = readStat(pid);
-    return stat !== null && isLive(stat) ? [{ pid, startTicks: stat.startTicks, parent: stat.parent }] : [];
-  });
-}
-
-interface CachedDirectory {
-  /** Without symbolic links, as the kernel reports a working directory. */
-  readonly path: string;
-  readonly uid: number;
-  readonly inode: bigint;
-}
-
-/** Each data directory as of the last successful `stat`. */
-const directoryCache = new Map<string, CachedDirectory>();
-
-/**
- * XFS fails every `stat` with EIO once it has shut down, but the kernel still reports the path of a working directory.
- * The same path in another container is a different directory, and is recognized by being accessible.
- */
-function listOnFailedDisk({ path, uid, inode }: CachedDirectory): DataDirProcess[] {
-  return pids().flatMap((pid) => {
-    if (maybeOwnerOf(pid, uid) === null) return [];
-    const cwd = join(PROC, String(pid), "cwd");
-    try {
-      if (readlinkSync(cwd) !== path || existsSync(cwd)) return [];
-    } catch (error) {
-      const hidden = { pid, uid, dataDir: path, cause: error };
-      if (!isDenied(error) || !decideHidden(hidden, () => hasMemoryOf(pid, uid, inode, null))) return [];
     }
     const stat = readStat(pid);
     return stat !== null && isLive(stat) ? [{ pid, startTicks: stat.startTicks, parent: stat.parent }] : [];
@@ -501,23 +471,19 @@ export interface Process {
   readonly parent: number;
   /** The PID of the session leader, which may have exited. */
   readonly session: number;
-  readonly args: readonly string[];
 }
 
-/** Returns null if the process has exited or there is no /proc. */
+/** Returns null if the process has exited or there is no /proc. For its command line, see titles.ts. */
 export function readProcess(pid: number): Process | null {
   const stat = readStat(pid);
-  const args = readArguments(pid);
-  if (stat === null || args === null) return null;
-  const { name, parent, session } = stat;
-  return { name, parent, session, args: args.filter((arg) => arg !== "") };
+  return stat && { name: stat.name, parent: stat.parent, session: stat.session };
 }
 
-/** Returns the process title as shown by `ps`, or null if the process has exited. */
-export function title(pid: number): string | null {
+function title(pid: number): string | null {
   return readArguments(pid)?.join(" ").trim() ?? null;
 }
 
+/** This can wait for the process. It is only for a hidden one, about which a listing must decide without a pause. */
 function readArguments(pid: number): string[] | null {
   return readProcFile(pid, "cmdline")?.split("\0") ?? null;
 }

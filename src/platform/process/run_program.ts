@@ -1,9 +1,12 @@
 /** Runs a program to its end, without a shell. */
 
 import type { ChildProcess, StdioOptions } from "node:child_process";
+import { constants } from "node:fs";
 import { createInterface } from "node:readline";
 import type { Readable } from "node:stream";
-import { hasCode } from "../errors.js";
+import { CodedError, hasCode } from "../errors.js";
+import { untilPathResponds } from "../path_lookup.js";
+import { withTimeout } from "../polling.js";
 import { noteProcess, processProgress, watchProgress } from "../progress.js";
 import { atLowPriority } from "../scheduling/low_priority.js";
 import { withOrdinaryPriority } from "../scheduling/priority.js";
@@ -60,6 +63,7 @@ export interface ProgramResult extends Exit {
 
 /** The time between SIGTERM and SIGKILL, and again until a process in uninterruptible sleep is abandoned. */
 const STOP_MS = 5000;
+const DIRECTORY_TIMEOUT_MS = 60_000;
 
 /**
  * A failure or timeout of the program is a result.
@@ -71,6 +75,7 @@ export async function runProgram(
   options: ProgramOptions = {},
 ): Promise<ProgramResult> {
   const { user, cwd, env, input, signal, tailBytes, onLine } = options;
+  if (cwd !== undefined && cwd !== "/") await requireResponsive(cwd, options);
   signal?.throwIfAborted();
   const identity = user?.drop ? { uid: user.uid, gid: user.gid } : {};
   const stdio = options.stdio ?? [input === undefined ? "ignore" : "pipe", "pipe", "pipe"];
@@ -104,6 +109,13 @@ export async function runProgram(
     stdoutBytes,
     stderr: stderr().toString(),
   };
+}
+
+/** The event loop waits until the child has entered its working directory. */
+function requireResponsive(cwd: string, { timeoutMs = DIRECTORY_TIMEOUT_MS }: ProgramOptions): Promise<unknown> {
+  return withTimeout(untilPathResponds(cwd, constants.X_OK), timeoutMs, () => {
+    throw new CodedError("disk_silent", `could not start a program in ${cwd}: the disk does not respond`);
+  });
 }
 
 /** Returns the standard output. @throws like `runProgram`, and with the standard error output if the program fails. */

@@ -3,7 +3,7 @@
  * installed. This is checked before a running server is stopped.
  */
 import { closeSync, constants, openSync, readlinkSync, readSync } from "node:fs";
-import { stat } from "node:fs/promises";
+import { open, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import type { Problem, ReportProblems } from "../../core/messages/postgres_facts.js";
 import { errorMessage, hasCode } from "../../platform/errors.js";
@@ -33,22 +33,43 @@ export type BinarySelectionOptions = Omit<FindBinariesOptions, "major"> & {
 
 const VERSION_BYTES = 16;
 
+/** Opens without blocking, since a FIFO at this path would hang the read forever. */
+const VERSION_FLAGS = constants.O_RDONLY | constants.O_NONBLOCK;
+
 /** Returns the major version of the data, or null if there is no data or it is unreadable. */
-export function readDataMajorVersion(dataDir: string): number | null {
+export async function readDataMajorVersion(dataDir: string): Promise<number | null> {
   try {
-    // Open without blocking, since a FIFO at this path would hang the read forever.
-    const file = openSync(join(dataDir, "PG_VERSION"), constants.O_RDONLY | constants.O_NONBLOCK);
+    await using file = await open(join(dataDir, "PG_VERSION"), VERSION_FLAGS);
+    const { buffer, bytesRead } = await file.read(Buffer.alloc(VERSION_BYTES), 0, VERSION_BYTES, 0);
+    return parseMajorVersion(buffer.subarray(0, bytesRead));
+  } catch (error) {
+    return nullIfUnreadable(error);
+  }
+}
+
+/** For commands and the start of a sidecar, which may read as another user. */
+export function readDataMajorVersionSync(dataDir: string): number | null {
+  try {
+    const file = openSync(join(dataDir, "PG_VERSION"), VERSION_FLAGS);
     try {
       const bytes = Buffer.alloc(VERSION_BYTES);
-      const text = bytes.toString("latin1", 0, readSync(file, bytes, 0, VERSION_BYTES, 0));
-      return /^\d+\s*$/.test(text) ? Number(text) : null;
+      return parseMajorVersion(bytes.subarray(0, readSync(file, bytes, 0, VERSION_BYTES, 0)));
     } finally {
       closeSync(file);
     }
   } catch (error) {
-    if (hasCode(error, "ENOENT", "ENOTDIR", "EACCES", "EAGAIN", "ESPIPE")) return null;
-    throw error;
+    return nullIfUnreadable(error);
   }
+}
+
+function parseMajorVersion(bytes: Buffer): number | null {
+  const text = bytes.toString("latin1");
+  return /^\d+\s*$/.test(text) ? Number(text) : null;
+}
+
+function nullIfUnreadable(error: unknown): null {
+  if (hasCode(error, "ENOENT", "ENOTDIR", "EACCES", "EAGAIN", "ESPIPE")) return null;
+  throw error;
 }
 
 /**

@@ -130,9 +130,9 @@ async function replayUntilWithin(reachBytes: bigint, replay: Replay, context: Re
 }
 
 /** @param bytes still to be written to the first directory. */
-export function checkFreeSpace(directories: readonly string[], bytes = 0): void {
+export function checkFreeSpace(directories: readonly string[], bytes = 0): Promise<void> {
   const needed = directories.map((directory, index) => ({ directory, bytes: index === 0 ? bytes : 0 }));
-  checkDiskSpace(needed, KEEP_FREE_BYTES);
+  return checkDiskSpace(needed, KEEP_FREE_BYTES);
 }
 
 /** A private server replays CREATE TABLESPACE by altering the record, and a node must never serve such WAL. */

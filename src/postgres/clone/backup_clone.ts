@@ -1,6 +1,5 @@
 /** Builds a clone from a base backup in the repository, or from one that someone has restored in place. */
 
-import { symlinkSync } from "node:fs";
 import { mkdir, readdir, rm, symlink } from "node:fs/promises";
 import { join } from "node:path";
 import { syncDirectory } from "../../platform/durable_files.js";
@@ -65,9 +64,9 @@ async function restore(source: BackupSource, layout: CloneLayout, context: Repos
   const { user, leader, limitMs, onProgress } = context;
   const totalBytes = backup.databaseBytes;
   const locations: CloneLocation[] = [];
-  const stage = (location: CloneLocation) => {
+  const stage = async (location: CloneLocation) => {
     // Cleanup finds the directory through this link, also before the tool has created its own.
-    symlinkSync(location.root, join(tablespacesDir, `${locations.push(location)}${POINTER}`));
+    await symlink(location.root, join(tablespacesDir, `${locations.push(location)}${POINTER}`));
     return location.root;
   };
   const roots = () => [cloneDir, ...locations.map(({ root }) => root)];
@@ -99,7 +98,7 @@ async function restore(source: BackupSource, layout: CloneLayout, context: Repos
   );
   const wal = planWal(layout);
   if (wal === null) return locations;
-  for (const path of [stage(wal), join(wal.root, "archive_status")]) {
+  for (const path of [await stage(wal), join(wal.root, "archive_status")]) {
     await mkdir(path, { mode: 0o700 });
     await chownToUser(user, path);
   }

@@ -6,7 +6,7 @@
  * therefore written to a subdirectory, and the swap exchanges the contents (`part_exchange.ts`).
  */
 
-import { accessSync, constants, mkdirSync, readdirSync, symlinkSync } from "node:fs";
+import { access, constants, mkdir, readdir, symlink } from "node:fs/promises";
 import { userInfo } from "node:os";
 import { dirname, isAbsolute, join } from "node:path";
 import { privileged } from "../../platform/deployment.js";
@@ -48,21 +48,21 @@ export interface CloneLocation {
  * cleanup finds the directories through the links.
  * @param busy the result of `tablespacesOfOtherServers`.
  */
-export function createCloneLocations(
+export async function createCloneLocations(
   layout: CloneLayout,
   tablespaces: readonly SourceTablespace[],
   busy: ReadonlySet<string>,
-): readonly CloneLocation[] {
+): Promise<readonly CloneLocation[]> {
   const wal = planWal(layout);
-  const candidates = tablespaces.map((tablespace) => chooseLocation(layout, tablespace, busy));
+  const candidates = await Array.fromAsync(tablespaces, (tablespace) => chooseLocation(layout, tablespace, busy));
   // Report all problems at once, since the next attempt may be minutes away.
   const refused = candidates.flatMap((location) => ("refused" in location ? [location.refused] : []));
   if (refused.length > 0) throw new CloneRefused(refused.join("; "));
   const locations = [...(wal === null ? [] : [wal]), ...candidates.filter((location) => "root" in location)];
-  mkdirSync(join(layout.cloneDir, "pg_tblspc"), { recursive: true, mode: 0o700 });
+  await mkdir(join(layout.cloneDir, "pg_tblspc"), { recursive: true, mode: 0o700 });
   for (const { link, path, root } of locations) {
-    if (root !== join(layout.cloneDir, link)) symlinkSync(path, join(layout.cloneDir, link));
-    mkdirSync(root, { recursive: true, mode: 0o700 });
+    if (root !== join(layout.cloneDir, link)) await symlink(path, join(layout.cloneDir, link));
+    await mkdir(root, { recursive: true, mode: 0o700 });
   }
   return locations;
 }
@@ -75,7 +75,7 @@ export function planWal(layout: CloneLayout): CloneLocation | null {
 
 /** For a backup tool, which creates the link itself. */
 export async function planTablespace(layout: CloneLayout, tablespace: SourceTablespace): Promise<CloneLocation> {
-  const location = chooseLocation(layout, tablespace, await tablespacesOfOtherServers(layout.replaces));
+  const location = await chooseLocation(layout, tablespace, await tablespacesOfOtherServers(layout.replaces));
   if ("refused" in location) throw new CloneRefused(location.refused);
   return location;
 }
@@ -85,24 +85,24 @@ export async function planTablespace(layout: CloneLayout, tablespace: SourceTabl
  * clone uses a private directory next to the data if another local server uses the path, or if an earlier clone
  * generated it.
  */
-function chooseLocation(
+async function chooseLocation(
   layout: CloneLayout,
   { oid, path }: SourceTablespace,
   busy: ReadonlySet<string>,
-): CloneLocation | { readonly refused: string } {
+): Promise<CloneLocation | { readonly refused: string }> {
   const link = tablespaceLink(oid);
   // An in-place tablespace: the source has a directory in pg_tblspc instead of a link.
   if (path === link) return { link, path, root: join(layout.cloneDir, link) };
-  const isBusy = (directory: string) => busy.has(directoryKeyAt(directory) ?? "");
+  const isBusy = async (directory: string) => busy.has((await directoryKeyAt(directory)) ?? "");
   const localPath = layout.parts.find((part) => part.link === link)?.path;
   const wasPrivate = localPath !== undefined && isTablespacesDir(dirname(localPath));
-  if (localPath !== undefined && !wasPrivate && !isInside(localPath, layout.replaces) && !isBusy(localPath))
+  if (localPath !== undefined && !wasPrivate && !isInside(localPath, layout.replaces) && !(await isBusy(localPath)))
     return stagedLocation(layout, link, localPath);
   const privatePath = join(layout.tablespacesDir, oid);
   const privateLocation: CloneLocation = { link, path: privatePath, root: privatePath };
-  if (!isAbsolute(path) || isTablespacesDir(dirname(path)) || isInside(path, layout.replaces) || isBusy(path))
+  if (!isAbsolute(path) || isTablespacesDir(dirname(path)) || isInside(path, layout.replaces) || (await isBusy(path)))
     return privateLocation;
-  const blocker = prepareTablespaceDir(path);
+  const blocker = await prepareTablespaceDir(path);
   if (blocker === null) return stagedLocation(layout, link, path);
   if (wasPrivate) return privateLocation;
   return { refused: `the source has a tablespace in ${path}, but on this node ${blocker}` };
@@ -116,9 +116,9 @@ function stagedLocation({ tablespacesDir }: CloneLayout, link: string, path: str
  * Returns why a directory that this node has not used before cannot hold a tablespace, or null if it can. Creates the
  * directory if its parent exists.
  */
-function prepareTablespaceDir(path: string): string | null {
+async function prepareTablespaceDir(path: string): Promise<string | null> {
   try {
-    mkdirSync(path, { mode: 0o700 });
+    await mkdir(path, { mode: 0o700 });
   } catch (error) {
     if (!hasCode(error, "EEXIST"))
       return (
@@ -127,14 +127,14 @@ function prepareTablespaceDir(path: string): string | null {
       );
   }
   try {
-    accessSync(path, constants.R_OK | constants.W_OK | constants.X_OK);
+    await access(path, constants.R_OK | constants.W_OK | constants.X_OK);
   } catch {
     return (
       `the PostgreSQL user cannot write to the directory. Hint: mount its disk, or run ` +
       `\`${privileged(`chown ${userName()} ${shellQuote(path)}`)}\``
     );
   }
-  const names = readdirSync(path);
+  const names = await readdir(path);
   const existing = names.filter(isTablespaceVersionDir);
   if (existing.length > 0)
     return (

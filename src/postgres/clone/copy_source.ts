@@ -177,11 +177,11 @@ async function prepareLocations(
     });
   const tablespaces = sourceTablespaces.flatMap(({ oid, path }) => (oid === null ? [] : [{ oid, path }]));
   const busy = tablespaces.length === 0 ? new Set<string>() : await tablespacesOfOtherServers(layout.replaces);
-  const locations = createCloneLocations(layout, tablespaces, busy);
+  const locations = await createCloneLocations(layout, tablespaces, busy);
   const bytesOf = (link: string) =>
     sourceTablespaces.find(({ oid }) => oid !== null && link.endsWith(`/${oid}`))?.bytes ?? 0;
   const base = sourceTablespaces.find(({ oid }) => oid === null)?.bytes ?? 0;
-  checkDiskSpace(
+  await checkDiskSpace(
     [
       { directory: dirname(layout.cloneDir), bytes: base },
       // The amount of WAL is not known yet.

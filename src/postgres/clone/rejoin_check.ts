@@ -71,14 +71,14 @@ export class RejoinCheck {
     const hasArchive = this.start.repository?.config.replicas === true;
     const file = await readHistory(this.start.dataDir, position.timeline);
     const history = file.kind === "history" ? file.history : undefined;
-    return { bytes: this.bytes, noRewind, noClone: this.noClone(), hasArchive, history };
+    return { bytes: this.bytes, noRewind, noClone: await this.noClone(), hasArchive, history };
   }
 
   /** Based on the measured size. For larger data, the clone checks the free space itself. */
-  private noClone(): string | null {
+  private async noClone(): Promise<string | null> {
     if (this.bytes === null) return null;
     try {
-      return describeSpaceShortage(dirname(this.start.dataDir), this.bytes, KEEP_FREE_BYTES);
+      return await describeSpaceShortage(dirname(this.start.dataDir), this.bytes, KEEP_FREE_BYTES);
     } catch {
       // The disk may have space even though the query failed. The clone checks again.
       return null;

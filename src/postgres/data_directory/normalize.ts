@@ -38,7 +38,7 @@ const FIRST_RECORD_BYTES_MAX = 64 * 1024;
  * timeline are deleted too, because they make PostgreSQL wait for WAL that no node has.
  */
 export async function normalize(dataDir: string): Promise<NormalizeReport> {
-  if (listByDataDir(dataDir).length > 0)
+  if ((await listByDataDir(dataDir)).length > 0)
     throw new Error(
       `could not remove incomplete timeline files from ${dataDir}: PostgreSQL is still running and must be ` +
         "fenced first",

@@ -2,7 +2,7 @@
  * Finds the directories of the other servers on this host. Their disks may hang, and even reading a directory can then block,
  * because it updates the access time. So no access to them is synchronous.
  */
-import { type Stats, statSync } from "node:fs";
+import type { Stats } from "node:fs";
 import { readdir, readlink, stat } from "node:fs/promises";
 import { dirname, isAbsolute, join } from "node:path";
 import { CodedError, hasCode } from "../../platform/errors.js";
@@ -23,13 +23,20 @@ export function directoryKey({ dev, ino }: Pick<Stats, "dev" | "ino">): string {
   return `${dev}:${ino}`;
 }
 
-/** For this node's own directories. Returns null if the directory does not exist or is inaccessible. */
-export function directoryKeyAt(path: string): string | null {
-  try {
-    return directoryKey(statSync(path));
-  } catch {
-    return null;
-  }
+/** Returns null if the directory does not exist or is inaccessible. */
+export function directoryKeyAt(path: string): Promise<string | null> {
+  return stat(path).then(directoryKey, () => null);
+}
+
+/** Returns those of `directories` that have one of these keys. */
+export async function withKeyIn<T extends { readonly path: string }>(
+  directories: readonly T[],
+  keys: ReadonlySet<string>,
+): Promise<T[]> {
+  const found: T[] = [];
+  for (const directory of directories)
+    if (keys.has((await directoryKeyAt(directory.path)) ?? "")) found.push(directory);
+  return found;
 }
 
 /**
@@ -55,12 +62,12 @@ export function tablespacesOfOtherServers(
 }
 
 async function scan(dataDir: string | null, otherLinks: readonly string[]): Promise<ReadonlySet<string>> {
-  const dataDirKeys = new Set([dataDir === null ? null : await keyOfPath(dataDir)]);
+  const dataDirKeys = new Set([dataDir === null ? null : await directoryKeyAt(dataDir)]);
   const tablespaces = new Set<string>();
   // The name is that of the link through which the process was started. `exe` is not readable by other users.
   for (const pid of listNamed(["postgres", "postmaster"])) {
     const cwd = join(PROC, `${pid}`, "cwd");
-    const key = await keyOfPath(cwd);
+    const key = await directoryKeyAt(cwd);
     if (key === null || dataDirKeys.has(key)) continue;
     const oids = await readdir(join(cwd, "pg_tblspc")).catch(() => []);
     for (const link of [...oids.map((oid) => join("pg_tblspc", oid)), ...otherLinks]) {
@@ -68,13 +75,9 @@ async function scan(dataDir: string | null, otherLinks: readonly string[]): Prom
       if (tablespace !== null) tablespaces.add(tablespace);
     }
     // If the process has exited meanwhile, another one of its server is inspected.
-    if ((await keyOfPath(cwd)) === key) dataDirKeys.add(key);
+    if ((await directoryKeyAt(cwd)) === key) dataDirKeys.add(key);
   }
   return tablespaces;
-}
-
-function keyOfPath(path: string): Promise<string | null> {
-  return stat(path).then(directoryKey, () => null);
 }
 
 /**
@@ -84,7 +87,7 @@ function keyOfPath(path: string): Promise<string | null> {
 async function keyOfLink(root: string, link: string): Promise<string | null> {
   try {
     const target = await readlink(link);
-    return await keyOfPath(isAbsolute(target) ? root + (await resolveInRoot(root, target)) : link);
+    return await directoryKeyAt(isAbsolute(target) ? root + (await resolveInRoot(root, target)) : link);
   } catch {
     return null;
   }

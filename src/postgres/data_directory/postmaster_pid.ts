@@ -44,6 +44,6 @@ function parseInteger(text: string | undefined): number | null {
 export async function findPostmaster(dataDir: string): Promise<ProcessId | null> {
   const pidFile = await readPostmasterPid(dataDir);
   if (pidFile === null) return null;
-  const postmaster = listByDataDir(dataDir).find(({ pid }) => pid === pidFile.pid);
+  const postmaster = (await listByDataDir(dataDir)).find(({ pid }) => pid === pidFile.pid);
   return postmaster === undefined ? null : { pid: postmaster.pid, startTicks: postmaster.startTicks };
 }

@@ -1,9 +1,9 @@
 /** Replaces the WAL directory of a witness with its clone, in crash-safe steps. */
-import { existsSync } from "node:fs";
 import { mkdir, rm } from "node:fs/promises";
 import { dirname } from "node:path";
 import type { Term } from "../../core/wal/position.js";
 import { syncDirectory } from "../../platform/durable_files.js";
+import { exists } from "../../platform/exists.js";
 import { newDamagedWitnessDir, newDiscardedPaths } from "./kept_data.js";
 import { renameDurably } from "./swap.js";
 
@@ -19,7 +19,7 @@ export class WitnessDirectories {
   /** @param keep why the old WAL is kept: it is damaged, or the leader of this term lacks some of its commits. */
   async swap(keep: Term | "damaged" | null): Promise<void> {
     const { now, next, old } = this;
-    if (existsSync(now)) {
+    if (await exists(now)) {
       await this.discardOld();
       if (keep !== null) {
         // `old` shows after a crash that the clone is complete.
@@ -38,19 +38,19 @@ export class WitnessDirectories {
 
   /** Completes a swap that was interrupted by a crash. */
   async finishSwap(): Promise<void> {
-    if (this.isSwapping && existsSync(this.next)) await renameDurably(this.next, this.now);
+    if ((await this.isSwapping()) && (await exists(this.next))) await renameDurably(this.next, this.now);
   }
 
   /** During a swap the clone is the only WAL, and is kept. */
   async discardClone(): Promise<void> {
-    if (!this.isSwapping) await rm(this.next, { recursive: true, force: true });
+    if (!(await this.isSwapping())) await rm(this.next, { recursive: true, force: true });
   }
 
   discardOld(): Promise<void> {
     return rm(this.old, { recursive: true, force: true });
   }
 
-  private get isSwapping(): boolean {
-    return !existsSync(this.now) && existsSync(this.old);
+  private async isSwapping(): Promise<boolean> {
+    return !(await exists(this.now)) && exists(this.old);
   }
 }

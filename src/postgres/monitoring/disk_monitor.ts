@@ -7,7 +7,7 @@ import { isRequiredPath } from "../clone/backup_notices.js";
 import { isMountPoint } from "../data_directory/data_dir.js";
 import { type ExternalDir, listExternalDirs, listOtherLinks, WAL_LINK } from "../data_directory/external_dirs.js";
 import { checkExternalDir } from "../data_directory/missing_disks.js";
-import { directoryKeyAt, tablespacesOfOtherServers } from "../data_directory/other_postgres.js";
+import { tablespacesOfOtherServers, withKeyIn } from "../data_directory/other_postgres.js";
 import type { LocalPostgresOptions } from "../local_options.js";
 
 const CHECK_INTERVAL_MS = 60_000;
@@ -74,15 +74,13 @@ export async function sharedDiskProblems(dataDir: string): Promise<Problem[]> {
   const parts = await listExternalDirs(dataDir);
   if (parts.length === 0) return [];
   const usedByOthers = await tablespacesOfOtherServers(dataDir);
-  return parts
-    .filter(({ path }) => usedByOthers.has(directoryKeyAt(path) ?? ""))
-    .map((part) => ({
-      code: "tablespace_shared",
-      text:
-        `${labelOf(part)} is in ${part.path}, which another PostgreSQL server on this host also uses; they overwrite ` +
-        "each other's pages",
-      next: "move its tables to another tablespace and drop it; nodes on the same host cannot share a tablespace path",
-    }));
+  return (await withKeyIn(parts, usedByOthers)).map((part) => ({
+    code: "tablespace_shared",
+    text:
+      `${labelOf(part)} is in ${part.path}, which another PostgreSQL server on this host also uses; they overwrite ` +
+      "each other's pages",
+    next: "move its tables to another tablespace and drop it; nodes on the same host cannot share a tablespace path",
+  }));
 }
 
 function labelOf({ link }: ExternalDir): string {

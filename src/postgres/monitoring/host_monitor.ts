@@ -36,7 +36,7 @@ export class HostMonitor {
       ...(await publicSocketProblems(start, running.publicSockets, self)),
     ]);
     // The package may be removed or moved while the server runs. This call reports its own problems.
-    await selectBinaries?.(readDataMajorVersion(start.dataDir));
+    await selectBinaries?.(await readDataMajorVersion(start.dataDir));
     return undefined;
   }
 }

@@ -54,7 +54,7 @@ export class CloneSources {
     const limitMs = (ms: number) => (isAwaited?.() === "no" ? ms : Math.min(ms, AWAITED_STALL_MS));
     const context = { ...build, start, state, limitMs, warn };
     for (const copy of (await localCopies?.(state.history)) ?? []) {
-      if (readDataMajorVersion(copy.dir) !== start.binaries.major) continue;
+      if ((await readDataMajorVersion(copy.dir)) !== start.binaries.major) continue;
       this.announce("local", copy.name, context);
       const built = await this.attempt("local", context, () => cloneFromLocalCopy(copy, state, context));
       if (built !== null) return built;

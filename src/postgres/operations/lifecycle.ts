@@ -128,7 +128,7 @@ export class ServerLifecycle extends EventEmitter<{ gone: [string]; over: []; re
     if (this.closing.signal.aborted) throw new Error("the sidecar is shutting down");
     // A swap that failed midway has left a mixture of two data directories.
     await finishSwap(dataDir, user);
-    await this.options.selectBinaries?.(readDataMajorVersion(dataDir));
+    await this.options.selectBinaries?.(await readDataMajorVersion(dataDir));
     await checkNotRestored(dataDir);
     await checkNotReset(dataDir);
     await checkNotPromoted(dataDir, this.options.promotionRecord?.() ?? null);
@@ -198,7 +198,7 @@ export class ServerLifecycle extends EventEmitter<{ gone: [string]; over: []; re
   /** The binaries may have been removed while the server was running. */
   async couldStart(): Promise<boolean> {
     const { start, selectBinaries } = this.options;
-    await selectBinaries?.(readDataMajorVersion(start.dataDir));
+    await selectBinaries?.(await readDataMajorVersion(start.dataDir));
     return start.binaries.source !== "running";
   }
 

@@ -99,7 +99,8 @@ export class StartingServer {
   async replayLsn(): Promise<Lsn> {
     const { redoLsn, walSegmentBytes } = await readControlData(this.dataDir);
     const size = BigInt(walSegmentBytes);
-    this.replayed = maxLsn(maxLsn(this.replayed, redoLsn), (this.startupProcess(size)?.segment?.number ?? 0n) * size);
+    const startup = await this.startupProcess(size);
+    this.replayed = maxLsn(maxLsn(this.replayed, redoLsn), (startup?.segment?.number ?? 0n) * size);
     return this.replayed;
   }
 
@@ -121,7 +122,7 @@ export class StartingServer {
       const isReady = (await readPostmasterPid(this.dataDir))?.status === "ready";
       this.readyPolls = isReady ? this.readyPolls + 1 : 0;
       const isOpeningSessions = isReady && this.readyPolls < POLLS_READY;
-      polls = !isOpeningSessions && this.seemsAtEnd(wal) ? polls + 1 : Math.max(0, polls - 4);
+      polls = !isOpeningSessions && (await this.seemsAtEnd(wal)) ? polls + 1 : Math.max(0, polls - 4);
     }
     this.wasBlocked = this.showsProgress;
     if (this.showsProgress) return true;
@@ -132,16 +133,16 @@ export class StartingServer {
   }
 
   /** PostgreSQL opens a segment only after it has verified all earlier records, and `readWal` has verified the rest. */
-  private seemsAtEnd({ files, position }: WalOnDisk): boolean {
-    const startup = this.startupProcess(files.segmentBytes);
+  private async seemsAtEnd({ files, position }: WalOnDisk): Promise<boolean> {
+    const startup = await this.startupProcess(files.segmentBytes);
     if (startup === null) return false;
     const { segment } = startup;
     if (segment === null) return !this.showsProgress && isSleeping(startup.pid);
     return segment.timeline >= position.timeline && segment.number >= (position.lsn - 1n) / files.segmentBytes;
   }
 
-  private startupProcess(segmentBytes: bigint) {
-    const startup = this.pid === null ? null : findStartupProcess(this.pid, segmentBytes);
+  private async startupProcess(segmentBytes: bigint) {
+    const startup = this.pid === null ? null : await findStartupProcess(this.pid, segmentBytes);
     this.showsProgress ||= startup?.segment != null;
     return startup;
   }

@@ -105,7 +105,7 @@ export class UnreplayedTail {
   async hasRun(): Promise<boolean> {
     const { dataDir } = this.start;
     const { state, redoLsn } = await readControlData(dataDir);
-    return state !== "in production" || redoLsn !== this.redoLsn || listByDataDir(dataDir).length > 0;
+    return state !== "in production" || redoLsn !== this.redoLsn || (await listByDataDir(dataDir)).length > 0;
   }
 
   async requireUnstarted(): Promise<void> {

@@ -10,7 +10,8 @@ import type { Position } from "../../core/wal/position.js";
 import { writeFileDurably } from "../../platform/durable_files.js";
 import { CodedError, errorMessage } from "../../platform/errors.js";
 import { type Deadline, pollUntil, withTimeout } from "../../platform/polling.js";
-import { HAS_PROC, listChildren, signal, title } from "../../platform/process/proc_table.js";
+import { HAS_PROC, listChildren, signal } from "../../platform/process/proc_table.js";
+import { readTitle } from "../../platform/process/titles.js";
 import { readControlData } from "../data_directory/control_data.js";
 import { historyAt } from "../data_directory/history_file.js";
 import { readPostmasterPid } from "../data_directory/postmaster_pid.js";
@@ -248,7 +249,7 @@ export class PrivateServer {
           await this.restart(wasRunning);
           deadline = this.deadline(stallMs);
         }
-        this.trackProgress();
+        await this.trackProgress();
         if (HAS_PROC && deadline.hasPassed())
           throw await this.failure("replay_stalled", `made no progress for ${Math.round(stallMs / 1000)} s`);
         await delay(POLL_MS);
@@ -327,12 +328,12 @@ export class PrivateServer {
     throw await this.failure("private_server_failed", "exited");
   }
 
-  private trackProgress(): void {
+  private async trackProgress(): Promise<void> {
     if (performance.now() - this.trackedMs < PROGRESS_MS) return;
     this.trackedMs = performance.now();
     const size = BigInt(this.run.control.walSegmentBytes);
     for (const { pid } of listChildren(this.run.child.pid)) {
-      const segment = parseSegmentName(SEGMENT_IN_TITLE.exec(title(pid) ?? "")?.[1] ?? "", size);
+      const segment = parseSegmentName(SEGMENT_IN_TITLE.exec((await readTitle(pid)) ?? "")?.[1] ?? "", size);
       if (segment === null || segment.number * size <= this.reachedInRun) continue;
       this.reachedInRun = segment.number * size;
       if (this.reachedInRun > this.reached) [this.reached, this.failedFetches] = [this.reachedInRun, 0];

@@ -16,7 +16,7 @@ import { chownToUser, type OsUser } from "../../platform/process/os_user.js";
 import { crc32c } from "../data_directory/crc32c.js";
 import { isInside, linkTarget, listExternalDirs, tablespaceLink, WAL_LINK } from "../data_directory/external_dirs.js";
 import { isTablespaceVersionDir } from "../data_directory/missing_disks.js";
-import { directoryKeyAt, tablespacesOfOtherServers } from "../data_directory/other_postgres.js";
+import { directoryKeyAt, tablespacesOfOtherServers, withKeyIn } from "../data_directory/other_postgres.js";
 import { segmentName } from "../data_directory/segment_name.js";
 import { PAGE_BYTES, RECORD_HEADER_BYTES } from "../data_directory/wal_records.js";
 import { segmentTimeline } from "../data_directory/wal_scan.js";
@@ -113,10 +113,10 @@ async function chooseLocation({ dir, nodeDataDir }: PrivateServerOptions, oid: s
 
 /** PostgreSQL creates `PG_15_…` in the original location before it fails. That would block a new tablespace there. */
 async function removeStrayVersionDir(options: PrivateServerOptions, location: string, sinceMs: number): Promise<void> {
-  const key = directoryKeyAt(location);
+  const key = await directoryKeyAt(location);
   const own = options.nodeDataDir === undefined ? [] : await listExternalDirs(options.nodeDataDir);
   if (key === null || (await tablespacesOfOtherServers(null)).has(key)) return;
-  if ([...own, ...(await listExternalDirs(options.dir))].some(({ path }) => directoryKeyAt(path) === key)) return;
+  if ((await withKeyIn([...own, ...(await listExternalDirs(options.dir))], new Set([key]))).length > 0) return;
   const names = await readdir(location).catch((error: unknown) => {
     if (hasCode(error, "EACCES")) return [];
     throw error;

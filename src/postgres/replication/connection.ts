@@ -1,5 +1,6 @@
 import type { Client } from "pg";
 import { parseLsn } from "../../core/wal/lsn.js";
+import { UnixSocket } from "../../platform/unix_socket.js";
 import type { Target } from "../session/connect_remote.js";
 import { ScramClient, type ScramClientConfig } from "../session/scram_client.js";
 import type { Identity } from "./revoke.js";
@@ -27,7 +28,7 @@ export function replicationClient(target: ReplicationTarget): Client {
   const config: ScramClientConfig & { replication: string } = {
     host: target.host,
     port: target.port,
-    ...(target.stream === undefined ? {} : { stream: target.stream }),
+    stream: target.stream ?? (() => new UnixSocket()),
     ssl: target.ssl,
     requireChannelBinding: target.requireChannelBinding === true,
     user: target.user,

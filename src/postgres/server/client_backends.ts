@@ -3,7 +3,8 @@
  * system view, and would be admitted later: docs/development/postgres.md#trap-20
  */
 import type { ProcessId } from "../../platform/process/proc_table.js";
-import { HAS_PROC, listChildren, title } from "../../platform/process/proc_table.js";
+import { HAS_PROC, listChildren } from "../../platform/process/proc_table.js";
+import { readTitle } from "../../platform/process/titles.js";
 import type { Session } from "../session/session.js";
 import { NOTHING_HIDDEN } from "../sql/replication.js";
 
@@ -58,7 +59,7 @@ export async function listClients(options: ClientsOptions): Promise<Clients> {
     const row = listed.get(child.pid);
     const kind =
       row === undefined
-        ? classifyUnlisted(child, options)
+        ? await classifyUnlisted(child, options)
         : classifyListed(row.backend_type, row.usename ?? "", options);
     if (kind === "client") sessions.push(child);
     if (kind === "undecided") undecided.push(child);
@@ -83,8 +84,8 @@ function classifyWalsender(role: string, { walsenders, ours }: ClientsOptions): 
  * Classifies a child that is not in pg_stat_activity: it was just forked, awaits its startup packet or is
  * authenticating.
  */
-function classifyUnlisted(child: ProcessId, options: ClientsOptions): Kind {
-  const processTitle = title(child.pid);
+async function classifyUnlisted(child: ProcessId, options: ClientsOptions): Promise<Kind> {
+  const processTitle = await readTitle(child.pid);
   if (processTitle === null || processTitle === "") return "ours";
   if (processTitle.startsWith("postgres: ")) {
     const role = processTitle.slice("postgres: ".length);

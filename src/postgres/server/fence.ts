@@ -10,13 +10,13 @@ import { CodedError } from "../../platform/errors.js";
 import { readIfExists } from "../../platform/exists.js";
 import { pollUntil } from "../../platform/polling.js";
 import type { DataDirProcess, ProcessId } from "../../platform/process/proc_table.js";
-import { isRunning, listByDataDir, listChildren, signal } from "../../platform/process/proc_table.js";
+import { dataDirLister, isRunning, listByDataDir, listChildren, signal } from "../../platform/process/proc_table.js";
+import { programOutput } from "../../platform/process/run_program.js";
 import { isRecordedIn, listSegments, parseLock } from "../../platform/process/server_memory.js";
 import { noteProgress, ProgressDeadline, processProgress } from "../../platform/progress.js";
 import { findPostmaster, PID_FILE } from "../data_directory/postmaster_pid.js";
 import { knownPostmaster } from "./postmaster_record.js";
 import { serverDeadline } from "./server_progress.js";
-import { programOutput } from "../../platform/process/run_program.js";
 
 const GRACE_MS = 100;
 const DEADLINE_MS = 10_000;
@@ -59,20 +59,24 @@ export async function fence(options: FenceOptions): Promise<FenceReport> {
   const known = new Map<number, ProcessId>();
   const killedPids = new Set<number>();
   const postmaster = options.postmaster ?? knownPostmaster(options.dataDir);
-  // Avoid the data directory for now, since its disk may have failed or may hang.
-  if (postmaster !== undefined && graceMs > 0 && isRunning(postmaster)) {
-    signal(postmaster, "SIGQUIT");
-    addWithChildren(postmaster, known);
-    await waitForExit(known, startedAt + graceMs);
-  }
-  if (postmaster !== undefined && signal(postmaster, "SIGSTOP")) addWithChildren(postmaster, known);
-  if (postmaster !== undefined) kill([...known.values()], [postmaster], killedPids);
+  const endKnownServer = async () => {
+    if (postmaster === undefined) return;
+    if (graceMs > 0 && signal(postmaster, "SIGQUIT")) {
+      addWithChildren(postmaster, known);
+      await waitForExit(known, startedAt + graceMs);
+    }
+    if (signal(postmaster, "SIGSTOP")) addWithChildren(postmaster, known);
+    kill([...known.values()], [postmaster], killedPids);
+  };
+  // The known server does not wait for the data directory, whose disk may have failed or may hang.
+  const [ended, lister] = [endKnownServer(), dataDirLister(options.dataDir)];
+  const [, listProcesses] = await Promise.all([ended, lister.finally(() => ended)]);
   const graceIsUsed = known.size > 0;
-  let processes = list(options.dataDir, known);
+  let processes = list(listProcesses, known);
   if (graceMs > 0 && !graceIsUsed && known.size > 0) {
     for (const root of roots(processes)) signal(root, "SIGQUIT");
-    await waitForExit(known, startedAt + graceMs);
-    processes = list(options.dataDir, known);
+    await waitForExit(known, performance.now() + graceMs);
+    processes = list(listProcesses, known);
   }
   // A backend that has touched much shared memory needs CPU time to exit.
   const exiting = processProgress(() => ({ workers: [...known.values()].filter(isRunning).map(({ pid }) => pid) }), {
@@ -87,7 +91,7 @@ export async function fence(options: FenceOptions): Promise<FenceReport> {
     if (kill(alive, roots(processes), killedPids) === 0 && deadline.hasPassed()) throw unkillableError(options, alive);
     await waitForExit(known, performance.now() + RELIST_INTERVAL_MS);
     // The postmaster may have forked another process before it received the signal.
-    processes = list(options.dataDir, known);
+    processes = list(listProcesses, known);
   }
   return { ended: known.size, killed: killedPids.size, tookMs: performance.now() - startedAt };
 }
@@ -97,8 +101,8 @@ function addWithChildren(postmaster: ProcessId, known: Map<number, ProcessId>): 
 }
 
 /** Adds all running processes to `known`. */
-function list(dataDir: string, known: Map<number, ProcessId>): DataDirProcess[] {
-  const processes = listByDataDir(dataDir);
+function list(listProcesses: () => DataDirProcess[], known: Map<number, ProcessId>): DataDirProcess[] {
+  const processes = listProcesses();
   for (const { pid, startTicks } of processes) known.set(pid, { pid, startTicks });
   return processes;
 }
@@ -172,7 +176,7 @@ export async function releaseSharedMemory(dataDir: string): Promise<boolean> {
   const text = await readIfExists(join(dataDir, PID_FILE));
   if (text === null) return true;
   const lock = parseLock(text);
-  if (lock === null || listByDataDir(dataDir).length > 0) return false;
+  if (lock === null || (await listByDataDir(dataDir)).length > 0) return false;
   const segments = listSegments();
   if (segments === null) return false;
   const segment = segments.find((each) => isRecordedIn(lock, each));

@@ -63,7 +63,7 @@ export async function recordPostmaster(
  * returns the reason why it cannot be reattached, or null if no process is running.
  */
 export async function findReattachablePostmaster(options: SafeStartOptions): Promise<ProcessId | string | null> {
-  const running = listByDataDir(options.dataDir);
+  const running = await listByDataDir(options.dataDir);
   if (running.length === 0) return null;
   const postmaster = await findPostmaster(options.dataDir);
   if (postmaster === null) return "the postmaster has exited";

@@ -281,7 +281,11 @@ async function waitUntilReady(options: WaitOptions): Promise<string> {
     const exit = child.exitStatus();
     if (exit !== null) {
       // The logging collector outlives the postmaster, and writes the last messages before it exits.
-      await pollUntil(deadlineAfter(COLLECTOR_EXIT_MS), POLL_MS, () => listByDataDir(options.dataDir).length === 0);
+      await pollUntil(
+        deadlineAfter(COLLECTOR_EXIT_MS),
+        POLL_MS,
+        async () => (await listByDataDir(options.dataDir)).length === 0,
+      );
       throw new Error(
         withBusErrorHint(
           `PostgreSQL exited during startup (${exit.signal ?? `exit code ${exit.code}`}): ` +

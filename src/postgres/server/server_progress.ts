@@ -1,5 +1,6 @@
 /** Selects the processes that show whether a start, replay, promotion or shutdown advances. */
-import { listChildren, title } from "../../platform/process/proc_table.js";
+import { listChildren } from "../../platform/process/proc_table.js";
+import { TitleSampler } from "../../platform/process/titles.js";
 import {
   type ActivityLimits,
   anyProgress,
@@ -23,13 +24,17 @@ export function serverProgress(
   limits: ActivityLimits,
   others: () => Tasks = () => ({ workers: [] }),
 ): ProgressProbe {
-  let children: { readonly pid: number; readonly title: string }[] = [];
-  const matching = (pattern: RegExp) => children.filter((child) => pattern.test(child.title)).map(({ pid }) => pid);
+  const sampler = new TitleSampler();
+  let titles: ReadonlyMap<number, string | null> | null = null;
+  const matching = (pattern: RegExp) =>
+    [...(titles ?? [])].filter(([, title]) => pattern.test(title ?? "")).map(([pid]) => pid);
   const list = (): Tasks => {
-    const [pid, more] = [postmaster(), others()];
-    children = (pid === undefined ? [] : listChildren(pid)).map(({ pid }) => ({ pid, title: title(pid) ?? "" }));
+    const [pid, more, isFirst] = [postmaster(), others(), titles === null];
+    const children = (pid === undefined ? [] : listChildren(pid)).map((child) => child.pid);
+    titles = sampler.sample(children);
     if (pid === undefined) return more;
-    const workers = matching(WORKER);
+    // No title is known yet. The first sample is no evidence, and only gives the second something to compare with.
+    const workers = isFirst ? children : matching(WORKER);
     return {
       // The postmaster works alone at first and at last. In between, every rejected connection costs it CPU time.
       workers: [...more.workers, ...(workers.length === 0 ? [pid] : workers)],
@@ -38,7 +43,7 @@ export function serverProgress(
   };
   return anyProgress(
     processProgress(list, limits),
-    segmentProgress(() => children.map((child) => child.title)),
+    segmentProgress(() => [...(titles?.values() ?? [])].filter((title) => title !== null)),
   );
 }
 

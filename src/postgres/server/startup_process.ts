@@ -1,5 +1,6 @@
 /** What the process table shows about WAL replay on a server that accepts no SQL. */
-import { listChildren, title } from "../../platform/process/proc_table.js";
+import { listChildren } from "../../platform/process/proc_table.js";
+import { readTitle } from "../../platform/process/titles.js";
 import { parseSegmentName, type Segment } from "../data_directory/segment_name.js";
 
 /** The title names the segment that is being read or awaited, regardless of locale. */
@@ -11,9 +12,9 @@ export interface StartupProcess {
   readonly segment: Segment | null;
 }
 
-export function findStartupProcess(postmasterPid: number, segmentBytes: bigint): StartupProcess | null {
+export async function findStartupProcess(postmasterPid: number, segmentBytes: bigint): Promise<StartupProcess | null> {
   for (const { pid } of listChildren(postmasterPid)) {
-    const match = STARTUP.exec(title(pid) ?? "");
+    const match = STARTUP.exec((await readTitle(pid)) ?? "");
     if (match !== null) return { pid, segment: parseSegmentName(match[1] ?? "", segmentBytes) ?? null };
   }
   return null;

@@ -3,6 +3,7 @@ import { Client } from "pg";
 import { errorMessage, hasCode } from "../../platform/errors.js";
 import { Mutex } from "../../platform/mutex.js";
 import type { StarvationProbe } from "../../platform/scheduling/starvation.js";
+import { UnixSocket } from "../../platform/unix_socket.js";
 import { SETTINGS_LOAD } from "../sql/configuration.js";
 import {
   IN_RECOVERY,
@@ -96,6 +97,7 @@ export class Session extends EventEmitter<{ lost: [Error]; denied: [] }> {
     };
     const client = new ClientClass({
       host: options.socketDir,
+      stream: () => new UnixSocket(),
       port: options.port,
       user: options.superuser,
       ...(options.password === undefined ? {} : { password: options.password }),

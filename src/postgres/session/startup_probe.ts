@@ -5,6 +5,7 @@
 
 import { connect, type Socket } from "node:net";
 import { type StarvationProbe, withTimeoutUnlessStarved } from "../../platform/scheduling/starvation.js";
+import { UnixSocket } from "../../platform/unix_socket.js";
 import { socketFile } from "./socket_dir.js";
 
 /** A host that starts with `/` is a socket directory, as in libpq. */
@@ -46,7 +47,7 @@ export async function probe(
 ): Promise<ProbeResponse> {
   const attempt = async (packet: Buffer) => {
     const socket = target.host.startsWith("/")
-      ? connect({ path: socketFile(target.host, target.port) })
+      ? new UnixSocket().connect(socketFile(target.host, target.port))
       : connect({ host: target.host, port: target.port });
     const timedOut = (): ProbeResponse => ({
       kind: "unknown",

@@ -1,4 +1,5 @@
 import { Client, type ClientConfig } from "pg";
+import { UnixSocket } from "../../platform/unix_socket.js";
 import { walsenderOptions } from "./startup_options.js";
 
 const TIMEOUT_MS = 5_000;
@@ -20,6 +21,7 @@ export async function queryWalsender<Row extends Record<string, unknown>>(
 ): Promise<Row[]> {
   const config: ClientConfig & { replication: string } = {
     host: socketDir,
+    stream: () => new UnixSocket(),
     port,
     user: role,
     database,

@@ -61,7 +61,7 @@ export async function truncateTail(options: TruncateOptions): Promise<string> {
 
 async function filesToTruncate(options: TruncateOptions): Promise<WalFiles> {
   const { dataDir, branch, end } = options;
-  if (listByDataDir(dataDir).length > 0) throw refusal(options, "PostgreSQL is running");
+  if ((await listByDataDir(dataDir)).length > 0) throw refusal(options, "PostgreSQL is running");
   const control = await readControlData(dataDir);
   if (control.state !== "in production" || control.checkpointLsn >= branch.lsn || control.minRecoveryLsn > branch.lsn)
     throw refusal(options, "the data files may depend on later WAL");

@@ -2,7 +2,8 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { hasCode } from "../../platform/errors.js";
-import { isRunning, type ProcessId, signal, title } from "../../platform/process/proc_table.js";
+import { isRunning, type ProcessId, signal } from "../../platform/process/proc_table.js";
+import { readTitle } from "../../platform/process/titles.js";
 import { ProofFile } from "./proof_file.js";
 
 export function pidFilePath(stateDir: string): string {
@@ -46,5 +47,6 @@ export async function endFailsafeProcess(stateDir: string): Promise<void> {
   const writer = file?.newest() == null ? null : file.writer;
   file?.close();
   // The PostgreSQL user can write any PID into the file.
-  if (writer !== null && title(writer.pid)?.includes("quorate-failsafe") === true) signal(writer, "SIGTERM");
+  if (writer !== null && (await readTitle(writer.pid))?.includes("quorate-failsafe") === true)
+    signal(writer, "SIGTERM");
 }

@@ -9,7 +9,7 @@ import type { Log } from "../../platform/telemetry/log.js";
 import {
   type BinarySelection,
   BinarySelector,
-  readDataMajorVersion,
+  readDataMajorVersionSync,
   selectBinariesFor,
 } from "../../postgres/binaries/selection.js";
 import { DEFAULT_LOCALE, hasLocale } from "../../postgres/server/locale.js";
@@ -56,7 +56,7 @@ export async function openEnvironment(
     ? null
     : new BinarySelector(
         options,
-        knownBinaries ?? (await selectBinariesFor(options, readDataMajorVersion(dataDir))),
+        knownBinaries ?? (await selectBinariesFor(options, readDataMajorVersionSync(dataDir))),
         reportProblems,
       );
   const inactive = await whyInactive(node, stateDir, dataDir);
@@ -72,7 +72,7 @@ export async function openEnvironment(
     },
   };
   // An interrupted bootstrap leaves a data directory, and is repeated.
-  const mayBootstrap = readDataMajorVersion(dataDir) === null || durable.bootstrapping > 0n || !durable.hadData;
+  const mayBootstrap = readDataMajorVersionSync(dataDir) === null || durable.bootstrapping > 0n || !durable.hadData;
   const locale = programs !== null && mayBootstrap ? await availableLocale(node, user, programs) : {};
   const credentials = await reserve.retryOnDiskFull(() =>
     CredentialFile.open(stateDir, configuredPasswords(node), inactive !== null),

@@ -5,7 +5,7 @@ import { connect } from "node:net";
 import { join } from "node:path";
 import { type NodeConfig, postgresDirOf } from "../../config/cluster_config.js";
 import { errorMessage, hasCode } from "../../platform/errors.js";
-import { readDataMajorVersion } from "../../postgres/binaries/selection.js";
+import { readDataMajorVersionSync } from "../../postgres/binaries/selection.js";
 import { type AdminLogin, findAdminLogin } from "../../postgres/session/admin_login.js";
 import { LoginRefused } from "../../postgres/session/local_connector.js";
 import { socketDirsForClient, socketFile } from "../../postgres/session/socket_dir.js";
@@ -85,7 +85,7 @@ async function findServer(cluster: string, node: NodeConfig): Promise<Server | F
     return { kind: "not_local", detail: `${node.data_dir} belongs to ${owner.node} of cluster ${owner.cluster}` };
   for (const dir of asNodeUser(() => socketDirsForClient(stateDir))) {
     if (!(await isListening(asNodeUser, socketFile(dir, node.postgres.port)))) continue;
-    const major = asNodeUser(() => readDataMajorVersion(postgresDirOf(node)));
+    const major = asNodeUser(() => readDataMajorVersionSync(postgresDirOf(node)));
     if (major !== null) return { kind: "found", asNodeUser, dir, major };
     return { kind: "not_ready", detail: `could not read ${join(postgresDirOf(node), "PG_VERSION")}` };
   }

@@ -1,7 +1,7 @@
 /** The login of a backup tool that connects to the local server: docs/development/sessions.md#sessions-of-programs */
 import { errorMessage } from "../../platform/errors.js";
 import { RepositoryError, type ToolLogin } from "../../postgres/backup_repository/repository.js";
-import { readDataMajorVersion } from "../../postgres/binaries/selection.js";
+import { readDataMajorVersionSync } from "../../postgres/binaries/selection.js";
 import { findAdminLogin } from "../../postgres/session/admin_login.js";
 import { formatOptions, sqlOptions } from "../../postgres/session/startup_options.js";
 
@@ -15,7 +15,7 @@ interface Server {
 /** Not cached, because an administrator may disable either role at any time. */
 export async function findToolLogin({ dataDir, ...server }: Server): Promise<ToolLogin> {
   try {
-    const major = readDataMajorVersion(dataDir);
+    const major = readDataMajorVersionSync(dataDir);
     if (major === null) throw new Error(`could not read PG_VERSION in ${dataDir}`);
     const { loginRole, options } = await findAdminLogin({ ...server, major, warn: () => undefined });
     return {

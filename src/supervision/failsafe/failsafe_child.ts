@@ -40,7 +40,7 @@ process.once("message", (first: Instructions) => {
     writeProof: (proof) => proofs.write(proof, self),
     watchAfterExit: (options) => new ExitWatch({ ...options, nowMs, log }),
     announceReady: () => {
-      if (!isReady) announceReady(DATA_DIR);
+      if (!isReady) void announceReady(DATA_DIR);
       isReady = true;
     },
     exit: () => process.exit(0),

@@ -3,6 +3,7 @@
 import { Periodic } from "../../platform/periodic.js";
 import { identify, isRunning, listNamed, readProcess } from "../../platform/process/proc_table.js";
 import { setProcessName } from "../../platform/process/process_name.js";
+import { readArguments } from "../../platform/process/titles.js";
 
 /** Until the process can prove the lease. */
 export const STARTING_NAME = "quorate-start";
@@ -14,11 +15,12 @@ export const OLD_READY_NAME = "quorate-failsaf";
 const CHECK_INTERVAL_MS = 500;
 
 /** Takes `READY_NAME`. While a failsafe process of 0.7.0 runs for the same node, it takes `OLD_READY_NAME` instead. */
-export function announceReady(dataDir: string): void {
-  const old = listNamed([STARTING_NAME, OLD_READY_NAME]).filter((pid) => {
-    const args = readProcess(pid)?.args ?? [];
-    return args[0] !== READY_NAME && args.at(-1) === dataDir;
-  });
+export async function announceReady(dataDir: string): Promise<void> {
+  const old: number[] = [];
+  for (const pid of listNamed([STARTING_NAME, OLD_READY_NAME])) {
+    const args = await argumentsOf(pid);
+    if (args[0] !== READY_NAME && args.at(-1) === dataDir) old.push(pid);
+  }
   const predecessors = old.flatMap((pid) => identify(pid) ?? []);
   setProcessName(predecessors.length === 0 ? READY_NAME : OLD_READY_NAME);
   if (predecessors.length === 0) return;
@@ -33,7 +35,11 @@ export function announceReady(dataDir: string): void {
 }
 
 /** Whether this is a failsafe process, of any version, that can prove the lease of the node in `dataDir`. */
-export function isReadyFailsafe(pid: number, dataDir: string): boolean {
-  const other = readProcess(pid);
-  return (other?.name === READY_NAME || other?.name === OLD_READY_NAME) && other.args.at(-1) === dataDir;
+export async function isReadyFailsafe(pid: number, dataDir: string): Promise<boolean> {
+  const name = readProcess(pid)?.name;
+  return (name === READY_NAME || name === OLD_READY_NAME) && (await argumentsOf(pid)).at(-1) === dataDir;
+}
+
+async function argumentsOf(pid: number): Promise<readonly string[]> {
+  return (await readArguments(pid))?.filter((arg) => arg !== "") ?? [];
 }

@@ -9,7 +9,8 @@ import { promisify } from "node:util";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import type { PostgresReport } from "../../../src/core/messages/postgres.js";
 import { Duties } from "../../../src/platform/duties.js";
-import { listChildren, title } from "../../../src/platform/process/proc_table.js";
+import { listChildren } from "../../../src/platform/process/proc_table.js";
+import { readTitle } from "../../../src/platform/process/titles.js";
 import type { CloneLimits } from "../../../src/postgres/clone/clone_job.js";
 import { readCloneMarker } from "../../../src/postgres/data_replacement/clone_marker.js";
 import { LocalPostgres } from "../../../src/postgres/local_postgres.js";
@@ -25,8 +26,9 @@ const run = promisify(execFile);
 const SAMPLE_EVERY_MS = 25;
 
 /** The number of child processes that are currently writing a clone. */
-function writers(): number {
-  return listChildren(process.pid).filter(({ pid }) => title(pid)?.includes("base_backup_child")).length;
+async function writers(): Promise<number> {
+  const titles = await Promise.all(listChildren(process.pid).map(({ pid }) => readTitle(pid)));
+  return titles.filter((title) => title?.includes("base_backup_child")).length;
 }
 
 describe("only one clone writes to a directory at a time", () => {
@@ -55,7 +57,7 @@ describe("only one clone writes to a directory at a time", () => {
     let maxWriters = 0;
     let sampling = true;
     const sampler = (async () => {
-      for (; sampling; await sleep(SAMPLE_EVERY_MS)) maxWriters = Math.max(maxWriters, writers());
+      for (; sampling; await sleep(SAMPLE_EVERY_MS)) maxWriters = Math.max(maxWriters, await writers());
     })();
 
     for (const op of [1, 2, 3]) {

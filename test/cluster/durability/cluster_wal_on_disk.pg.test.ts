@@ -42,12 +42,12 @@ async function restartAndStopRecovery(cluster: TestCluster, id: string) {
   if (end === null) throw new Error("could not find the end of the WAL");
   cluster.start(id);
   const { pid } = await soon("the postmaster", () => cluster.postgresOf(id)[0]);
-  const startup = await soon("recovery to begin", () => {
-    const found = findStartupProcess(pid, SEGMENT);
+  const startup = await soon("recovery to begin", async () => {
+    const found = await findStartupProcess(pid, SEGMENT);
     return found?.segment == null ? null : readEntry(found.pid);
   });
   sendSignal(startup, "SIGSTOP");
-  const segment = findStartupProcess(pid, SEGMENT)?.segment;
+  const segment = (await findStartupProcess(pid, SEGMENT))?.segment;
   return segment != null && end.lsn / SEGMENT - segment.number >= 8n ? startup : null;
 }
 

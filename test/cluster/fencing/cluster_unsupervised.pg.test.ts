@@ -3,6 +3,7 @@
 import { describe, expect, test } from "vitest";
 import { sendSignal } from "../../../src/local_cluster/proc_files.js";
 import { readProcess } from "../../../src/platform/process/proc_table.js";
+import { readArguments } from "../../../src/platform/process/titles.js";
 import { READY_NAME } from "../../../src/supervision/failsafe/names.js";
 import { TestCluster } from "../harness/cluster.js";
 import { quorate } from "../harness/command.js";
@@ -42,13 +43,15 @@ describe("three nodes", () => {
     const cluster = shared();
     const { leader } = await cluster.untilHealthy();
     const own = () =>
-      cluster
-        .processesOf(leader)
-        .flatMap(({ pid, executable }) => (executable === "postgres" ? [] : (readProcess(pid) ?? [])));
+      cluster.processesOf(leader).flatMap(({ pid, executable }) => {
+        const name = readProcess(pid)?.name;
+        return executable === "postgres" || name === undefined ? [] : { pid, name };
+      });
     const rootHelpers = ["quorate-renice", "quorate-tls"];
     const names = () => own().flatMap(({ name }) => (rootHelpers.includes(name) ? [] : name));
     await expect.poll(() => names().sort(), POLL).toEqual(["fence-watchdog", "quorate", "quorate-lease"]);
-    for (const { name, args } of own()) {
+    for (const { pid, name } of own()) {
+      const args = (await readArguments(pid)) ?? [];
       expect(args.join(" ")).not.toContain("\n");
       // `pidof` compares this argument. That of the sidecar is the path of Node.js.
       if (name === "fence-watchdog" || name === "quorate-lease") expect(args[0]).toBe(name);

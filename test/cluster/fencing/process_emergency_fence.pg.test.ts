@@ -25,8 +25,8 @@ describe("fencing by the adapter", () => {
     until(what, async () => reports.some(predicate));
   const ended = (op: number) => (report: PostgresReport) => "op" in report && report.op === op;
 
-  function postmasterPid(): number {
-    const processes = listByDataDir(join(cluster.dir, "fenced", "pgdata"));
+  async function postmasterPid(): Promise<number> {
+    const processes = await listByDataDir(join(cluster.dir, "fenced", "pgdata"));
     const pids = new Set(processes.map(({ pid }) => pid));
     const postmaster = processes.find(({ parent }) => !pids.has(parent));
     if (postmaster === undefined) throw new Error("could not find the postmaster");
@@ -107,7 +107,7 @@ describe("fencing by the adapter", () => {
     postgres.perform(3, { kind: "set_client_access", open: true });
     await reported("client access to open", (r) => r.kind === "client_access_set");
 
-    process.kill(postmasterPid(), "SIGSTOP");
+    process.kill(await postmasterPid(), "SIGSTOP");
     postgres.perform(4, { kind: "set_names", syncStandbyNames: 'ANY 1 ("n3@2")' });
     // If the fence waited for this operation, it would send its first signal only after the operation had timed out.
     let hadEnded: boolean | undefined;
@@ -149,7 +149,7 @@ describe("fencing by the adapter", () => {
     if (backend === undefined) throw new Error("could not find the backend");
     expect(await revoke()).toMatchObject({ kind: "revoked", clientAccess: "open" });
 
-    const postmaster = postmasterPid();
+    const postmaster = await postmasterPid();
     const closeWhileFrozen = (pid: number) => {
       process.kill(pid, "SIGSTOP");
       return perform({ kind: "set_client_access", open: false }).finally(() => process.kill(pid, "SIGCONT"));
@@ -157,11 +157,11 @@ describe("fencing by the adapter", () => {
     expect(await closeWhileFrozen(backend.pid)).toMatchObject({ kind: "client_access_set" });
     await disconnected;
     expect(await revoke()).toMatchObject({ kind: "revoked", clientAccess: "closed" });
-    expect(postmasterPid()).toBe(postmaster);
+    expect(await postmasterPid()).toBe(postmaster);
 
     await perform({ kind: "set_client_access", open: true });
     expect(await closeWhileFrozen(postmaster)).toMatchObject({ kind: "failed" });
     expect(await revoke()).toMatchObject({ kind: "revoked", clientAccess: "closed" });
-    expect(postmasterPid()).not.toBe(postmaster);
+    expect(await postmasterPid()).not.toBe(postmaster);
   });
 });

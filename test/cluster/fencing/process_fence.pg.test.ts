@@ -30,7 +30,7 @@ describe("fencing", () => {
     // A frozen backend must be killed after the grace period, well before the deadline.
     const report = await within("the fence", 20_000, fence({ dataDir: instance.dataDir, deadlineMs: 600_000 }));
     expect(children.some(isRunning)).toBe(false);
-    expect(listByDataDir(instance.dataDir)).toEqual([]);
+    expect(await listByDataDir(instance.dataDir)).toEqual([]);
     expect(report.killed).toBeGreaterThanOrEqual(1);
     expect(await fence({ dataDir: instance.dataDir })).toMatchObject({ ended: 0, killed: 0 });
   });
@@ -42,14 +42,14 @@ describe("fencing", () => {
     // The backend of the startup probe may just have exited by itself.
     expect(report.killed).toBeGreaterThanOrEqual(report.ended - 1);
     expect(report.killed).toBeGreaterThan(1);
-    expect(listByDataDir(instance.dataDir)).toEqual([]);
+    expect(await listByDataDir(instance.dataDir)).toEqual([]);
   });
 
   it("does not access the data directory in an emergency, because its disk may hang", async () => {
     const running = await instance.start();
     await instance.session(running);
     await fence({ dataDir: "/no/such/directory", graceMs: 0, postmaster: running.process });
-    await until("all processes to exit", () => listByDataDir(instance.dataDir).length === 0);
+    await until("all processes to exit", async () => (await listByDataDir(instance.dataDir)).length === 0);
   });
 
   it("removes the orphans of a killed postmaster, which block a naive start", async () => {
@@ -64,15 +64,15 @@ describe("fencing", () => {
     });
     process.kill(running.pid, "SIGKILL");
     await running.child?.exited;
-    await until("only the busy backend to remain", () => listByDataDir(instance.dataDir).length === 1);
-    expect(listByDataDir(instance.dataDir)[0]?.pid).toBe(orphan);
+    await until("only the busy backend to remain", async () => (await listByDataDir(instance.dataDir)).length === 1);
+    expect((await listByDataDir(instance.dataDir))[0]?.pid).toBe(orphan);
 
     const naive = await instance.startNaively();
     await naive.exited;
     expect(await instance.log()).toContain("pre-existing shared memory block");
 
     await instance.start();
-    expect(listByDataDir(instance.dataDir).map(({ pid }) => pid)).not.toContain(orphan);
+    expect((await listByDataDir(instance.dataDir)).map(({ pid }) => pid)).not.toContain(orphan);
   });
 
   it("is not blocked by a stale postmaster.pid that names a live process", async () => {

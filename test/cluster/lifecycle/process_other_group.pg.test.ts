@@ -19,7 +19,7 @@ const SCRIPT = `
   process.setgid(Number(uid));
   process.setuid(Number(uid));
   let listed;
-  try { listed = listByDataDir(dataDir).map(({ pid }) => pid); } catch (error) { listed = error.code; }
+  try { listed = (await listByDataDir(dataDir)).map(({ pid }) => pid); } catch (error) { listed = error.code; }
   process.stdout.write(JSON.stringify(listed));
 `;
 
@@ -45,7 +45,7 @@ test("a server with another group and a relative -D belongs to its own directory
     return JSON.parse(await programOutput(process.execPath, args, { timeoutMs: options.timeoutMs }));
   };
 
-  const pids = listByDataDir(dataDir).map(({ pid }) => pid);
+  const pids = (await listByDataDir(dataDir)).map(({ pid }) => pid);
   expect(pids).toContain((await readPostmasterPid(dataDir))?.pid);
   expect(await listAsUser(dataDir)).toEqual(pids);
   expect(await listAsUser(otherDir)).toEqual([]);

@@ -24,7 +24,7 @@ describe.each([
     await mkdir(slot, { mode: 0o777 });
     await writeFile(join(slot, "state"), "");
     await expect(instance.start({ userSettings: userSettingsNow })).rejects.toThrow(/PANIC: .*pg_replslot\/broken/);
-    expect(listByDataDir(instance.dataDir)).toEqual([]);
+    expect(await listByDataDir(instance.dataDir)).toEqual([]);
     await rm(slot, { recursive: true });
     await expect(instance.start({ userSettings: { ...userSettingsNow, work_mem: "much" } })).rejects.toThrow(
       /^(?!.*pg_replslot).*work_mem/,
@@ -41,6 +41,6 @@ describe.each([
     const read = () => readLastArchiveError(instance.dataDir, instance.logFile);
     await until("the archive error", async () => (await read()) === "archive is full");
     await fence({ dataDir: instance.dataDir });
-    expect(listByDataDir(instance.dataDir)).toEqual([]);
+    expect(await listByDataDir(instance.dataDir)).toEqual([]);
   });
 });

@@ -53,7 +53,7 @@ export async function findServerBlockers(
       `${facts.manager} still manages the server and would restart it`,
       `${pauseStepFor(facts.manager)}stop ${facts.manager} on every host; see docs/installation/other-ha-tools.md`,
     );
-  const supervisor = findSupervisor(postmaster.pid);
+  const supervisor = await findSupervisor(postmaster.pid);
   if (supervisor !== null)
     addBlocker(
       "old_manager",

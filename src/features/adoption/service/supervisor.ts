@@ -3,8 +3,9 @@
  * or a loop in a script. Each of these is the postmaster's parent, so only parents that are known not to restart it are
  * accepted.
  */
-import { readFileSync } from "node:fs";
+import { readFile } from "node:fs/promises";
 import { HAS_PROC, type Process, readProcess } from "../../../platform/process/proc_table.js";
+import { readArguments } from "../../../platform/process/titles.js";
 
 /** Terminal multiplexers only run what a user types. systemd units are checked separately. */
 const NON_RESTARTING_PARENTS: ReadonlySet<string> = new Set(["systemd", "tmux: server", "screen"]);
@@ -20,8 +21,8 @@ export interface Supervisor {
 }
 
 /** Returns null if none of the postmaster's ancestors would restart it. */
-export function findSupervisor(postmaster: number, attempts = 3): Supervisor | null {
-  if (!HAS_PROC || wasStartedByPgCtl(postmaster)) return null;
+export async function findSupervisor(postmaster: number, attempts = 3): Promise<Supervisor | null> {
+  if (!HAS_PROC || (await wasStartedByPgCtl(postmaster))) return null;
   let child = readProcess(postmaster);
   // When PID 1 exits, the container stops, and the container runtime restarts both.
   if (postmaster === 1) return { pid: 1, command: "the container runtime" };
@@ -30,9 +31,14 @@ export function findSupervisor(postmaster: number, attempts = 3): Supervisor | n
     // The parent has just exited, or the host hides other users' processes (`hidepid`).
     if (parent === null && attempts > 1) return findSupervisor(postmaster, attempts - 1);
     if (parent === null) return pid === 1 ? null : { pid, command: "a process that is not visible to the sidecar" };
-    if (NON_RESTARTING_PARENTS.has(parent.name) || isInteractiveShell(parent) || wasReparented(childPid, child, parent))
+    const args = (await readArguments(pid))?.filter((arg) => arg !== "") ?? [];
+    if (
+      NON_RESTARTING_PARENTS.has(parent.name) ||
+      isInteractiveShell(parent, args) ||
+      wasReparented(childPid, child, parent)
+    )
       return null;
-    if (!WRAPPER_COMMANDS.has(parent.name)) return { pid, command: parent.args.join(" ").trim() || parent.name };
+    if (!WRAPPER_COMMANDS.has(parent.name)) return { pid, command: args.join(" ").trim() || parent.name };
     [childPid, child, pid] = [pid, parent, parent.parent];
   }
   // Started by `docker exec`: the parent is outside the container.
@@ -48,7 +54,7 @@ function wasReparented(pid: number, child: Process | null, parent: Process): boo
 }
 
 /** True for a shell that is not running a script. */
-function isInteractiveShell({ name, args }: Process): boolean {
+function isInteractiveShell({ name }: Process, args: readonly string[]): boolean {
   return SHELLS.has(name) && args.slice(1).every((arg) => INTERACTIVE_FLAG.test(arg));
 }
 
@@ -56,9 +62,9 @@ function isInteractiveShell({ name, args }: Process): boolean {
  * pg_ctl passes its own parent's PID to the postmaster and exits. The current parent, such as a container's init
  * process, has merely inherited the postmaster. Debian's pg_ctlcluster also uses pg_ctl.
  */
-function wasStartedByPgCtl(pid: number): boolean {
+async function wasStartedByPgCtl(pid: number): Promise<boolean> {
   try {
-    return readFileSync(`/proc/${pid}/environ`, "latin1")
+    return (await readFile(`/proc/${pid}/environ`, "latin1"))
       .split("\0")
       .some((line) => line.startsWith("PG_GRANDPARENT_PID="));
   } catch {

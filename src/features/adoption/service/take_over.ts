@@ -9,7 +9,8 @@ import type { NodeIdentity } from "../../../core/ruleset/members.js";
 import { writeFileDurably } from "../../../platform/durable_files.js";
 import { errorMessage, hasCode } from "../../../platform/errors.js";
 import { exists } from "../../../platform/exists.js";
-import { listByDataDir, signal, title } from "../../../platform/process/proc_table.js";
+import { listByDataDir, signal } from "../../../platform/process/proc_table.js";
+import { readTitle } from "../../../platform/process/titles.js";
 import { readControlData } from "../../../postgres/data_directory/control_data.js";
 import { findPostmaster, readPostmasterPid } from "../../../postgres/data_directory/postmaster_pid.js";
 import { ensureSlots } from "../../../postgres/replication/slots.js";
@@ -89,8 +90,8 @@ async function requireValidFirstRecord(options: TakeOverOptions): Promise<void> 
 async function stop(dataDir: string): Promise<void> {
   // If the error persists, the second attempt reports it.
   await stopFast({ dataDir, deadlineMs: STANDBY_TIMEOUT_MS }).catch(() => undefined);
-  for (const process of listByDataDir(dataDir))
-    if (title(process.pid)?.includes("walsender") === true) signal(process, "SIGTERM");
+  for (const process of await listByDataDir(dataDir))
+    if ((await readTitle(process.pid))?.includes("walsender") === true) signal(process, "SIGTERM");
   await stopFast({ dataDir, deadlineMs: STOP_DEADLINE_MS });
 }
 

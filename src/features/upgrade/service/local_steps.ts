@@ -83,7 +83,7 @@ export function witnessSteps({ environment }: NodeContext, witness: Witness): Lo
   return {
     async check() {
       const { dir, segmentBytes } = witness.requireWal();
-      checkDiskSpace([{ directory: dir, bytes: 2 * segmentBytes }], 0);
+      await checkDiskSpace([{ directory: dir, bytes: 2 * segmentBytes }], 0);
       return { kind: "checked", role: "witness", version: "", format: {} };
     },
     tryBundle: () => Promise.reject(new Error("a witness has no catalogs")),

@@ -136,7 +136,7 @@ export class Participant {
   private async receive(offset: number, bytes: Buffer): Promise<void> {
     const { work, bundle } = scratchPaths(this.liveDir);
     await mkdir(work, { recursive: true, mode: 0o700 });
-    checkDiskSpace([{ directory: work, bytes: bytes.length }], KEEP_FREE_BYTES);
+    await checkDiskSpace([{ directory: work, bytes: bytes.length }], KEEP_FREE_BYTES);
     if (offset === 0) return writeFile(bundle, bytes, { mode: 0o600 });
     if ((await stat(bundle)).size !== offset) throw new Error("a part of the bundle is missing");
     await appendFile(bundle, bytes);

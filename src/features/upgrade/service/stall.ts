@@ -1,4 +1,6 @@
 /** The evidence that a step of an upgrade advances. The clients of the running server are none. */
+
+import { Periodic } from "../../../platform/periodic.js";
 import { listByDataDir } from "../../../platform/process/proc_table.js";
 import { type ProgressWatch, processProgress, watchProgress, withEvidence } from "../../../platform/progress.js";
 import { runningPostmaster } from "../../../postgres/operations/hang_detector.js";
@@ -15,10 +17,17 @@ export function runStep<T>(
   step: (signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
   // The servers that pg_upgrade starts are not its children.
-  const servers = () =>
-    scratchDataDirs(liveDir)
-      .flatMap(listByDataDir)
-      .map(({ pid }) => pid);
+  let pids: readonly number[] = [];
+  const refresh = async () => {
+    const lists = await Promise.all((await scratchDataDirs(liveDir)).map(listByDataDir));
+    pids = lists.flat().map(({ pid }) => pid);
+  };
+  // A failed listing is no evidence of progress.
+  const listing = new Periodic(refresh, { pauseMs: () => null, onError: () => (pids = []) });
+  const servers = () => {
+    void listing.run();
+    return pids;
+  };
   const watch: ProgressWatch = {
     limitMs: STALL_MS,
     signal: cancelled,

@@ -1,7 +1,9 @@
 /** Runs a configured command when the state of this node changes. Nothing waits for the command. */
 
-import { closeSync, openSync, readFileSync } from "node:fs";
+import { type FileHandle, open, readFile } from "node:fs/promises";
+import { Mutex } from "../../../platform/mutex.js";
 import { Periodic } from "../../../platform/periodic.js";
+import { withTimeout } from "../../../platform/polling.js";
 import { runProgram } from "../../../platform/process/run_program.js";
 import type { CommandLine } from "../../../platform/scheduling/low_priority.js";
 import { childNiceIncrement } from "../../../platform/scheduling/priority.js";
@@ -46,6 +48,8 @@ const OUTDATED_MS = 5_000;
 const KILL_AFTER_S = 5;
 /** The exit code of timeout(1). */
 const TIMED_OUT = 124;
+/** How long a hung disk may delay a run, or the report of its failure. */
+const OUTPUT_TIMEOUT_MS = 1_000;
 const OUTPUT_TAIL_LENGTH = 500;
 /** Passwords, and variables that let a process notify systemd on behalf of the sidecar. */
 const WITHHELD_VARIABLES = /^(QUORATE_\w*PASSWORD$|NOTIFY_SOCKET$|WATCHDOG_)/;
@@ -57,6 +61,10 @@ export class Callback {
   private lastNotified: CallbackNotification | null = null;
   private running: { readonly abort: AbortController; currentMs: number } | null = null;
   private isDetached = false;
+  /** Resolves when the command of the latest run has been started, or has failed to start. */
+  private started: Promise<unknown> = Promise.resolve();
+  /** A hung disk may occupy only one thread of the pool. */
+  private readonly outputAccess = new Mutex();
 
   constructor(options: CallbackOptions) {
     this.options = options;
@@ -76,12 +84,13 @@ export class Callback {
     this.isDetached = true;
   }
 
-  /** Reports the final state. That run can outlive the sidecar. */
-  close(): void {
+  /** Reports the final state. Resolves when that run has started, which can outlive the sidecar. */
+  async close(): Promise<void> {
     this.pause();
     this.running = null;
     this.poll();
     this.isDetached = true;
+    await this.started;
   }
 
   private poll(): void {
@@ -102,10 +111,12 @@ export class Callback {
     const command = this.options.commandFor(notification.event);
     if (command === null) return;
     this.running = { abort: new AbortController(), currentMs: performance.now() };
-    this.run(command, notification, this.running.abort.signal).then(
+    const spawned = Promise.withResolvers<void>();
+    const ended = this.run(command, notification, this.running.abort.signal, spawned.resolve).then(
       (failure) => this.onExit(command, notification, failure),
       (error: Error) => this.onExit(command, notification, error.message),
     );
+    this.started = Promise.race([spawned.promise, ended]);
   }
 
   private onExit(command: string, { event, role }: CallbackNotification, failure: string | null): void {
@@ -121,14 +132,34 @@ export class Callback {
       );
   }
 
-  /** A primary whose disk has failed must still release its virtual IP. */
-  private openOutput(): number {
+  /** A primary whose disk has failed or hangs must still release its virtual IP. */
+  private async openOutput(): Promise<FileHandle | null> {
+    let hasExpired = false;
+    const opening = this.outputAccess.run(async () => {
+      const output = hasExpired ? null : await open(this.options.outputFile, "w", 0o600);
+      if (hasExpired) await output?.close();
+      return output;
+    });
     try {
-      return openSync(this.options.outputFile, "w", 0o600);
+      return await withTimeout(opening, OUTPUT_TIMEOUT_MS, () => {
+        hasExpired = true;
+        throw new Error("the disk does not respond");
+      });
     } catch (err) {
       this.options.log.warn({ err }, "could not open the output file of a callback; its output is discarded");
-      return openSync("/dev/null", "w");
+      return null;
     }
+  }
+
+  private readOutput(): Promise<string> {
+    const reading = this.outputAccess.run(() => readFile(this.options.outputFile, "utf8"));
+    return withTimeout(reading, OUTPUT_TIMEOUT_MS, () => "");
+  }
+
+  private closeOutput(output: FileHandle): void {
+    this.outputAccess
+      .run(() => output.close())
+      .catch((err: unknown) => this.options.log.warn({ err }, "could not close the output file of a callback"));
   }
 
   /**
@@ -138,26 +169,31 @@ export class Callback {
     command: string,
     { event, role }: CallbackNotification,
     signal: AbortSignal,
+    onStarted: () => void,
   ): Promise<string | null> {
-    const { cluster, node, outputFile, environment, deadlineS = DEADLINE_S } = this.options;
+    const { cluster, node, environment, deadlineS = DEADLINE_S } = this.options;
     const [program, args] = callbackCommandLine(command, deadlineS);
-    const output = this.openOutput();
+    const output = await this.openOutput();
     try {
       const { code } = await runProgram(program, [...args, event, role, cluster], {
         cwd: "/",
         processGroup: true,
         signal,
         keepsPriority: true,
-        stdio: ["ignore", output, output],
+        stdio: ["ignore", output?.fd ?? "ignore", output?.fd ?? "ignore"],
         env: callbackEnvironment(environment, node),
-        onSpawn: (child) => child.unref(),
+        onSpawn: (child) => {
+          child.unref();
+          onStarted();
+        },
       });
       if (code === 0) return null;
-      const outputTail = readFileSync(outputFile, "utf8").trim().slice(-OUTPUT_TAIL_LENGTH);
+      const outputTail = (output === null ? "" : await this.readOutput()).trim().slice(-OUTPUT_TAIL_LENGTH);
       const reason = code === TIMED_OUT || code === null ? `timed out after ${deadlineS} s` : `exit code ${code}`;
       return outputTail === "" ? reason : `${reason}: ${outputTail}`;
     } finally {
-      closeSync(output);
+      // The next run must not wait for the disk.
+      if (output !== null) this.closeOutput(output);
     }
   }
 }

@@ -11,7 +11,11 @@ import { chooseOsUser, findInaccessibleDirectory, type OsUser } from "../../../p
 import { asUser } from "../../../platform/process/switch_user.js";
 import { shellQuote } from "../../../platform/shell_quote.js";
 import type { TlsPaths } from "../../../platform/tls/material.js";
-import { type BinarySelection, readDataMajorVersion, selectBinariesFor } from "../../../postgres/binaries/selection.js";
+import {
+  type BinarySelection,
+  readDataMajorVersionSync,
+  selectBinariesFor,
+} from "../../../postgres/binaries/selection.js";
 
 /**
  * Prefers the owner of the state directory: the data directory can be a link that this user could point at another
@@ -24,7 +28,7 @@ export function resolveNodeUser(node: NodeConfig): Promise<OsUser> {
 
 export function findNodeBinaries(node: NodeConfig, user: OsUser): Promise<BinarySelection> {
   const dataDir = postgresDirOf(node);
-  const major = user.drop ? asUser(user, () => readDataMajorVersion(dataDir)) : readDataMajorVersion(dataDir);
+  const major = user.drop ? asUser(user, () => readDataMajorVersionSync(dataDir)) : readDataMajorVersionSync(dataDir);
   return selectBinariesFor(
     { configured: node.postgres.bin_dir, upgraded: node.postgres.upgrade_bin_dir, user, dataDir },
     major,

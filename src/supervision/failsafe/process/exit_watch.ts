@@ -29,6 +29,8 @@ export class ExitWatch {
   private markerWatcher: FSWatcher | null = null;
   private readonly successor: Successor;
   private readonly startedMs: number;
+  private isNextReady = false;
+  private readonly nextChecks: Periodic;
 
   constructor(private readonly options: ExitWatchOptions) {
     const { instructions, responder, nowMs, log } = options;
@@ -37,16 +39,16 @@ export class ExitWatch {
     this.startedMs = nowMs() - process.uptime() * 1000;
     this.successor = new Successor(node.sidecarArguments, nowMs());
     const onError = (error: unknown) => log("warn", `could not check for the next sidecar: ${errorMessage(error)}`);
+    this.nextChecks = new Periodic(() => this.checkNext(), { pauseMs: () => null, onError });
     const markerChecks = new Periodic(() => this.checkMarker(), { intervalMs: 2 * CHECK_INTERVAL_MS, onError }).start();
     new Periodic(() => this.checkProcesses(), { intervalMs: CHECK_INTERVAL_MS, keepAlive: true }).start();
-    try {
+    // `watch` resolves the path on the event loop, so it waits until a check has shown that the disk responds.
+    const watchMarker = () => {
       if (responder.hasSocket)
         this.markerWatcher = watch(node.portMarker, () => void markerChecks.wake()).on("error", onError);
-    } catch (error) {
-      onError(error);
-    }
+    };
     if (node.unitDirectory !== null) this.watchUnit(node.unitDirectory, onError);
-    void markerChecks.run();
+    markerChecks.run().then(watchMarker).catch(onError);
     this.checkProcesses();
   }
 
@@ -73,6 +75,11 @@ export class ExitWatch {
     this.markerWatcher?.close();
   }
 
+  private async checkNext(): Promise<void> {
+    this.isNextReady = (await Promise.all(listStartedSince(this.startedMs).map(isNextFailsafe))).includes(true);
+    if (this.isNextReady) this.checkProcesses();
+  }
+
   private checkProcesses(): void {
     const { node, watchdog, onExit } = this.options.instructions();
     const nowMs = this.options.nowMs();
@@ -93,13 +100,16 @@ export class ExitWatch {
       unitGoneMs: node.unitDirectory === null ? null : nowMs - this.unitSeenMs,
       watchdogGoneMs: watchdog !== null && isRunning(watchdog) ? 0 : nowMs - this.watchdogSeenMs,
       hasHttpSocket: this.options.responder.hasSocket,
-      isNextReady: () => listStartedSince(this.startedMs).some(isNextFailsafe),
+      isNextReady: () => {
+        void this.nextChecks.run();
+        return this.isNextReady;
+      },
       startingUntilMs: this.successor.untilMs,
     };
   }
 }
 
 /** The last argument is the data directory. */
-function isNextFailsafe(pid: number): boolean {
+async function isNextFailsafe(pid: number): Promise<boolean> {
   return pid !== process.pid && isReadyFailsafe(pid, process.argv.at(-1) ?? "");
 }

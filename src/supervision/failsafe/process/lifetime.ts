@@ -35,7 +35,7 @@ export interface Evidence {
   /** Since the exited sidecar's watchdog was last seen. The next sidecar kills it when it takes over. */
   readonly watchdogGoneMs: number;
   readonly hasHttpSocket: boolean;
-  /** Whether a newer failsafe process can prove the lease. This reads the process table. */
+  /** Whether a newer failsafe process could prove the lease at the last check. This starts the next check. */
   readonly isNextReady: () => boolean;
   /** A restart is not due before this time, because the next sidecar's start has advanced. */
   readonly startingUntilMs: number;

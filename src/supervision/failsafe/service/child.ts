@@ -6,13 +6,15 @@ import type { Server } from "node:net";
 import { createMemoryFile } from "../../../platform/memory_file.js";
 import { childEnvironment } from "../../../platform/process/child_environment.js";
 import type { OsUser } from "../../../platform/process/os_user.js";
+import { startChild } from "../../../platform/process/start_child.js";
 import type { Instructions, Report } from "../instructions.js";
 import { READY_NAME } from "../names.js";
 import { SCRIPT } from "./script.js";
-import { startChild } from "../../../platform/process/start_child.js";
 
 /** These keep the process small. `--no-opt` disables only one of the two optimizing compilers. */
 const NODE_OPTIONS = ["--max-semi-space-size=1", "--v8-pool-size=1", "--max-lazy", "--no-opt", "--no-maglev"];
+/** A hung disk can keep three: for the disk probe, the port marker and the socket. */
+const THREADS = "5";
 /** The PostgreSQL user may be unable to reach `process.execPath`, as in /root/.nvm, and an upgrade may have removed it. */
 const NODE_BINARY = "/proc/self/exe";
 
@@ -42,7 +44,7 @@ export class FailsafeChild {
       detached: true,
       ...(user.drop ? { uid: user.uid, gid: user.gid } : {}),
       cwd: "/",
-      env: { ...childEnvironment(process.env), UV_THREADPOOL_SIZE: "2" },
+      env: { ...childEnvironment(process.env), UV_THREADPOOL_SIZE: THREADS },
       stdio: [input, "ignore", "inherit", "ipc", proofFd],
       serialization: "advanced",
     };

@@ -125,7 +125,11 @@ describe("a restored copy", await needsRepository("directory"), () => {
     }
     const { directory } = await restoring;
     await cluster.killSidecar(follower);
-    await waitFor("the private server to end with its sidecar", HEAL_MS, () => listByDataDir(directory).length === 0);
+    await waitFor(
+      "the private server to end with its sidecar",
+      HEAL_MS,
+      async () => (await listByDataDir(directory)).length === 0,
+    );
     await cluster.killNode(follower);
     await rename(repository.directory, `${repository.directory}.gone`);
     cluster.start(follower);

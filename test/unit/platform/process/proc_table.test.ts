@@ -4,7 +4,8 @@ import { chmod, chown, copyFile, mkdir, rm, stat, symlink } from "node:fs/promis
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterEach, describe, expect, it, onTestFinished } from "vitest";
-import { listByDataDir, title } from "../../../../src/platform/process/proc_table.js";
+import { listByDataDir } from "../../../../src/platform/process/proc_table.js";
+import { readTitle } from "../../../../src/platform/process/titles.js";
 import { bundledScript } from "../../../support/bundled_script.js";
 import { NEEDS_ROOT } from "../../../support/runner/skip.js";
 import { tempDir } from "../../../support/temp_dir.js";
@@ -15,7 +16,7 @@ const UID = 65534;
 const SOURCE = `
   import { listByDataDir } from "../../../../src/platform/process/proc_table.js";
   let listed;
-  try { listed = listByDataDir(process.argv[1]); } catch (error) { listed = error.message; }
+  try { listed = (await listByDataDir(process.argv[1])); } catch (error) { listed = error.message; }
   process.stdout.write(JSON.stringify({ listed }));
 `;
 const SCRIPT = await bundledScript(SOURCE, import.meta.url);
@@ -91,7 +92,7 @@ describe("listing processes as root without CAP_SYS_PTRACE", NEEDS_ROOT, () => {
     "finds another user's %s process through a child that runs as that user",
     async (name) => {
       const { dataDir, pid } = await fakePostgres(UID, true, ["-c", "read"], "ignore", name);
-      expect(listByDataDir(dataDir).map((process) => process.pid)).toEqual([pid]);
+      expect((await listByDataDir(dataDir)).map((process) => process.pid)).toEqual([pid]);
       const result = await listWithoutPtrace(dataDir);
       expect(result.listed).toMatchObject([{ pid }]);
       await rm(dataDir, { recursive: true });
@@ -111,7 +112,7 @@ describe("listing processes as root without CAP_SYS_PTRACE", NEEDS_ROOT, () => {
   it("ignores a process that only prints its version", async () => {
     const { dataDir, pid } = await fakePostgres(UID, false, ["--version"], await fullPipe());
     expect((await listWithoutPtrace(dataDir, { PATH: "/nonexistent" })).listed).toEqual([]);
-    expect(title(pid), "the process is still running").toContain("--version");
+    expect(await readTitle(pid), "the process is still running").toContain("--version");
   });
 
   it("uses the command line to find the data directory of a server that runs with another group", async () => {

@@ -39,7 +39,7 @@ describe("binary selection", () => {
   test("selects the version of the data directory among several installed versions", async () => {
     const binDirOf = await installed("18.4", "15.18", "16.2");
     const dataDir = await dataOf("15\n");
-    const selection = await selectBinariesFor({ dataDir, sources }, readDataMajorVersion(dataDir));
+    const selection = await selectBinariesFor({ dataDir, sources }, await readDataMajorVersion(dataDir));
     expect(selection).toMatchObject({ binaries: { binDir: binDirOf("15.18"), major: 15 }, problem: null });
     expect((await selectBinariesFor({ dataDir, sources }, null)).binaries.major).toBe(18);
   });
@@ -91,7 +91,7 @@ describe("binary selection", () => {
     const dataDir = await tempDir();
     const programs = new BinarySelector(
       { dataDir, sources },
-      await selectBinariesFor({ dataDir, sources }, readDataMajorVersion(dataDir)),
+      await selectBinariesFor({ dataDir, sources }, await readDataMajorVersion(dataDir)),
     );
     expect(programs.binaries.major).toBe(18);
     await programs.select(null);

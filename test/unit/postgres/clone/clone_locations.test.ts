@@ -25,7 +25,7 @@ async function chosenLocation(sourcePath: string, localPath?: string): Promise<s
   const cloneDir = `${dataDir}.clone`;
   const parts = localPath === undefined ? [] : [{ link: "pg_tblspc/7", path: localPath }];
   const options = { cloneDir, tablespacesDir: newTablespacesDir(cloneDir), replaces: dataDir, parts };
-  createCloneLocations(options, [{ oid: "7", path: sourcePath }], new Set());
+  await createCloneLocations(options, [{ oid: "7", path: sourcePath }], new Set());
   return readlink(join(cloneDir, "pg_tblspc/7"));
 }
 
@@ -80,11 +80,11 @@ describe("location of a cloned tablespace", () => {
         paths.map((path, index) => ({ oid: String(index), path })),
         new Set(),
       );
-    const refused = await Promise.resolve().then(prepare).catch(String);
+    const refused = await prepare().catch(String);
     const commands = [...String(refused).matchAll(/`sudo (mv [^`]+)`/g)].map(([, command = ""]) => command);
     expect(commands).toHaveLength(2);
     for (const command of commands) await promisify(execFile)("sh", ["-c", command]);
-    expect(prepare().map(({ path }) => path)).toEqual(paths);
+    expect((await prepare()).map(({ path }) => path)).toEqual(paths);
     for (const [index, path] of paths.entries())
       expect(await readFile(join(path, `kept.${VERSION}`, "rows"), "utf8")).toBe(String(index));
   });

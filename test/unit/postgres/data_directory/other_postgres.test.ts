@@ -31,6 +31,8 @@ it.each(["postgres", "postmaster"])("finds the tablespaces of another server tha
   await symlink("/bin/sleep", join(root, name));
   const child = spawn(join(root, name), ["60"], { cwd: join(root, "pgdata"), stdio: "ignore" });
   onTestFinished(() => void child.kill("SIGKILL"));
-  await expect.poll(async () => (await tablespacesOfOtherServers(null)).has(directoryKeyAt(disk) ?? "")).toBe(true);
-  expect((await tablespacesOfOtherServers(join(root, "pgdata"))).has(directoryKeyAt(disk) ?? "")).toBe(false);
+  await expect
+    .poll(async () => (await tablespacesOfOtherServers(null)).has((await directoryKeyAt(disk)) ?? ""))
+    .toBe(true);
+  expect((await tablespacesOfOtherServers(join(root, "pgdata"))).has((await directoryKeyAt(disk)) ?? "")).toBe(false);
 });

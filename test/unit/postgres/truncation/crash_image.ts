@@ -26,8 +26,8 @@ export async function walEnd(dataDir: string): Promise<Lsn> {
   return end.lsn;
 }
 
-function signalAll(dataDir: string, signal: NodeJS.Signals): void {
-  for (const { pid } of listByDataDir(dataDir)) {
+async function signalAll(dataDir: string, signal: NodeJS.Signals): Promise<void> {
+  for (const { pid } of await listByDataDir(dataDir)) {
     try {
       process.kill(pid, signal);
     } catch (error) {
@@ -46,11 +46,11 @@ export class CrashImage {
   static async of({ dataDir }: Instance, lsn: Lsn): Promise<CrashImage> {
     const copy = await Instance.empty(binaries);
     onTestFinished(() => copy.destroy());
-    signalAll(dataDir, "SIGSTOP");
+    await signalAll(dataDir, "SIGSTOP");
     try {
       await copyDirectory(dataDir, copy.dataDir);
     } finally {
-      signalAll(dataDir, "SIGCONT");
+      await signalAll(dataDir, "SIGCONT");
       await rm(join(copy.dataDir, "postmaster.pid"), { force: true });
     }
     return new CrashImage(copy, { timeline: 2n, lsn }, await walEnd(copy.dataDir));

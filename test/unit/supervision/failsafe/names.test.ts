@@ -19,10 +19,10 @@ async function startAs(name: string, argv0: string, dataDir = DATA_DIR) {
   return { pid, kill: () => child.kill("SIGKILL") };
 }
 
-function announce(): void {
+function announce(): Promise<void> {
   const name = ownName() ?? "";
   onTestFinished(() => setProcessName(name));
-  announceReady(DATA_DIR);
+  return announceReady(DATA_DIR);
 }
 
 test.for(["quorate-failsaf", "quorate-start"])(
@@ -30,7 +30,7 @@ test.for(["quorate-failsaf", "quorate-start"])(
   NEEDS_LINUX,
   async (name) => {
     const old = await startAs(name, process.execPath);
-    announce();
+    await announce();
     expect(ownName()).toBe("quorate-failsaf");
     old.kill();
     await expect.poll(ownName, POLL).toBe("quorate-lease");
@@ -40,7 +40,7 @@ test.for(["quorate-failsaf", "quorate-start"])(
 test("takes its name at once beside this version, and beside 0.7.0 on another node", NEEDS_LINUX, async () => {
   await startAs("quorate-failsaf", "quorate-lease");
   await startAs("quorate-failsaf", process.execPath, "/another/pgdata");
-  announce();
+  await announce();
   expect(ownName()).toBe("quorate-lease");
 });
 
@@ -51,5 +51,5 @@ test.for([
   ["quorate-lease", "/another/pgdata", false],
 ] as const)("whether a successor named %s is ready (case %$)", NEEDS_LINUX, async ([name, dataDir, isReady]) => {
   const { pid } = await startAs(name, process.execPath, dataDir);
-  expect(isReadyFailsafe(pid, DATA_DIR)).toBe(isReady);
+  expect(await isReadyFailsafe(pid, DATA_DIR)).toBe(isReady);
 });

@@ -3,7 +3,7 @@ import { readdir, readlink, realpath } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { CodedError } from "../../../../platform/errors.js";
-import { readProcess } from "../../../../platform/process/proc_table.js";
+import { readArguments } from "../../../../platform/process/titles.js";
 import { REJECT_ALL } from "./access.js";
 import { type ImportedCluster, importCluster } from "./cluster.js";
 import { invalidInput, parsePatroniText, readLocalConfig, valueAt } from "./documents.js";
@@ -49,7 +49,7 @@ export async function findLocalConfig(dataDir: string): Promise<LocalConfig | nu
 async function runningConfigs(): Promise<readonly { readonly path: string; readonly cwd: string }[]> {
   const found = [];
   for (const pid of (await readdir("/proc").catch(() => [])).filter((name) => /^\d+$/.test(name))) {
-    const { args = [] } = readProcess(Number(pid)) ?? {};
+    const args = (await readArguments(Number(pid)))?.filter((arg) => arg !== "") ?? [];
     const at = args.slice(0, 3).findIndex((arg) => /(^|\/)patroni(\.py)?$/.test(arg));
     const path = at === -1 ? undefined : args.slice(at + 1).find((arg) => !arg.startsWith("-"));
     const cwd = path === undefined ? null : await readlink(`/proc/${pid}/cwd`).catch(() => null);

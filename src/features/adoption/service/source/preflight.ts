@@ -154,7 +154,7 @@ async function findCopyBlockers(
     if (!(await hasLocale(start.binaries, start.user, locale)))
       add("locale_missing", `this host lacks the source's locale "${locale}"`, "install the locale");
   const directory = dirname(start.dataDir);
-  const shortage = needsSpace ? describeSpaceShortage(directory, facts.bytes, KEEP_FREE_BYTES) : null;
+  const shortage = needsSpace ? await describeSpaceShortage(directory, facts.bytes, KEEP_FREE_BYTES) : null;
   if (shortage !== null) add("disk_full", `not enough disk space in ${directory}: ${shortage}`, "enlarge the disk");
   return blockers;
 }

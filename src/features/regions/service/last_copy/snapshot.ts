@@ -5,7 +5,7 @@ import { CodedError, errorParts } from "../../../../platform/errors.js";
 import { markAsCopy } from "../../../../postgres/backup_repository/ownership.js";
 import { listExternalDirs, WAL_LINK } from "../../../../postgres/data_directory/external_dirs.js";
 import { beginCopy, readClusterName } from "../../../../postgres/data_directory/origin.js";
-import { directoryKeyAt, tablespacesOfOtherServers } from "../../../../postgres/data_directory/other_postgres.js";
+import { tablespacesOfOtherServers, withKeyIn } from "../../../../postgres/data_directory/other_postgres.js";
 import { archiveCommandOf } from "../../../../postgres/server/archiving.js";
 import type { SafeStartOptions } from "../../../../postgres/server/start_options.js";
 import type { Job } from "../../../../sidecar/node/jobs.js";
@@ -34,8 +34,8 @@ export async function checkSnapshot(
         "aside; see docs/operations/staging.md#open-a-snapshot",
     };
   const parts = await listExternalDirs(start.dataDir);
-  const inUse = parts.length === 0 ? new Set() : await tablespacesOfOtherServers(start.dataDir, WAL_LINK);
-  const shared = parts.find(({ path }) => inUse.has(directoryKeyAt(path) ?? ""));
+  const inUse = parts.length === 0 ? new Set<string>() : await tablespacesOfOtherServers(start.dataDir, WAL_LINK);
+  const [shared] = await withKeyIn(parts, inUse);
   if (shared !== undefined)
     return {
       code: "disk_shared",

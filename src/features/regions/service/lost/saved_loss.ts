@@ -64,7 +64,7 @@ export async function writeInPieces<T>(path: string, write: (append: Append) => 
   try {
     const result = await write(async (content) => {
       if (content.length === 0) return;
-      checkDiskSpace([{ directory, bytes: content.length }], KEEP_FREE_BYTES);
+      await checkDiskSpace([{ directory, bytes: content.length }], KEEP_FREE_BYTES);
       await handle.writeFile(content);
     });
     await handle.sync();

@@ -45,7 +45,8 @@ export class RejoinService {
       reason: reasonToRenew(state),
       old_data: await listKept(this.liveDir, "force_removed"),
       unsaved_data: request.action === "inspect" && request.discards === true ? await this.listUnsaved() : undefined,
-      space_shortage: bytes === null ? null : describeSpaceShortage(dirname(this.liveDir), bytes, KEEP_FREE_BYTES),
+      space_shortage:
+        bytes === null ? null : await describeSpaceShortage(dirname(this.liveDir), bytes, KEEP_FREE_BYTES),
       cluster: request.action === "inspect_cluster" ? await this.inspectCluster() : null,
     };
     if (request.action === "renew" && request.incarnation === response.incarnation)

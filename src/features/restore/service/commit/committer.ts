@@ -143,7 +143,7 @@ export class RestoreCommitter implements Restores {
     const { start, self, credentials, selectBinaries } = this.options;
     const { term, records, replaced, cause, bootstrap } = action;
     onProgress();
-    if (bootstrap) await selectBinaries?.(readDataMajorVersion(source.dir));
+    if (bootstrap) await selectBinaries?.(await readDataMajorVersion(source.dir));
     const rows = bootstrap ? NO_CLUSTER_ROWS : await this.readClusterRows();
     const timelines = replaced === null ? [] : await this.timelinesUpTo(replaced.position);
     const current = bootstrap ? await credentials.ensure() : credentials.current();

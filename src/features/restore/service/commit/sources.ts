@@ -48,7 +48,7 @@ export class RestoreSources {
   /** @throws with the reason if this node has no such directory. */
   async find(source: RestoreSource): Promise<FoundSource> {
     const found = await this.locate(source);
-    const [major, current] = [found.dir, this.start.dataDir].map(readDataMajorVersion);
+    const [major, current] = [await readDataMajorVersion(found.dir), await readDataMajorVersion(this.start.dataDir)];
     if (current === null || major === null || major === current) return found;
     throw new CodedError(
       "major_version_mismatch",

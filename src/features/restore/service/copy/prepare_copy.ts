@@ -154,7 +154,7 @@ async function search(job: Preparation, backups: readonly BaseBackup[]): Promise
 async function findControlDir({ store: { marker, dataDir }, plan }: Preparation): Promise<string | null> {
   for (const dir of marker?.backup == null || marker.removing ? [dataDir] : [copyDirOf(dataDir, marker), dataDir]) {
     if (!(await exists(join(dir, "global", "pg_control")))) continue;
-    if (readDataMajorVersion(dir) !== plan.major) continue;
+    if ((await readDataMajorVersion(dir)) !== plan.major) continue;
     if (String((await readControlData(dir)).systemIdentifier) === plan.system_identifier) return dir;
   }
   return null;

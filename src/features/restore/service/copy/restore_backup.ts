@@ -1,7 +1,6 @@
 /** Restores a base backup next to the node's data, for a private server to replay, and removes such a directory. */
 
-import { accessSync, constants, readdirSync } from "node:fs";
-import { readdir, rm, symlink } from "node:fs/promises";
+import { access, constants, readdir, rm, symlink } from "node:fs/promises";
 import { basename, dirname, isAbsolute, join } from "node:path";
 import { syncDirectory } from "../../../../platform/durable_files.js";
 import { CodedError } from "../../../../platform/errors.js";
@@ -82,14 +81,14 @@ async function diskFor(
   const local = own.find(({ link }) => link === tablespaceLink(oid))?.path;
   const disk = local ?? path;
   if (!isAbsolute(disk) || isTablespacesDir(dirname(disk)) || isInside(disk, nodeDataDir)) return null;
-  if ((await tablespacesOfOtherServers(nodeDataDir)).has(directoryKeyAt(disk) ?? "")) return null;
-  return local !== undefined || isVacant(disk) ? disk : null;
+  if ((await tablespacesOfOtherServers(nodeDataDir)).has((await directoryKeyAt(disk)) ?? "")) return null;
+  return local !== undefined || (await isVacant(disk)) ? disk : null;
 }
 
-function isVacant(path: string): boolean {
+async function isVacant(path: string): Promise<boolean> {
   try {
-    accessSync(path, constants.R_OK | constants.W_OK | constants.X_OK);
-    return !readdirSync(path).some((name) => isTablespaceVersionDir(name) || name.startsWith("quorate_"));
+    await access(path, constants.R_OK | constants.W_OK | constants.X_OK);
+    return !(await readdir(path)).some((name) => isTablespaceVersionDir(name) || name.startsWith("quorate_"));
   } catch {
     return false;
   }

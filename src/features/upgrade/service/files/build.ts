@@ -55,7 +55,7 @@ export async function prepareBuild(start: SafeStartOptions, binaries: Binaries, 
   const root = await mkdtemp(join(work, BUILD_PREFIX));
   const next = { binaries, dir: join(root, "new") };
   const { dataChecksums, walSegmentBytes, primarySettings } = await readControlData(dataDir);
-  checkDiskSpace([{ directory: work, bytes: 2 * walSegmentBytes }], 2 * KEEP_FREE_BYTES);
+  await checkDiskSpace([{ directory: work, bytes: 2 * walSegmentBytes }], 2 * KEEP_FREE_BYTES);
   // pg_upgrade copies the locale and the encoding.
   const format = { dataChecksums, walSegmentSizeMb: walSegmentBytes / MB, locale: "C" };
   await initdb({ binaries, user, dataDir: next.dir, superuser: inventory.installUser, ...format, sync: false });

@@ -40,7 +40,7 @@ export async function copyCatalogs({ from, to, major, relations, isLive, signal 
     const found = await ifExists(stat(join(from, path)));
     bytes += found?.size ?? 0;
   });
-  checkDiskSpace([{ directory: dirname(to), bytes: SPACE_FACTOR * bytes }], KEEP_FREE_BYTES);
+  await checkDiskSpace([{ directory: dirname(to), bytes: SPACE_FACTOR * bytes }], KEEP_FREE_BYTES);
 
   await mkdir(to, { mode: 0o700 });
   for (const path of tree.directories.filter((each) => !OMITTED.test(each))) {

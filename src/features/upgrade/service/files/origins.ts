@@ -15,7 +15,7 @@ const ORIGIN_BYTES = 16;
 
 export async function raiseOriginLimit(staged: string, oldMajor: number, mode: number): Promise<void> {
   const hasParameter = (major: number) => traitsOf(major).parameters.includes(MAX_ORIGINS);
-  if (hasParameter(oldMajor) || !hasParameter(readDataMajorVersion(staged) ?? 0)) return;
+  if (hasParameter(oldMajor) || !hasParameter((await readDataMajorVersion(staged)) ?? 0)) return;
   const file = await ifExists(stat(join(staged, "pg_logical", "replorigin_checkpoint")));
   const origins = Math.floor((file?.size ?? 0) / ORIGIN_BYTES);
   if (origins <= MAX_ORIGINS_DEFAULT) return;

@@ -1,8 +1,7 @@
 /** The temporary directories of an upgrade. Nothing in them is the only copy of any data. */
-import { existsSync, readdirSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
-import { exists } from "../../../../platform/exists.js";
+import { exists, listDirectory } from "../../../../platform/exists.js";
 import { programOutput } from "../../../../platform/process/run_program.js";
 import { listExternalDirs } from "../../../../postgres/data_directory/external_dirs.js";
 import { UPGRADE_SUBDIR } from "../../../../postgres/data_replacement/part_exchange.js";
@@ -19,16 +18,16 @@ export function scratchPaths(liveDir: string) {
 }
 
 /** The directories on which a temporary server may run. */
-export function scratchDataDirs(liveDir: string): readonly string[] {
+export async function scratchDataDirs(liveDir: string): Promise<readonly string[]> {
   const { work, staged } = scratchPaths(liveDir);
-  const builds = (existsSync(work) ? readdirSync(work) : []).filter((name) => name.startsWith(BUILD_PREFIX));
+  const builds = (await listDirectory(work)).filter((name) => name.startsWith(BUILD_PREFIX));
   return [staged, ...builds.flatMap((name) => [join(work, name, "old"), join(work, name, "new")])];
 }
 
 /** The caller has checked that no decision to upgrade can still need the staged directory. */
 export async function removeScratch(liveDir: string, signal: AbortSignal): Promise<void> {
   const { work, staged } = scratchPaths(liveDir);
-  for (const dataDir of scratchDataDirs(liveDir)) {
+  for (const dataDir of await scratchDataDirs(liveDir)) {
     await fence({ dataDir });
     await releaseSharedMemory(dataDir);
   }

@@ -65,7 +65,7 @@ async function createDirectories(dataDir: string, { directories, files }: Bundle
   }
   const needed = new Map<string, number>();
   for (const [path, bytes] of files) needed.set(dirname(path), (needed.get(dirname(path)) ?? 0) + bytes);
-  checkDiskSpace(
+  await checkDiskSpace(
     [...needed].map(([directory, bytes]) => ({ directory: join(staged, directory), bytes })),
     KEEP_FREE_BYTES,
   );

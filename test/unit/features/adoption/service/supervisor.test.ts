@@ -26,19 +26,22 @@ test("reports a script that restarts the process in a loop", async () => {
   const script = join(await tempDir(), "pg_keeper");
   await writeFile(script, "#!/bin/sh\nwhile true; do sleep 60; done\n", { mode: 0o755 });
   const supervisor = spawnForTest(script, []);
-  expect(findSupervisor(await childOf(supervisor))).toEqual({ pid: supervisor.pid, command: `/bin/sh ${script}` });
+  expect(await findSupervisor(await childOf(supervisor))).toEqual({
+    pid: supervisor.pid,
+    command: `/bin/sh ${script}`,
+  });
 });
 
 test("reports any unknown parent process, such as the test runner", async () => {
   const child = spawnForTest("sleep", ["60"]);
-  expect(findSupervisor(child.pid ?? 0)?.pid).toBe(process.pid);
+  expect((await findSupervisor(child.pid ?? 0))?.pid).toBe(process.pid);
 });
 
 test("does not report an interactive shell", async () => {
   // The user's profile would start other children, and may leave a lock behind when the shell is killed.
   const shell = spawnForTest("bash", ["--login"], { ...process.env, HOME: "/nonexistent" });
   shell.stdin?.write("sleep 60\n");
-  expect(findSupervisor(await childOf(shell))).toBeNull();
+  expect(await findSupervisor(await childOf(shell))).toBeNull();
 });
 
 test("does not report the parent that inherited a process started by pg_ctl", async () => {

@@ -70,7 +70,7 @@ test("runs the command for the first role and each change, with the cluster name
   now.role = "primary";
   await expect.poll(lines).toHaveLength(2);
   now.role = "replica";
-  runner.close();
+  await runner.close();
   await expect
     .poll(lines)
     .toEqual(["replica", "primary", "replica"].map((role) => `a b on_role_change ${role} shop n1`));
@@ -112,7 +112,7 @@ test("reports no role change while a leader's sidecar is restarted", async () =>
   await other.waitForPoll();
   runner.detach();
   await writeFile(output, "of the last run");
-  runner.close();
+  await runner.close();
   // A new run would truncate the file immediately.
   expect(await readFile(output, "utf8")).toBe("of the last run");
   expect(await lines()).toHaveLength(1);
