@@ -96,7 +96,7 @@ const MAY_IMPORT = {
     "core/status/cluster_state",
     "grpc/admin_client",
     "json_output/schemas",
-    "platform/process/(run_as_user|script_file|server_memory)",
+    "platform/process/(run_as_user|script_file|server_memory|start_child)",
   ],
   "local_cluster/testing": [
     "config/(units|load)",
@@ -105,7 +105,7 @@ const MAY_IMPORT = {
     "grpc/admin_request_client",
     "local_cluster",
     "startup/no_debugger",
-    "platform/process/os_user",
+    "platform/process/(os_user|start_child)",
     "postgres/binaries/binaries",
   ],
   commands: [...COMMAND_LINE, "admin_client", "cli", "features", "sidecar/charts"],
@@ -298,13 +298,17 @@ const FEATURE_RULES = [
   })),
 ].map((rule) => ({ ...rule, severity: "error" }));
 
-/** The modules that may import child_process. All others use platform/process/run_program.ts, which awaits a program's end. */
+const MAY_IMPORT_CHILD_PROCESS = [
+  "platform/process/start_child",
+  // Synchronous calls: the process list for fencing, and the wrapper of restore_command.
+  "platform/process/run_as_user|postgres/server/guarded_fetch",
+];
+
+/** The modules that may call `startChild`. All others use platform/process/run_program.ts, which awaits a program's end. */
 const MAY_SPAWN = [
   "platform/process/run_program",
   // Fencing and postmaster startup.
-  "supervision/fencing_watchdog/fencing_watchdog|postgres/server/(fence|process)",
-  // Synchronous calls: the process list for fencing, and the wrapper of restore_command.
-  "platform/process/run_as_user|postgres/server/guarded_fetch",
+  "supervision/fencing_watchdog/fencing_watchdog|postgres/server/process",
   // Processes that must outlive their parent.
   "postgres/private_server/launch|supervision/failsafe/service/child|features/pooler/service/guard",
   // Processes that exchange messages with their parent.
@@ -332,6 +336,13 @@ module.exports = {
       severity: "error",
       comment: "run programs with src/platform/process/run_program.ts, or add the module and the reason to MAY_SPAWN",
       from: { path: "^src/", pathNot: MAY_SPAWN.map((modules) => target(`(${modules})`)) },
+      to: { path: target("platform/process/start_child"), dependencyTypesNot: ["type-only"] },
+    },
+    {
+      name: "children-use-start-child",
+      severity: "error",
+      comment: "a child that fails to start can end its parent: use runProgram or startChild from src/platform/process",
+      from: { path: "^src/", pathNot: MAY_IMPORT_CHILD_PROCESS.map((modules) => target(`(${modules})`)) },
       to: { path: "^(node:)?child_process$", dependencyTypesNot: ["type-only"] },
     },
     {

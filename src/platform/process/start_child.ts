@@ -5,7 +5,6 @@
  * - It returns a child without a PID, as for ENOENT and EAGAIN. In some versions of Node.js, `kill` on that child signals
  *   PID 0, which means the whole process group of the caller.
  */
-// biome-ignore lint/style/noRestrictedImports: This is the only caller.
 import { type ChildProcess, type SpawnOptions, spawn } from "node:child_process";
 
 export type StartedChild = ChildProcess & { readonly pid: number };
