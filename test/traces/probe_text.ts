@@ -16,14 +16,19 @@ export function parseProbe([probe, outcome, ...error]: readonly string[]): Probe
   throw new Error(`unknown probe outcome ${outcome}`);
 }
 
-/** Parses `-n1 +n2`: the probe of n1 has failed, and that of n2 has passed. `!n1` is a login error, `~n1` partial, `%n1` a disk fault. */
+/**
+ * Parses `-n1 +n2`: the probe of n1 has failed, and that of n2 has passed. `!n1` is a login error, `~n1` partial, `%n1` a disk fault.
+ * `http-n1` and `http+n2` are health checks.
+ */
 export function parsePaths(words: readonly string[]): PostgresReport {
-  const nodes = (sign: string) => words.filter((word) => word.startsWith(sign)).map((word) => word.slice(1));
+  const nodes = (sign: string) => words.filter((word) => word.startsWith(sign)).map((word) => word.slice(sign.length));
   const failed = ["-", "!", "~"].flatMap((sign) =>
     nodes(sign).map((node) => ({ node, error: "", failsLogin: sign === "!", isPartial: sign === "~" })),
   );
   const disks = nodes("%").map((node) => ({ node, error: "", failsLogin: false, isDiskFault: true }));
-  return { kind: "client_paths_observed", paths: { failed: [...failed, ...disks], passed: nodes("+") } };
+  const paths = { failed: [...failed, ...disks], passed: nodes("+") };
+  const healthChecks = { failed: nodes("http-"), passed: nodes("http+"), error: "" };
+  return { kind: "client_paths_observed", paths: nodes("http").length === 0 ? paths : { ...paths, healthChecks } };
 }
 
 export function parseStarvation([work]: readonly string[]): StarvationReport {

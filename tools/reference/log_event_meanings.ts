@@ -97,7 +97,7 @@ export const LOG_EVENT_MEANINGS: Meanings = {
     client_path_failed:
       "New clients cannot use the server of `peer`: a login, a tablespace or a session library fails.",
     health_check_failed:
-      "The sidecar of the leader `peer` is unreachable, and its health check no longer passes. The followers replace it if that of another node does.",
+      "This node cannot reach the HTTP port of the leader `peer`. The leader is replaced if the other nodes agree, and can reach that of a follower.",
     logical_slots_lost:
       "The leader of `term` lacks the logical `slots` of the previous leader, or has only new ones with their names.",
     listener_stopped: "PostgreSQL is restarted without a TCP listener, because this node cannot serve clients.",

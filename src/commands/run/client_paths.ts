@@ -2,17 +2,18 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { isLoopback } from "../../config/hosts.js";
+import { lookUp } from "../../core/lookup.js";
 import { type ClientPaths, NO_CLIENT_PATHS } from "../../core/messages/probes.js";
+import type { State } from "../../core/state/state.js";
 import { pathTargets } from "../../core/view/client_path.js";
-import { healthCheckTarget } from "../../core/view/health_checks.js";
+import { healthCheckTargets, silentLeader } from "../../core/view/health_checks.js";
 import { unsupervisedLeader } from "../../core/view/unsupervised.js";
 import { ClientPathMonitor, type PathResult } from "../../postgres/monitoring/client_path_monitor.js";
 import { FilesProbe } from "../../postgres/monitoring/files_probe.js";
 import { loginProbe } from "../../postgres/monitoring/login_probe.js";
 import { lookupFor } from "../../postgres/session/connect_remote.js";
 import type { Loop } from "../../sidecar/event_loop/loop.js";
-import { HealthCheckMonitor } from "../../sidecar/node/health_check_monitor.js";
-import { probeHealthCheck } from "../../sidecar/node/health_check_probe.js";
+import { httpAddressOf, probeHealthCheck } from "../../sidecar/node/health_check_probe.js";
 import type { LocalNode } from "../../sidecar/node/local_node.js";
 import { type AdapterContext, peerAddressResolver } from "./postgres.js";
 
@@ -47,17 +48,19 @@ export function startClientPathProbes(context: AdapterContext, loop: Loop, local
     nowMs: () => clock.nowMs(),
     report: (logins) => report({ ...paths, ...logins }),
   }).start();
-  const stopHealthChecks = new HealthCheckMonitor({
-    // A slow leader is tolerated as long as for its logins. A slow successor only delays the comparison.
-    probe: (id, path) => {
-      const { slowLoginMs, stallMs } = loop.state.config.timings;
-      return sendHealthCheck(context, id, path, path === "/primary" ? slowLoginMs / 2 : stallMs);
-    },
-    target: () => healthCheckTarget(loop.state),
+  const stopHealthChecks = new ClientPathMonitor({
+    probe: (id) => sendHealthCheck(context, loop.state, id),
+    targets: () => healthCheckTargets(loop.state),
     stallMs: loop.state.config.timings.stallMs,
     nowMs: () => clock.nowMs(),
-    report: (healthChecks) =>
-      report({ failed: paths.failed, passed: paths.passed, ...(healthChecks && { healthChecks }) }),
+    report: ({ failed, passed }) => {
+      const healthChecks = { failed: failed.map(({ node }) => node), passed, error: failed[0]?.error ?? "" };
+      report({
+        failed: paths.failed,
+        passed: paths.passed,
+        ...(failed.length + passed.length > 0 && { healthChecks }),
+      });
+    },
   }).start();
   return () => {
     stopLogins();
@@ -65,16 +68,23 @@ export function startClientPathProbes(context: AdapterContext, loop: Loop, local
   };
 }
 
-async function sendHealthCheck(context: AdapterContext, id: string, path: string, responseMs: number) {
+async function sendHealthCheck(context: AdapterContext, state: State, id: string): Promise<PathResult> {
   const server = peerAddressResolver(context)(id);
-  // A node that joined after this configuration was written most likely has the same settings.
-  const peer = context.config.nodes.find((each) => each.id === id);
-  const { port, https } = (peer ?? context.node).http;
-  if (server === null || port === null) return "its HTTP address is unknown";
-  const bound = peer?.http.host ?? null;
-  // A load balancer cannot use a loopback address of another host, and neither can this node.
-  const isSeparate = bound !== null && !["0.0.0.0", "::"].includes(bound) && !isLoopback(bound);
-  const address = isSeparate ? { host: bound, port } : { ...server, port };
-  const target = { host: address.host, port, isHttps: https === "required", lookup: lookupFor(address) };
-  return probeHealthCheck(target, path, responseMs);
+  // The files of two nodes can differ, and this one lacks the nodes that joined after it was written.
+  const configured = context.config.nodes.find((each) => each.id === id)?.http;
+  const http = lookUp(state.volatile.peers, id)?.status?.facts.http ?? (configured && httpAddressOf(configured));
+  if (server === null || http?.port == null) return { kind: "unknown" };
+  const bound = http.host === null || ["0.0.0.0", "::"].includes(http.host) ? null : http.host;
+  // Such a port serves only the programs on its own host.
+  if (bound !== null && isLoopback(bound) && !isLoopback(server.host)) return { kind: "unknown" };
+  const address = bound === null ? { ...server, port: http.port } : { host: bound, port: http.port };
+  const target = { host: address.host, port: http.port, isHttps: http.isHttps, lookup: lookupFor(address) };
+  const { slowLoginMs, stallMs } = state.config.timings;
+  // A sidecar that sends its status fails `/primary` only on purpose, and has its own rules for overload.
+  return probeHealthCheck(
+    target,
+    id === silentLeader(state)
+      ? { path: "/primary", responseMs: slowLoginMs / 2, ifSlow: "failed" }
+      : { path: "/liveness", responseMs: stallMs, ifSlow: "unknown" },
+  );
 }

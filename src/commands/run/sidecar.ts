@@ -35,6 +35,7 @@ import { HttpListener } from "../../sidecar/http/listener.js";
 import { CoreAccess } from "../../sidecar/node/core_access.js";
 import { checkDataDirLocation } from "../../sidecar/node/data_dir_checks.js";
 import { logStart, type NodeEnvironment, openEnvironment } from "../../sidecar/node/environment.js";
+import { httpAddressOf } from "../../sidecar/node/health_check_probe.js";
 import { lockSidecarCode } from "../../sidecar/node/host_status.js";
 import { HttpsCertificate } from "../../sidecar/node/https_certificate.js";
 import { JobRegistry } from "../../sidecar/node/jobs.js";
@@ -339,6 +340,7 @@ function coreConfig(
     postgresPort: node.postgres.port,
     postgresVersion: environment.programs?.binaries.version ?? null,
     quorateVersion: version,
+    http: httpAddressOf(node.http),
     dataDir: node.data_dir,
     ...environment.locale,
     sidecarPid: process.pid,

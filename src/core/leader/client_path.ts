@@ -16,30 +16,63 @@ import type { NodeId } from "../ruleset/ruleset.js";
 import { hasPassed } from "../state/clock.js";
 import type { StepContext } from "../state/step_context.js";
 import { type PathFailure, pathFailures } from "../view/client_path.js";
+import { ownHealthCheckFailure, reachableSuccessors } from "../view/health_checks.js";
 import { isSuspended } from "../view/leadership.js";
 import { switchoverRisks } from "../view/takeover.js";
 import { stepDownIfReplaceable } from "./progress.js";
 
+interface Diagnosis {
+  /** `health_check`: only load balancers are affected. */
+  readonly kind: "disk" | "server" | "health_check";
+  readonly error: string;
+  /** The nodes that do not have the fault. */
+  readonly better: readonly NodeId[];
+}
+
 export function replaceUnusablePrimary(ctx: StepContext): void {
   const { leading, progress } = ctx.volatile;
-  const failures = leading?.stage === "established" && !isSuspended(ctx) ? pathFailures(ctx.state()) : [];
-  const own = failures.filter(({ node, isPartial }) => node === ctx.self && isPartial !== true);
-  const isDiskFault = own.some((failure) => failure.isDiskFault === true);
-  const reporters = new Set(own.map(({ reporter }) => reporter));
-  const findBetter = isDiskFault ? withWorkingDisks : betterNodes;
-  const better = own.length === 0 ? [] : findBetter(ctx, failures, reporters);
+  const diagnosis = leading?.stage === "established" && !isSuspended(ctx) ? diagnose(ctx) : null;
+  const better = diagnosis?.better ?? [];
   const unusableSinceMs = better.length === 0 ? null : (progress.unusableSinceMs ?? ctx.nowMs);
   if (unusableSinceMs !== progress.unusableSinceMs) ctx.set({ progress: { ...progress, unusableSinceMs } });
-  if (leading === null || own[0] === undefined) return;
+  if (leading === null || diagnosis === null) return;
   const fault = "primary_unusable";
   const cause = `new clients cannot use the primary on ${ctx.self}`;
-  observeFault(ctx, fault, `${cause}: ${own[0].error}`);
+  observeFault(ctx, fault, `${cause}: ${diagnosis.error}`);
   if (unusableSinceMs === null || !mayAct(ctx, fault)) return;
+  const { detectMs, stallMs } = ctx.config.timings;
+  // Health checks also fail during a partition or a stall, and the followers withdraw those results only afterwards.
+  const dueMs = unusableSinceMs + (diagnosis.kind === "health_check" ? stallMs : 0);
+  if (diagnosis.kind === "health_check" && !hasPassed(ctx, dueMs)) return;
   // A switchover writes to this node's disk.
-  if (!isDiskFault && startAutomaticSwitchover(ctx, fault, cause, (id) => better.includes(id))) return;
+  if (diagnosis.kind !== "disk" && startAutomaticSwitchover(ctx, fault, cause, (id) => better.includes(id))) return;
   // A switchover needs a target that streams without lag, which the same fault may prevent.
-  if (hasPassed(ctx, unusableSinceMs, ctx.config.timings.detectMs))
+  if (hasPassed(ctx, dueMs, detectMs))
     stepDownIfReplaceable(ctx, leading, "client_path_failed", cause, { fault, isUnhealthy: true, among: better });
+}
+
+function diagnose(ctx: StepContext): Diagnosis | null {
+  const failures = pathFailures(ctx.state());
+  const own = failures.filter(({ node, isPartial }) => node === ctx.self && isPartial !== true);
+  const error = own[0]?.error;
+  if (error === undefined) return hiddenPrimary(ctx, failures);
+  if (own.some(({ isDiskFault }) => isDiskFault === true))
+    return { kind: "disk", error, better: withWorkingDisks(ctx, failures) };
+  const better = betterNodes(ctx, failures, new Set(own.map(({ reporter }) => reporter)));
+  return (better.length === 0 ? hiddenPrimary(ctx, failures) : null) ?? { kind: "server", error, better };
+}
+
+/** Clients that need no load balancer still work, so a successor must not be worse in any other way. */
+function hiddenPrimary(ctx: StepContext, failures: readonly PathFailure[]): Diagnosis | null {
+  const error = ownHealthCheckFailure(ctx.state());
+  if (error === null) return null;
+  const isFit = (id: NodeId) => !failures.some(({ node }) => node === id) && !switchoverRisks(ctx, id).some(isHarmful);
+  const isBusy = ctx.volatile.leaderTransfer !== null || ctx.volatile.stopping;
+  return {
+    kind: "health_check",
+    error,
+    better: isBusy ? [] : reachableSuccessors(ctx.state(), ctx.self).filter(isFit),
+  };
 }
 
 /**

@@ -33,6 +33,16 @@ export interface NodeFacts extends RuleDigests {
   readonly applyDelayMs?: number;
   /** Whether the running server has loaded a tested commit guard. Absent if the guard is neither loaded nor enabled. */
   readonly commitGuard?: boolean;
+  readonly http?: HttpAddress;
+}
+
+/** Where a node answers health checks, according to its own configuration. */
+export interface HttpAddress {
+  /** The listen address, if one is configured. */
+  readonly host: string | null;
+  /** Null if the node has no HTTP port. */
+  readonly port: number | null;
+  readonly isHttps: boolean;
 }
 
 /** A ruleset change in progress. */

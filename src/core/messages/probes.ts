@@ -51,17 +51,26 @@ export interface ClientPaths {
   readonly failed: readonly PathFault[];
   /** Empty unless a server fails. Lists the nodes that have passed since then. */
   readonly passed: readonly NodeId[];
-  /** Present while the health check of a leader whose sidecar is silent fails, although it has passed before. */
+  /** Absent unless the health check of the leader fails from some member. */
   readonly healthChecks?: HealthChecks | undefined;
 }
 
-/** The HTTP checks that one node has sent to that leader and, since it has failed, to the nodes that could replace it. */
+/** The HTTP checks that one node has sent to the leader and, since that has failed, to the nodes that could replace it. */
 export interface HealthChecks {
-  /** The leader is first. */
+  /** The leader is first, if it has failed. */
   readonly failed: readonly NodeId[];
   readonly passed: readonly NodeId[];
-  /** Why the leader's check fails. */
+  /** Why the first of them fails. */
   readonly error: string;
+}
+
+/** The nodes that one kind of probe is to test. */
+export interface PathTargets {
+  readonly nodes: readonly NodeId[];
+  /** Names the servers that fail; null if none does. Only probes since it last changed show that a node does better. */
+  readonly failing: string | null;
+  /** A node whose next result may decide an election or a switchover. */
+  readonly everySecond?: NodeId | undefined;
 }
 
 export interface PathFault {

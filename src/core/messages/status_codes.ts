@@ -126,6 +126,7 @@ export const STATUS_CODES = {
     cannot_connect: degraded("The sidecar's new connections to its PostgreSQL fail or hang"),
     cannot_flush: degraded("WAL flushes fail or hang"),
     clients_cannot_connect: degraded("Other nodes cannot open a client connection to this node"),
+    health_check_failed: degraded("The other nodes can reach the HTTP port of a follower, but not that of this leader"),
     client_files_unusable: degraded("The data disk, a tablespace or a library that clients need is unusable"),
     no_tcp_listener: degraded(
       "PostgreSQL does not listen on TCP while it cannot serve clients, so that they try another host",

@@ -18,7 +18,7 @@ import type { State, Suspicion } from "../state/state.js";
 import { isAdopting } from "../view/adoption.js";
 import { pathFailures } from "../view/client_path.js";
 import { isProbeFailing, reportsFailingProbe } from "../view/health.js";
-import { reportedHealthChecks } from "../view/health_checks.js";
+import { hiddenFollowers } from "../view/health_checks.js";
 import { corroborates } from "../view/leaders.js";
 import { isMember, mayCoordinate, membersWithStatus, newestTrustedRulesets } from "../view/membership.js";
 import { isFresh, isNonVoter } from "../view/peers.js";
@@ -114,8 +114,7 @@ export const byRank = memoizeByState((state: State): ((a: NodeId, b: NodeId) => 
   const unreached = [
     ...unreachedByMembers(state),
     ...pathFailures(state).map(({ node }) => node),
-    // The first is the silent leader, whose result is obsolete if it returns.
-    ...reportedHealthChecks(state).flatMap(({ failed }) => failed.slice(1)),
+    ...hiddenFollowers(state),
   ];
   const unreachablePenalty = (id: NodeId) => FAULT_WEIGHT * unreached.filter((other) => other === id).length;
   // This node is worth a wait, so its start and its recovery do not count against it.

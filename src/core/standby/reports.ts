@@ -14,6 +14,7 @@ import type { StepContext } from "../state/step_context.js";
 import { stepDown, stepDownAfterFailures } from "../term/leadership.js";
 import { closeReceipt } from "../term/wal_receipt.js";
 import { retryDelayMs } from "../timings.js";
+import { knownLeader } from "../view/leaders.js";
 import { previousDataToKeep } from "../view/restore.js";
 import { WITHOUT_SQL, whyBlocked } from "../view/without_sql.js";
 import { POSITION_EMPTY, TERM_NONE } from "../wal/position.js";
@@ -149,10 +150,9 @@ function onClientPaths(ctx: StepContext, clientPaths: ClientPaths): void {
     if (ctx.postgres.clientPaths.failed.every(({ node }) => node !== peer))
       ctx.logEvent("error", "client_path_failed", `new clients cannot use PostgreSQL on ${peer}: ${error}`, { peer });
   const { failed: [peer] = [], error } = clientPaths.healthChecks ?? {};
-  if (peer !== undefined && ctx.postgres.clientPaths.healthChecks === undefined) {
-    const text = `the sidecar of ${peer} is unreachable, and the health check /primary of that node fails: ${error}`;
-    ctx.logEvent("error", "health_check_failed", text, { peer });
-  }
+  const isNew = peer !== undefined && ctx.postgres.clientPaths.healthChecks?.failed.includes(peer) !== true;
+  if (isNew && peer === knownLeader(ctx.state())?.leader)
+    ctx.logEvent("warn", "health_check_failed", `the health check of the leader ${peer} fails: ${error}`, { peer });
   ctx.setPostgres({ clientPaths });
 }
 

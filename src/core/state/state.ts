@@ -1,5 +1,5 @@
 import type { Removal } from "../messages/forks.js";
-import type { ElectionPhases } from "../messages/informational.js";
+import type { ElectionPhases, HttpAddress } from "../messages/informational.js";
 import type { Attempt, Blocked, NodeStatus, PeerRecord } from "../messages/nodes.js";
 import { SIDECAR_START_UNKNOWN } from "../messages/nodes.js";
 import type { Pooler } from "../messages/poolers.js";
@@ -35,6 +35,7 @@ export interface NodeConfig {
   readonly upgrade?: "undecided" | { readonly timeline: Term; readonly cause: string } | undefined;
   /** For display only. Absent in the simulator, so that its traces do not depend on the release. */
   readonly quorateVersion?: string;
+  readonly http?: HttpAddress;
   readonly dataDir: string;
   /** The locale for a cluster that this node may bootstrap. Absent if the host lacks it. */
   readonly locale?: string;

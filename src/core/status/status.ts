@@ -26,6 +26,7 @@ import { leaseRequestOf, leaseWaitMs } from "../term/lease_held.js";
 import { hasLostState } from "../view/adoption.js";
 import { applyDelayMsOf, applyDelayProblems } from "../view/apply_delay.js";
 import { listenerProblems } from "../view/client_path.js";
+import { healthCheckProblems } from "../view/health_checks.js";
 import { forkProblems, ownRemoval } from "../view/forks.js";
 import { healthProblems } from "../view/health.js";
 import { lastCopyProblems } from "../view/last_copy.js";
@@ -212,7 +213,7 @@ export function leaseParts(state: State): Pick<NodeStatus, "leaseAsk" | "leaseGr
   return { leaseAsk: leaseRequestOf(state), leaseGrant: grantOf(state), awaitsMs: leaseWaitMs(state) };
 }
 
-type Configured = Pick<NodeFacts, "labels" | "lead" | "priority" | "locale" | "quorateVersion">;
+type Configured = Pick<NodeFacts, "labels" | "lead" | "priority" | "locale" | "quorateVersion" | "http">;
 
 /** Cached, because the configuration never changes. */
 const configuredFactsCache = new WeakMap<State["config"], Configured>();
@@ -228,6 +229,7 @@ function configuredFacts(config: State["config"]): Configured {
     ...(config.locale === undefined ? {} : { locale: config.locale }),
   };
   if (config.quorateVersion !== undefined) facts.quorateVersion = config.quorateVersion;
+  if (config.http !== undefined) facts.http = config.http;
   configuredFactsCache.set(config, facts);
   return facts;
 }
@@ -238,6 +240,7 @@ function collectProblems(state: State): readonly Problem[] {
     ...forkProblems(state),
     ...suspensionProblems(state),
     ...healthProblems(state),
+    ...healthCheckProblems(state),
     ...recordProblems(state),
     ...configDriftProblems(state),
     ...applyDelayProblems(state),

@@ -2,7 +2,7 @@
 
 import type { NodeStatus } from "../messages/nodes.js";
 import type { Problem } from "../messages/postgres_facts.js";
-import type { ClientPaths, PathFault } from "../messages/probes.js";
+import type { ClientPaths, PathFault, PathTargets } from "../messages/probes.js";
 import type { NodeId } from "../ruleset/ruleset.js";
 import type { State } from "../state/state.js";
 import { isSuspended } from "./leadership.js";
@@ -54,14 +54,6 @@ export function pathFailures(state: State): readonly PathFailure[] {
   return failuresIn(reporters);
 }
 
-export interface PathTargets {
-  readonly nodes: readonly NodeId[];
-  /** Names the servers that fail; null if none does. Only probes since it last changed show that a node does better. */
-  readonly failing: string | null;
-  /** A primary without a sidecar, whose own probes would otherwise detect that its logins hang. */
-  readonly unsupervised?: NodeId | undefined;
-}
-
 /**
  * A node probes its own server, the primary, and each server that has failed. The leader also probes the standbys, as
  * all nodes do while the primary fails.
@@ -79,9 +71,10 @@ export function pathTargets(state: State): PathTargets {
     return serves && (established || failing.has(id) || (streaming && (compares || leading !== null))) ? [id] : [];
   });
   const own = config.witness === true || isSuspended(state) ? [] : [config.self];
+  // Its own probes would otherwise detect that its logins hang.
   const unsupervised = volatile.notMember ? undefined : unsupervisedLeader(state)?.leader;
   const nodes = [...own, ...others, ...(unsupervised === undefined ? [] : [unsupervised])];
-  return { nodes, failing: failing.size === 0 ? null : [...failing].sort().join(), unsupervised };
+  return { nodes, failing: failing.size === 0 ? null : [...failing].sort().join(), everySecond: unsupervised };
 }
 
 /** A failure is shown at the server that clients cannot use, whichever node detected it. */

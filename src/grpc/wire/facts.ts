@@ -1,6 +1,12 @@
 /** Codecs for the informational parts of a node's status. */
 
-import type { ChangeSummary, ElectionPhases, EnforcedSetting, NodeFacts } from "../../core/messages/informational.js";
+import type {
+  ChangeSummary,
+  ElectionPhases,
+  EnforcedSetting,
+  HttpAddress,
+  NodeFacts,
+} from "../../core/messages/informational.js";
 import type { NodeStatus } from "../../core/messages/nodes.js";
 import type { Problem, RejoinFacts, RejoinWork } from "../../core/messages/postgres_facts.js";
 import type { ReceivedCode } from "../../core/messages/status_codes.js";
@@ -86,6 +92,7 @@ export const facts = message<NodeFacts, pb.NodeFacts>({
   identDigest: orAbsent(name),
   applyDelayMs: orAbsent(count),
   commitGuard: orAbsent(flag),
+  http: orAbsent(message<HttpAddress, pb.HttpAddress>({ host: orNull(name), port: orNull(port), isHttps: flag })),
 });
 
 export const change = message<ChangeSummary, pb.ChangeShown>({

@@ -1,8 +1,7 @@
 /** Schedules the probes that take a client's path, and reports them: docs/development/detection.md#client-path-probes */
 import { isDeepStrictEqual } from "node:util";
-import { type ClientPaths, NO_CLIENT_PATHS, type PathFault } from "../../core/messages/probes.js";
+import { type ClientPaths, NO_CLIENT_PATHS, type PathFault, type PathTargets } from "../../core/messages/probes.js";
 import type { NodeId } from "../../core/ruleset/ruleset.js";
-import type { PathTargets } from "../../core/view/client_path.js";
 import type { Duty } from "../../platform/duties.js";
 import { Periodic } from "../../platform/periodic.js";
 
@@ -20,12 +19,14 @@ export interface ClientPathOptions {
   readonly stallMs: number;
   readonly report: (paths: ClientPaths) => void;
   readonly nowMs: () => number;
-  readonly duty: Duty;
+  readonly duty?: Duty;
 }
 
 interface Target {
-  /** Infinity while a probe runs. */
-  nextMs: number;
+  /** When the last probe started. Infinity while it runs. */
+  lastMs: number;
+  /** The last result needs a second probe. */
+  isUrgent: boolean;
   /** A new leader or follower may still reject the first probe. */
   isNew: boolean;
   failingSinceMs: number | null;
@@ -40,8 +41,7 @@ interface Target {
 const TICK_MS = 500;
 /** Each login costs the primary a process, and may appear in its log. */
 const INTERVAL_MS = 5_000;
-/** Replaces the probes of the missing sidecar. */
-const UNSUPERVISED_INTERVAL_MS = 1_000;
+const SHORT_INTERVAL_MS = 1_000;
 const RETRY_MS = 500;
 const ERROR_LENGTH_MAX = 400;
 
@@ -62,7 +62,7 @@ export class ClientPathMonitor {
   /** Runs the probes that are due. */
   async check(): Promise<void> {
     const nowMs = this.options.nowMs();
-    const { nodes, failing } = this.options.targets();
+    const { nodes, failing, everySecond } = this.options.targets();
     const beginsComparison = failing !== null && failing !== this.failing;
     if (failing !== this.failing) [this.failing, this.comparesSinceMs] = [failing, failing === null ? null : nowMs];
     for (const node of this.targets.keys()) if (!nodes.includes(node)) this.targets.delete(node);
@@ -70,7 +70,8 @@ export class ClientPathMonitor {
     await Promise.all(
       nodes.map((node) => {
         const target = this.targets.get(node) ?? {
-          nextMs: nowMs,
+          lastMs: Number.NEGATIVE_INFINITY,
+          isUrgent: false,
           failingSinceMs: null,
           isNew: true,
           fault: null,
@@ -78,7 +79,8 @@ export class ClientPathMonitor {
           hasResult: false,
         };
         this.targets.set(node, target);
-        const isDue = nowMs >= target.nextMs || (beginsComparison && Number.isFinite(target.nextMs));
+        const intervalMs = target.isUrgent ? RETRY_MS : node === everySecond ? SHORT_INTERVAL_MS : INTERVAL_MS;
+        const isDue = nowMs >= target.lastMs + (beginsComparison ? 0 : intervalMs);
         return isDue ? this.probe(node, target, nowMs) : null;
       }),
     );
@@ -86,7 +88,7 @@ export class ClientPathMonitor {
   }
 
   private async probe(node: NodeId, target: Target, startedMs: number): Promise<void> {
-    target.nextMs = Number.POSITIVE_INFINITY;
+    target.lastMs = Number.POSITIVE_INFINITY;
     const result = await this.options.probe(node);
     const nowMs = this.options.nowMs();
     target.passedMs = result.kind === "passed" ? startedMs : null;
@@ -97,10 +99,9 @@ export class ClientPathMonitor {
       const { kind: _, ...fault } = result;
       target.fault = { node, ...fault, error: fault.error.slice(0, ERROR_LENGTH_MAX) };
     }
-    const isUrgent = result.kind === "failed" ? target.fault === null : result.kind === "unknown" && target.isNew;
+    target.isUrgent = result.kind === "failed" ? target.fault === null : result.kind === "unknown" && target.isNew;
     target.isNew = false;
-    const intervalMs = node === this.options.targets().unsupervised ? UNSUPERVISED_INTERVAL_MS : INTERVAL_MS;
-    target.nextMs = startedMs + (isUrgent ? RETRY_MS : intervalMs);
+    target.lastMs = startedMs;
     this.report();
     if (result.kind !== "unknown") target.hasResult = true;
   }
@@ -109,7 +110,7 @@ export class ClientPathMonitor {
   private completeRound(): void {
     if (![...this.targets.values()].every(({ hasResult }) => hasResult)) return;
     for (const target of this.targets.values()) target.hasResult = false;
-    this.options.duty.succeeded();
+    this.options.duty?.succeeded();
   }
 
   /** A probe from before the fault proves nothing: a bad setting reaches all nodes at about the same time. */

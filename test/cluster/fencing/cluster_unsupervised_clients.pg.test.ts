@@ -45,6 +45,32 @@ test("a primary whose HTTPS health check is blocked too is replaced, unless thos
   expect(await checker.lostCommitsOn(healthy.leader)).toBe(0);
 });
 
+test("a leader that only new health checks cannot reach switches over, unless that is true of all nodes", async (context) => {
+  const cluster = await dedicatedCluster(context);
+  const network = await TestNetwork.create(cluster);
+  cluster.beforeRemoval.push(() => network.close());
+  // The check of this leader never passes.
+  for (const id of cluster.ids) network.blockHttpPort(id);
+  cluster.startAll();
+  const { leader, term } = await cluster.untilHealthy();
+  const followers = cluster.others(leader);
+  const checker = await ReadWriteChecker.start(cluster, leader);
+  onTestFinished(() => checker.stop());
+  await expect
+    .poll(() => followers.every((id) => cluster.logEvents(id, "health_check_failed").length > 0), POLL)
+    .toBe(true);
+  await outlastLease();
+  expect(await cluster.untilHealthy()).toMatchObject({ leader, term });
+
+  const reachable = followers.slice(-1);
+  for (const id of reachable) network.openHttpPort(id);
+  await checker.untilCommitOn(reachable);
+  const healthy = await cluster.untilHealthy();
+  checker.stop();
+  expect([healthy.leader]).toEqual(reachable);
+  expect(await checker.lostCommitsOn(healthy.leader)).toBe(0);
+});
+
 test(
   "a pooler that starts without the leader's sidecar gets a route, and keeps it",
   NEEDS_PGBOUNCER,

@@ -1,6 +1,7 @@
 import type { Mutant } from "./mutant.js";
 
 const LISTENER = "src/core/standby/tcp_listener.ts";
+const HEALTH_CHECKS = "src/core/view/health_checks.ts";
 const CLIENT_PATH = "src/core/leader/client_path.ts";
 
 /** docs/development/rejoining.md#tcp-listener and docs/development/detection.md#client-path-probes */
@@ -68,5 +69,29 @@ export const CLIENT_PATH_MUTANTS: readonly Mutant[] = [
     replace: "passed !== undefined &&",
     why: "The successor has checked its own files (docs/development/detection.md#client-path-probes)",
     script: "client_path_switchover.txt",
+  },
+  {
+    name: "health-check-without-quorum",
+    file: HEALTH_CHECKS,
+    find: "satisfiedAll(rules, id, reporters)",
+    replace: "satisfiedAll(rules, id, new Set(reporters).add(id))",
+    why: "One follower's check moves no leadership (docs/development/detection.md#health-check-probes)",
+    script: "client_path_health_check.txt",
+  },
+  {
+    name: "health-check-unseen-by-leader",
+    file: HEALTH_CHECKS,
+    find: "decisive.flatMap(",
+    replace: "[...decisive, ...compared].flatMap(",
+    why: "The leader has reached the successor's port (docs/development/detection.md#health-check-probes)",
+    script: "client_path_health_check.txt",
+  },
+  {
+    name: "health-check-acts-at-once",
+    file: CLIENT_PATH,
+    find: "? stallMs : 0",
+    replace: "? 0 * stallMs : 0",
+    why: "Results from a partition that has ended move no leadership (docs/development/detection.md#health-check-probes)",
+    script: "client_path_health_check.txt",
   },
 ];

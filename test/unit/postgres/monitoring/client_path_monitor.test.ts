@@ -8,9 +8,10 @@ import { classifyLoginError, loginProbe } from "../../../../src/postgres/monitor
 
 function monitored() {
   const state = { nowMs: 0, kind: "passed" as PathResult["kind"], failing: null as string | null };
+  let everySecond: string | undefined;
   let paths = NO_CLIENT_PATHS;
   const monitor = new ClientPathMonitor({
-    targets: () => ({ nodes: ["n1"], failing: state.failing }),
+    targets: () => ({ nodes: ["n1"], failing: state.failing, everySecond }),
     probe: async () => ({ kind: state.kind, error: "refused", failsLogin: false }),
     duty: new Duties(() => undefined).add("client_path"),
     stallMs: 3_500,
@@ -19,7 +20,8 @@ function monitored() {
       paths = reported;
     },
   });
-  return async (kind: PathResult["kind"], forMs: number, failing: string | null = null) => {
+  return async (kind: PathResult["kind"], forMs: number, failing: string | null = null, decisive?: string) => {
+    everySecond = decisive;
     Object.assign(state, { kind, failing });
     for (const untilMs = state.nowMs + forMs; state.nowMs < untilMs; state.nowMs += 500) await monitor.check();
     return paths;
@@ -33,6 +35,21 @@ test("reports a failure that outlasts a stall, until a probe passes", async () =
   expect(await run("failed", 4_000)).toMatchObject({ failed: [{ node: "n1" }] });
   expect(await run("unknown", 10_000)).toMatchObject({ failed: [{ node: "n1" }] });
   expect(await run("passed", 10_000)).toEqual(NO_CLIENT_PATHS);
+});
+
+test("ignores the handovers of a port in a loop of sidecar restarts", async () => {
+  const run = monitored();
+  for (let restarts = 0; restarts < 5; restarts++) {
+    expect(await run("failed", 3_000)).toEqual(NO_CLIENT_PATHS);
+    expect(await run("passed", 1_000)).toEqual(NO_CLIENT_PATHS);
+  }
+});
+
+test("a node whose result becomes decisive is probed without waiting for the usual interval", async () => {
+  const run = monitored();
+  await run("passed", 1_000);
+  expect(await run("failed", 4_000, null, "n1")).toMatchObject({ failed: [{ node: "n1" }] });
+  expect(await run("passed", 1_000, null, "n1")).toEqual(NO_CLIENT_PATHS);
 });
 
 test("a node does better only if it passes after another has failed", async () => {

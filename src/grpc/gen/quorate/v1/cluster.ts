@@ -263,6 +263,13 @@ export interface NodeFacts {
   applyDelayMs?: number | undefined;
   divergedWal: DivergedWal | undefined;
   commitGuard?: boolean | undefined;
+  http: HttpAddress | undefined;
+}
+
+export interface HttpAddress {
+  host?: string | undefined;
+  port?: number | undefined;
+  isHttps: boolean;
 }
 
 export interface LeaseAsk {
@@ -2140,6 +2147,7 @@ function createBaseNodeFacts(): NodeFacts {
     applyDelayMs: undefined,
     divergedWal: undefined,
     commitGuard: undefined,
+    http: undefined,
   };
 }
 
@@ -2198,6 +2206,9 @@ export const NodeFacts: MessageFns<NodeFacts> = {
     }
     if (message.commitGuard !== undefined) {
       writer.uint32(1520).bool(message.commitGuard);
+    }
+    if (message.http !== undefined) {
+      HttpAddress.encode(message.http, writer.uint32(146).fork()).join();
     }
     return writer;
   },
@@ -2357,6 +2368,82 @@ export const NodeFacts: MessageFns<NodeFacts> = {
             }
 
             message.commitGuard = reader.bool();
+            continue;
+          }
+          case 18: {
+            if (tag !== 146) {
+              break;
+            }
+
+            message.http = HttpAddress.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseHttpAddress(): HttpAddress {
+  return { host: undefined, port: undefined, isHttps: false };
+}
+
+export const HttpAddress: MessageFns<HttpAddress> = {
+  encode(message: HttpAddress, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.host !== undefined) {
+      writer.uint32(10).string(message.host);
+    }
+    if (message.port !== undefined) {
+      writer.uint32(16).uint32(message.port);
+    }
+    if (message.isHttps !== false) {
+      writer.uint32(24).bool(message.isHttps);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): HttpAddress {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseHttpAddress();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.host = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.port = reader.uint32();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.isHttps = reader.bool();
             continue;
           }
         }
