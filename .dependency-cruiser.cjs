@@ -111,7 +111,7 @@ const MAY_IMPORT = {
   commands: [...COMMAND_LINE, "admin_client", "cli", "features", "sidecar/charts"],
   "commands/demo": [
     "admin_client/(context|errors)",
-    "cli/(context|output/render)",
+    "cli/(context|output/(render|terminal))",
     "core/ruleset/policy",
     "json_output/schemas",
     "local_cluster",
