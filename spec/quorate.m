@@ -14,6 +14,8 @@ type
   -- `Decided` and `Voided` are the markers. Each names the only ruleset that remains in effect.
   Kind: enum { Data, Proposed, Decided, Voided };
   Stage: enum { Elected, Repeating, Stable, Changing, Marked };
+  -- A node that starts from a copy of its disk is `Relocating`, then has a `Conditional` vote, and then is `Current`.
+  Instance: enum { Current, Relocating, Conditional };
 
 var
   nodes: array [Node] of record
@@ -24,12 +26,14 @@ var
     wal: Position;          -- on disk: the flushed WAL
     active: Term;           -- in memory: the term in which the node leads or streams
     wiped: boolean;
+    instance: Instance;     -- on disk
+    former: Term;           -- the term in which the server in the node's former location may still stream
   end;
 
   terms: array [Term] of record
     -- Messages. One that was sent can arrive at any later time, repeatedly, or never. Of a node's replies in one term,
     -- only one is kept: a reply that the coordinator ignores has the effect of Stop.
-    replies: array [Node] of record attempt: Attempt; wal: Position; discarded: Term end;
+    replies: array [Node] of record attempt: Attempt; wal: Position; discarded: Term; instance: Instance end;
     acks: array [Node] of Index;
     -- The result of the election, which Promote and Follow carry.
     winner: Attempt;
@@ -100,6 +104,17 @@ end;
 function Revokes(rs: RulesetSet; s: NodeSet): boolean;
 begin return forall r: RulesetId do Has(rs, r) -> !HasAnyQuorum(r, ALL - s) end end;
 
+function IsMember(r: RulesetId; n: Node): boolean;
+begin return exists l: Node do exists s: NodeSet do Satisfies(r, l, With(s, n)) != Satisfies(r, l, s) end end end;
+
+-- Whether the nodes s include, of every quorum, a node that is not a copy, or else all members.
+function Covers(rs: RulesetSet; s, copies: NodeSet): boolean;
+begin
+  return forall r: RulesetId do
+    Has(rs, r) -> (Revokes(Only(r), s - copies) | forall n: Node do Has(s, n) | !IsMember(r, n) end)
+  end
+end;
+
 function Acknowledged(t: Term; i: Index): NodeSet;
 var s: NodeSet;
 begin
@@ -155,7 +170,10 @@ procedure Stop(n: Node);
 var t: Term;
 begin
   t := nodes[n].active;
-  if IsPrimary(n) then clear terms[t].acks; clear terms[t].stage; clear terms[t].awaited end;
+  if IsPrimary(n) then
+    clear terms[t].acks; clear terms[t].stage; clear terms[t].awaited;
+    for m: Node do if nodes[m].former = t then nodes[m].former := 0 end end
+  end;
   nodes[n].active := 0
 end;
 
@@ -164,6 +182,69 @@ begin
   Stop(n);
   clear nodes[n];
   nodes[n].wiped := true
+end;
+
+---- Actions: copied nodes ----
+
+-- Whether the leader of term t has that promise, and its commits both on its disk and in its later replies.
+function LeaderRetains(t: Term): boolean;
+var n: Node;
+begin
+  n := terms[t].leader;
+  if !Established(t) then return nodes[n].promise >= t end;
+  return nodes[n].promise >= t & Contains(nodes[n].wal, terms[t].committed) & forall u: Term do
+    (u > t & terms[u].replies[n].attempt != 0) -> Contains(terms[u].replies[n].wal, terms[t].committed)
+  end
+end;
+
+-- The node's sidecar ends for good, and another one starts from a disk with any earlier WAL and promise.
+procedure Move(n: Node; p: Position; promise: Term);
+begin
+  assume "a copy has an earlier state" Contains(nodes[n].wal, p) & promise <= nodes[n].promise;
+  Stop(n);
+  if nodes[n].instance != Relocating & Leading(nodes[n].promise) then nodes[n].former := nodes[n].promise end;
+  if promise < nodes[n].promise then nodes[n].attempt := 0 end;
+  if promise < nodes[n].promoted then nodes[n].promoted := 0 end;
+  nodes[n].promise := promise; nodes[n].wal := p; nodes[n].instance := Relocating;
+  for t: Term do clear terms[t].replies[n] end;
+  -- No protocol can find a commit or an election of which no member has a trace.
+  assume "the copies have what their originals did as leaders, or only one node is a copy"
+    forall t: Term do terms[t].winner != 0 -> LeaderRetains(t) end | forall m: Node do m = n | nodes[m].instance = Current end
+end;
+
+-- The former server keeps its slot until the leader replaces it, which may be long after Confirm.
+procedure FormerAck(n: Node; i: Index);
+begin
+  assume "the former server streams" Leading(nodes[n].former) & i <= terms[nodes[n].former].length;
+  terms[nodes[n].former].acks[n] := i
+end;
+
+-- The confirming members have recorded the relocation. They need not have read their positions.
+procedure Confirm(n: Node; confirming: NodeSet);
+var copies: NodeSet; newest: Position; highest: Term;
+begin
+  assume "the node is relocating, and confirms that itself" nodes[n].instance = Relocating & Has(confirming, n);
+  copies := 0; newest := 0; highest := 0;
+  for m: Node do
+    if Has(confirming, m) then
+      assume "a wiped node confirms nothing" !nodes[m].wiped;
+      if nodes[m].instance = Relocating then copies := With(copies, m) end;
+      if nodes[m].wal > newest then newest := nodes[m].wal end;
+      if nodes[m].promise > highest then highest := nodes[m].promise end
+    end
+  end;
+  assume "every election of the original has a confirming member" Covers(InEffect(newest), confirming, copies);
+  if highest > nodes[n].promise then nodes[n].promise := highest; nodes[n].attempt := 0 end;
+  if RULESETS > 1 then nodes[n].discarded := nodes[n].promise end; -- H15
+  nodes[n].instance := Conditional
+end;
+
+procedure CatchUp(n: Node);
+begin
+  assume "the copy follows an established leader"
+    nodes[n].instance = Conditional & Leading(nodes[n].active) & Established(nodes[n].active);
+  assume "the copy has all WAL of its leader" nodes[n].wal = Last(nodes[n].active);
+  nodes[n].instance := Current
 end;
 
 ---- Actions: elections ----
@@ -183,22 +264,25 @@ begin
   assume "a promise never decreases" t >= nodes[n].promise;
   assume "a term is promised to one attempt (H4)" t = nodes[n].promise -> a = nodes[n].attempt;
   assume "a wiped node has no vote (H8)" !nodes[n].wiped;
+  assume "a relocating node has no vote" nodes[n].instance != Relocating;
   nodes[n].promise := t; nodes[n].attempt := a;
   Stop(n);
   terms[t].replies[n].attempt := a;
   terms[t].replies[n].discarded := nodes[n].discarded;
+  terms[t].replies[n].instance := nodes[n].instance;
   terms[t].replies[n].wal := nodes[n].wal
 end;
 
 -- The coordinator of attempt a chooses a candidate from any subset of its replies.
 procedure Choose(t: Term; a: Attempt; recruited: NodeSet; candidate: Node; voids: boolean);
-var newest, source: Position;
+var newest, source: Position; copies: NodeSet;
 begin
   assume "an attempt chooses once" terms[t].winner != a;
-  newest := 0;
+  newest := 0; copies := 0;
   for n: Node do
     if Has(recruited, n) then
       assume "each recruited node has replied to this attempt" terms[t].replies[n].attempt = a;
+      if terms[t].replies[n].instance = Conditional then copies := With(copies, n) end;
       if terms[t].replies[n].wal > newest then newest := terms[t].replies[n].wal end
     end
   end;
@@ -213,6 +297,8 @@ begin
   terms[t].newest := RulesetAt(LastRulesetRecord(source));
   assume "the candidate is eligible" Eligible(terms[t].newest, candidate);
   assume "revocation" Revokes(terms[t].enforced, recruited);
+  assume "a copy stands for no quorum, unless all members have replied"
+    copies = 0 | Covers(terms[t].enforced, recruited, copies);
   assume "candidacy" Quorum(terms[t].enforced, candidate, recruited);
   terms[t].winner := a; terms[t].leader := candidate; terms[t].start := newest;
   terms[t].winners := terms[t].winners = 0 ? 1 : 2
@@ -226,7 +312,8 @@ begin
   assume "the candidate is at exactly the newest position (H14)" nodes[n].wal = terms[t].start;
   terms[t].start := nodes[n].wal; -- PostgreSQL branches where its WAL ends
   terms[t].promotions := terms[t].promotions = 0 ? 1 : 2;
-  nodes[n].promoted := t; nodes[n].active := t
+  assume "a relocating node does not lead" nodes[n].instance != Relocating;
+  nodes[n].promoted := t; nodes[n].active := t; nodes[n].instance := Current
 end;
 
 -- Following implies promising (H3).
@@ -235,6 +322,8 @@ begin
   assume "the term has another node as leader" terms[t].winner != 0 & terms[t].leader != n;
   assume "a node follows no leader below its promise" t >= nodes[n].promise;
   assume "a wiped node is no member (H8)" !nodes[n].wiped;
+  assume "a relocating node does not follow" nodes[n].instance != Relocating;
+  if nodes[n].former = t then nodes[n].former := 0 end; -- the copy's slot replaces that of the former server (H11)
   if t > nodes[n].promise then nodes[n].promise := t; nodes[n].attempt := terms[t].winner end;
   Stop(n);
   nodes[n].active := t;
@@ -317,6 +406,7 @@ begin
     nodes[n].active = 0 & Written(p) & terms[TermOf(p)].leader = n & TermOf(p) = TermOf(nodes[n].wal) & nodes[n].wal > p;
   assume "an elected leader has left the tail out"
     exists t: Term do terms[t].promotions > 0 & TermOf(terms[t].start) = TermOf(p) & terms[t].start <= p end;
+  assume "a copy truncates nothing" nodes[n].instance = Current;
   assume "the tail has no ruleset record" LastRulesetRecord(nodes[n].wal) <= p;
   nodes[n].wal := p
 end;

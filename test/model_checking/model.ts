@@ -20,6 +20,8 @@ export interface Scenario {
   /** Competing attempts per term. */
   readonly attempts?: number;
   readonly wipes?: boolean;
+  /** Nodes start from copies of their disks. */
+  readonly moves?: boolean;
 }
 
 export function assemble(constants: Record<string, number | boolean>, files: readonly string[]): string {
@@ -32,17 +34,18 @@ export function programOf(scenario: Scenario): string {
   const start = policy === "every" ? "start_every_policy" : "start";
   const rules = search === "actions" ? "actions" : "rounds";
   const bounds = { NODES: nodes, TERMS: terms, RECORDS: records, RULESETS: rulesets, ATTEMPTS: attempts };
-  const searchFiles = ["common", start, rules].map((name) => `search/${name}.m`);
+  const searchFiles = ["common", start, rules, ...(scenario.moves ? ["moves"] : [])].map((name) => `search/${name}.m`);
   const files = ["sets.m", `policies/${policy}.m`, "quorate.m", ...searchFiles];
   return assemble({ ...bounds, WIPES: wipes, CONCURRENT: search !== "serial" }, files);
 }
 
-export function describeBounds({ nodes, terms, records, rulesets = 1, attempts = 1, wipes }: Scenario): string {
+export function describeBounds({ nodes, terms, records, rulesets = 1, attempts = 1, wipes, moves }: Scenario): string {
   return [
     `${nodes} nodes, ${terms} terms, ${records} record${records === 1 ? "" : "s"}`,
     ...(rulesets > 1 ? [`${rulesets} rulesets`] : []),
     ...(attempts > 1 ? [`${attempts} attempts`] : []),
     ...(wipes ? ["wipes"] : []),
+    ...(moves ? ["moves"] : []),
   ].join(", ");
 }
 

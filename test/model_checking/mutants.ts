@@ -16,6 +16,7 @@ function without(rule: string): Pick<ModelMutant, "find" | "replace"> {
 
 const ACTIONS: Scenario = { policy: "majority", search: "actions", nodes: 3, terms: 2, records: 2 };
 const FAILOVERS: Scenario = { policy: "majority", search: "concurrent", nodes: 3, terms: 3, records: 4 };
+const MOVES: Scenario = { policy: "majority", search: "concurrent", nodes: 3, terms: 2, records: 3, moves: true };
 const HANDOVER: Scenario = { policy: "single", search: "serial", nodes: 2, terms: 4, records: 6, rulesets: 2 };
 const REPLACEMENT: Scenario = { ...HANDOVER, policy: "replace_node", nodes: 4 };
 
@@ -84,6 +85,16 @@ export const MODEL_MUTANTS: readonly ModelMutant[] = [
     scenario: { ...FAILOVERS, policy: "flexible", nodes: 4, terms: 2, records: 3 },
   },
   {
+    // The rule of 0.8.0: a copy has a full vote if there is no leader, and the other voters cannot elect one.
+    name: "H16",
+    find: "nodes[n].instance := Conditional",
+    replace:
+      "nodes[n].instance := " +
+      "(HasAnyQuorum(0, confirming - copies) | exists t: Term do Leading(t) end) ? Conditional : Current",
+    violates: "I1",
+    scenario: MOVES,
+  },
+  {
     name: "candidacy",
     ...without("candidacy"),
     violates: "I3",
@@ -104,6 +115,14 @@ export const MODEL_MUTANTS: readonly ModelMutant[] = [
     scenario: { ...REPLACEMENT, terms: 3, records: 5 },
   },
   { name: "truncation", ...without("an elected leader has left the tail out"), violates: "I1", scenario: FAILOVERS },
+  {
+    name: "former-slot",
+    find: "if nodes[n].former = t then",
+    replace: "if false then",
+    violates: "I1",
+    scenario: MOVES,
+  },
+  { name: "copy-promise", find: "if highest > nodes[n].promise", replace: "if false", violates: "I1", scenario: MOVES },
 ];
 
 export function mutatedProgram({ name, find, replace, violates, scenario }: ModelMutant): string {

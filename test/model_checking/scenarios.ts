@@ -9,6 +9,7 @@ export const SMALL: readonly Scenario[] = [
   { policy: "witness", search: "actions", nodes: 3, terms: 2, records: 3 },
   { policy: "every", search: "serial", nodes: 3, terms: 3, records: 3 },
   { policy: "replace_node", search: "serial", nodes: 4, terms: 3, records: 5, rulesets: 2 },
+  { policy: "majority", search: "concurrent", nodes: 3, terms: 2, records: 3, moves: true },
 ];
 
 /** The published run. */
@@ -16,6 +17,8 @@ export const FULL: readonly Scenario[] = [
   { policy: "replace_node", search: "serial", nodes: 4, terms: 4, records: 6, rulesets: 2 },
   { policy: "majority", search: "actions", nodes: 3, terms: 2, records: 3, attempts: 2 },
   { policy: "majority", search: "actions", nodes: 3, terms: 2, records: 2, wipes: true },
+  { policy: "majority", search: "actions", nodes: 3, terms: 2, records: 2, moves: true },
+  { policy: "witness", search: "concurrent", nodes: 3, terms: 2, records: 3, moves: true },
   { policy: "majority", search: "concurrent", nodes: 3, terms: 4, records: 6 },
   { policy: "majority", search: "serial", nodes: 5, terms: 3, records: 4 },
   { policy: "flexible", search: "actions", nodes: 4, terms: 2, records: 2, attempts: 2 },
