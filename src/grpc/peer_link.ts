@@ -9,6 +9,7 @@ import { isIP } from "node:net";
 import type { Client, ClientReadableStream, ClientUnaryCall, StatusObject } from "@grpc/grpc-js";
 import { connectivityState, Metadata, status } from "@grpc/grpc-js";
 import type { NodeStatus } from "../core/messages/nodes.js";
+import { reportsVote } from "../core/view/peers.js";
 import { probeTcp } from "../platform/tcp_probe.js";
 import { AddressChoice, sameAddress } from "./address_choice.js";
 import { type RawMethod, WATCH } from "./calls.js";
@@ -30,8 +31,8 @@ import type { PeerAddress } from "./wire/nodes.js";
 export type { PeerAddress };
 
 /** A stale duplicate instance neither votes nor follows. A non-voter that follows is only catching up. */
-function isIdle(lastInstance: Pick<NodeStatus, "voter" | "role"> | null): boolean {
-  return lastInstance?.voter === false && lastInstance.role === "none";
+function isIdle(lastInstance: NodeStatus | null): boolean {
+  return lastInstance?.role === "none" && !reportsVote(lastInstance);
 }
 
 export type ReadStatus = { readonly ok: true; readonly status: NodeStatus } | ({ readonly ok: false } & Failure);

@@ -29,7 +29,7 @@ export function answerText(result: RecruitResult | PromoteResult | CatchUpResult
   if ("answer" in result && result.answer.rewindsFrom !== undefined)
     return `${formatPosition(result.answer.rewindsFrom)}, position only`;
   if ("answer" in result)
-    return `${formatPosition(result.answer.position)}${result.answer.voter ? "" : ", non-voter"}${result.answer.replayLsn === undefined ? "" : ", unreplayed"}`;
+    return `${formatPosition(result.answer.position)}${result.answer.voter ? "" : result.answer.conditionalVote ? ", conditional vote" : ", non-voter"}${result.answer.replayLsn === undefined ? "" : ", unreplayed"}`;
   return "yes";
 }
 

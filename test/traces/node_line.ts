@@ -20,6 +20,7 @@ export function nodeLine({ id, loop, postgres }: Machine): string {
     election.stage === "idle" ? "" : `, ${election.stage} ${election.term}`,
     blocked === null ? "" : `, blocked: ${blocked.code}`,
     durable.rewindsFrom !== undefined ? ", position only" : durable.nonVoter ? ", non-voter" : "",
+    durable.conditionalVote === true && !durable.nonVoter ? ", conditional vote" : "",
     durable.forceRemoved === true ? ", force-removed" : "",
     durable.pause.paused ? ", PAUSED" : "",
     volatile.leaderTransfer === null ? "" : `, ${volatile.leaderTransfer.kind} ${volatile.leaderTransfer.stage}`,

@@ -77,6 +77,8 @@ export class PostgresModel {
   /** The relay slots, by application name. */
   relaySlots: readonly string[] = [];
   streaming = false;
+  /** As a standby, the server accepts the connections of its former followers, and sends them no WAL. */
+  keepsFollowers = false;
   clientAccess: "open" | "closed" = "closed";
   names = "";
   /** The restart record that a sidecar left for its successor, with the lease expiry. */

@@ -37,5 +37,5 @@ export function switchToOtherCopy(machine: Machine, isLocationUnknown: boolean):
 
 /** An operator declares that no other instance will run, in a file that the sidecar reads at its next start. */
 export function declareOnlyInstance(machine: Machine): void {
-  if (machine.disk !== null) machine.disk = { ...machine.disk, location: machine.place };
+  if (machine.disk !== null) machine.disk = { ...machine.disk, location: machine.place, conditionalVote: undefined };
 }

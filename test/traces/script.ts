@@ -35,6 +35,7 @@ import { retentionText } from "./witness.js";
  *   dies-within-record N                       power off N while its followers have only part of a record
  *   replay-lags N on|after K|off               pause replay now or after K records; replay to the end
  *   keeps-partial-record N                     N cannot discard a partial record
+ *   keeps-followers N                          the former followers of N reconnect when it runs as a standby
  *   sidecar-dies N [with-watchdog]             crash the sidecar; the fencing watchdog leaves a restart record
  *   stop-requested N                           an operator begins to stop N
  *   kill-postgres N                            crash PostgreSQL
@@ -403,6 +404,9 @@ export class Script {
         if (args[1] === "off") loop?.deliver({ kind: "postgres", report: { kind: "replay_ended" } });
         return world.settle();
       }
+      case "keeps-followers":
+        first().postgres.keepsFollowers = true;
+        return;
       case "keeps-partial-record":
         first().postgres.keepsPartialEntry = true;
         return;

@@ -347,8 +347,8 @@ export class ScriptedCluster {
     for (const other of this.machines.values())
       if (other.postgres !== leader || !flows) other.postgres.senders.delete(id);
     const streamed = postgres.streaming;
-    postgres.streaming = flows;
-    if (!flows || leader === undefined) return streamed;
+    postgres.streaming = flows || (leader?.keepsFollowers === true && leader.running && leader.primary === null);
+    if (!flows || leader === undefined) return streamed !== postgres.streaming;
     const before = postgres.position.lsn;
     // While `lag` is held, the connection stays open but carries no new WAL. The timeline history was already received.
     const lags = this.holds.has(`lag ${leader.id}->${id}`);

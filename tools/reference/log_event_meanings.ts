@@ -192,7 +192,7 @@ export const LOG_EVENT_MEANINGS: Meanings = {
     from_the_past:
       "This node's `data_dir` is stale: a restored snapshot or an old copy. It does not vote until it has caught up.",
     peer_from_the_past: "Another node was restored from a snapshot. Its vote does not count until it has caught up.",
-    caught_up_from_the_past: "A restored node has caught up with the leader and votes again.",
+    caught_up_from_the_past: "A restored or moved node has caught up with the leader and votes again.",
     vote_is_needed:
       "A node without a vote regained it, because its vote cannot cause the loss of an acknowledged commit.",
     copied:

@@ -43,7 +43,7 @@ import { contains } from "../wal/history.js";
 import { formatLsn } from "../wal/lsn.js";
 import { comparePositions, formatPosition, isEmptyPosition, TERM_NONE, type Term } from "../wal/position.js";
 import { recordRemoval } from "./region_evidence.js";
-import { startRelocation } from "./relocation.js";
+import { startRelocation } from "./start_relocation.js";
 
 const DUPLICATE_INSTANCE_REASON = "data_dir was copied, and another instance of the node may still be able to vote";
 
@@ -266,6 +266,8 @@ export function onPromote(ctx: StepContext, call: string, from: Sender, request:
     return reply("cannot_lead", `${ctx.self} cannot bootstrap a cluster because the cluster already exists`);
   failPendingRecruits(ctx, "already_follows", `${ctx.self} is being promoted in term ${request.term}`);
   ctx.persist({ promotionStarted: request.term, bootstrapping: runsInitdb ? request.term : ctx.durable.bootstrapping });
+  // The chosen position has every acknowledged commit (docs/development/invariants.md#i4).
+  if (ctx.durable.conditionalVote === true) ctx.persist({ conditionalVote: undefined });
   beginLease(ctx, request.leases);
   becomeLeader(ctx, request);
   ctx.emit({ kind: "answer_promote", call, result: { ok: true } });
@@ -324,7 +326,8 @@ export function onFollow(ctx: StepContext, call: string, from: Sender, request: 
     startRelocation(ctx);
     return reply("not_ready", DUPLICATE_INSTANCE_REASON);
   }
-  if (request.term > promise.term) ctx.persist({ promise: { term: request.term, attempt: request.attempt } });
+  if (request.term > promise.term || promise.attempt === null)
+    ctx.persist({ promise: { term: request.term, attempt: request.attempt } });
   const { restoreTerm = TERM_NONE } = request;
   if (restoreTerm > (ctx.durable.restoreTerm ?? TERM_NONE) && restoreTerm <= request.term) ctx.persist({ restoreTerm });
   acceptLeader(ctx, request);

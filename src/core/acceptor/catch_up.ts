@@ -14,7 +14,7 @@ import type { StepContext } from "../state/step_context.js";
 import { closeBeforeCatchUp } from "../term/durable_reads.js";
 import { finalPositionOf } from "../view/postgres.js";
 import { mayCrossRestore } from "../view/restore.js";
-import { hasVote, systemIdMismatch } from "../view/self.js";
+import { mayElect, systemIdMismatch } from "../view/self.js";
 import { restartReasonForRecruitment } from "../view/wal_end.js";
 import { comparePositions, formatPosition } from "../wal/position.js";
 import { refuse } from "./acceptor.js";
@@ -68,7 +68,7 @@ function checkCatchUpRequest(
       code: "already_follows",
       reason: `${ctx.self} is following ${following.leader} in term ${following.term}`,
     };
-  if (!hasVote(ctx)) return { code: "non_voter", reason: `${ctx.self} cannot vote` };
+  if (!mayElect(ctx)) return { code: "non_voter", reason: `${ctx.self} cannot vote` };
   if (postgres.data !== "present")
     return { code: "cannot_catch_up", reason: `${ctx.self} has no data and must be cloned` };
   return null;

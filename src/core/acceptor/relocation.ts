@@ -5,19 +5,19 @@
  *
  * An instance in a new location therefore *relocates* first: it increments its relocation counter and repeats its
  * current promise. Members persist both, and report them to any instance of the node that is missing them. The instance
- * votes and follows once no election can succeed with another instance.
+ * follows once no election can succeed with another instance. Its vote is conditional until it has caught up.
  */
 
-import type { Relocation } from "../messages/nodes.js";
-import { LOCATION_SUPERSEDED, withPromise } from "../state/durable.js";
+import { LOCATION_SUPERSEDED } from "../state/durable.js";
 import type { StepContext } from "../state/step_context.js";
-import { dropPositionOnlyVote } from "../term/position_only_vote.js";
-import { peersHaveLeader } from "../view/electability.js";
-import { hasActiveLeader } from "../view/leaders.js";
+import { recordDiscardedWal } from "../term/discarded_wal.js";
+import { hasActiveLeader, highestTerm } from "../view/leaders.js";
 import { newestTrustedRulesets } from "../view/membership.js";
-import { isRelocating, isRelocationConfirmed, othersCanElect } from "../view/relocation.js";
+import { isRelocating, isRelocationConfirmed } from "../view/relocation.js";
+import { failPendingRecruits } from "./acceptor.js";
+import { startRelocation } from "./start_relocation.js";
 
-/** Lets this instance vote and follow once no other instance of the node can count. */
+/** Makes this instance the node once no other instance can count. */
 export function completeRelocation(ctx: StepContext): void {
   if (!isRelocating(ctx)) return ruleOutFormerPrimary(ctx);
   const { config, durable } = ctx;
@@ -31,14 +31,20 @@ export function completeRelocation(ctx: StepContext): void {
   // The rulesets in effect must be read from the WAL first. Data that is being adopted has none.
   if (durable.hadData && durable.adopting == null && newestTrustedRulesets(ctx.state()) === undefined) return;
   if (!isRelocationConfirmed(ctx.state())) return;
-  // PostgreSQL may have kept running in the old location after the copy was made. If there is a leader, or will be one
-  // without this vote, catch up before voting.
-  if (durable.hadData && !durable.nonVoter && !peersHaveLeader(ctx.state()) && othersCanElect(ctx.state())) return;
-  ctx.persist({
-    location: config.location,
-    nonVoter: durable.nonVoter || (durable.hadData && peersHaveLeader(ctx.state())),
-  });
+  // The original may have kept running after the copy was made. It may have promised terms, written decided markers and
+  // acknowledged commits.
+  promiseHighestTerm(ctx);
+  recordDiscardedWal(ctx, ctx.durable.promise.term);
+  ctx.persist({ location: config.location, conditionalVote: durable.hadData });
   ctx.logEvent("info", "settled", "relocation complete: no other copy of this node's data_dir can vote", {});
+}
+
+/** Every election that has counted the original has a promise of a member that confirms the relocation. */
+function promiseHighestTerm(ctx: StepContext): void {
+  const term = highestTerm(ctx);
+  if (term <= ctx.durable.promise.term) return;
+  failPendingRecruits(ctx, "stale_term", `${ctx.self} has since promised term ${term}`);
+  ctx.persist({ promise: { term, attempt: null } });
 }
 
 /** A leader is established only after all earlier leases have expired (docs/development/invariants.md#h13). */
@@ -48,21 +54,4 @@ function ruleOutFormerPrimary(ctx: StepContext): void {
   const isEstablished =
     leading === null ? following !== null && hasActiveLeader(ctx.state()) : leading.stage === "established";
   if (isEstablished) ctx.persist({ copied: undefined });
-}
-
-/** Starts to relocate the node to this instance. */
-export function startRelocation(ctx: StepContext): void {
-  const { config, durable } = ctx;
-  if (config.location === undefined || durable.moved?.location === config.location) return;
-  const number = (durable.moved?.number ?? 0) + 1;
-  const { term } = durable.promise;
-  const promiseMade = { term, sidecarStart: `${config.sidecarStart}-${number}` };
-  const moved: Relocation = { number, location: config.location, ...promiseMade, hasOwnSlot: true };
-  // The other instance may have completed a rewind, and acknowledged commits since.
-  dropPositionOnlyVote(ctx);
-  ctx.persist({ moved, copied: true, promises: withPromise(durable.promises, promiseMade) });
-  const text =
-    "data_dir was copied from another location: this node cannot vote until the other members have recorded the " +
-    "relocation and reject all other copies";
-  ctx.logEvent("warn", "copied", text, {});
 }

@@ -50,10 +50,12 @@ export function onPeerReportedPromise(ctx: StepContext, reporter: string, observ
   // If this node is the leader, its election may have depended on its own invalid vote.
   stepDown(ctx, "stale_data_dir", reason);
   dropPositionOnlyVote(ctx);
+  // A relocation allows for lost promises.
+  const isNewCopy = isRelocating(ctx) && !isSuperseded;
   ctx.persist({
     promise: isBehindPromise ? { term: observed.term, attempt: null } : promise,
     promises: withPromise(promises, { term: observed.term, sidecarStart: observed.sidecarStart }),
-    nonVoter: true,
+    ...(isNewCopy ? { conditionalVote: true } : { nonVoter: true }),
     ...(isSuperseded ? { location: LOCATION_SUPERSEDED } : {}),
   });
   ctx.logEvent("error", "from_the_past", `${reason}. This node cannot vote until it has caught up.`, {
@@ -77,8 +79,9 @@ function recordOwnRelocation(ctx: StepContext, moved: PeerRecord["moved"]): bool
  */
 export function regainVote(ctx: StepContext): void {
   const { following, postgres, peers } = ctx.volatile;
-  if (!ctx.durable.nonVoter || isRelocating(ctx)) return;
-  if (postgres.data === "present" && !peersHaveLeader(ctx.state()) && !isVoteUnsafe(ctx.state())) {
+  const { nonVoter, conditionalVote } = ctx.durable;
+  if ((!nonVoter && conditionalVote !== true) || isRelocating(ctx)) return;
+  if (nonVoter && postgres.data === "present" && !peersHaveLeader(ctx.state()) && !isVoteUnsafe(ctx.state())) {
     ctx.persist({ nonVoter: false });
     // A snapshot has also lost the terms in which this node led.
     recordDiscardedWal(ctx, ctx.durable.promise.term);
@@ -97,7 +100,7 @@ export function regainVote(ctx: StepContext): void {
   const end = status.seen.find((s) => s.node === ctx.self)?.end;
   if (end == null || end.sidecarStart !== ctx.config.sidecarStart || postgres.flushLsn < end.lsn) return;
   if (mayLoseSharedSlot(ctx, status)) return;
-  ctx.persist({ nonVoter: false });
+  ctx.persist({ nonVoter: false, conditionalVote: undefined });
   ctx.logEvent(
     "info",
     "caught_up_from_the_past",

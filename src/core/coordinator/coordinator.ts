@@ -30,7 +30,7 @@ import { membersWithStatus } from "../view/membership.js";
 import { mayReturnAsLeader } from "../view/paused_leader.js";
 import { requestedRemoval } from "../view/region_evidence.js";
 import { blockedByRestore, restoringPeer } from "../view/restore.js";
-import { hasVote } from "../view/self.js";
+import { mayElect } from "../view/self.js";
 import {
   electionDelayFactor,
   electionsKeepFailing,
@@ -102,7 +102,7 @@ function considerElection(ctx: StepContext, idle: Idle): void {
   if (detected !== null && isPreventedByPause(ctx, idle, detected)) return reportPausedElection(ctx, detected);
   const reason = requested ?? detected;
   if (reason === null) return stayIdle(ctx, idle);
-  if (ctx.volatile.stopping || !hasVote(ctx)) return;
+  if (ctx.volatile.stopping || !mayElect(ctx)) return;
   const wanted = { reason, isRequested: requested !== null };
   const decision = preVote(ctx, idle, wanted);
   if (!decision.ok) return reportPreVote(ctx, reason, { blocked: decision.blocked, possibleSinceMs: null });
@@ -211,7 +211,7 @@ function reportRestore(ctx: StepContext, node: NodeId): void {
 
 function isPreventedByPause(ctx: StepContext, idle: Idle, reason: Suspicion): boolean {
   if (!allowsOnlyReturn(ctx)) return false;
-  if (!mayReturnAsLeader(ctx.state()) || !hasVote(ctx)) return true;
+  if (!mayReturnAsLeader(ctx.state()) || !mayElect(ctx)) return true;
   return !decideOnReturn(ctx, predictReplies(ctx.state(), reason), futileCatchUps(ctx, idle)).ok;
 }
 
@@ -232,7 +232,7 @@ function reportPausedElection(ctx: StepContext, reason: Suspicion): void {
 
 /** A quorum loss takes precedence over a pause, because neither `resume` nor `failover` would elect a leader. */
 function findQuorumLoss(ctx: StepContext, reason: Suspicion): Blocked | null {
-  if (!hasVote(ctx)) return null;
+  if (!mayElect(ctx)) return null;
   const replies = predictReplies(ctx.state(), { ...reason, firstHand: true });
   const decision = decideCached(ctx.config, replies, candidateRule(ctx));
   if (decision.ok || !MISSING_MEMBER_CODES.has(decision.blocked.code)) return null;

@@ -14,7 +14,7 @@ import type { StepContext } from "../state/step_context.js";
 import { knownLeader } from "../view/leaders.js";
 import { isMember, membersWithStatus } from "../view/membership.js";
 import { mayReturnAsLeader } from "../view/paused_leader.js";
-import { isFresh, replyShowsLostPromise } from "../view/peers.js";
+import { isFresh, replyShowsLostPromise, reportsVote } from "../view/peers.js";
 import { hasHomeReplayedTooLong, unfitnessThatCounts } from "./preferences.js";
 
 /** The `Recruit` replies received so far. */
@@ -25,7 +25,7 @@ export function repliesOf(ctx: StepContext, election: Recruiting): NodeReply[] {
   return Object.entries(election.replies).map(([id, a]) => ({
     id,
     ...a,
-    voter: a.voter && !replyShowsLostPromise(state, id, memberReplies, election.term),
+    voter: reportsVote(a) && !replyShowsLostPromise(state, id, memberReplies, election.term),
     rewindsFrom:
       a.rewindsFrom && !replyShowsLostPromise(state, id, memberReplies, election.term) ? a.rewindsFrom : undefined,
     unknownNode: !isKnown(id, a),

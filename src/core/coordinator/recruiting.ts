@@ -14,7 +14,7 @@ import type { Suspicion } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
 import { canOutbid, nextTerm } from "../view/leaders.js";
 import { isMember } from "../view/membership.js";
-import { isFresh, peerRecordOf } from "../view/peers.js";
+import { isFresh, peerRecordOf, reportsVote } from "../view/peers.js";
 import { finalPositionOf } from "../view/postgres.js";
 import { requestedRemoval } from "../view/region_evidence.js";
 import { comparePositions, TERM_NONE, type Term } from "../wal/position.js";
@@ -212,6 +212,6 @@ function mustKeepServing(ctx: StepContext, election: Recruiting, electorate: rea
   return electorate.some((id) => {
     if (id === ctx.self) return false;
     const answer = lookUp(election.replies, id);
-    return answer === undefined || !answer.voter || comparePositions(answer.position, unmanaged.position) > 0;
+    return answer === undefined || !reportsVote(answer) || comparePositions(answer.position, unmanaged.position) > 0;
   });
 }

@@ -133,6 +133,8 @@ export interface WalEvidence {
   readonly history?: History | undefined;
   /** A position-only vote. `voter` is false, so that older coordinators do not count the node. */
   readonly rewindsFrom?: Position | undefined;
+  /** `Durable.conditionalVote`. `voter` is false, so that coordinators before 0.9.0 do not count the node. */
+  readonly conditionalVote?: boolean | undefined;
   /** The last quorum position that this node has received from a leader. */
   readonly committed?: Position | undefined;
   /** `Durable.discardedTerm`. Absent before 0.4.0. */

@@ -32,7 +32,7 @@ export const STATUS_CODES = {
     wiped_node: blocking("A node returned without its data, and too few others are running"),
     needs_catch_up: blocking("The nodes with the newest WAL cannot lead, and no other can catch up from them"),
     commits_missing: blocking(
-      "A node has [lost WAL](../operations/troubleshooting.md#lost-wal), and no available node has those commits",
+      "A node has [lost WAL](../operations/troubleshooting.md#lost-wal) or the leader was [copied while it ran](../operations/nodes.md#move-a-node-to-another-host), and no available node has those commits",
     ),
     data_not_ready: blocking(
       "The nodes with data are reachable, but cannot vote yet, usually because PostgreSQL has not started",
@@ -81,7 +81,7 @@ export const STATUS_CODES = {
     unmanaged: degraded("Its state file has no record of its data, which is left untouched"),
     relocating: degraded("It runs on a copy of its `data_dir`, and another instance may still count"),
     catching_up: degraded(
-      "It may lack WAL that it acknowledged, after a rewind, a clone, a reverted snapshot or a loss of WAL",
+      "It may lack WAL that it acknowledged, after a rewind, a clone, a move, a reverted snapshot or a loss of WAL",
     ),
     rulesets_unknown: degraded("It cannot read the membership and durability policy from its data"),
     fault: degraded("An operation on PostgreSQL, such as a start or a clone, has failed or cannot proceed"),

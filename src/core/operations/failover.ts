@@ -18,7 +18,7 @@ import { knownLeader } from "../view/leaders.js";
 import { isSwitchingOver } from "../view/leadership.js";
 import { mayLeadTerm, reachableMembers } from "../view/membership.js";
 import { isFresh } from "../view/peers.js";
-import { hasVote } from "../view/self.js";
+import { mayElect } from "../view/self.js";
 import type { Term } from "../wal/position.js";
 import { TERM_NONE } from "../wal/position.js";
 import { checkRegion } from "./confirm_region.js";
@@ -95,7 +95,7 @@ function checkFailover(ctx: StepContext, requested: LeaderTransfer): AdminRefusa
       [],
       otherCoordinatorHint(ctx.state()),
     );
-  if (!hasVote(ctx))
+  if (!mayElect(ctx))
     return refusal(
       "no_vote",
       `${ctx.self} cannot vote, so it cannot coordinate an election`,

@@ -29,6 +29,7 @@ import type { Decision, FailedCatchUp, NodeReply, Proposal } from "../state/elec
 import { comparePositions, isEmptyPosition, POSITION_EMPTY, type Position } from "../wal/position.js";
 import { blockedByCatchUp, canCatchUp } from "./catch_up.js";
 import { missingCommits } from "./committed.js";
+import { blockedByCopies } from "./conditional_votes.js";
 import { heldByRepository, refusedBootstrap } from "./refused_bootstrap.js";
 import { rulesetsAfterVoiding, writersMissing } from "./void.js";
 
@@ -133,6 +134,7 @@ export function chooseCandidate(
   recruited: readonly NodeReply[],
   { prefer, failed, mayBeCandidate }: Choice,
 ): Proposal | null {
+  if (blockedByCopies(rules, position, recruited) !== null) return null;
   const failures = (id: NodeId) => failed.filter(({ candidate }) => candidate === id).length;
   const atHome = preferredHomeNodes(rules.newest, idsOf(recruited), prefer);
   const homeFirst = (a: NodeReply, b: NodeReply) => Number(atHome.has(b.id)) - Number(atHome.has(a.id));
@@ -262,7 +264,9 @@ function explainBlocked(
     );
   }
   const eligible = recruited.filter((a) => mayLead(rules.newest, a));
-  return { ok: false, blocked: blockedByCatchUp(newest, eligible, isWitnessIn(rules)) };
+  const obstacle =
+    blockedByCopies(rules, newestOf(newest), recruited) ?? blockedByCatchUp(newest, eligible, isWitnessIn(rules));
+  return { ok: false, blocked: obstacle };
 }
 
 export function isWitnessIn({ all }: EffectiveRulesets): (id: NodeId) => boolean {

@@ -88,6 +88,7 @@ function sameReply(a: NodeReply, b: NodeReply | undefined): boolean {
     a.isEstimate === b.isEstimate &&
     a.statusPromise === b.statusPromise &&
     a.voter === b.voter &&
+    a.conditionalVote === b.conditionalVote &&
     a.restarted === b.restarted &&
     a.removes === b.removes &&
     a.systemIdentifier === b.systemIdentifier &&

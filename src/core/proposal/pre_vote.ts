@@ -21,10 +21,10 @@ import { isProbeFailing, reportsFailingProbe } from "../view/health.js";
 import { hiddenFollowers } from "../view/health_checks.js";
 import { corroborates } from "../view/leaders.js";
 import { isMember, mayCoordinate, membersWithStatus, newestTrustedRulesets } from "../view/membership.js";
-import { isFresh, isNonVoter } from "../view/peers.js";
+import { isFresh, reportsVote } from "../view/peers.js";
 import { postgresState } from "../view/postgres.js";
 import { regionEvidence } from "../view/region_evidence.js";
-import { bootstrapText, hasVote, walEvidence } from "../view/self.js";
+import { bootstrapText, mayElect, walEvidence } from "../view/self.js";
 import { soleSlotsHolder } from "../view/sole_slots.js";
 import { unfitnessInElection } from "../view/takeover.js";
 import { electionDelayFactor } from "../view/timeout_scaling.js";
@@ -51,7 +51,7 @@ export function predictReplies(state: State, reason: Suspicion): NodeReply[] {
       incarnation: durable.incarnation,
       position: unmanaged?.position ?? volatile.postgres.position,
       rulesets: volatile.postgres.rulesets,
-      voter: hasVote(state),
+      voter: mayElect(state),
       systemIdentifier: unmanaged?.systemIdentifier ?? durable.systemIdentifier,
       initial: bootstrapText(state),
       unknownNode: false,
@@ -78,7 +78,8 @@ export function predictReplies(state: State, reason: Suspicion): NodeReply[] {
       incarnation: status.incarnation,
       position: peerData?.position ?? status.position,
       rulesets: status.rulesets,
-      voter: !isNonVoter(peer),
+      voter: reportsVote(status) && !peer.lostPromise,
+      conditionalVote: status.conditionalVote,
       systemIdentifier: peerData?.systemIdentifier ?? status.systemIdentifier,
       initial: status.initial,
       ...(status.witness?.from == null ? {} : { walFrom: status.witness.from }),
@@ -214,7 +215,7 @@ export function rankOf(state: State): number {
   const silentMs = 2 * state.config.timings.heartbeatMs * electionDelayFactor(state);
   for (const [id, peer] of Object.entries(state.volatile.peers)) {
     if (!isFresh(state, peer) || isUnresponsiveFor(state, peer, silentMs)) continue;
-    if (peer.status.voter && mayCoordinate(state, id, peer.status.incarnation, rules)) ids.push(id);
+    if (reportsVote(peer.status) && mayCoordinate(state, id, peer.status.incarnation, rules)) ids.push(id);
   }
   return ids.sort(byRank(state)).indexOf(state.config.self);
 }

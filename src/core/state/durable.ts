@@ -30,6 +30,11 @@ export interface Durable {
    * with this position, although `nonVoter` is set (docs/development/rejoining.md#votes-during-a-rewind).
    */
   readonly rewindsFrom?: Position | undefined;
+  /**
+   * This node runs on a copy of its `data_dir`, and may lack WAL that the original acknowledged. Set until it has caught
+   * up or is elected (docs/development/rejoining.md#conditional-votes).
+   */
+  readonly conditionalVote?: boolean | undefined;
   /** This node had flushed its WAL up to here, but could read less. Set until it has streamed that WAL again. */
   readonly lostWal?: Position | undefined;
   /** This node has begun to truncate its WAL here. Set until it has replayed that far and is on a later timeline. */

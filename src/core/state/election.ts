@@ -94,6 +94,7 @@ export interface NodeReply extends RegionEvidence, WalEvidence {
   readonly incarnation: Incarnation;
   readonly position: Position;
   readonly rulesets: readonly RulesetRecord[];
+  /** Unlike in a message, this includes a conditional vote. */
   readonly voter: boolean;
   readonly systemIdentifier: string | null;
   /** Witness only: the start of its WAL. */

@@ -39,7 +39,7 @@ import { allPeerRecords, isFresh } from "../view/peers.js";
 import { currentPosition, pendingSettingsOf, postgresState } from "../view/postgres.js";
 import { regionEvidence } from "../view/region_evidence.js";
 import { relayStatusOf } from "../view/relays.js";
-import { isRelocationConfirmed, missingConfirmations, ONLY_COPY } from "../view/relocation.js";
+import { missingConfirmations, ONLY_COPY } from "../view/relocation.js";
 import { repairHint } from "../view/repair_hint.js";
 import { restoredInPlaceProblems } from "../view/restored_in_place.js";
 import { recordProblems } from "../view/ruleset_record.js";
@@ -294,22 +294,10 @@ function describeStanding(state: State, standing: Standing): NodeReason | null {
       return reason("data_lost", describeLostData(state.config));
     case "relocating":
       return reason("relocating", describeRelocation(state));
+    case "copied":
     case "catching_up":
     case "position_only":
-      if (state.durable.lostWal === undefined && sharesSlotWithFormerServer(state))
-        return reason(
-          "catching_up",
-          `this node was moved, and the sidecar of leader ${state.volatile.following?.leader} is older than 0.8.0, so the ` +
-            "former server can occupy the same replication slot; this node votes once it has streamed for some seconds. " +
-            "Hint: stop PostgreSQL on the former host, or upgrade the leader",
-        );
-      return reason(
-        "catching_up",
-        state.durable.lostWal !== undefined
-          ? lostWalProblem(state.durable.lostWal).text
-          : "this node was restored from a snapshot, rewound or re-cloned, and may lack WAL that it acknowledged; it " +
-              "votes again after catching up with a leader",
-      );
+      return reason("catching_up", describeCatchUp(state, standing));
     case "rulesets_unknown":
       return reason(
         "rulesets_unknown",
@@ -321,6 +309,21 @@ function describeStanding(state: State, standing: Standing): NodeReason | null {
     case "voter":
       return reason("fault", state.volatile.postgres.fault) ?? reason("awaits_clone", describeEmpty(state));
   }
+}
+
+function describeCatchUp(state: State, standing: Standing): string {
+  if (state.durable.lostWal !== undefined) return lostWalProblem(state.durable.lostWal).text;
+  if (sharesSlotWithFormerServer(state))
+    return (
+      `this node was moved, and the sidecar of leader ${state.volatile.following?.leader} is older than 0.8.0, so the ` +
+      "former server can occupy the same replication slot; this node votes once it has streamed for some seconds. " +
+      "Hint: stop PostgreSQL on the former host, or upgrade the leader"
+    );
+  return standing === "copied"
+    ? "data_dir was copied from another location, and may lack commits that the former server acknowledged; until " +
+        "this node has caught up with a leader, an election with it also needs the members that may have them"
+    : "this node was restored from a snapshot, rewound or re-cloned, and may lack WAL that it acknowledged; it " +
+        "votes again after catching up with a leader";
 }
 
 /** Without a leader, `lastCopyProblems` has the hint. */
@@ -386,19 +389,15 @@ function describeRelocation(state: State): string {
       "data_dir was copied from another location, and the relocation cannot be recorded because this node is not a " +
       `member. Hint: ${repairHint(state)}`
     );
-  if (isRelocationConfirmed(state))
-    return (
-      "data_dir was copied from another location, and may lack commits that the former server acknowledged; this " +
-      "node votes after the other members have elected a leader and it has caught up. Hint: if they cannot, and the " +
-      `former server was stopped for good before the copy was made, create the file state/${ONLY_COPY} and restart the sidecar`
-    );
   const unaware = missingConfirmations(state);
+  if (unaware.length === 0) return "data_dir was copied from another location, and its rulesets have not been read yet";
   const isReachable = (id: NodeId) => isFresh(state, lookUp(volatile.peers, id));
   const unreachableNodes = unaware.filter((id) => !isReachable(id)).join(" and ");
   const next =
     unreachableNodes === ""
       ? "This should take only a moment, unless they run an older version of Quorate"
-      : `Hint: start ${unreachableNodes}`;
+      : `Hint: start ${unreachableNodes}. If that is impossible, and the former server was stopped for good before it ` +
+        `was copied, create the file state/${ONLY_COPY} and restart the sidecar`;
   return (
     `data_dir was copied from another location, and ${unaware.join(" and ")} could still elect or commit with ` +
     `another copy; this node votes after they have recorded the relocation. ${next}${unreachableNodes === "" ? "" : withoutLeader}`

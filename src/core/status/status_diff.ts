@@ -51,6 +51,7 @@ const FIELDS: { readonly [K in Exclude<keyof NodeStatus, keyof Findings>]-?: Fie
   position: { paced: ({ lsn }) => lsn },
   rulesets: { shown: ({ length }) => length },
   voter: IMMEDIATE,
+  conditionalVote: IMMEDIATE,
   committed: NOT_COMPARED,
   discardedTerm: NOT_COMPARED,
   rewindsFrom: { acted: (position) => position?.lsn },

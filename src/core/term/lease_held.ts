@@ -215,11 +215,13 @@ export function requestedLeaseMs({ config, volatile }: Pick<State, "config" | "v
     : Math.max(leaseMs, Math.min(volatile.backWithinMs, backWithinMs));
 }
 
-/** The followers that have not renewed the lease in time. For display. */
+/** The followers that have not renewed the lease in time, or whose grant does not count. For display. */
 export function missingGrantors(ctx: StepContext, rulesets: readonly Ruleset[]): NodeId[] {
   const { received } = ctx.volatile.lease;
   const { leaseFenceMs } = ctx.config.timings;
   return followersOf(rulesets, ctx.self).filter(
-    (id) => (lookUp(received, id)?.untilMs ?? Number.NEGATIVE_INFINITY) - leaseFenceMs <= ctx.nowMs,
+    (id) =>
+      isUncounted(lookUp(ctx.volatile.peers, id)) ||
+      (lookUp(received, id)?.untilMs ?? Number.NEGATIVE_INFINITY) - leaseFenceMs <= ctx.nowMs,
   );
 }

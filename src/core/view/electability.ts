@@ -9,15 +9,11 @@ import type { State } from "../state/state.js";
 import { membersWithStatus, newestTrustedRulesets } from "./membership.js";
 import { isFresh } from "./peers.js";
 
-/**
- * Whether a peer reports an established leader or is streaming from one. Followers count because the leader itself may
- * be connected to a duplicate of this node.
- */
+/** Whether a peer reports that it is an established leader. */
 export function peersHaveLeader(state: State): boolean {
   const { promise } = state.durable;
   return Object.values(state.volatile.peers).some(
-    (peer) =>
-      isFresh(state, peer) && (peer.status.established || peer.status.streaming) && peer.status.term >= promise.term,
+    (peer) => isFresh(state, peer) && peer.status.established && peer.status.term >= promise.term,
   );
 }
 

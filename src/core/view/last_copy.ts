@@ -5,8 +5,9 @@ import type { State } from "../state/state.js";
 import { hasLostState, recoveryHint } from "./adoption.js";
 import { hasActiveLeader } from "./leaders.js";
 import { reachableMembers } from "./membership.js";
+import { reportsVote } from "./peers.js";
 import { postgresState } from "./postgres.js";
-import { hasVote } from "./self.js";
+import { mayElect } from "./self.js";
 import { unsupervisedLeader } from "./unsupervised.js";
 
 export function lastCopyProblems(state: State): readonly Problem[] {
@@ -16,12 +17,10 @@ export function lastCopyProblems(state: State): readonly Problem[] {
   if (unsupervisedLeader(state) !== null) return [];
   const { data, unmanaged } = volatile.postgres;
   const hasOwnData = durable.hadData && data !== "absent" && data !== "wrong_system_id";
-  const canLead = hasVote(state) && !volatile.notMember && !isUpgrading && postgresState(state) !== "failed";
+  const canLead = mayElect(state) && !volatile.notMember && !isUpgrading && postgresState(state) !== "failed";
   if (unmanaged === null ? !hasOwnData || canLead : !hasLostState(state, config.self)) return [];
   const others = reachableMembers(state);
-  if (
-    others.some(({ voter, witness, systemIdentifier }) => voter && witness === undefined && systemIdentifier !== null)
-  )
+  if (others.some((status) => reportsVote(status) && status.witness === undefined && status.systemIdentifier !== null))
     return [];
   const text = "no reachable node can be elected, and this node may have the last copy of the data";
   return [{ code: "last_copy", text, next: recoveryHint(state, config.self) }];

@@ -74,6 +74,11 @@ export function isNonVoter(peer: Peer | undefined): boolean {
   return peer !== undefined && (peer.lostPromise || peer.status?.voter === false);
 }
 
+/** Whether a status or reply has a full or a conditional vote. */
+export function reportsVote({ voter, conditionalVote }: Pick<NodeStatus, "voter" | "conditionalVote">): boolean {
+  return voter || conditionalVote === true;
+}
+
 /** The incarnation that currently uses this name; undefined if the node is unreachable. */
 export function reportedIncarnation(ctx: StepContext, id: NodeId): Incarnation | undefined {
   if (id === ctx.self) return ctx.durable.incarnation;
@@ -81,7 +86,8 @@ export function reportedIncarnation(ctx: StepContext, id: NodeId): Incarnation |
   return isFresh(ctx.state(), peer) ? peer.status.incarnation : undefined;
 }
 
-/** Like `isNonVoter`, except that a position-only vote counts. */
+/** Like `isNonVoter`, except that a position-only or conditional vote counts. */
 export function isUncounted(peer: Peer | undefined): boolean {
-  return peer?.status?.rewindsFrom === undefined ? isNonVoter(peer) : peer.lostPromise;
+  if (peer?.status == null) return isNonVoter(peer);
+  return peer.lostPromise || (!reportsVote(peer.status) && peer.status.rewindsFrom === undefined);
 }

@@ -4,17 +4,15 @@
  */
 
 import { lookUp } from "../lookup.js";
-import type { NodeStatus, Relocation } from "../messages/nodes.js";
+import type { Relocation } from "../messages/nodes.js";
 import { equivalenceClasses, findExtremalSets } from "../quorum/equivalence_classes.js";
-import { revokes, sufficesForAny } from "../quorum/sufficiency.js";
+import { revokes } from "../quorum/sufficiency.js";
 import type { NodeId } from "../ruleset/ruleset.js";
-import { hasPassed } from "../state/clock.js";
 import type { State } from "../state/state.js";
-import { comparePositions } from "../wal/position.js";
-import { membersWithStatus, newestTrustedRulesets, reachableMembers } from "./membership.js";
+import { membersWithStatus, newestTrustedRulesets } from "./membership.js";
 import { isFresh } from "./peers.js";
 
-/** An operator creates this file in the state directory to attest that no other copy will ever run. */
+/** An operator creates this file in the state directory to attest that no other copy has run since, or ever will. */
 export const ONLY_COPY = "only-copy";
 
 /**
@@ -30,14 +28,15 @@ export function isRelocating({ config, durable }: Pick<State, "config" | "durabl
  * it. The latter is sufficient where a small quorum makes the former impossible.
  */
 export function isRelocationConfirmed(state: State): boolean {
-  const confirmed = confirmingMembers(state);
-  return otherMembers(state).every((id) => confirmed.has(id)) || revokesAll(state, confirmed);
+  return (
+    otherMembers(state).every((id) => hasRecordedRelocation(state, id)) || revokesAll(state, confirmingMembers(state))
+  );
 }
 
 /** The smallest set of members that must record the relocation before this instance may vote. */
 export function missingConfirmations(state: State): readonly NodeId[] {
   const confirmed = confirmingMembers(state);
-  const unconfirmed = otherMembers(state).filter((id) => !confirmed.has(id));
+  const unconfirmed = otherMembers(state).filter((id) => !hasRecordedRelocation(state, id));
   const classes = equivalenceClasses(newestTrustedRulesets(state)?.effectiveRulesets ?? [], unconfirmed);
   return (
     findExtremalSets("smallest", classes, (more) => revokesAll(state, new Set([...confirmed, ...more])))[0] ??
@@ -45,36 +44,10 @@ export function missingConfirmations(state: State): readonly NodeId[] {
   );
 }
 
-/**
- * Whether the other members can elect a leader by themselves. This instance then waits for that leader and catches up,
- * because its former server may have acknowledged commits after the copy was made.
- */
-export function othersCanElect(state: State): boolean {
-  const voters = reachableMembers(state).filter(({ voter, postgres }) => voter && postgres !== "failed");
-  const rules = newestTrustedRulesets(state)?.effectiveRulesets;
-  if (rules === undefined || !sufficesForAny(rules, new Set(voters.map(({ node }) => node)))) return false;
-  return !isBlockedBehind(state, voters);
-}
-
-/**
- * Whether the election of these voters is blocked, and they have no WAL that this node lacks. Nothing was acknowledged
- * after the copy then, and a former primary has been without a lease for long enough to be fenced.
- */
-function isBlockedBehind(state: State, voters: readonly NodeStatus[]): boolean {
-  const { postgres, startedMs } = state.volatile;
-  const { suspendLimitMs, fencingWatchdogMs } = state.config.timings;
-  const { pause, promotionStarted, promise } = state.durable;
-  // During a pause, only the last leader may return.
-  const isOnlyCandidate = pause.paused && promotionStarted === promise.term;
-  return (
-    (isOnlyCandidate || voters.some(({ blocked }) => blocked !== null)) &&
-    voters.every(({ position }) => comparePositions(position, postgres.position) <= 0) &&
-    hasPassed(state, startedMs, suspendLimitMs + fencingWatchdogMs)
-  );
-}
-
+/** Another copy stands for no quorum: its original may be part of one, and have promises that the copy lacks. */
 function confirmingMembers(state: State): ReadonlySet<NodeId> {
-  return new Set(membersWithStatus(state).flatMap(([id]) => (hasRecordedRelocation(state, id) ? [id] : [])));
+  const originals = membersWithStatus(state).filter(([, { status }]) => status.copied !== true);
+  return new Set(originals.flatMap(([id]) => (hasRecordedRelocation(state, id) ? [id] : [])));
 }
 
 function otherMembers(state: State): readonly NodeId[] {
@@ -93,7 +66,7 @@ function revokesAll(state: State, confirmed: ReadonlySet<NodeId>): boolean {
 
 function hasRecordedRelocation(state: State, id: NodeId): boolean {
   const { incarnation, moved } = state.durable;
-  const peer = lookUp(state.volatile.peers, id);
+  const peer = membersWithStatus(state).find(([member]) => member === id)?.[1];
   return (
     isFresh(state, peer) &&
     peer.status.seen.some(

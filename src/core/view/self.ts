@@ -9,9 +9,14 @@ import type { StepContext } from "../state/step_context.js";
 import { TERM_FIRST } from "../wal/position.js";
 import { isRemoved, rightsOf, standingOf } from "./standing.js";
 
-/** Whether this node's reply counts in a recruitment. */
+/** Whether this node's reply counts in every recruitment. */
 export function hasVote(state: State): boolean {
   return rightsOf(standingOf(state)).vote === "full";
+}
+
+/** Whether this node may coordinate an election, and be its candidate. */
+export function mayElect(state: State): boolean {
+  return hasVote(state) || rightsOf(standingOf(state)).vote === "conditional";
 }
 
 export function walEvidence(state: State): WalEvidence {
@@ -22,7 +27,12 @@ export function walEvidence(state: State): WalEvidence {
 }
 
 function ownWalEvidence(state: State): WalEvidence {
-  if (rightsOf(standingOf(state)).vote === "position") return { rewindsFrom: state.durable.rewindsFrom };
+  const { vote } = rightsOf(standingOf(state));
+  if (vote === "position") return { rewindsFrom: state.durable.rewindsFrom };
+  return vote === "conditional" ? { ...finalHistory(state), conditionalVote: true } : finalHistory(state);
+}
+
+function finalHistory(state: State): WalEvidence {
   const { finalPosition, rejoinOptions } = state.volatile.postgres;
   const history = rejoinOptions?.history;
   if (history === undefined || history.timeline < TERM_FIRST) return {};

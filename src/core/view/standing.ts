@@ -15,6 +15,8 @@ export type Standing =
    * would be missed (docs/development/invariants.md#h6).
    */
   | "rulesets_unknown"
+  /** Runs on a copy of its `data_dir`, which may lack WAL that the original acknowledged. */
+  | "copied"
   /** May lack WAL that it acknowledged, after a rewind, a clone, a reverted snapshot or a loss of WAL. */
   | "catching_up"
   /** Its WAL is damaged or its rewind did not finish, so it has no position. A leader can replace the data. */
@@ -32,10 +34,10 @@ export type Standing =
 
 export interface Rights {
   /**
-   * How its reply counts in a recruitment. Only a node with a `full` vote coordinates an election, or catches up as a
-   * candidate. A node in any standing promises terms.
+   * How its reply counts in a recruitment. Only a node with a `full` or `conditional` vote coordinates an election, or
+   * catches up as a candidate. A node in any standing promises terms.
    */
-  readonly vote: "full" | "position" | "none";
+  readonly vote: "full" | "conditional" | "position" | "none";
   readonly mayLead: boolean;
   /** Only a follower acknowledges a leader's WAL and grants leases. */
   readonly mayFollow: boolean;
@@ -45,6 +47,8 @@ export function rightsOf(standing: Standing): Rights {
   switch (standing) {
     case "voter":
       return { vote: "full", mayLead: true, mayFollow: true };
+    case "copied":
+      return { vote: "conditional", mayLead: true, mayFollow: true };
     // `Promote` contains the rulesets, which the coordinator took from the votes.
     case "rulesets_unknown":
       return { vote: "none", mayLead: true, mayFollow: true };
@@ -67,7 +71,7 @@ export function rightsOf(standing: Standing): Rights {
  * @param data "present" gives the standing regardless of the condition of the data directory.
  */
 export function standingOf(state: State, data = state.volatile.postgres.data): Standing {
-  const { forceRemoved, hadData, nonVoter, rewindsFrom } = state.durable;
+  const { conditionalVote, forceRemoved, hadData, nonVoter, rewindsFrom } = state.durable;
   if (forceRemoved === true) return "removed";
   const isDamaged = hadData && (data === "rewind_incomplete" || data === "wal_damaged");
   const isLost = hadData && data !== "present" && !isDamaged;
@@ -77,7 +81,7 @@ export function standingOf(state: State, data = state.volatile.postgres.data): S
   if (isDamaged) return "damaged";
   if (nonVoter) return "catching_up";
   if (data === "present" && state.volatile.postgres.finalPosition?.rulesets === null) return "rulesets_unknown";
-  return "voter";
+  return conditionalVote === true ? "copied" : "voter";
 }
 
 export function isRemoved(state: State): boolean {

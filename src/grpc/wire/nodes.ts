@@ -119,6 +119,7 @@ const answer = message<RecruitReply, pb.RecruitAnswer>({
   rulesets: records,
   history: orAbsent(history),
   rewindsFrom: orAbsent(position),
+  conditionalVote: trueOrAbsent,
   committed: orAbsent(position),
   discardedTerm: orAbsent(term),
   fencedUntil: orAbsent(term),

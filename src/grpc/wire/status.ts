@@ -137,6 +137,7 @@ export const status = message<NodeStatus, pb.NodeStatus>({
   rulesets: records,
   history: orAbsent(history),
   rewindsFrom: orAbsent(position),
+  conditionalVote: trueOrAbsent,
   committed: orAbsent(position),
   discardedTerm: orAbsent(term),
   voter: flag,

@@ -63,11 +63,13 @@ export async function openState(config: ClusterConfig, node: NodeConfig, directo
   const acceptsLocation = existsSync(onlyCopyMarker) || stored.location === undefined || !stored.hadData;
   const durable = { ...stored, cluster, ...(acceptsLocation && location !== undefined ? { location } : {}) };
   if (stored.hadData && stored.location !== undefined && durable.location !== stored.location) durable.copied = true;
+  const endsCondition = existsSync(onlyCopyMarker) && stored.conditionalVote === true;
+  if (endsCondition) durable.conditionalVote = undefined;
   const lostWalMarker = join(directory, ACCEPT_LOST_WAL);
   const acceptsLoss = existsSync(lostWalMarker) && stored.lostWal !== undefined;
   if (acceptsLoss) durable.nonVoter = false;
-  if (read.kind !== "ok" || acceptsLoss || durable.location !== stored.location || stored.cluster !== cluster)
-    await write(durable);
+  const hasChanged = acceptsLoss || endsCondition || durable.location !== stored.location || stored.cluster !== cluster;
+  if (read.kind !== "ok" || hasChanged) await write(durable);
   // An operator's marker file applies only once.
   for (const marker of [onlyCopyMarker, lostWalMarker, join(directory, RENAMED_MARKER)].filter((path) =>
     existsSync(path),

@@ -25,33 +25,46 @@ type Stored<T> = Renamed<T, typeof TO_FILE>;
  * The durable state with the keys used in the file. These keys never change, because older and newer sidecars read
  * them.
  */
-type FileState = Stored<Omit<Durable, "hadData" | "promises" | "rewindsFrom" | "moved" | "moves">> & {
+type FileState = Stored<
+  Omit<Durable, "hadData" | "promises" | "rewindsFrom" | "conditionalVote" | "moved" | "moves">
+> & {
   readonly moved?: Stored<Relocation>;
   readonly moves?: readonly Stored<PeerRelocation>[];
   readonly held: boolean;
-  readonly promises: readonly { readonly term: Term; readonly boot: string; readonly rewindsFrom?: Position }[];
+  readonly promises: readonly {
+    readonly term: Term;
+    readonly boot: string;
+    readonly rewindsFrom?: Position;
+    readonly conditionalVote?: Pick<Durable, "nonVoter">;
+  }[];
 };
 
 /**
- * `rewindsFrom` is stored in the last promise, where a write by 0.2.0 drops it. That version preserves unknown top-level
- * keys, and would leave the position in place while it acknowledges later commits.
+ * `rewindsFrom` and `conditionalVote` are stored in the last promise, where a write by a version without them drops
+ * them. It would preserve top-level keys, which would be outdated after the next upgrade. Such a version reads a node
+ * with a conditional vote as a non-voter.
  */
-function toFile({ hadData, promises, rewindsFrom, ...rest }: Durable): FileState {
+function toFile({ hadData, promises, rewindsFrom, conditionalVote, ...rest }: Durable): FileState {
+  const votes = {
+    ...(rewindsFrom && { rewindsFrom }),
+    ...(conditionalVote === true && { conditionalVote: { nonVoter: rest.nonVoter } }),
+  };
   const stored = promises.map(({ term, sidecarStart: boot }, i) =>
-    rewindsFrom !== undefined && i === promises.length - 1 ? { term, boot, rewindsFrom } : { term, boot },
+    i === promises.length - 1 ? { term, boot, ...votes } : { term, boot },
   );
   const renamed: Omit<Stored<typeof rest>, "moved" | "moves"> = renameKeys(rest, TO_FILE);
   return {
     ...renamed,
     ...(rest.moved && { moved: renameKeys(rest.moved, TO_FILE) }),
     ...(rest.moves && { moves: rest.moves.map((move) => renameKeys(move, TO_FILE)) }),
+    nonVoter: rest.nonVoter || conditionalVote === true,
     held: hadData,
     promises: stored,
   };
 }
 
 function fromFile({ held, promises, ...rest }: FileState): Durable {
-  const rewindsFrom = promises.at(-1)?.rewindsFrom;
+  const { rewindsFrom, conditionalVote } = promises.at(-1) ?? {};
   const renamed: Omit<Durable, "hadData" | "promises" | "moved" | "moves"> = renameKeys(rest, FROM_FILE);
   return {
     ...renamed,
@@ -60,6 +73,7 @@ function fromFile({ held, promises, ...rest }: FileState): Durable {
     hadData: held,
     promises: promises.map(({ term, boot }) => ({ term, sidecarStart: boot })),
     ...(rewindsFrom === undefined ? {} : { rewindsFrom }),
+    ...(conditionalVote && { conditionalVote: true, nonVoter: conditionalVote.nonVoter }),
   };
 }
 
@@ -92,7 +106,9 @@ function isFileState(value: unknown): value is FileState {
         isRecord(promise) &&
         typeof promise.term === "bigint" &&
         typeof promise.boot === "string" &&
-        (promise.rewindsFrom === undefined || isPosition(promise.rewindsFrom)),
+        (promise.rewindsFrom === undefined || isPosition(promise.rewindsFrom)) &&
+        (promise.conditionalVote === undefined ||
+          (isRecord(promise.conditionalVote) && typeof promise.conditionalVote.nonVoter === "boolean")),
     ) &&
     typeof value.nonVoter === "boolean" &&
     typeof value.promotionStarted === "bigint" &&

@@ -43,6 +43,7 @@ function heal(world: World, core: readonly Machine[]): void {
     machine.storageHangsUntilUs = 0;
     machine.postgres.probes.refusesUntilUs = 0;
     machine.diskFailsUntilUs = 0;
+    machine.startFailsUntilUs = 0;
     machine.postgres.stalledUntilUs = 0;
     machine.thaw();
     // All sidecars must end up with the same configuration.

@@ -16,7 +16,10 @@ import { hasQuorum, isRevoked, rulesetsInEffect } from "./oracle.js";
 export function canVote(machine: Machine): boolean {
   if (machine.stateTorn || machine.refused !== null || !hasCaughtUp(machine)) return false;
   if (machine.disk === null) return true;
-  if (machine.formerHost !== null && (machine.disk.nonVoter || machine.disk.location === "former")) return false;
+  if (machine.formerHost !== null && machine.disk.nonVoter) return false;
+  // Beside an outdated copy of the leader, the election may wait for an operator.
+  const isCopy = machine.disk.conditionalVote === true || machine.disk.location === "former";
+  if (isCopy && machine.world.machines.some(({ formerHost }) => formerHost?.hasOutlivedCopyAsPrimary)) return false;
   if (machine.damaged && machine.disk.lostWal !== undefined && machine.disk.nonVoter) return false;
   return (
     !machine.damaged ||

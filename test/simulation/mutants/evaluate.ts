@@ -23,13 +23,21 @@ const NO_SEEDS: Budget = { seeds: 0, seedsMs: 0 };
 /** The time limit for one script or one seed on a busy machine. */
 export const DEADLINE_MS = 120_000;
 
-export async function evaluate(mutant: Mutant, { seeds, seedsMs }: Budget = NO_SEEDS): Promise<Evaluation> {
-  const script = readFileSync(`${ROOT}test/traces/scripts/${mutant.script}`, "utf8");
+/** Calls `use` with the URL of `runner.ts`, bundled with the mutated source. */
+export async function withRunner<T>(mutant: Mutant, use: (url: string) => Promise<T>): Promise<T> {
   const directory = mkdtempSync(join(tmpdir(), "quorate-mutant-"));
   try {
     const file = join(directory, "bundle.mjs");
     await bundle("test/simulation/mutants/runner.ts", mutant, file);
-    const url = pathToFileURL(file).href;
+    return await use(pathToFileURL(file).href);
+  } finally {
+    rmSync(directory, { recursive: true, force: true });
+  }
+}
+
+export async function evaluate(mutant: Mutant, { seeds, seedsMs }: Budget = NO_SEEDS): Promise<Evaluation> {
+  const script = readFileSync(`${ROOT}test/traces/scripts/${mutant.script}`, "utf8");
+  return withRunner(mutant, async (url) => {
     const scriptOutcome = await callInWorker<ScriptResult>(url, "scriptResult", [script], DEADLINE_MS);
     const result: ScriptResult =
       scriptOutcome.kind === "returned"
@@ -38,7 +46,5 @@ export async function evaluate(mutant: Mutant, { seeds, seedsMs }: Budget = NO_S
     const tally =
       seeds === 0 ? null : await callInWorker<SeedTally>(url, "seedTally", [seeds, seedsMs], seedsMs + DEADLINE_MS);
     return { mutant, ...result, seeds: tally?.kind === "returned" ? tally.value : null };
-  } finally {
-    rmSync(directory, { recursive: true, force: true });
-  }
+  });
 }

@@ -40,8 +40,8 @@ it.each([
 );
 
 describe("removing the rule of a safety hole harms a cluster that has acknowledged writes", () => {
-  it("covers H1 to H15", () => {
-    expect([...new Set(HOLE_MUTANTS.map(({ hole }) => hole))]).toEqual(Array.from({ length: 15 }, (_, i) => i + 1));
+  it("covers H1 to H16", () => {
+    expect([...new Set(HOLE_MUTANTS.map(({ hole }) => hole))]).toEqual(Array.from({ length: 16 }, (_, i) => i + 1));
   });
 
   for (const mutant of HOLE_MUTANTS)

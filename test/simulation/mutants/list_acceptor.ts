@@ -176,8 +176,8 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
   {
     name: "follows-without-promise",
     file: FILE,
-    find: "  if (request.term > promise.term) ctx.persist({ promise: { term: request.term, attempt: request.attempt } });\n",
-    replace: "",
+    find: "    ctx.persist({ promise: { term: request.term, attempt: request.attempt } });\n  const { restoreTerm",
+    replace: "    ctx.persist({});\n  const { restoreTerm",
     why: "A follower persists its raised promise before it follows (docs/development/invariants.md#h3)",
     script: "candidate_dies_before_promoting.txt",
   },
@@ -248,7 +248,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
   {
     name: "restored-state-not-persisted",
     file: "src/core/acceptor/reverted_snapshot.ts",
-    find: "    nonVoter: true,\n",
+    find: "    ...(isNewCopy ? { conditionalVote: true } : { nonVoter: true }),\n",
     replace: "",
     why: "A node that detects that it was restored persists that it is a non-voter (docs/development/rejoining.md#restored-and-foreign-data)",
     script: "restored_without_status.txt",

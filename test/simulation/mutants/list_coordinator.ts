@@ -115,8 +115,8 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
   {
     name: "restored-snapshot-votes",
     file: ANSWERS,
-    find: "    voter: a.voter && !replyShowsLostPromise(state, id, memberReplies, election.term),\n",
-    replace: "    voter: a.voter,\n",
+    find: "    voter: reportsVote(a) && !replyShowsLostPromise(state, id, memberReplies, election.term),\n",
+    replace: "    voter: reportsVote(a),\n",
     why: "A node that reports a lower promise than its peers observed is a non-voter (docs/development/rejoining.md#restored-and-foreign-data)",
     script: "restored_detected_by_peers.txt",
   },

@@ -7,6 +7,7 @@ const EARLY = "relocated_from_outdated_copy.txt";
 const MOVED_STANDBY = "moved_standby.txt";
 const MOVED_LEADER = "moved_leader.txt";
 const SUPERVISION = "src/core/view/supervision.ts";
+const ELECTED = "relocated_after_election.txt";
 const APART = "relocated_during_partition.txt";
 
 /** Guards against duplicate instances of one node (docs/development/rejoining.md#copied-nodes). */
@@ -62,18 +63,10 @@ export const RELOCATION_MUTANTS: readonly Mutant[] = [
   {
     name: "votes-with-outdated-copy",
     file: RELOCATION,
-    find: "nonVoter: durable.nonVoter || (durable.hadData && peersHaveLeader(ctx.state())),",
+    find: ", conditionalVote: durable.hadData",
     replace: "",
-    why: "PostgreSQL may have kept running after its data was copied, so the copy catches up before it votes (docs/development/rejoining.md#copied-nodes)",
+    why: "PostgreSQL may have kept running after its data was copied, so the vote of the copy is conditional (docs/development/rejoining.md#copied-nodes)",
     script: EARLY,
-  },
-  {
-    name: "checks-only-leaders",
-    file: "src/core/view/electability.ts",
-    find: "(peer.status.established || peer.status.streaming)",
-    replace: "peer.status.established",
-    why: "A leader that this instance cannot reach may count another instance (docs/development/rejoining.md#copied-nodes)",
-    script: APART,
   },
   {
     name: "casts-deciding-vote",
@@ -81,7 +74,7 @@ export const RELOCATION_MUTANTS: readonly Mutant[] = [
     find: " && !isVoteUnsafe(ctx.state())",
     replace: "",
     why: "A node that may lack WAL that it acknowledged must not represent a quorum (docs/development/rejoining.md#restored-and-foreign-data)",
-    script: EARLY,
+    script: "restored_streams_and_lags.txt",
   },
   {
     name: "relocation-uses-configured-nodes",
@@ -101,7 +94,7 @@ export const RELOCATION_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "former-server-shares-the-slot",
-    file: RELOCATION,
+    file: "src/core/acceptor/start_relocation.ts",
     find: "hasOwnSlot: true",
     replace: "hasOwnSlot: false",
     also: [
@@ -115,12 +108,45 @@ export const RELOCATION_MUTANTS: readonly Mutant[] = [
     script: MOVED_STANDBY,
   },
   {
-    name: "copy-votes-although-others-can-elect",
+    name: "copy-forgets-promises",
     file: RELOCATION,
-    find: " && othersCanElect(ctx.state())",
-    replace: " && othersCanElect(ctx.state()) && Boolean(0)",
-    why: "The former server may have acknowledged commits after the copy was made (docs/development/rejoining.md#copied-nodes)",
-    script: NODE,
+    find: "  promiseHighestTerm(ctx);\n",
+    replace: "",
+    why: "The original may have helped to elect a later leader (docs/development/rejoining.md#copied-nodes)",
+    script: ELECTED,
+  },
+  {
+    name: "copies-confirm-each-other",
+    file: "src/core/view/relocation.ts",
+    find: "status.copied !== true",
+    replace: "status.copied !== false",
+    why: "The originals of two copies may have elected a leader with a third node (docs/development/rejoining.md#copied-nodes)",
+    script: ELECTED,
+  },
+  {
+    name: "copy-of-running-leader-votes",
+    file: "src/core/proposal/conditional_votes.ts",
+    find: "copy.id === writer &&",
+    replace: "copy.id === writer && Boolean(0) &&",
+    also: [{ file: "src/core/proposal/committed.ts", find: "ruleset.members.length === 1", replace: "Boolean(1)" }],
+    why: "A primary that has outlived its copy may have committed with former servers alone (docs/development/rejoining.md#conditional-votes)",
+    script: "relocated_outdated_leader.txt",
+  },
+  {
+    name: "copy-grants-ignored",
+    file: "src/core/view/peers.ts",
+    find: "!reportsVote(peer.status)",
+    replace: "!peer.status.voter",
+    why: "A leader whose followers are all copies needs their grants until they have caught up (docs/development/rejoining.md#conditional-votes)",
+    script: "relocated_standbys_keep_leader.txt",
+  },
+  {
+    name: "copy-never-coordinates",
+    file: "src/core/view/self.ts",
+    find: ' || rightsOf(standingOf(state)).vote === "conditional"',
+    replace: "",
+    why: "A moved leader may be the only possible candidate (docs/development/rejoining.md#conditional-votes)",
+    script: "relocated_leader_during_pause.txt",
   },
   {
     name: "any-reply-ends-the-lease",

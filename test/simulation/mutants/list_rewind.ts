@@ -47,7 +47,7 @@ export const REWIND_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "rewind-position-copied",
-    file: "src/core/acceptor/relocation.ts",
+    file: "src/core/acceptor/start_relocation.ts",
     find: "dropPositionOnlyVote(ctx);",
     replace: "",
     why: "A copied state file has no position-only vote (docs/development/rejoining.md#votes-during-a-rewind)",
@@ -64,8 +64,8 @@ export const REWIND_MUTANTS: readonly Mutant[] = [
   {
     name: "rewind-grants-ignored",
     file: "src/core/view/peers.ts",
-    find: "isNonVoter(peer) : peer.lostPromise",
-    replace: "isNonVoter(peer) : true",
+    find: " && peer.status.rewindsFrom === undefined",
+    replace: "",
     why: "The lease grants of a rewinding node count (docs/development/rejoining.md#votes-during-a-rewind)",
     script: "rewind_keeps_vote.txt",
   },

@@ -2,6 +2,7 @@
 import { BROKEN } from "../../traces/invariants.js";
 import { replayBlocks } from "../../traces/replay.js";
 import { runSeed } from "../running/run_seed.js";
+import { drawCopies } from "../schedule/moves.js";
 import type { Result } from "./expected_kills.js";
 
 export interface ScriptResult {
@@ -53,6 +54,15 @@ export function seedTally(count: number, forMs: number): SeedTally {
   let ran = 0;
   while (ran < count && performance.now() < until) if (breaksInvariant(++ran)) killing.push(ran);
   return { ran, killing };
+}
+
+/** The invariant that the first failing run with copied nodes violates, among `count` seeds; null if none fails. */
+export function violatedByCopies(count: number): string | null {
+  for (let seed = 1; seed <= count; seed++) {
+    const { violation } = runSeed(seed, drawCopies(seed));
+    if (violation !== null) return violation.invariant;
+  }
+  return null;
 }
 
 function breaksInvariant(seed: number): boolean {

@@ -12,6 +12,29 @@ function withoutAssertion(condition: string): Edit {
   return { file: "src/core/invariants/invariants.ts", find: condition, replace: "true" };
 }
 
+/** The rule of 0.8.0: a copy has a full vote if there is no leader, and the other voters cannot elect one. */
+export const COPY_VOTES_IF_NEEDED: HoleMutant = {
+  hole: 16,
+  name: "h16-copy-votes-if-needed",
+  file: "src/core/acceptor/relocation.ts",
+  find: "conditionalVote: durable.hadData",
+  replace: `conditionalVote: durable.hadData && (peersHaveLeader(ctx.state()) || sufficesForAny(
+    newestTrustedRulesets(ctx.state())?.effectiveRulesets ?? [],
+    new Set(reachableMembers(ctx.state()).flatMap((s) => (s.voter && s.postgres !== "failed" ? [s.node] : [])))))`,
+  also: [
+    {
+      file: "src/core/acceptor/relocation.ts",
+      find: "import { newestTrustedRulesets }",
+      replace: `import { sufficesForAny } from "../quorum/sufficiency.js";
+        import { peersHaveLeader } from "../view/electability.js";
+        import { newestTrustedRulesets, reachableMembers }`,
+    },
+  ],
+  why: "A copy stands for no quorum until it has caught up (docs/development/invariants.md#h16)",
+  script: "relocated_standby_and_failed_primary.txt",
+  violates: "I1",
+};
+
 export const HOLE_MUTANTS: readonly HoleMutant[] = [
   {
     hole: 1,
@@ -37,8 +60,8 @@ export const HOLE_MUTANTS: readonly HoleMutant[] = [
     hole: 3,
     name: "h3-follows-without-promise",
     file: "src/core/acceptor/acceptor.ts",
-    find: "if (request.term > promise.term) ctx.",
-    replace: "if (Boolean(0)) ctx.",
+    find: "request.term > promise.term || promise.attempt === null",
+    replace: "Boolean(0)",
     also: [withoutAssertion("following.term === durable.promise.term")],
     why: "Following implies promising (docs/development/invariants.md#h3)",
     script: "h3_return_to_old_leader.txt",
@@ -184,4 +207,5 @@ export const HOLE_MUTANTS: readonly HoleMutant[] = [
     script: "h15_marker_discarded_by_a_clone.txt",
     violates: "I1",
   },
+  COPY_VOTES_IF_NEEDED,
 ];

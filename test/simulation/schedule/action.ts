@@ -31,6 +31,7 @@ export type Action =
         | "storage_hangs"
         | "refuses_connections"
         | "disk_fails"
+        | "start_fails"
         | "disk_full"
         | "unfit"
         | "replay_stalls";
@@ -68,6 +69,8 @@ export type Action =
       readonly node: number;
       readonly forUs: number;
       readonly isEmpty: boolean;
+      /** The server is stopped before the copy is made, as the manual requires. */
+      readonly isStopped?: boolean;
     }
   | { readonly at: number; readonly kind: "slot_lost"; readonly node: number }
   /** A DNS outage. Only sidecars that were already running have the addresses of the others. */

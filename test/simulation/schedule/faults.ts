@@ -232,6 +232,9 @@ function applyTimed(world: World, machine: Machine, action: TimedAction): void {
     case "disk_fails":
       machine.diskFailsUntilUs = world.nowUs + forUs;
       return;
+    case "start_fails":
+      machine.startFailsUntilUs = world.nowUs + forUs;
+      return;
     case "disk_full":
       return fillDisk(world, machine, forUs);
     case "unfit":

@@ -1,4 +1,4 @@
-/** Schedules in which a node is moved while its server keeps running. */
+/** Schedules in which nodes are moved while their servers keep running. */
 
 import { Rng } from "../world/prng.js";
 import { type Action, LEADER } from "./action.js";
@@ -67,5 +67,35 @@ export function drawMove(seed: number): Scenario | null {
     ),
     ...(seed % 2 === 0 ? [] : drawSchedule(config).filter((_, i) => i % 3 === 0)),
   ];
+  return { config, schedule: schedule.sort((a, b) => a.at - b.at) };
+}
+
+/**
+ * Copies any number of nodes. Meanwhile some standbys receive no WAL, and the leader fails and cannot start at once, so
+ * that its commits may be on no other member.
+ */
+export function drawCopies(seed: number): Scenario {
+  const plain = plainCluster(seed);
+  const detectUs = plain.detectMs * 1000;
+  const config: SimConfig = { ...plain, ...NO_LATER_FAULTS, chaosUs: CHAOS_DETECTS * detectUs };
+  const rng = new Rng(seed, "copies");
+  const upTo = (detects: number) => rng.below(detects * detectUs);
+  const failsUs = 2 * detectUs + upTo(3);
+  const schedule = Array.from({ length: config.nodes }, (_, node): Action[] => {
+    const at = detectUs + upTo(2);
+    const fate = rng.below(6);
+    if (node === 0 ? fate === 0 : fate < 3)
+      return [{ at, kind: "moved", node, forUs: upTo(8), isEmpty: false, isStopped: rng.below(4) === 0 }];
+    if (node === 0 || fate === 5) return [];
+    return [{ at, kind: "machine_dies", node, forUs: failsUs - at + detectUs + upTo(3) }];
+  }).flat();
+  if (rng.below(4) > 0)
+    schedule.push(
+      { at: failsUs, kind: "start_fails", node: LEADER, forUs: upTo(16) },
+      { at: failsUs, kind: rng.pick(["machine_dies", "postgres_dies"] as const), node: LEADER, forUs: upTo(6) },
+    );
+  if (rng.below(4) === 0)
+    schedule.push({ at: upTo(6), kind: "start_fails", node: rng.below(config.nodes), forUs: upTo(8) });
+  for (let i = 0; i < WRITES; i++) schedule.push({ at: (i * config.chaosUs) / WRITES, kind: "write", client: 0 });
   return { config, schedule: schedule.sort((a, b) => a.at - b.at) };
 }

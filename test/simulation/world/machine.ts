@@ -50,6 +50,8 @@ export class Machine {
   location: string | null = null;
   /** The host from which the node was moved, where its server may still be running. */
   formerHost: Machine | null = null;
+  /** This former host's primary kept running after it was copied. */
+  hasOutlivedCopyAsPrimary = false;
   /** The positions file, which is written up to a second late. */
   storedPositions = { incarnation: "", known: NO_KNOWN_POSITIONS };
   private isStoringPositions = false;
@@ -74,6 +76,8 @@ export class Machine {
   /** More severe than `diskHangsUntilUs`: PostgreSQL operations block, and killed processes do not exit. */
   storageHangsUntilUs = 0;
   diskFailsUntilUs = 0;
+  /** PostgreSQL does not start, and the sidecar cannot read its position. */
+  startFailsUntilUs = 0;
   slowUntilUs = 0;
   slowFactor = 1;
   /** The sidecar crashes mid-step after this many more effects. Negative means never. */

@@ -1,5 +1,5 @@
 /**
- * An operator takes a node without a sidecar for stopped, and starts it on a new host
+ * An operator takes nodes without a sidecar for stopped, and starts them on new hosts
  * (docs/development/rejoining.md#copied-nodes). The former host keeps its server, watchdog and failsafe process.
  */
 import type { Action } from "../schedule/action.js";
@@ -9,13 +9,18 @@ import type { World } from "./world.js";
 type Move = Extract<Action, { readonly kind: "moved" }>;
 
 /** The copy is taken now, so it lacks what the former server acknowledges until the new host starts. */
-export function moveNode(world: World, former: Machine, { forUs, isEmpty }: Move): void {
+export function moveNode(world: World, former: Machine, { forUs, isEmpty, isStopped = false }: Move): void {
   const { disk, postgres } = former;
-  const { flushed } = postgres;
   const isSettled = disk?.hadData === true && !disk.nonVoter && postgres.running && !former.witness;
-  if (!isSettled || flushed === null || world.machines.some((m) => m.damaged)) return world.mark("move_left_out");
+  const isTolerated = world.machines.every((m) => !m.damaged || (!isEmpty && m !== former && isCopy(m)));
+  if (!isSettled || postgres.flushed === null || !isTolerated) return world.mark("move_left_out");
   former.endSidecar();
   former.refused = "the node was moved";
+  const role = postgres.primary === null ? "standby" : "primary";
+  if (isStopped || wouldCommitApart(former)) postgres.kill("stopped before the copy");
+  former.hasOutlivedCopyAsPrimary = postgres.running && postgres.primary !== null;
+  const { flushed } = postgres;
+  if (world.machines.some(isCopy)) world.mark("moved another node");
   const moved = new Machine(world, former.index);
   moved.formerHost = former;
   moved.location = "new";
@@ -30,8 +35,18 @@ export function moveNode(world: World, former: Machine, { forUs, isEmpty }: Move
   }
   world.machines[former.index] = moved;
   world.streams.redirect(former, moved);
-  world.mark(`moved ${postgres.primary === null ? "standby" : "primary"}${isEmpty ? " without data" : ""}`);
+  world.mark(`moved ${role}${isEmpty ? " without data" : ""}`);
   moved.restartSidecarAfter(forUs);
+}
+
+function isCopy({ formerHost, disk }: Machine): boolean {
+  return formerHost !== null && disk?.incarnation === formerHost.disk?.incarnation;
+}
+
+/** A former primary and former standbys can acknowledge commits that reach no member. No protocol could find those. */
+function wouldCommitApart({ world, postgres }: Machine): boolean {
+  const formerHosts = world.machines.flatMap(({ formerHost }) => formerHost ?? []);
+  return formerHosts.some((host) => postgres.primary !== null || host.hasOutlivedCopyAsPrimary);
 }
 
 /** All hosts on which a server may be running. */

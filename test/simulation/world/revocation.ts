@@ -103,6 +103,10 @@ export abstract class RevocationOperations extends OperationQueue {
     if (mustRestart || this.maybePrimary || !this.watched || !postgres.running) {
       this.takeStep(postgres.running && !postgres.tail.isDeferred ? FENCE : [0, 1_000], () => {
         this.killed("fenced to be started as a standby");
+        if (this.world.nowUs < postgres.machine.startFailsUntilUs) {
+          this.world.mark("start_failed");
+          return this.fail("PostgreSQL did not start");
+        }
         if (action.defersRecovery === true && postgres.tail.isInProduction && rulesetsOf(postgres.flushed).length > 0)
           return this.deferRecovery(action);
         if (restartFirst) {

@@ -189,7 +189,15 @@ export const recruited: fc.Arbitrary<RecruitResult> = fc.oneof(
   fc.record({ ok: fc.constant(true as const), answer }),
   fc.tuple(answer, history, position).map(([given, history, rewindsFrom]) => ({
     ok: true as const,
-    answer: { ...given, history, rewindsFrom, committed: rewindsFrom, discardedTerm: 3n, fencedUntil: 2n },
+    answer: {
+      ...given,
+      history,
+      rewindsFrom,
+      committed: rewindsFrom,
+      conditionalVote: true,
+      discardedTerm: 3n,
+      fencedUntil: 2n,
+    },
   })),
   fc.tuple(answer, lsn).map(([given, walFrom]) => ({ ok: true as const, answer: { ...given, walFrom } })),
   fc.tuple(answer, lsn).map(([given, replayLsn]) => ({
@@ -577,6 +585,7 @@ export const nodeStatus: fc.Arbitrary<NodeStatus> = fc.oneof(
     branchPoint: status.position,
     rewindsFrom: status.position,
     committed: status.position,
+    conditionalVote: true,
     discardedTerm: 3n,
     history: { timeline: 3n, ancestors: [{ timeline: 2n, end: 80n }] },
   })),

@@ -67,6 +67,7 @@ const STATES: Record<Standing | LocalPostgres["data"], Row | typeof WITHOUT_DATA
       await writeFile(join(pgdataOf(cluster, id), "standby.signal"), "");
     },
   },
+  copied: { ...withState({ conditionalVote: true }), advice: "lost_nodes" },
   catching_up: withState({ nonVoter: true }),
   position_only: withState({ nonVoter: true, rewindsFrom: LATER }),
   relocating: withState({ location: "another disk" }),

@@ -57,6 +57,10 @@ describe.each<Row>([
   ["voter", { hadData: false }, {}, "full", true, true],
   ["voter", { rewindsFrom: position, lostWal: position }, {}, "full", true, true],
   ["rulesets_unknown", {}, NO_RULESETS, "none", true, true],
+  ["rulesets_unknown", { conditionalVote: true }, NO_RULESETS, "none", true, true],
+  ["copied", { conditionalVote: true }, {}, "conditional", true, true],
+  ["catching_up", { conditionalVote: true, nonVoter: true }, {}, "none", false, true],
+  ["relocating", { ...COPIED, conditionalVote: true }, {}, "none", false, false],
   ["catching_up", { nonVoter: true }, {}, "none", false, true],
   ["catching_up", { nonVoter: true }, NO_RULESETS, "none", false, true],
   ["catching_up", { nonVoter: true, hadData: false }, { data: "absent" }, "none", false, true],
@@ -86,6 +90,7 @@ describe.each<Row>([
     const result = ctx.after.find((effect) => effect.kind === "answer_recruit")?.result;
     for (const reported of [result?.ok ? result.answer : null, statusOf(ctx.state())]) {
       expect(reported?.voter).toBe(vote === "full");
+      expect(reported?.conditionalVote).toBe(vote === "conditional" ? true : undefined);
       expect(reported?.rewindsFrom).toBe(vote === "position" ? position : undefined);
     }
   });

@@ -1,5 +1,6 @@
 import { cp, readdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { promisify } from "node:util";
 import { expect, test } from "vitest";
 import type { ClusterConfig, NodeConfig } from "../../../../src/config/cluster_config.js";
 import type { Durable } from "../../../../src/core/state/durable.js";
@@ -35,6 +36,16 @@ test("detects a copied state directory until the only-copy file is created", asy
   expect((await open(copy)).durable.location).toBe(copied.location);
   expect(await readdir(copy)).toEqual(["quorate.state"]);
   expect((await open(copy)).durable.location).toBe(copied.location);
+});
+
+test("the only-copy file turns a conditional vote into a full one", async () => {
+  const directory = await withData();
+  const { durable, persist } = await open(directory);
+  await promisify(persist)({ ...durable, conditionalVote: true });
+  expect((await open(directory)).durable).toMatchObject({ conditionalVote: true, nonVoter: false });
+  await writeFile(join(directory, "only-copy"), "");
+  await open(directory);
+  expect((await open(directory)).durable).toEqual(durable);
 });
 
 test("accepts a new cluster name only with the renamed file, and keeps the rest of the state", async () => {

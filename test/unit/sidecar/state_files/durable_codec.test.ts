@@ -32,6 +32,15 @@ describe("durable state codec", () => {
     expect(durableCodec.decode(JSON.stringify(rewritten), 3)).toEqual(STATE);
   });
 
+  test.each([false, true])("stores a conditional vote so that 0.8.0 reads and writes a non-voter (%s)", (nonVoter) => {
+    const copied = { ...STATE, nonVoter, conditionalVote: true };
+    const text = durableCodec.encode(copied);
+    expect(durableCodec.decode(text, 3)).toEqual(copied);
+    const file = JSON.parse(text) as { promises: { term: unknown; boot: string }[] };
+    const rewritten = { ...file, promises: file.promises.map(({ term, boot }) => ({ term, boot })) };
+    expect(durableCodec.decode(JSON.stringify(rewritten), 3)).toEqual({ ...STATE, nonVoter: true });
+  });
+
   test("stores the term up to which WAL was discarded, and rejects another type", () => {
     const text = durableCodec.encode({ ...STATE, discardedTerm: 6n });
     expect(durableCodec.decode(text, 3).discardedTerm).toBe(6n);

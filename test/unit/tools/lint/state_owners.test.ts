@@ -7,7 +7,7 @@ import { stateWrites } from "../../../../tools/lint/state_writes.js";
  * reason, because usually it can call the owner instead, or the field belongs to the other module.
  */
 const OWNERS: Readonly<Record<string, string>> = {
-  acceptor: `durable.divergence volatile.reportedRemoval durable.forceRemoved durable.moved durable.copied durable.location durable.promise durable.promises durable.promotionStarted durable.restoreTerm volatile.catchUp volatile.following
+  acceptor: `durable.divergence volatile.reportedRemoval durable.forceRemoved durable.moved durable.copied durable.conditionalVote durable.location durable.promise durable.promises durable.promotionStarted durable.restoreTerm volatile.catchUp volatile.following
     volatile.pending volatile.lastLoggedUnknownNode durable.removal volatile.restarted`,
   automation: "volatile.automaticActions",
   coordinator:

@@ -454,6 +454,7 @@ export interface NodeStatus {
   removes: string[];
   history: History | undefined;
   rewindsFrom: Position | undefined;
+  conditionalVote: boolean;
   committed: Position | undefined;
   discardedTerm?: bigint | undefined;
   restoreTerm?: bigint | undefined;
@@ -3914,6 +3915,7 @@ function createBaseNodeStatus(): NodeStatus {
     removes: [],
     history: undefined,
     rewindsFrom: undefined,
+    conditionalVote: false,
     committed: undefined,
     discardedTerm: undefined,
     restoreTerm: undefined,
@@ -4152,6 +4154,9 @@ export const NodeStatus: MessageFns<NodeStatus> = {
     }
     if (message.rewindsFrom !== undefined) {
       Position.encode(message.rewindsFrom, writer.uint32(1450).fork()).join();
+    }
+    if (message.conditionalVote !== false) {
+      writer.uint32(2728).bool(message.conditionalVote);
     }
     if (message.committed !== undefined) {
       Position.encode(message.committed, writer.uint32(1482).fork()).join();
@@ -4724,6 +4729,14 @@ export const NodeStatus: MessageFns<NodeStatus> = {
             }
 
             message.rewindsFrom = Position.decode(reader, reader.uint32());
+            continue;
+          }
+          case 341: {
+            if (tag !== 2728) {
+              break;
+            }
+
+            message.conditionalVote = reader.bool();
             continue;
           }
           case 185: {

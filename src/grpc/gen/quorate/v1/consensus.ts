@@ -96,6 +96,7 @@ export interface RecruitAnswer {
   removes: string[];
   history: History | undefined;
   rewindsFrom: Position | undefined;
+  conditionalVote: boolean;
   committed: Position | undefined;
   discardedTerm?: bigint | undefined;
   fencedUntil?: bigint | undefined;
@@ -428,6 +429,7 @@ function createBaseRecruitAnswer(): RecruitAnswer {
     removes: [],
     history: undefined,
     rewindsFrom: undefined,
+    conditionalVote: false,
     committed: undefined,
     discardedTerm: undefined,
     fencedUntil: undefined,
@@ -495,6 +497,9 @@ export const RecruitAnswer: MessageFns<RecruitAnswer> = {
     }
     if (message.rewindsFrom !== undefined) {
       Position.encode(message.rewindsFrom, writer.uint32(1450).fork()).join();
+    }
+    if (message.conditionalVote !== false) {
+      writer.uint32(2728).bool(message.conditionalVote);
     }
     if (message.committed !== undefined) {
       Position.encode(message.committed, writer.uint32(1482).fork()).join();
@@ -669,6 +674,14 @@ export const RecruitAnswer: MessageFns<RecruitAnswer> = {
             }
 
             message.rewindsFrom = Position.decode(reader, reader.uint32());
+            continue;
+          }
+          case 341: {
+            if (tag !== 2728) {
+              break;
+            }
+
+            message.conditionalVote = reader.bool();
             continue;
           }
           case 185: {
