@@ -33,6 +33,10 @@ test.each([
   DEADLINE_MS,
 );
 
+test("the copy of a leader that needs no lease does not replace its running primary", () => {
+  expect(runSeed(123, drawMove(123) ?? {}).violation).toBeNull();
+});
+
 test(
   "copies and failed starts lose a commit if a copy votes whenever the others need it",
   async () => {

@@ -6,7 +6,7 @@
  */
 
 import type { Blocked } from "../messages/nodes.js";
-import { revokes } from "../quorum/sufficiency.js";
+import { revokes, sufficesForAny } from "../quorum/sufficiency.js";
 import type { EffectiveRulesets } from "../ruleset/effective_rulesets.js";
 import { memberOf, type Ruleset } from "../ruleset/ruleset.js";
 import type { NodeReply } from "../state/election.js";
@@ -29,7 +29,11 @@ export function blockedByCopies(
   const membersAmong = (ruleset: Ruleset, replies: readonly NodeReply[]) =>
     new Set(replies.filter((a) => memberOf(ruleset, a.id)?.incarnation === a.incarnation).map(({ id }) => id));
   const dependent = rules.all.filter((ruleset) => !revokes(ruleset, membersAmong(ruleset, others)));
-  if (dependent.length === 0) return null;
+  // A former primary needs no lease if every election needs its node, so it is not replaced while it has followers.
+  const mayServeWithoutLease =
+    others.some(({ isStreaming }) => isStreaming === true) &&
+    !sufficesForAny(rules.all, new Set(others.map(({ id }) => id)));
+  if (dependent.length === 0 && !mayServeWithoutLease) return null;
   const absent = dependent.flatMap((ruleset) =>
     ruleset.members.map(({ id }) => id).filter((id) => !membersAmong(ruleset, recruited).has(id)),
   );

@@ -85,6 +85,7 @@ function sameReply(a: NodeReply, b: NodeReply | undefined): boolean {
     a.committed === b.committed &&
     a.discardedTerm === b.discardedTerm &&
     compareDamage(a.unfitness, b.unfitness) === 0 &&
+    a.isStreaming === b.isStreaming &&
     a.isEstimate === b.isEstimate &&
     a.statusPromise === b.statusPromise &&
     a.voter === b.voter &&

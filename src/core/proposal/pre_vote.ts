@@ -61,6 +61,7 @@ export function predictReplies(state: State, reason: Suspicion): NodeReply[] {
       ...regionEvidence(state),
       ...walEvidence(state),
       unfitness: unfitnessInElection(state, config.self),
+      isStreaming: volatile.postgres.streaming,
       isEstimate: volatile.postgres.finalPosition === null && durable.rewindsFrom === undefined,
     });
   }
@@ -91,6 +92,7 @@ export function predictReplies(state: State, reason: Suspicion): NodeReply[] {
       committed: status.committed,
       discardedTerm: status.discardedTerm,
       unfitness: unfitnessInElection(state, id),
+      isStreaming: status.streaming,
       isEstimate: status.history === undefined && status.rewindsFrom === undefined,
       statusPromise: status.promise,
       rewindsFrom: peer.lostPromise ? undefined : status.rewindsFrom,

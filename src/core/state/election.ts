@@ -101,6 +101,8 @@ export interface NodeReply extends RegionEvidence, WalEvidence {
   readonly walFrom?: Lsn;
   /** Set if replay has reached only this LSN. The rulesets may then be older than the position. */
   readonly replayLsn?: Lsn;
+  /** Pre-vote only: the node is still receiving WAL. */
+  readonly isStreaming?: boolean;
   /** Pre-vote only: the node may have more WAL than `position`. */
   readonly isEstimate?: boolean;
   /** Pre-vote only: the promise in a peer's status. The peer may have received WAL of this or a later term since. */
