@@ -83,12 +83,22 @@ async function inspect(path: string): Promise<Directory | null> {
 }
 
 function locationOf(fd: number): Location {
-  const info = readFileSync(`/proc/self/fdinfo/${fd}`, "latin1");
+  const info = readDescriptorInfo(fd);
   const [mountId, inode] = [/^mnt_id:\s*(\d+)/m.exec(info)?.[1], /^ino:\s*(\d+)/m.exec(info)?.[1]];
   return { path: readlinkSync(`/proc/self/fd/${fd}`), mountId, inode };
 }
 
-/** Undefined if the mount has been detached. */
+/** Empty before Linux 5.14 for a process that has dropped root privileges: only root can then read the file. */
+function readDescriptorInfo(fd: number): string {
+  try {
+    return readFileSync(`/proc/self/fdinfo/${fd}`, "latin1");
+  } catch (error) {
+    if (hasCode(error, "EACCES")) return "";
+    throw error;
+  }
+}
+
+/** Undefined if the mount is unknown or has been detached. */
 function deviceOf(pid: number | "self", { mountId }: Location): string | undefined {
   return new RegExp(`^${mountId} \\d+ (\\S+)`, "m").exec(readFileSync(`/proc/${pid}/mountinfo`, "latin1"))?.[1];
 }
