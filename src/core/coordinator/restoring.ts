@@ -13,7 +13,7 @@ import type { RestoreOperation } from "../state/operations.js";
 import type { StepContext } from "../state/step_context.js";
 import { finalPositionOf } from "../view/postgres.js";
 import { blockedByRestore } from "../view/restore.js";
-import { hasVote } from "../view/self.js";
+import { mayElect } from "../view/self.js";
 import { mayBeBusy } from "../view/timeout_scaling.js";
 import { formatPosition } from "../wal/position.js";
 import { isElectionSuperseded, repliesOf } from "./election.js";
@@ -43,7 +43,7 @@ function advanceStage(ctx: StepContext, restore: RestoreOperation, election: Rec
 
 function findObstacle(ctx: StepContext, restore: RestoreOperation): string | null {
   if (ctx.volatile.stopping) return `${ctx.self} is shutting down`;
-  if (restore.stage === "promoting" && !hasVote(ctx)) return `${ctx.self} has lost its vote`;
+  if (restore.stage === "promoting" && !mayElect(ctx)) return `${ctx.self} has lost its vote`;
   if (restore.stage === "recruiting" || !hasPassed(ctx, restore.sinceMs, restore.request.deadlineMs)) return null;
   return `no progress for ${restore.request.deadlineMs} ms while ${restore.stage} the data`;
 }
@@ -77,7 +77,7 @@ function promoteWhenRecruited(ctx: StepContext, restore: RestoreOperation, elect
 function electWhenStarted(ctx: StepContext, restore: RestoreOperation): void {
   const { failures, fault } = ctx.postgres;
   const local = finalPositionOf(ctx);
-  if (local?.position.timeline === restore.term && hasVote(ctx)) return enterStage(ctx, restore, { stage: "electing" });
+  if (local?.position.timeline === restore.term && mayElect(ctx)) return enterStage(ctx, restore, { stage: "electing" });
   if (local !== null || failures >= LEADER_FAILURES_MAX)
     abandonRestore(
       ctx,
