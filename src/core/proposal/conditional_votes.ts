@@ -11,6 +11,7 @@ import type { EffectiveRulesets } from "../ruleset/effective_rulesets.js";
 import { memberOf, type Ruleset } from "../ruleset/ruleset.js";
 import type { NodeReply } from "../state/election.js";
 import { ONLY_COPY } from "../view/relocation.js";
+import { LSN_ZERO } from "../wal/lsn.js";
 import { comparePositions, formatPosition, type Position } from "../wal/position.js";
 
 /**
@@ -55,7 +56,7 @@ export function blockedByCopies(
   // commits may be on former servers alone.
   const writer = [rules.base, ...rules.pending].findLast(({ number }) => number.term === position.timeline)?.writtenBy;
   const outdated = copies.find((copy) => copy.id === writer && comparePositions(copy.position, position) < 0);
-  if (outdated === undefined) return null;
+  if (outdated === undefined || !recruited.some((reply) => hasRecordAfter(reply, outdated.position))) return null;
   return {
     code: "commits_missing",
     reason:
@@ -66,4 +67,10 @@ export function blockedByCopies(
       `stop the former servers of ${moved.join(" and ")} for good, and copy each data_dir again. To accept the loss ` +
       `of the commits that only they have, stop them, ${attest}`,
   };
+}
+
+/** An estimate can end within a record that a crashed leader never completed. Only its replayed part is certain. */
+function hasRecordAfter({ position, isEstimate, statusReplayLsn }: NodeReply, end: Position): boolean {
+  const lsn = isEstimate === true ? (statusReplayLsn ?? LSN_ZERO) : position.lsn;
+  return comparePositions({ ...position, lsn }, end) > 0;
 }

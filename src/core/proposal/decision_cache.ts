@@ -87,6 +87,7 @@ function sameReply(a: NodeReply, b: NodeReply | undefined): boolean {
     compareDamage(a.unfitness, b.unfitness) === 0 &&
     a.isStreaming === b.isStreaming &&
     a.isEstimate === b.isEstimate &&
+    a.statusReplayLsn === b.statusReplayLsn &&
     a.statusPromise === b.statusPromise &&
     a.voter === b.voter &&
     a.conditionalVote === b.conditionalVote &&

@@ -62,6 +62,7 @@ export function predictReplies(state: State, reason: Suspicion): NodeReply[] {
       ...walEvidence(state),
       unfitness: unfitnessInElection(state, config.self),
       isStreaming: volatile.postgres.streaming,
+      statusReplayLsn: volatile.postgres.replayLsn,
       isEstimate: volatile.postgres.finalPosition === null && durable.rewindsFrom === undefined,
     });
   }
@@ -93,6 +94,7 @@ export function predictReplies(state: State, reason: Suspicion): NodeReply[] {
       discardedTerm: status.discardedTerm,
       unfitness: unfitnessInElection(state, id),
       isStreaming: status.streaming,
+      statusReplayLsn: status.replayLsn,
       isEstimate: status.history === undefined && status.rewindsFrom === undefined,
       statusPromise: status.promise,
       rewindsFrom: peer.lostPromise ? undefined : status.rewindsFrom,

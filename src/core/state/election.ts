@@ -105,6 +105,8 @@ export interface NodeReply extends RegionEvidence, WalEvidence {
   readonly isStreaming?: boolean;
   /** Pre-vote only: the node may have more WAL than `position`. */
   readonly isEstimate?: boolean;
+  /** Pre-vote only: how far the node has replayed. */
+  readonly statusReplayLsn?: Lsn | null;
   /** Pre-vote only: the promise in a peer's status. The peer may have received WAL of this or a later term since. */
   readonly statusPromise?: Term;
   /** `Durable.restoreTerm`, which only a status reports. */

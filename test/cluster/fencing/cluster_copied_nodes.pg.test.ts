@@ -169,3 +169,23 @@ test(
     expect(clones()).toEqual(before);
   },
 );
+
+test("a moved leader that crashed within a record is not taken for an outdated copy", async (context) => {
+  const { cluster, leader, followers, commitRows } = await begin(context);
+  const [moved = "", staying = ""] = followers;
+  await commitRows();
+  await cluster.killNode(moved);
+  // The WAL writer flushes only the complete pages of the record.
+  const emit = "select pg_logical_emit_message(true, 'large', repeat('x', 200000)), pg_sleep(60)";
+  const interrupted = expect(cluster.queryValue(leader, emit)).rejects.toThrow();
+  const hasPart = "select (pg_last_wal_receive_lsn() - pg_last_wal_replay_lsn() > 100000)::text";
+  await expect.poll(() => cluster.queryValue(staying, hasPart), POLL).toBe("true");
+  await cluster.killNode(leader);
+  await interrupted;
+  for (const id of [leader, moved]) {
+    await copy(cluster, id);
+    await replaceDisk(cluster, id);
+    cluster.start(id);
+  }
+  await expectAllRows(cluster);
+});

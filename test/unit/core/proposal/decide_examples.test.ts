@@ -126,6 +126,29 @@ describe("an unknown node", () => {
   });
 });
 
+describe("the copy of a leader that has less WAL than a standby", () => {
+  const members = ["n0", "n1", "n2"].map((id) => ({ id, incarnation: `${id}-a`, labels: {}, eligible: true }));
+  const rulesets: RulesetRecord[] = [
+    { number: { term: 2n, subterm: 0 }, state: "proposed", ruleset: { policy: "majority", members }, writtenBy: "n0" },
+  ];
+  const at = (id: string, lsn: bigint, change: Partial<NodeReply>) =>
+    empty(id, { position: { timeline: 2n, lsn }, rulesets, systemIdentifier: "s", ...change });
+  const copies = ["n0", "n1"].map((id) => at(id, 5n, { conditionalVote: true }));
+  const outdated = { ok: false, blocked: { code: "commits_missing" } };
+
+  it.for<[string, Partial<NodeReply>, object]>([
+    ["is outdated if that position is final", {}, outdated],
+    ["is outdated if that standby has replayed more", { isEstimate: true, statusReplayLsn: 6n }, outdated],
+    [
+      "passes the pre-vote if the rest may be a partial record",
+      { isEstimate: true, statusReplayLsn: 5n },
+      { ok: true },
+    ],
+  ])("%s", ([, standby, decision]) => {
+    expect(decide([...copies, at("n2", 9n, standby)], INITIAL, byName)).toMatchObject(decision);
+  });
+});
+
 describe("a wiped node", () => {
   const ruleset: Ruleset = {
     policy: "majority",
