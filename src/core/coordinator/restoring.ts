@@ -77,7 +77,8 @@ function promoteWhenRecruited(ctx: StepContext, restore: RestoreOperation, elect
 function electWhenStarted(ctx: StepContext, restore: RestoreOperation): void {
   const { failures, fault } = ctx.postgres;
   const local = finalPositionOf(ctx);
-  if (local?.position.timeline === restore.term && mayElect(ctx)) return enterStage(ctx, restore, { stage: "electing" });
+  if (local?.position.timeline === restore.term && mayElect(ctx))
+    return enterStage(ctx, restore, { stage: "electing" });
   if (local !== null || failures >= LEADER_FAILURES_MAX)
     abandonRestore(
       ctx,
