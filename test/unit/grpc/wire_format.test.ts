@@ -167,7 +167,8 @@ describe("the .proto files describe the wire format", () => {
         expectSameFields({ envelope, ...(value as object) }, read, name);
         expect(codec.decode(writeByProto(name, read))).toEqual({ ok: true, value: { envelope, body: value } });
       }),
-      { numRuns: 150 },
+      // A status has some twenty variants, each of which must occur often enough to set all its fields.
+      { numRuns: 400 },
     );
   });
 
