@@ -7,6 +7,7 @@ import { connect as connectTls } from "node:tls";
 import type { HttpConfig } from "../../config/cluster_config.js";
 import type { HttpAddress } from "../../core/messages/informational.js";
 import { errorMessage } from "../../platform/errors.js";
+import { abortAfter } from "../../platform/polling.js";
 import type { PathResult } from "../../postgres/monitoring/client_path_monitor.js";
 
 const CONNECT_TIMEOUT_MS = 2_000;
@@ -45,7 +46,7 @@ export async function probeHealthCheck(
     socket.once("timeout", () => socket.destroy(new Error("the connection timed out")));
     await once(socket, "connect");
     socket.setTimeout(0);
-    signal = AbortSignal.timeout(Math.ceil(responseMs));
+    signal = abortAfter(responseMs);
     const createConnection = () => (isHttps ? connectTls({ socket, rejectUnauthorized: false }) : socket);
     const sent = request({ host: address.host, port: address.port, method: "OPTIONS", path, createConnection });
     // `once` reports the first error. Another follows when the socket is destroyed.
