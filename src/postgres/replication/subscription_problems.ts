@@ -12,16 +12,20 @@ export type Subscription = {
   database: string;
   /** Not normalized: PostgreSQL stores spellings such as `true` and `ON` verbatim. */
   synchronous_commit: string;
+  /** The commit guard treats `off` as `on`, and ends a worker whose postmaster has died. */
+  is_guarded: boolean;
 };
 
 /** Covers all databases, because the catalog is shared. */
 export const SUBSCRIPTIONS = `
-  select s.subname::text as name, d.datname::text as database, s.subsynccommit as synchronous_commit
+  select s.subname::text as name, d.datname::text as database, s.subsynccommit as synchronous_commit,
+         current_setting('quorate_commit_guard.protects_subscriptions', true) is not distinct from 'on' as is_guarded
     from pg_subscription s join pg_database d on d.oid = s.subdbid
    where s.subenabled order by 2, 1`;
 
 /** With these values, an apply worker waits for the quorum before it confirms. The first four are spellings of `on`. */
 const SYNCHRONOUS_VALUES: readonly string[] = ["on", "true", "yes", "1", "remote_apply"];
+const OFF_VALUES: readonly string[] = ["off", "false", "no", "0"];
 
 /** Subscriptions of `quorate migrate`, which prevents leader changes while they exist. */
 const MIGRATION_SUBSCRIPTION = /^quorate_move_\d+$/;
@@ -32,7 +36,9 @@ export function isOfMigration({ name }: Subscription): boolean {
 
 export function subscriptionProblems(subscriptions: readonly Subscription[]): readonly Problem[] {
   const userSubscriptions = subscriptions.filter((subscription) => !isOfMigration(subscription));
-  const synchronous = userSubscriptions.filter(waitsForQuorum);
+  const unguarded = userSubscriptions.filter(
+    (subscription) => waitsForQuorum(subscription) && !subscription.is_guarded,
+  );
   const asynchronous = userSubscriptions.filter((subscription) => !waitsForQuorum(subscription));
   const problems: Problem[] = [];
   if (userSubscriptions.length < subscriptions.length)
@@ -49,13 +55,11 @@ export function subscriptionProblems(subscriptions: readonly Subscription[]): re
         "standby has received them",
       next: waitForQuorumHint(asynchronous[0]),
     });
-  if (synchronous.length > 0)
+  if (unguarded.length > 0)
     problems.push({
       code: "subscription_may_lose_rows",
-      text: `if only the postmaster is killed, the failover may lose the latest rows of ${formatSubscriptions(synchronous)}`,
-      next:
-        "after such a failover, compare the tables with the publisher or resynchronize them: " +
-        "docs/connecting/cdc.md#subscribing-to-another-server",
+      text: `if only the postmaster is killed, the failover may lose the latest rows of ${formatSubscriptions(unguarded)}`,
+      next: "load this version's commit guard on every node: docs/connecting/cdc.md#subscribing-to-another-server",
     });
   return problems;
 }
@@ -64,8 +68,9 @@ function waitForQuorumHint({ name, database }: Subscription): string {
   return `run: ${psqlCommand({ database }, sql`ALTER SUBSCRIPTION ${identifier(name)} SET (synchronous_commit = on)`)}`;
 }
 
-function waitsForQuorum({ synchronous_commit }: Subscription): boolean {
-  return SYNCHRONOUS_VALUES.includes(synchronous_commit.toLowerCase());
+function waitsForQuorum({ synchronous_commit, is_guarded }: Subscription): boolean {
+  const value = synchronous_commit.toLowerCase();
+  return SYNCHRONOUS_VALUES.includes(value) || (is_guarded && OFF_VALUES.includes(value));
 }
 
 function formatSubscriptions(subscriptions: readonly Subscription[]): string {

@@ -1,15 +1,18 @@
 /** @module-tag gate */
 /** Tests which rows a subscribing cluster has after a failover: docs/development/replication.md#subscriptions */
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from "vitest";
+import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { listProc } from "../../../src/local_cluster/proc_files.js";
+import { SUBSCRIPTIONS } from "../../../src/postgres/replication/subscription_problems.js";
 import { releaseSharedMemory } from "../../../src/postgres/server/fence.js";
 import { killAll } from "../harness/processes.js";
 import { until } from "../harness/waiting.js";
+import { buildModule, NEEDS_COMPILER } from "../server_harness/commit_guard.js";
 import { Cluster } from "../server_harness/replication_cluster.js";
 import type { Node } from "../server_harness/replication_node.js";
 
 const ROWS = "select coalesce(string_agg(n::text, ' ' order by n), '') as rows from public.ev";
 const WAITS = "select from pg_stat_activity where wait_event = 'SyncRep' and backend_type like 'logical replication%'";
+const WORKERS = "select from pg_stat_subscription where pid is not null";
 const SYNCHRONIZED = "select from pg_subscription_rel where srsubstate = 'r'";
 const APPLIED_AFTER = "select remote_lsn::text as lsn from pg_replication_origin_status where remote_lsn > $1::pg_lsn";
 const CONFIRMED = "select from pg_replication_slots where slot_name = 's' and confirmed_flush_lsn >= $1::pg_lsn";
@@ -23,7 +26,7 @@ describe("trap 24, subscriptions", () => {
   beforeAll(async () => {
     cluster = await Cluster.create();
   });
-  beforeEach(async () => {
+  async function start(settings: Record<string, string> = {}): Promise<void> {
     await cluster.reset();
     publisher = await cluster.node("publisher");
     leader = await cluster.node("n1");
@@ -32,10 +35,10 @@ describe("trap 24, subscriptions", () => {
     await publisher.start({ standby: false, settings: { wal_level: "logical" } });
     await publisher.session.query("create table public.ev(n int primary key)");
     await publisher.session.query("create publication p for table public.ev");
-    await Promise.all([leader, follower].map((node) => node.start({ standby: true })));
+    await Promise.all([leader, follower].map((node) => node.start({ standby: true, settings })));
     await leader.promote(2n, { names: 'ANY 1 ("n2@2")', followers: ["n2"] });
     await follower.follow(leader, 2n);
-  });
+  }
   // A killed postmaster leaves its shared memory behind, and the data directory is about to be removed.
   afterEach(() => until("the shared memory to be released", () => releaseSharedMemory(leader.dataDir)));
   afterAll(() => cluster?.destroy());
@@ -52,7 +55,8 @@ describe("trap 24, subscriptions", () => {
     );
   }
 
-  async function follow(synchronousCommit: string): Promise<void> {
+  async function follow(synchronousCommit: string, { isGuarded = false } = {}): Promise<void> {
+    await start(isGuarded ? { shared_preload_libraries: await buildModule() } : {});
     await leader.session.query("create table public.ev(n int primary key)");
     await subscribe(leader, synchronousCommit);
     await publish(1);
@@ -91,10 +95,11 @@ describe("trap 24, subscriptions", () => {
     return rowsOf(follower);
   }
 
-  const cutPower = () =>
-    killAll(() => listProc().filter(({ executable, cwd }) => executable === "postgres" && cwd === leader.dataDir));
+  const processes = () =>
+    listProc().filter(({ executable, cwd }) => executable === "postgres" && cwd === leader.dataDir);
+  const cutPower = () => killAll(processes);
 
-  it("by default, rows are confirmed before they are replicated, and are lost until a resync", async () => {
+  it("without the commit guard, rows are confirmed before they are replicated, and are lost until a resync", async () => {
     await follow("off");
     const lsn = await leaveFollowerBehind();
     await until("row 2 to be confirmed", () => isConfirmed(lsn));
@@ -122,5 +127,39 @@ describe("trap 24, subscriptions", () => {
     process.kill(leader.pid, "SIGKILL");
     await until("row 2 to be confirmed", () => isConfirmed(lsn));
     expect(await rowsOfNextLeader()).toBe("1 3");
+  });
+
+  describe("with the commit guard", NEEDS_COMPILER, () => {
+    const isGuarded = true;
+
+    it("a plain subscription loses no row, also if only the postmaster is killed", async () => {
+      await follow("off", { isGuarded });
+      expect(await leader.session.query(SUBSCRIPTIONS)).toMatchObject([
+        { synchronous_commit: "off", is_guarded: true },
+      ]);
+      const lsn = await leaveFollowerBehind();
+      await workerWaits();
+      process.kill(leader.pid, "SIGKILL");
+      await until("the worker to exit", async () => processes().length === 0);
+      expect(await isConfirmed(lsn)).toBe(false);
+      expect(await rowsOfNextLeader()).toBe("1 2 3");
+    });
+
+    it("local remains a choice, and a new worker confirms nothing before a quorum has the WAL", async () => {
+      await follow("local", { isGuarded });
+      const lsn = await leaveFollowerBehind();
+      await until("row 2 to be confirmed", () => isConfirmed(lsn));
+      await leader.session.query("set synchronous_commit = local");
+      await leader.session.query("alter subscription s disable");
+      await until("the worker to exit", async () => (await leader.session.query(WORKERS)).length === 0);
+      await leader.session.query("alter subscription s set (synchronous_commit = off)");
+      await leader.session.query("alter subscription s enable");
+      await workerWaits();
+      expect(await publisher.session.query("select from pg_stat_replication where state = 'streaming'")).toEqual([]);
+      await follower.follow(leader, 2n);
+      await publish(3);
+      await hasRows(follower, "1 2 3");
+      await cutPower();
+    });
   });
 });

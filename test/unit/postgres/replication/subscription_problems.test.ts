@@ -2,8 +2,21 @@ import { expect, it } from "vitest";
 import { isOnlyWarning } from "../../../../src/core/messages/status_codes.js";
 import { subscriptionProblems } from "../../../../src/postgres/replication/subscription_problems.js";
 
-const subscription = (name: string, synchronous_commit: string) => ({ name, database: "shop", synchronous_commit });
-const problemCodes = (value: string) => subscriptionProblems([subscription("s", value)]).map(({ code }) => code);
+const subscription = (name: string, synchronous_commit: string, is_guarded = false) => ({
+  name,
+  database: "shop",
+  synchronous_commit,
+  is_guarded,
+});
+const problemCodes = (value: string, isGuarded = false) =>
+  subscriptionProblems([subscription("s", value, isGuarded)]).map(({ code }) => code);
+
+it("with the commit guard, only an explicitly lower level can lose rows", () => {
+  for (const value of ["off", "OFF", "false", "no", "0", "on", "remote_apply"])
+    expect(problemCodes(value, true)).toEqual([]);
+  for (const value of ["local", "remote_write", "of later versions"])
+    expect(problemCodes(value, true)).toEqual(["subscription_loses_rows"]);
+});
 
 it("a subscription that confirms before quorum commit degrades the cluster; otherwise it is a warning", () => {
   expect(subscriptionProblems([])).toEqual([]);
