@@ -233,7 +233,7 @@ const perNode = {
         ),
         keep_wal: key(
           size(WAL_RETENTION),
-          "Maximum amount of WAL that each node retains for nodes that are down or being cloned. A data node retains less if its disk lacks the space.",
+          "Maximum amount of WAL that each node retains for nodes that are down or being cloned. A data node retains less if its disk lacks the space. Only the disk limits the WAL for other slots and the archive.",
           { value: "4GB" },
         ),
         truncate: key(

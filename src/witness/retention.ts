@@ -82,13 +82,13 @@ export class Retention {
     });
   }
 
-  /** The start of the unarchived WAL, as far as `rejoin.keep_wal` and the disk allow. */
+  /** The start of the unarchived WAL, as far as the disk allows. */
   private retainedForArchive(wal: WalStore, isReceiving: boolean, freeBytes: number): Lsn {
     const unarchived = this.options.unarchived() ?? wal.flushedTo;
     // The WAL does not grow, and a restore may be about to need it.
     if (!isReceiving) return unarchived;
     const storedBytes = Number(wal.flushedTo - wal.from) - MARGIN_SEGMENTS * wal.segmentBytes;
-    const budget = Math.min(this.options.keepBytes, storedBytes + freeBytes - ARCHIVE_HEADROOM_BYTES);
+    const budget = storedBytes + freeBytes - ARCHIVE_HEADROOM_BYTES;
     return maxLsn(unarchived, wal.flushedTo - BigInt(budget));
   }
 

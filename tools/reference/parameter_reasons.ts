@@ -23,7 +23,7 @@ export const PARAMETER_REASONS: Readonly<Record<string, string>> = {
   logging_collector: "The sidecar stores and rotates the server log.",
   max_connections: "The same on every node, whatever `initdb` chose.",
   max_replication_slots: "Each follower and each clone needs a slot.",
-  max_slot_wal_keep_size: `Limits the WAL that slots retain. Set \`rejoin.keep_wal\` instead. ${SMALL_DISK}`,
+  max_slot_wal_keep_size: `Limits the WAL that slots retain. Set \`rejoin.keep_wal\` instead. Higher with your own slots or an archive. ${SMALL_DISK}`,
   max_wal_senders: "Each follower and each clone needs a walsender.",
   max_wal_size: `PostgreSQL's default. ${SMALL_DISK}`,
   port: "Set `postgres.port` instead, which the other nodes also read.",

@@ -201,13 +201,14 @@ export const STATUS_CODES = {
     logical_slot_lost: warning(
       "A leader change in the last 24 hours lost a logical slot, which has not been recreated",
     ),
+    slot_retains_wal: warning("A slot's consumer is more than `rejoin.keep_wal` behind, and its WAL is accumulating"),
     slot_far_behind: degraded("WAL that a slot's consumer has not read will soon be removed"),
     slot_cut_off: degraded("WAL that a slot needs is no longer retained"),
     subscription_loses_rows: degraded(
       "A subscription confirms rows before a standby has them, so a failover can lose them",
     ),
     subscription_may_lose_rows: warning(
-      "A synchronous subscription can lose its latest rows if only the postmaster is killed",
+      "Without the commit guard, a subscription can lose its latest rows if only the postmaster is killed",
     ),
     move_under_way: warning("The cluster is the source or target of an online migration"),
     moved_away: warning("The databases were migrated to another cluster, and the migration has ended"),

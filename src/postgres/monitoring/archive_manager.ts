@@ -64,7 +64,7 @@ const FAILING_MS = 10_000;
 const BEHIND_MS = 60_000;
 /** Delay after a failure, as in PostgreSQL's archiver. */
 const PAUSE_MS = 60_000;
-/** `rejoin.keep_wal`, or less on a small disk. */
+/** Depends on the disk space. */
 const SLOT_LIMIT = "select pg_size_bytes(current_setting('max_slot_wal_keep_size')) as limit";
 /** A backlog is large if it exceeds that limit divided by this. */
 const BACKLOG_DIVISOR = 4;
@@ -312,7 +312,7 @@ function backlogProblem({ files, bytes, ageMs }: Backlog): Problem {
     text,
     next:
       "check that archive_command does not hang, or speed it up, in pgBackRest with archive-async and process-max; " +
-      "followers retain at most rejoin.keep_wal of this backlog for a failover",
+      "followers retain this backlog for a failover until their disks are nearly full",
   };
 }
 

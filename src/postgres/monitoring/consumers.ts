@@ -28,6 +28,7 @@ import {
 } from "../replication/subscription_problems.js";
 import { expediteSlotSync, updateSynchronizedStandbySlots } from "../replication/synchronized_slots.js";
 import { applySlotPlan, findSlotsMissingWal, planSlots } from "../replication/user_slots.js";
+import { keepBytesOf } from "../server/wal_budget.js";
 import { LeaderSession } from "../session/leader_session.js";
 import { oneRow } from "../session/runner.js";
 import type { Session } from "../session/session.js";
@@ -134,7 +135,8 @@ export class Consumers {
     const { slots } = await userSlots(session);
     await this.trackSlots(slots.map(({ slot_name }) => slot_name));
     signal.throwIfAborted();
-    this.options.reportProblems("slots", leaderSlotProblems(slots, instance.start.binaries.major));
+    const { major } = instance.start.binaries;
+    this.options.reportProblems("slots", leaderSlotProblems(slots, major, keepBytesOf(this.options.start)));
     await this.logicalSlots.lead(session, history.timeline, slots, signal);
     const subscriptions = await session.query<Subscription>(SUBSCRIPTIONS);
     this.options.reportProblems("subscriptions", subscriptionProblems(subscriptions), {

@@ -16,6 +16,7 @@ import { walBudgetPath } from "../server/settings_file.js";
 import {
   DEFAULT_KEEP_BYTES,
   DEFAULT_MAX_WAL_BYTES,
+  keepBytesOf,
   NO_ALTERED_RETENTION,
   WAL_BUDGET_FILE,
   type WalFacts,
@@ -108,6 +109,7 @@ export class WalBudgetMonitor {
   private appliedLimits: WalLimits | null = null;
   /** WAL has been released since the last forced checkpoint. */
   private isReleaseDue = false;
+  private isSpaceLow = true;
   private wasUrgent = false;
   private isReleasing = false;
   private hasUsedReserve = false;
@@ -116,7 +118,7 @@ export class WalBudgetMonitor {
 
   start(): void {
     new Periodic(() => this.check(), {
-      pauseMs: () => (this.applied === "" ? CHECK_INTERVAL_MS : LIMITED_INTERVAL_MS),
+      pauseMs: () => (this.isSpaceLow ? LIMITED_INTERVAL_MS : CHECK_INTERVAL_MS),
       duty: this.options.duties.add("wal_budget"),
       signal: this.options.shutdownSignal,
     }).start();
@@ -146,12 +148,13 @@ export class WalBudgetMonitor {
     const facts: WalFacts = {
       spaceBytes: this.spaceBytes,
       segmentBytes: row.segment,
-      keepBytes: start.slotWalKeepKb === undefined ? DEFAULT_KEEP_BYTES : start.slotWalKeepKb * 1024,
+      keepBytes: keepBytesOf(start),
       maxWalBytes: chosenMaxWalBytes(row.max_wal, Object.hasOwn(fileSettings(start.userSettings), "max_wal_size")),
       neededBytes: this.peak.bytes,
     };
     const current = this.sample(facts, usage, nowMs);
     const plan = planRelease(facts, current);
+    this.isSpaceLow = plan.atRisk.length > 0 || walBudgetText(facts, walLimits(facts)) !== "";
     reportProblems("wal_budget", [
       ...walBudgetProblems(self, facts, row.is_fixed ? row.slot_limit : null),
       ...slotRiskProblems(facts, plan.atRisk),
@@ -193,7 +196,8 @@ export class WalBudgetMonitor {
   /** The slot maintenance creates it again at the last checkpoint, as it does a lost slot. */
   private async dropMemberSlot(instance: Instance, { name, lagBytes }: RetainingSlot): Promise<void> {
     if (!(await tryDropSlot(instance.background, name))) return;
-    this.options.warn(`low disk space: released ${megabytes(lagBytes)} of WAL of the inactive slot ${name}`, null);
+    const cause = "which exceeds rejoin.keep_wal or the disk space";
+    this.options.warn(`released ${megabytes(lagBytes)} of WAL of the inactive slot ${name}, ${cause}`, null);
     this.isReleaseDue = true;
   }
 

@@ -1,6 +1,7 @@
 import type { Problem } from "../../core/messages/postgres_facts.js";
 import type { ProblemCode } from "../../core/messages/status_codes.js";
 import { identifier, literal, psqlCommand, runOnServer, sql } from "../../core/sql_hint.js";
+import { formatMegabytes } from "../../platform/format.js";
 import type { UserSlot } from "../sql/slots.js";
 import { traitsOf } from "../versions.js";
 import { ARCHIVE_SLOT } from "./slots.js";
@@ -15,12 +16,21 @@ const LOGICAL_UNCONSUMED = "logical_slot_unconsumed";
 const PHYSICAL_UNCONSUMED = "physical_slot_unconsumed";
 const NOT_SYNCHRONIZED = "logical_slot_not_synchronized";
 
-/** Reports the leader's slots that the next failover or checkpoint would lose. */
-export function leaderSlotProblems(slots: readonly UserSlot[], major: number): readonly Problem[] {
+/**
+ * Reports the leader's slots that the next failover or checkpoint would lose, and those that may have been forgotten.
+ * @param keepBytes `rejoin.keep_wal`, which the disks are expected to have space for.
+ */
+export function leaderSlotProblems(slots: readonly UserSlot[], major: number, keepBytes: number): readonly Problem[] {
   const logical = slots.filter(({ slot_type, failover }) => slot_type === "logical" && !failover);
   const supportsSync = traitsOf(major).failoverSlots;
   const unretained = slots.filter(isWalUnretained);
   const behind = slots.filter((slot) => !isWalUnretained(slot) && isFarBehind(slot));
+  const large = slots.filter(
+    (slot) =>
+      slot.slot_name !== ARCHIVE_SLOT &&
+      (slot.lag_bytes ?? 0) > keepBytes &&
+      ![...unretained, ...behind].includes(slot),
+  );
   const problems: Problem[] = [];
   if (logical[0] !== undefined)
     problems.push({
@@ -36,23 +46,32 @@ export function leaderSlotProblems(slots: readonly UserSlot[], major: number): r
   if (unretained.length > 0)
     problems.push({
       code: "slot_cut_off",
-      text: `WAL needed by ${formatSlots(unretained)} is no longer retained: the consumer's lag exceeds rejoin.keep_wal or the disk space`,
+      text: `WAL needed by ${formatSlots(unretained)} is no longer retained: the consumer's lag exceeds the disk space`,
       next: `restart the consumer with a new slot${dropHint(unretained)}`,
     });
   if (behind.length > 0)
     problems.push({
       code: "slot_far_behind",
       text: `the consumer of ${formatSlots(behind)} is lagging, and WAL that it has not read will soon be removed`,
-      next: `start the consumer, or increase rejoin.keep_wal and the disk space for it${dropHint(behind)}`,
+      next: `start the consumer, or add disk space${dropHint(behind)}`,
+    });
+  if (large.length > 0)
+    problems.push({
+      code: "slot_retains_wal",
+      text: `the consumer of ${formatSlots(large)} is more than ${formatMegabytes(keepBytes)} behind, and its WAL is retained until the disk is nearly full`,
+      next: `start the consumer${dropHint(large)}`,
     });
   return problems;
 }
 
-/** A subscription has the name of its slot by default, and must be disabled for this change. */
+/**
+ * The commit guard enables the option when decoding starts. A subscription has the name of its slot by default, and must
+ * be disabled for this change.
+ */
 function enableFailoverHint({ slot_name }: UserSlot): string {
   const alter = sql`ALTER SUBSCRIPTION ${identifier(slot_name)}`;
   const statements = [sql`${alter} DISABLE`, sql`${alter} SET (failover = true)`, sql`${alter} ENABLE`];
-  return `create the slot with failover = true, or ${runOnServer("the subscriber", null, ...statements)}`;
+  return `start its consumer; without the commit guard, create the slot with failover = true, or ${runOnServer("the subscriber", null, ...statements)}`;
 }
 
 /** Names one slot, since each needs a decision of its own. */

@@ -10,7 +10,7 @@ export const SLOT_SEGMENTS_MIN = 4;
 /** PostgreSQL does not start with a lower `max_wal_size`. */
 const SEGMENTS_MIN = 2;
 
-/** Next to the generated postgresql.conf, which includes it last. It lists only the limits that the disk lowers. */
+/** Next to the generated postgresql.conf, which includes it last. It lists only the limits that differ there. */
 export const WAL_BUDGET_FILE = "wal_budget.conf";
 
 /** In bytes. */
@@ -23,6 +23,11 @@ export const NO_ALTERED_RETENTION = { max_slot_wal_keep_size: null, wal_keep_siz
 export function retentionSettings(keepKb = DEFAULT_KEEP_BYTES / 1024): Record<string, string> {
   // PostgreSQL retains `wal_keep_size` even if no slot needs it, so it must not exceed the slot limit.
   return { max_slot_wal_keep_size: `${keepKb}kB`, wal_keep_size: keepKb * 1024 < GB ? `${keepKb}kB` : "1GB" };
+}
+
+/** `rejoin.keep_wal`. */
+export function keepBytesOf({ slotWalKeepKb }: { readonly slotWalKeepKb?: number | undefined }): number {
+  return slotWalKeepKb === undefined ? DEFAULT_KEEP_BYTES : slotWalKeepKb * 1024;
 }
 
 export interface WalFacts {
@@ -58,6 +63,6 @@ export function walLimits({ spaceBytes, segmentBytes, keepBytes, maxWalBytes, ne
 /** The content of `WAL_BUDGET_FILE`. */
 export function walBudgetText(facts: WalFacts, limits: WalLimits): string {
   const ample = walLimits({ ...facts, spaceBytes: Number.POSITIVE_INFINITY });
-  const lowered = (Object.keys(limits) as (keyof WalLimits)[]).filter((name) => limits[name] < ample[name]);
-  return lowered.map((name) => `${name} = ${limits[name] / MB}MB\n`).join("");
+  const changed = (Object.keys(limits) as (keyof WalLimits)[]).filter((name) => limits[name] !== ample[name]);
+  return changed.map((name) => `${name} = ${limits[name] / MB}MB\n`).join("");
 }

@@ -6,9 +6,13 @@ import { DEFAULT_MAX_WAL_BYTES, SLOT_SEGMENTS_MIN, type WalFacts, type WalLimits
 /** A full disk is imminent if the space lasts for less than this, which must cover a forced checkpoint. */
 const IMMINENT_S = 60;
 const IMMINENT_BYTES_MIN = 128 * MB;
+/** On a large disk, this share of the space stays free for a sudden load. */
+const FREE_SHARE = 1 / 32;
+/** Stands for no limit, on a file system that reports no size. */
+const LIMIT_MAX_BYTES = 2 ** 30 * MB;
 /** Keeps PostgreSQL's limit ahead of a slot between two checks. */
 const LIMIT_PER_LAG = 1.25;
-/** The share of the members' limit from which a protected slot is reported. */
+/** The share of the disk's limit from which a protected slot is reported. */
 const WARNING_SHARE = 0.75;
 /** Covers the rounding of `WalFacts.spaceBytes`. */
 const SPACE_MARGIN = 1.15;
@@ -50,38 +54,48 @@ export function neededBytes(slots: readonly RetainingSlot[]): number {
   return largestLag(slots.filter(({ isProtected, isActive }) => isProtected || isActive));
 }
 
-function imminentBytes({ segmentBytes }: WalFacts, { bytesPerS }: WalUsage): number {
-  return Math.max(IMMINENT_BYTES_MIN, SLOT_SEGMENTS_MIN * segmentBytes, bytesPerS * IMMINENT_S);
+function imminentBytes({ segmentBytes }: WalFacts, { bytesPerS, exactSpaceBytes }: WalUsage): number {
+  const forWrites = Math.max(IMMINENT_BYTES_MIN, SLOT_SEGMENTS_MIN * segmentBytes, bytesPerS * IMMINENT_S);
+  return Math.max(forWrites, exactSpaceBytes * FREE_SHARE);
 }
 
+/** What the disk allows a slot, which leaves enough space until the next regular checkpoint. */
+function diskLimit(facts: WalFacts): number {
+  return walLimits({ ...facts, keepBytes: facts.spaceBytes * (1 - FREE_SHARE) }).max_slot_wal_keep_size;
+}
+
+/** `rejoin.keep_wal` applies only to members. Nothing but the disk limits a protected slot. */
 export function planRelease(facts: WalFacts, usage: WalUsage): ReleasePlan {
   const limits = walLimits(facts);
   const memberLimit = limits.max_slot_wal_keep_size;
   const guarded = usage.slots.filter(({ isProtected }) => isProtected);
-  if (guarded.length === 0 || memberLimit >= facts.keepBytes) return { limits, drop: [], atRisk: [], released: [] };
-  const limit = Math.min(facts.keepBytes, Math.max(memberLimit, protectedLimit(facts, usage)));
+  if (guarded.length === 0) return { limits, drop: [], atRisk: [], released: [] };
+  const limit = Math.max(memberLimit, protectedLimit(facts, usage));
   // Dropping a slot frees nothing while another one needs the same WAL.
   const dropAbove = Math.max(memberLimit, neededBytes(usage.slots));
   return {
     limits: { ...limits, max_slot_wal_keep_size: limit },
     drop: usage.slots.filter((slot) => slot.isBehindCheckpoint && slot.lagBytes > dropAbove),
-    atRisk: guarded.filter(({ lagBytes }) => lagBytes > memberLimit * WARNING_SHARE),
-    released: limit < facts.keepBytes ? guarded.filter(({ lagBytes }) => lagBytes > limit) : [],
+    atRisk: guarded.filter(({ lagBytes }) => lagBytes > diskLimit(facts) * WARNING_SHARE),
+    released: guarded.filter(({ lagBytes }) => lagBytes > limit),
   };
 }
 
 /** Stays above every needed slot until their WAL alone leaves too little space. */
 function protectedLimit(facts: WalFacts, usage: WalUsage): number {
-  const { segmentBytes, spaceBytes } = facts;
+  const { segmentBytes, spaceBytes, keepBytes } = facts;
+  if (!Number.isFinite(spaceBytes)) return LIMIT_MAX_BYTES;
   const needed = neededBytes(usage.slots);
-  // Leaves enough space until the next regular checkpoint. A standby cannot remove WAL any earlier.
-  const safe = walLimits({ ...facts, spaceBytes: usage.exactSpaceBytes, neededBytes: needed }).max_slot_wal_keep_size;
+  // A standby cannot remove WAL before the next regular checkpoint.
+  const safe = diskLimit({ ...facts, spaceBytes: usage.exactSpaceBytes, neededBytes: needed });
   const allowed = usage.isStreaming ? safe : Math.max(safe, usage.exactSpaceBytes - imminentBytes(facts, usage));
   // PostgreSQL compares whole segments.
-  if (needed > allowed && allowed < facts.keepBytes) return (Math.floor(allowed / segmentBytes) - 1) * segmentBytes;
+  if (needed > allowed) return (Math.floor(allowed / segmentBytes) - 1) * segmentBytes;
+  // Without its sidecar, a node keeps this limit and advances no slot, which must not fill a large disk.
+  const ahead = Math.min(spaceBytes, Math.max(keepBytes, spaceBytes / 2, needed * 2));
   // Each change needs a reload, so the limit moves in large steps.
   const step = Math.max(1, Math.floor(spaceBytes / 16 / segmentBytes)) * segmentBytes;
-  return Math.floor(Math.max(spaceBytes, needed * LIMIT_PER_LAG, needed + step) / step) * step;
+  return Math.floor(Math.max(ahead, needed * LIMIT_PER_LAG, needed + step) / step) * step;
 }
 
 /** A forced checkpoint slows down every commit. It must be able to remove WAL, and a full disk must be imminent. */

@@ -45,6 +45,8 @@ export type UserSlot = {
   wal_status: string | null;
   /** How much more WAL can be written before the slot loses WAL. Null if unlimited or already lost. */
   safe_bytes: number | null;
+  /** The WAL that the slot retains. Null on a standby, or if it retains none. */
+  lag_bytes: number | null;
   /** `max_slot_wal_keep_size` in bytes. */
   keep_bytes: number;
   /** The logical slot is synchronized to standbys (PostgreSQL 17 and later). */
@@ -66,6 +68,7 @@ export const USER_SLOTS = `
                    'slot_name', s.slot_name, 'slot_type', s.slot_type, 'database', s.database,
                    'restart_lsn', s.restart_lsn, 'active', s.active, 'wal_status', s.wal_status,
                    'safe_bytes', s.safe_wal_size,
+                   'lag_bytes', case when not pg_is_in_recovery() then pg_current_wal_lsn() - s.restart_lsn end,
                    'keep_bytes', pg_size_bytes(current_setting('max_slot_wal_keep_size')),
                    'failover', coalesce((to_json(s) ->> 'failover')::boolean, false),
                    'synced', coalesce((to_json(s) ->> 'synced')::boolean, false),

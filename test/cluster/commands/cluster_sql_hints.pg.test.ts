@@ -110,19 +110,22 @@ describe("SQL hints", NEEDS_PSQL, () => {
   });
 
   // Follows postgres/replication/slot_problems.ts: psql
-  test("slot_far_behind and slot_cut_off", async () => {
+  test("slot_retains_wal and slot_cut_off", async () => {
     const client = await onLeader(["select pg_create_physical_replication_slot('lost', true)"]);
-    const advance = async (slot: string, condition: string) => {
-      const reached = `select from pg_replication_slots where slot_name = '${slot}' and ${condition}`;
-      await waitFor(`${slot} to fall behind`, HEAL_MS, async () => {
+    const advance = async (condition: string, ...statements: string[]) => {
+      const reached = `select from pg_replication_slots where slot_name = 'lost' and ${condition}`;
+      await waitFor("the slot to fall behind", HEAL_MS, async () => {
+        for (const statement of statements) await client.query(statement);
         await client.query("select pg_logical_emit_message(true, 'test', ''); select pg_switch_wal()");
         return (await client.query(reached)).rowCount === 1;
       });
     };
-    await advance("lost", "safe_wal_size < 50000000");
-    await followProblem("slot_far_behind");
+    await advance("pg_current_wal_lsn() - restart_lsn > pg_size_bytes('256MB')");
+    await followProblem("slot_retains_wal");
     await client.query("select pg_create_physical_replication_slot('lost', true)");
-    await advance("lost", "wal_status in ('unreserved', 'lost')");
+    // This stands in for a full disk, until the sidecar reverts it.
+    const lower = ["max_slot_wal_keep_size", "wal_keep_size"].map((name) => `alter system set ${name} = '64MB'`);
+    await advance("wal_status = 'lost'", ...lower, "select pg_reload_conf()", "checkpoint");
     await followProblem("slot_cut_off");
     await expectOnLeader("select count(*) from pg_replication_slots where slot_name = 'lost'", "0");
   });

@@ -1,12 +1,12 @@
 /** The changes that `cluster_healthy.pg.test.ts` draws from. */
 import { expect } from "vitest";
-import type { TestCluster } from "../harness/cluster.js";
+import { HEAL_MS, type TestCluster } from "../harness/cluster.js";
 import { quorate } from "../harness/command.js";
+import { waitFor } from "../harness/waiting.js";
 import { ADMIN, APP, type Application, runSql } from "./application.js";
 import { type Hosts, LOCALE } from "./hosts.js";
 
 export const KEEP_WAL_MB = 256;
-const SEGMENT_MB = 16;
 
 export interface Scene {
   readonly cluster: TestCluster;
@@ -69,10 +69,14 @@ const HARMFUL: readonly Change[] = [
     kind: "passing",
     async apply({ cluster, leader, follower, application }) {
       await cluster.killNode(follower);
-      for (let written = 0; written < KEEP_WAL_MB * 1.5; written += SEGMENT_MB) {
+      const needed = await cluster.queryValue(leader, "select pg_walfile_name(pg_current_wal_lsn())");
+      await waitFor("the follower's WAL to be removed", HEAL_MS, async () => {
         await runSql(cluster, leader, ADMIN, "select txid_current()", "select pg_switch_wal()", "checkpoint");
         await application.consume(leader);
-      }
+        return (
+          (await cluster.queryValue(leader, `select count(*) from pg_ls_waldir() where name = '${needed}'`)) === "0"
+        );
+      });
       cluster.start(follower);
       return undefined;
     },

@@ -74,7 +74,7 @@ describe("a witness on a full disk", () => {
 it.each([
   ["is retained", { archived: 7, keep: 100, freeMb: 9000, grows: true }, 3],
   ["is not retained without backups", { archived: null, keep: 100, freeMb: 9000, grows: true }, 9],
-  ["is limited by rejoin.keep_wal", { archived: 0, keep: 3, freeMb: 9000, grows: true }, 6],
+  ["is retained beyond rejoin.keep_wal", { archived: 5, keep: 3, freeMb: 9000, grows: true }, 1],
   ["is limited before disk space is low", { archived: 0, keep: 100, freeMb: 1278, grows: true }, 3],
   ["is not retained on a small disk", { archived: 0, keep: 100, freeMb: 1100, grows: true }, 9],
   ["stays on a full disk after the loss of the leader", { archived: 7, keep: 1, freeMb: 0, grows: false }, 3],

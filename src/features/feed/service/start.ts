@@ -108,8 +108,8 @@ function slotLostError(error: Error): FeedError {
     `(${connectionErrorMessage(error)})`;
   const ended = "code" in error && error.code === ADMIN_SHUTDOWN;
   const next = ended
-    ? ". Either more WAL was written than rejoin.keep_wal allows, or an administrator terminated the connection. " +
-      "Hint: increase rejoin.keep_wal if the snapshot needs more time, and restart the feed."
+    ? ". Either the retained WAL was about to fill the disk, or an administrator terminated the connection. " +
+      "Hint: add disk space if the snapshot needs more time, and restart the feed."
     : ". Hint: restart the feed.";
   return new FeedError("place_lost", `${what}${next}`);
 }

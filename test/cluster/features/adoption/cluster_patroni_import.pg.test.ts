@@ -24,9 +24,10 @@ const PARAMETER_BLOCKS = [
 
 test("an imported Patroni configuration starts and fails over", async (context) => {
   const { cluster, leader } = await importAndFailOver(context, OWN);
-  const names = ["max_connections", "work_mem", "DateStyle", "log_file_mode", "archive_mode", "max_slot_wal_keep_size"];
+  const names = ["max_connections", "work_mem", "DateStyle", "log_file_mode", "archive_mode", "wal_keep_size"];
   const values = `select concat_ws('; ', ${names.map((name) => `current_setting('${name}')`)})`;
-  expect(await cluster.queryValue(leader, values)).toBe("60; 7MB; ISO, DMY; 0640; on; 2GB");
+  expect(await cluster.queryValue(leader, values)).toBe("60; 7MB; ISO, DMY; 0640; on; 1GB");
+  expect(await readFile(cluster.home.config, "utf8")).toContain("keep_wal: 2GB");
   expect(readdirSync(hostPath(cluster, `${leader}-log`)).filter((name) => name.endsWith(".csv"))).not.toEqual([]);
   expect(existsSync(hostPath(cluster, `.s.PGSQL.${cluster.node(leader).pgPort}`))).toBe(true);
   expect(await cluster.queryValue(leader, "select sys_name from pg_ident_file_mappings where map_name = 'staff'")).toBe(

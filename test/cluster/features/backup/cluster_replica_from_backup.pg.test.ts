@@ -63,11 +63,16 @@ class Fixture {
 
   /** Afterwards only the archive has the earlier WAL, and only the leader has the last row. */
   async outrunRetention(leader: string): Promise<void> {
+    const first = await this.cluster.queryValue(leader, "select pg_walfile_name(pg_current_wal_lsn())");
     for (let i = 0; i < RETAINED_SEGMENTS + 3; i++) {
       await this.insert(leader);
       await this.repository.archiveAll(leader);
     }
-    for (let i = 0; i < 2; i++) await this.cluster.queryValue(leader, "checkpoint");
+    await waitFor("the earlier WAL to be removed", HEAL_MS, async () => {
+      await this.cluster.queryValue(leader, "checkpoint");
+      const kept = `select count(*) from pg_ls_waldir() where name = '${first}'`;
+      return (await this.cluster.queryValue(leader, kept)) === "0";
+    });
     await this.insert(leader);
   }
 

@@ -1,22 +1,27 @@
-import { appendFile } from "node:fs/promises";
 import { expect, onTestFinished, test } from "vitest";
 import { LOW_MEMORY_SETTINGS } from "../../../../src/local_cluster/plan.js";
+import { MB } from "../../../../src/platform/format.js";
 import { HEAL_MS, TestCluster } from "../../harness/cluster.js";
+import { untilHint } from "../../harness/hints.js";
 import { dedicatedCluster } from "../../harness/scenarios.js";
-import { waitFor, waitForValue } from "../../harness/waiting.js";
+import { canMountDisks, SmallDisk } from "../../harness/small_disk.js";
+import { waitFor } from "../../harness/waiting.js";
 import { Mirror } from "./harness/mirror.js";
 
-/**
- * The lowest limit that the configuration accepts. Every node retains 1 GB regardless, so the test must write that
- * much.
- */
+/** The lowest limit that the configuration accepts. It applies only to members. */
 const KEEP_WAL_MB = 256;
-const MIN_RETAINED_MB = 1024;
+const DISK_MB = 3072;
 
-test("limits WAL retention for a stopped consumer, which then fails with place_lost", async (context) => {
+test("retains a stopped consumer's WAL until the disk is nearly full, and then fails with place_lost", async (context) => {
+  context.skip(!canMountDisks(), "cannot mount file systems");
   const settings = { ...LOW_MEMORY_SETTINGS, wal_level: "logical" };
-  const cluster = await dedicatedCluster(context, await TestCluster.create(2, { settings }));
-  await appendFile(cluster.home.config, `rejoin:\n  keep_wal: ${KEEP_WAL_MB}MB\n`);
+  const created = await TestCluster.create(2, { settings, sections: { rejoin: { keep_wal: `${KEEP_WAL_MB}MB` } } });
+  const disks = new Map(created.ids.map((id) => [id, new SmallDisk(created.node(id).dataDir, DISK_MB)]));
+  const cluster = await dedicatedCluster(context, created);
+  onTestFinished(async () => {
+    await cluster.killNodes(cluster.ids);
+    for (const disk of disks.values()) disk.unmount();
+  });
   cluster.startAll();
   const { leader } = await cluster.untilHealthy();
   const query = (sql: string) => cluster.queryValue(leader, sql);
@@ -25,23 +30,26 @@ test("limits WAL retention for a stopped consumer, which then fails with place_l
   const options = { publication: "late", slot: "late" };
   const first = new Mirror(cluster, "n", { ...options, start: "snapshot" });
   onTestFinished(() => first.stop());
-  const remainingBytes = await waitForValue("the slot's WAL retention limit", HEAL_MS, async () => {
-    return (await first.feed.progress())?.sparedBytes ?? null;
-  });
-  expect(
-    remainingBytes > 0n && remainingBytes <= BigInt(MIN_RETAINED_MB + 2 * 16) * 1_048_576n,
-    `remaining WAL retention: ${remainingBytes} bytes`,
-  ).toBe(true);
+  const sparedMb = async () => Number((await first.feed.progress())?.sparedBytes ?? 0n) / MB;
+  await expect.poll(sparedMb, { timeout: HEAL_MS }).toBeGreaterThan(2 * KEEP_WAL_MB);
+  expect(await sparedMb()).toBeLessThan(DISK_MB);
   await first.stop();
 
   const status = "select wal_status from pg_replication_slots where slot_name = 'late'";
-  await waitFor("PostgreSQL to invalidate the slot", HEAL_MS, async () => {
+  const lag = "select (pg_current_wal_lsn() - restart_lsn) / 2 ^ 20 from pg_replication_slots where slot_name = 'late'";
+  while (Number(await query(lag)) < 2 * KEEP_WAL_MB) {
     await query(
-      "select count(pg_logical_emit_message(false, 'late', repeat('x', 1000000))) from generate_series(1, 100)",
+      "select count(pg_logical_emit_message(true, 'late', repeat('x', 1000000))) from generate_series(1, 50)",
     );
     await query("checkpoint");
-    return (await query(status)) === "lost";
-  });
+    expect(await query(status)).toMatch(/^(reserved|extended)$/);
+  }
+  await untilHint(cluster, "slot_retains_wal", leader);
+
+  disks.get(leader)?.shrink(50);
+  await expect.poll(() => query(status), { timeout: HEAL_MS }).toBe("lost");
+  await untilHint(cluster, "slot_cut_off", leader);
+  disks.get(leader)?.grow();
   const second = new Mirror(cluster, "n", options);
   onTestFinished(() => second.stop());
   await waitFor("the consumer to fail", HEAL_MS, () => second.failure !== null);

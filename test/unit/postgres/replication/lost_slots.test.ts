@@ -12,6 +12,7 @@ const CDC: UserSlot = {
   active: false,
   wal_status: "reserved",
   safe_bytes: null,
+  lag_bytes: 0,
   keep_bytes: 0,
   failover: false,
   synced: false,

@@ -7,6 +7,7 @@ import {
   leaderSlotProblems,
   reportedSlotProblems,
 } from "../../../../src/postgres/replication/slot_problems.js";
+import { ARCHIVE_SLOT } from "../../../../src/postgres/replication/slots.js";
 import { slotsToWaitFor } from "../../../../src/postgres/replication/synchronized_slots.js";
 import { findSlotsMissingWal, planSlots } from "../../../../src/postgres/replication/user_slots.js";
 import type { UserSlot } from "../../../../src/postgres/sql/slots.js";
@@ -20,6 +21,7 @@ function slot(slot_name: string, overrides: Partial<UserSlot> = {}): UserSlot {
     restart_lsn: "0/3000000",
     wal_status: "reserved",
     safe_bytes: 4e9,
+    lag_bytes: 0,
     keep_bytes: 4e9,
     ...flags,
     ...overrides,
@@ -82,17 +84,21 @@ describe("logical slots", () => {
   });
 
   it("that a failover would lose are reported in advance", () => {
-    expect(leaderSlotProblems([slot("barman"), logical("sync", { failover: true })], 18)).toEqual([]);
-    const [problem] = leaderSlotProblems([logical("cdc"), logical("audit")], 15);
+    expect(leaderSlotProblems([slot("barman"), logical("sync", { failover: true })], 18, 4e9)).toEqual([]);
+    const [problem] = leaderSlotProblems([logical("cdc"), logical("audit")], 15, 4e9);
     expect(problem?.text).toContain("cdc (shop), audit (shop)");
     expect(isOnlyWarning(problem ?? {})).toBe(true);
-    const [fixable] = leaderSlotProblems([logical("cdc")], 17);
+    const [fixable] = leaderSlotProblems([logical("cdc")], 17, 4e9);
     expect(fixable?.next).toContain("failover = true");
     expect(isOnlyWarning(fixable ?? {})).toBe(false);
-    expect(leaderSlotProblems([slot("barman", { wal_status: "lost" })], 18)[0]?.code).toBe("slot_cut_off");
+    expect(leaderSlotProblems([slot("barman", { wal_status: "lost" })], 18, 4e9)[0]?.code).toBe("slot_cut_off");
     const problemCodes = (safe_bytes: number | null) =>
-      leaderSlotProblems([slot("barman", { wal_status: "extended", safe_bytes })], 18).map(({ code }) => code);
+      leaderSlotProblems([slot("barman", { wal_status: "extended", safe_bytes })], 18, 4e9).map(({ code }) => code);
     expect([problemCodes(2e9), problemCodes(9e8), problemCodes(null)]).toEqual([[], ["slot_far_behind"], []]);
+    const retaining = (name: string, lag_bytes: number) =>
+      leaderSlotProblems([slot(name, { lag_bytes })], 18, 4e9).map(({ code }) => code);
+    expect([retaining("barman", 3e9), retaining("barman", 5e9)]).toEqual([[], ["slot_retains_wal"]]);
+    expect(retaining(ARCHIVE_SLOT, 5e9)).toEqual([]);
     const idle = [logical("sync", { failover: true, active: false }), slot("barman", { active: false })];
     const unconsumed = followerSlotProblems(idle, [], ["barman"]);
     expect(unconsumed.map(({ code }) => code)).toEqual(["logical_slot_unconsumed", "physical_slot_unconsumed"]);

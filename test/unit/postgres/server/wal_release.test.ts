@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { MB } from "../../../../src/platform/format.js";
 import { quantizeBytes } from "../../../../src/postgres/monitoring/disk_space.js";
-import { walLimits } from "../../../../src/postgres/server/wal_budget.js";
+import { walBudgetText, walLimits } from "../../../../src/postgres/server/wal_budget.js";
 import {
   neededBytes,
   needsCheckpoint,
@@ -67,21 +67,50 @@ test.each<[string, number, Partial<WalUsage>]>([
 });
 
 test("a growing slot is reported before it is released, and never released before a member's would be", () => {
-  for (const space of [400, 1000, 3000, 5000])
+  for (const space of [400, 1000, 3000, 5000, 70_000])
     for (const change of [{}, BUSY, { isStreaming: true }])
-      for (let lag = 32; lag < space; lag += 16) {
+      for (let lag = 32; lag < space; lag += lag < 5000 ? 16 : 128) {
         const { facts, limits, released } = node(space, [user(lag)], change);
         expect(limits.max_slot_wal_keep_size).toBeGreaterThanOrEqual(walLimits(facts).max_slot_wal_keep_size);
         if (released.length > 0) expect(node(space, [user(lag - 32)], change).atRisk).toHaveLength(1);
       }
 });
 
-test("a large disk leaves every slot to rejoin.keep_wal", () => {
-  expect(node(50_000, [absent(5000), user(4500)], BUSY)).toMatchObject({
-    limits: { max_slot_wal_keep_size: 4096 * MB },
-    drop: [],
-    atRisk: [],
-  });
+test("rejoin.keep_wal limits only the members' slots", () => {
+  expect(node(50_000, [absent(5000)], BUSY)).toMatchObject({ limits: { max_slot_wal_keep_size: 4096 * MB }, drop: [] });
+  for (const change of [BUSY, { isStreaming: true }]) {
+    const plan = node(50_000, [absent(5000), user(4500)], change);
+    expect(plan).toMatchObject({ drop: [absent(5000)], atRisk: [], released: [] });
+    expect(walBudgetText(plan.facts, plan.limits)).toMatch(/^max_slot_wal_keep_size = 2\d{4}MB\n$/);
+    expect(node(50_000, [absent(4000), user(10)], change).drop).toEqual([]);
+  }
+});
+
+test("a slot may use a large disk, except for a share that stays free", () => {
+  for (const change of [{}, { isStreaming: true }]) {
+    for (let lag = 100; lag < 950_000; lag += 5000) {
+      const { limits, released } = node(1_000_000, [user(lag)], change);
+      expect(released).toEqual([]);
+      expect(limits.max_slot_wal_keep_size).toBeGreaterThan((lag + 50_000) * MB);
+    }
+    const full = node(1_000_000, [user(980_000)], change);
+    expect(full.released).toHaveLength(1);
+    expect(full.checkpoints(980_016)).toBe(true);
+  }
+});
+
+test("while no slot lags, the limit keeps a node without its sidecar from filling a large disk", () => {
+  expect(node(50_000, [user(10)]).limits.max_slot_wal_keep_size).toBeLessThanOrEqual(25_000 * MB);
+});
+
+test("a file system without a size releases no protected slot", () => {
+  const { facts } = node(1000, []);
+  const [spaceBytes, slots] = [Number.POSITIVE_INFINITY, [absent(9000), user(8000)]];
+  const usage = { slots, exactSpaceBytes: spaceBytes, bytesPerS: 0, isStreaming: false };
+  const plan = planRelease({ ...facts, spaceBytes }, usage);
+  expect(plan).toMatchObject({ drop: [absent(9000)], atRisk: [], released: [] });
+  expect(walBudgetText({ ...facts, spaceBytes }, plan.limits)).toBe("max_slot_wal_keep_size = 1073741824MB\n");
+  expect(needsCheckpoint({ ...facts, spaceBytes }, usage, 9000 * MB)).toBe(false);
 });
 
 test("released WAL waits for a regular checkpoint while the space lasts", () => {

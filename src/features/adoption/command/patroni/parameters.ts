@@ -62,7 +62,9 @@ const RULES = byName<Rule>([
     (text) => {
       const kb = parseKilobytes(/^\d+$/.test(text) ? `${text}MB` : text);
       return kb === undefined || kb < KEEP_WAL_MIN_KB
-        ? unsupported("rejoin.keep_wal always limits the WAL that slots retain, to 256MB or more")
+        ? unsupported(
+            "rejoin.keep_wal limits the WAL for nodes, to 256MB or more, and the disk limits that for other slots",
+          )
         : carried("rejoin.keep_wal", formatKilobytes(kb));
     },
   ],

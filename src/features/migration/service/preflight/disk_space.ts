@@ -4,6 +4,7 @@
  */
 import { formatMegabytes, MB } from "../../../../platform/format.js";
 import type { CheckRequest, Endpoint, Finding } from "../../schema.js";
+import { hasSidecar } from "../replication/leadership.js";
 import { firstValue, withSession } from "../session.js";
 import { WAL_RATE_SQL } from "../status.js";
 
@@ -44,12 +45,14 @@ export async function diskSpaceFindings(
       code: "source_wal_retention",
       database: null,
       what: `the source retains WAL for ${Math.floor(lastsS)} s at its average rate, and the copy may take ${Math.ceil(copyS)} s: it would then have to restart`,
-      next: "raise rejoin.keep_wal in a Quorate cluster, and max_slot_wal_keep_size elsewhere; or copy at a quiet time",
+      next: "raise max_slot_wal_keep_size on the source, or copy at a quiet time",
     });
   return findings;
 }
 
-function walRetentionS(endpoint: Endpoint): Promise<number> {
+async function walRetentionS(endpoint: Endpoint): Promise<number> {
+  // A sidecar raises the limit once the slot exists.
+  if (await hasSidecar(endpoint)) return Number.POSITIVE_INFINITY;
   return withSession(endpoint, "template1", async (client) => {
     const keptMb = await firstValue(client, KEPT_MB);
     if (keptMb === null) return Number.POSITIVE_INFINITY;
