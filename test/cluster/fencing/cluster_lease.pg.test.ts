@@ -197,7 +197,9 @@ describe("an old leader serves no reads once the next leader is established", ()
       });
       const goneMs = performance.now();
       await waitFor("the sessions to end", HEAL_MS, () => sessions.every(({ closed }) => closed()));
-      expect(cluster.logEvents(oldLeader, "stepped_down").length).toBe(steppedDown + 1);
+      // The watchdog can end PostgreSQL before the sidecar runs again.
+      const steps = () => cluster.logEvents(oldLeader, "stepped_down").length;
+      await expect.poll(steps, { timeout: HEAL_MS }).toBe(steppedDown + 1);
       const stale = reader.completedReads.filter(({ completedMs }) => completedMs > thawedMs && completedMs < goneMs);
       lastMs.push(Math.round(Math.max(0, ...stale.map(({ completedMs }) => completedMs - thawedMs))));
       await reader.stop();
