@@ -39,6 +39,7 @@ import type { LocalNode } from "../../sidecar/node/local_node.js";
 import type { OpenPorts } from "../../sidecar/node/privileges/privileged_ports.js";
 import type { RecentHistory } from "../../sidecar/node/recent_history.js";
 import type { NodeContext } from "../../sidecar/node/service.js";
+import type { StandbyLag } from "../../sidecar/node/standby_lag.js";
 import { LoopSource } from "../../sidecar/node/status_source.js";
 import type { Checks } from "../../supervision/failsafe/instructions.js";
 import type { FailsafeService } from "../../supervision/failsafe/service.js";
@@ -54,6 +55,7 @@ export interface EndpointsOptions extends Pick<NodeContext, "certificates"> {
   readonly readings: () => Readings;
   /** When PostgreSQL last responded, according to `clock`. */
   readonly observedMs: () => number;
+  readonly lag: StandbyLag;
   /** Queries reject if PostgreSQL is unavailable, and block for as long as it hangs. */
   readonly postgres: LocalNode;
   /** Null on a witness. */

@@ -121,7 +121,8 @@ export async function createServices(context: NodeContext, options: Options) {
     checks,
   ]);
   const phases = { beforeReady, afterReady, all: [...beforeReady, ...afterReady] };
-  return { ...phases, local, failsafe, host, onDisk, settings, membership, restore, checks, outages };
+  const { lag } = adapterContext.clients;
+  return { ...phases, local, failsafe, host, onDisk, settings, membership, restore, checks, outages, lag };
 }
 
 function coreReadings({ core, clock }: NodeContext): Service {

@@ -168,6 +168,7 @@ async function startSidecar(
     version: options.version,
     logger: log.logger,
     observedMs: () => core.observedMs,
+    lag: services.lag,
     postgres: local,
     failsafe: services.failsafe,
     openPorts,

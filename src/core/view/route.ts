@@ -17,7 +17,7 @@ export interface Route {
    * - `serves`: an established leader that accepts clients.
    * - `leaves`: a leader that is about to reject clients, or already does, for a switchover or a restart. Without a term, a follower
    *   that is about to stop PostgreSQL.
-   * - `reads`: a streaming follower that accepts clients.
+   * - `reads`: a streaming follower that accepts clients. The sidecar also considers its lag.
    * - `closed`: any other state.
    */
   readonly state: "serves" | "leaves" | "reads" | "closed";
@@ -61,11 +61,10 @@ export function routeOf(state: State): Route {
   const { leading, leaderTransfer, following, postgres, restart } = state.volatile;
   const port = state.config.postgresPort;
   const closed: Route = { state: "closed", term: TERM_NONE, askedMs: null, port };
-  const open = postgres.clientAccess === "open" && !refusesConnections(state);
   if (leading?.stage !== "established") {
     if (restart?.stage === "due" && restart.rerouteRequest !== undefined)
       return { ...closed, state: "leaves", askedMs: restart.rerouteRequest.atMs };
-    const reads = open && leading === null && following !== null && postgres.streaming && acceptsReaders(state);
+    const reads = following !== null && postgres.streaming && mayServeReaders(state);
     return reads ? { state: "reads", term: following.term, askedMs: null, port } : closed;
   }
   const { term } = leading;
@@ -76,7 +75,7 @@ export function routeOf(state: State): Route {
     return { state: "leaves", term, askedMs: restart.rerouteRequest.atMs, port };
   if (requestedMs !== undefined) return { state: "leaves", term, askedMs: requestedMs, port };
   if (isSwitchingOver(state)) return { state: "leaves", term, askedMs: null, port };
-  return open ? { state: "serves", term, askedMs: null, port } : closed;
+  return acceptsClients(state) ? { state: "serves", term, askedMs: null, port } : closed;
 }
 
 /** Whether this is a follower that is waiting for pooler clients to finish reading from it. */
@@ -110,8 +109,15 @@ export function routeDuringMigration(route: Route, migration: MigrationStatus | 
   return leaves ? { state: "leaves", term, askedMs, port, part } : { ...route, part };
 }
 
-function acceptsReaders(state: State): boolean {
+function acceptsClients(state: State): boolean {
+  return state.volatile.postgres.clientAccess === "open" && !refusesConnections(state);
+}
+
+/** Whether this node is a standby that is meant for readers, regardless of its replication. */
+export function mayServeReaders(state: State): boolean {
   const { self, initial } = state.config;
+  const { leading, postgres } = state.volatile;
+  if (leading !== null || postgres.process !== "running" || !acceptsClients(state)) return false;
   if (applyDelayMsOf(state) > 0 || isUnfitForReads(takeoverOf(state, self))) return false;
   return !isInMaintenance(state) && !hasNoLoadBalanceLabel(initial.nodes.find(({ id }) => id === self)?.labels);
 }

@@ -99,6 +99,8 @@ export interface Replication {
   readonly hasDurableReads: boolean;
   /** Null if the lag is unknown. */
   readonly isLagWithin: (limitBytes: number, mode: LagMode) => boolean | null;
+  /** The replay lag that applies while the current one is unknown, as during an election. Null if there is none. */
+  readonly recentLagBytes: number | null;
 }
 
 type LagMode = "write" | "apply";
@@ -127,6 +129,7 @@ function replicationOf(view: View): Replication {
     isDelayed: isDelayed(local),
     hasDurableReads: local.status.durableReads === true,
     isLagWithin: (limitBytes, mode) => isLagWithin(limitBytes, mode, view),
+    recentLagBytes: view.recentLagBytes ?? null,
   };
 }
 
@@ -193,9 +196,11 @@ function matchesReplicaFilters(query: URLSearchParams, replication: Replication)
   if (isFlagSet(query, "durable") && !replication.hasDurableReads) return false;
   const requiredState = query.get("replication_state");
   if (requiredState !== null && (requiredState !== "streaming" || !replication.isStreaming)) return false;
-  // Patroni ignores an invalid value. Without a leader the lag is unknown, and replicas stay available to readers.
+  // Patroni ignores an invalid value.
   const limit = parseByteSize(query.get("lag") ?? "");
-  return limit === null || replication.isLagWithin(limit, "apply") !== false;
+  if (limit === null) return true;
+  const { isLagWithin, recentLagBytes } = replication;
+  return isLagWithin(limit, "apply") ?? (recentLagBytes !== null && recentLagBytes <= limit);
 }
 
 /** The check still passes, as in Patroni: a failure would take every replica out of a working load balancer. */

@@ -41,6 +41,8 @@ export interface View {
   readonly local: LocalNodeView;
   /** The cluster as `quorate status` shows it, computed on demand. */
   readonly cluster: () => Snapshot;
+  /** The replay lag from `StandbyLag`, which outlasts an election. Null or absent if unknown. */
+  readonly recentLagBytes?: number | null;
 }
 
 /** `stuck` means that the main loop is unresponsive, so its last state may be stale. */

@@ -12,6 +12,8 @@ import { ownRemoval } from "../../core/view/forks.js";
 import { type Route, routeDuringMigration, routeOf, type UnsupervisedRoute } from "../../core/view/route.js";
 import { unsupervisedLeader } from "../../core/view/unsupervised.js";
 import { TERM_NONE } from "../../core/wal/position.js";
+import { ReadRoute } from "./read_route.js";
+import { StandbyLag } from "./standby_lag.js";
 
 /** The value that notifies the cutover command that it may block writes. */
 const HELD = "held";
@@ -25,6 +27,8 @@ export class ClientRouting {
    * and until then every new client would get an error. Pausing a client unnecessarily costs only a few milliseconds.
    */
   postgresReachable = true;
+  readonly lag = new StandbyLag();
+  private readonly reads = new ReadRoute(this.lag);
   private migration: MigrationStatus | null = null;
   /** The most recent pause request sent to the poolers. */
   private pauseRequest: { readonly wish: string; readonly requestedMs: number } | null = null;
@@ -57,7 +61,8 @@ export class ClientRouting {
   }
 
   private ownRoute(state: State): Route {
-    const own = routeDuringMigration(routeOf(state), this.migration, this.pauseRequest?.requestedMs ?? null);
+    const decided = this.reads.adjust(routeOf(state), state);
+    const own = routeDuringMigration(decided, this.migration, this.pauseRequest?.requestedMs ?? null);
     const route = own.state === "closed" ? own : { ...own, forceRemoved: ownRemoval(state)?.removed.length ?? 0 };
     const routesClients = route.state === "serves" || route.state === "reads";
     return this.postgresReachable || !routesClients ? route : { ...route, state: "closed", term: TERM_NONE };

@@ -5,6 +5,7 @@ import type { Snapshot, SnapshotOptions } from "../../json_output/status_snapsho
 import type { Loop } from "../event_loop/loop.js";
 import type { RequestScheduler } from "../http/scheduling.js";
 import { buildView, type StatusSource, type View, type ViewResult } from "../http/view.js";
+import type { StandbyLag } from "./standby_lag.js";
 
 /** A state younger than this is not refreshed by another step, so that concurrent probes share one. */
 const FRESH_MS = 50;
@@ -19,6 +20,7 @@ export interface LoopSourceOptions {
   readonly snapshot: (state: State) => Snapshot;
   /** When PostgreSQL last responded, according to `clock`. */
   readonly observedMs: () => number;
+  readonly lag: StandbyLag;
 }
 
 /**
@@ -50,10 +52,11 @@ export class LoopSource implements StatusSource {
 
   /** The view of the last step, without proof that the loop still runs. */
   lastView(): View {
-    const { loop, clock, observedMs } = this.options;
+    const { loop, clock, observedMs, lag } = this.options;
     const { state } = loop;
     const nowMs = clock.nowMs();
-    return buildView(state, { nowMs, observedAgoMs: nowMs - observedMs() }, () => this.snapshotFor(state));
+    const view = buildView(state, { nowMs, observedAgoMs: nowMs - observedMs() }, () => this.snapshotFor(state));
+    return { ...view, recentLagBytes: lag.measure(state) };
   }
 
   /** Builds at most one snapshot per state. */

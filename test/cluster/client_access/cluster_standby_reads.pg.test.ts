@@ -117,6 +117,20 @@ describe("reads on standbys", () => {
     }
     expect(stale).toEqual([]);
   });
+
+  test("a standby that has lost all other nodes fails lag= after a while, and still passes /replica", async () => {
+    const cluster = shared();
+    const { leader } = await cluster.untilHealthy();
+    const [id = ""] = cluster.others(leader);
+    const passes = async (path: string) =>
+      (await fetch(`http://${HOST}:${cluster.node(id).httpPort}${path}`, { method: "HEAD" })).ok;
+    await waitFor("the lag check to pass", HEAL_MS, () => passes("/replica?lag=16MB"));
+    await cluster.killNodes(cluster.others(id));
+    await waitFor("the lag check to fail", HEAL_MS, async () => !(await passes("/replica?lag=16MB")));
+    expect([await passes("/read-only?lag=16MB"), await passes("/replica")]).toEqual([false, true]);
+    for (const other of cluster.others(id)) cluster.start(other);
+    await untilDurable(cluster, (await cluster.untilHealthy()).leader);
+  });
 });
 
 test("an observer has no durable reads, and its higher LSN on a diverged timeline satisfies no token", async () => {

@@ -38,7 +38,7 @@ function replicationOf({ isDelayed }: Checks, { standby, isRestarting }: Situati
     const lsn = mode === "write" ? standby.walreceiver.flushedLsn : standby.replayLsn;
     return standby.walreceiver.latestEndLsn - (lsn ?? 0n) <= limitBytes;
   };
-  return { isStreaming, isDelayed, hasDurableReads: isRestarting, isLagWithin };
+  return { isStreaming, isDelayed, hasDurableReads: isRestarting, isLagWithin, recentLagBytes: null };
 }
 
 /** Whether the check fails whatever a stalled sidecar would respond. */

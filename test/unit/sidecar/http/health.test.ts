@@ -61,14 +61,22 @@ describe("health endpoints", () => {
     expect(ok("//", leader())).toBe(false);
   });
 
-  test("?lag= limits replay lag, and is ignored if invalid or without a leader, as in Patroni", () => {
+  test("?lag= limits replay lag, and is ignored if invalid, as in Patroni", () => {
     expect(ok("/replica?lag=512", follower())).toBe(true);
     expect(ok("/replica?lag=511", follower())).toBe(false);
     expect(ok("/replica?lag=1kB", follower())).toBe(true);
     for (const unreadable of ["much", "", "10 lightyears"])
       expect(ok(`/replica?lag=${unreadable}`, follower())).toBe(true);
-    expect(ok("/replica?lag=0", follower({}, { leader: null }))).toBe(true);
-    expect(ok("/replica", follower({}, { leader: null }))).toBe(true);
+  });
+
+  test("without a leader, ?lag= needs a recent measurement within the limit", () => {
+    const passing = (recentLagBytes: number | null) =>
+      ["/replica", "/replica?lag=1kB", "/read-only?lag=1kB", "/async?lag=1kB"].filter((url) =>
+        ok(url, { ...detachedStandby(), recentLagBytes }),
+      );
+    expect(passing(1024)).toHaveLength(4);
+    expect([passing(1025), passing(null)]).toEqual([["/replica"], ["/replica"]]);
+    expect(ok("/replica?lag=511", { ...follower(), recentLagBytes: 0 })).toBe(false);
   });
 
   test("?durable requires durable reads on a standby, and combines with ?lag=", () => {

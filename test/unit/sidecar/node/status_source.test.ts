@@ -2,6 +2,7 @@ import { describe, expect, test } from "vitest";
 import type { ClockPort } from "../../../../src/core/ports.js";
 import { RequestScheduler } from "../../../../src/sidecar/http/scheduling.js";
 import { observedMaxMs } from "../../../../src/sidecar/http/view.js";
+import { StandbyLag } from "../../../../src/sidecar/node/standby_lag.js";
 import { LoopSource } from "../../../../src/sidecar/node/status_source.js";
 import { ScriptedPorts } from "../event_loop/scripted_ports.js";
 
@@ -19,6 +20,7 @@ function sourceOf(scripted: ScriptedPorts, observedMs = () => scripted.nowMs): L
     loop: scripted.loop,
     clock,
     turns: new RequestScheduler(),
+    lag: new StandbyLag(),
     observedMs,
     snapshot: () => {
       throw new Error("unexpected call of snapshot");
@@ -95,6 +97,7 @@ describe("status from the main loop", () => {
         clock,
         turns: new RequestScheduler(),
         snapshot,
+        lag: new StandbyLag(),
         observedMs: () => -ms,
       }).readView();
       return result.kind === "current" && result.view.local.alive;

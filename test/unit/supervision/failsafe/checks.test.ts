@@ -46,7 +46,7 @@ test.each<[string, Situation, string[]]>([
   [
     "does not stream",
     standby({ receiver: { status: "waiting" } }),
-    [STREAMING, "/readiness", "/readiness?mode=write", "/sync"],
+    [LAG, STREAMING, "/readiness", "/readiness?mode=write", "/sync"],
   ],
   ["has stopped", { ...standby({}), server: "stopped" }, ALL],
 ])("the checks of a standby that %s follow the sidecar's rules", (_, situation, expected) => {
