@@ -71,6 +71,7 @@ const MAY_IMPORT = {
   "sidecar/state_files": ["core", "platform/(durable_files|process/os_user)"],
   "sidecar/charts": ["core"],
   "sidecar/http": [
+    "config/redaction",
     "core",
     "json_output/(schemas|status_snapshot)",
     "platform/(process/script_file|telemetry)",
@@ -183,7 +184,7 @@ const CORE_LAYERS = [
 /** The layers of src/postgres, lowest first. The same rule applies. */
 const POSTGRES_LAYERS = [
   ["versions"],
-  ["data_directory", "ident_lines", "managed_settings", "sql"],
+  ["data_directory", "hba_lines", "ident_lines", "managed_settings", "sql"],
   ["binaries", "session"],
   ["server"],
   ["private_server", "replication", "rulesets", "truncation", "validation"],
@@ -250,7 +251,7 @@ const PURE_HELPERS = [
   "config/(automatic_zone|cron|desired_ruleset|units)",
   "platform/tested_versions",
   "sidecar/http/health",
-  "postgres/(ident_lines|managed_settings)",
+  "postgres/(hba_lines|ident_lines|managed_settings)",
   "postgres/backup_repository/choose_backup",
   "postgres/server/wal_budget",
 ];

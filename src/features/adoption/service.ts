@@ -8,6 +8,7 @@ import { currentCause } from "../../sidecar/node/inactive_node.js";
 import type { DataNodeContext } from "../../sidecar/node/service.js";
 import { buildStartOptions } from "../../sidecar/node/start_options.js";
 import { AdoptedPostgres } from "./service/adopted_postgres.js";
+import { nodesWithoutHba } from "./service/hba_blocker.js";
 import type { AdoptionOptions, CopyRole } from "./service/session.js";
 import { isUnmanagedServerRunning } from "./service/take_over.js";
 
@@ -25,6 +26,7 @@ export function adoptionOptions({ config, node, environment, core }: DataNodeCon
     inactive: inactive && (() => currentCause(inactive, node.id, environment.dataDir)),
     password: superuser.password,
     replicationPassword: replication.password,
+    withoutHba: nodesWithoutHba(config.nodes),
     initialRuleset: () =>
       buildInitialRuleset(
         initialRuleset(config),

@@ -11,6 +11,7 @@ export function adoptionOptionsOf({ cluster, id, dataDir, rootDir, port }: Node)
     start: { binaries, user, dataDir, stateDir: rootDir, port, listenAddresses: [], hba, deadlineMs: 1 },
     password: null,
     replicationPassword: null,
+    withoutHba: [],
     initialRuleset: () => ({ policy: "majority", members: [{ id, incarnation: "i", labels: {}, eligible: true }] }),
     samples: () => [],
   };

@@ -20,6 +20,7 @@ import type { Session } from "../../../postgres/session/session.js";
 import { configBaselinePath } from "../../../postgres/validation/config_baseline.js";
 import { findFileBlockers, highestTimeline } from "./file_blockers.js";
 import { validateFirstRecord } from "./first_record_validation.js";
+import { hbaBlockers } from "./hba_blocker.js";
 import { loginBlocker } from "./login_blocker.js";
 import { findServerBlockers, OLD_SCHEMA_HINT } from "./server_blockers.js";
 import type { AdoptionOptions, CopyRole } from "./session.js";
@@ -133,7 +134,11 @@ export class UnmanagedInspector {
         observed.primary || role === "following"
           ? null
           : await this.sample(wal, { ...position, lsn: replayed ?? position.lsn }),
-      objections: [...(await findFileBlockers(start, control)), ...observed.objections],
+      objections: [
+        ...(await findFileBlockers(start, control)),
+        ...observed.objections,
+        ...hbaBlockers(this.options.withoutHba),
+      ],
     };
   }
 

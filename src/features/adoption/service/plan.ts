@@ -1,5 +1,6 @@
 /** Reads from a PostgreSQL server what the Quorate configuration must preserve so that nothing changes for clients. */
 
+import { join } from "node:path";
 import type pg from "pg";
 import { commaSeparated, literal, psqlCommand, sql } from "../../../core/sql_hint.js";
 import { connectionErrorMessage, hasCode } from "../../../platform/errors.js";
@@ -108,7 +109,8 @@ async function inspect(client: pg.Client): Promise<AdoptionPlan> {
 export function buildAdoptionPlan(facts: PlanFactsRow, rows: readonly PlanSettingRow[]): AdoptionPlan {
   const left: AdoptionPlan["left"][number][] = [];
   const settings: Record<string, string> = {};
-  const { keepsIdentFile, notes: accessNotes, ...access } = planLocalAccess(facts);
+  const hbaFile = rows.find(({ name }) => name === "hba_file")?.value ?? join(facts.data_directory, "pg_hba.conf");
+  const { keepsIdentFile, notes: accessNotes, ...access } = planLocalAccess(facts, hbaFile);
   for (const { name, value } of rows) {
     if (OMITTED_PARAMETERS.has(name) || (name === "ident_file" && !keepsIdentFile)) continue;
     if (name === "unix_socket_directories" && access.socketDirs.length > 0) continue;

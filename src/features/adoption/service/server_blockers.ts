@@ -6,10 +6,8 @@ import { runOnServer, sql } from "../../../core/sql_hint.js";
 import type { PostmasterPid } from "../../../postgres/data_directory/postmaster_pid.js";
 import { checkSetting } from "../../../postgres/managed_settings.js";
 import { mayHaveUnloggedTables } from "../../../postgres/monitoring/unlogged_table_monitor.js";
-import { loginPaths, usesPassword } from "../../../postgres/roles/login_check.js";
 import { archiveCommandOf } from "../../../postgres/server/archiving.js";
 import { oneRow, type SqlRunner } from "../../../postgres/session/runner.js";
-import { DEFAULT_RULES, type QueryValue, readLogins } from "../../../postgres/sql/authentication.js";
 import {
   DATABASES,
   type DatabaseRow,
@@ -100,13 +98,6 @@ export async function findContentBlockers(
       "the server archives WAL, and archiving would stop",
       "add the server's archive_command to postgres.settings",
     );
-  const logins = (start.hba.userLines ?? []).length === 0 ? await findLostAuthMethods(session) : [];
-  if (logins.length > 0)
-    addBlocker(
-      "hba",
-      `clients authenticate with ${logins.join(", ")}, which the default for postgres.hba does not accept`,
-      "copy the lines of pg_hba.conf to postgres.hba; quorate adopt --plan generates the entries",
-    );
   const unlogged = await countUnlogged();
   if (unlogged > 0)
     addBlocker(
@@ -116,19 +107,6 @@ export async function findContentBlockers(
       "save any unlogged data that you need, then try again with --empty-unlogged",
     );
   return blockers;
-}
-
-/**
- * Returns the authentication methods that roles currently use over TCP and that the default hba rules do not accept.
- */
-async function findLostAuthMethods(session: SqlRunner): Promise<readonly string[]> {
-  const query: QueryValue = async (sql, values) =>
-    Object.values((await session.query<Record<string, string>>(sql, values))[0] ?? {})[0] ?? null;
-  const databases = (await session.query<DatabaseRow>(DATABASES)).map(({ name }) => name);
-  const lost = (await readLogins(query, databases, DEFAULT_RULES))
-    .flatMap((login) => loginPaths(login, login.password))
-    .filter(({ from, outcome }) => from !== "socket" && outcome !== "accepted");
-  return [...new Set(lost.map(({ method }) => (usesPassword(method) ? "md5 passwords" : method)))];
 }
 
 /**

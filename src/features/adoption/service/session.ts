@@ -19,6 +19,8 @@ export interface AdoptionOptions {
   readonly password: string | null;
   /** The replication role's password, if configured. In that case the role may already exist. */
   readonly replicationPassword: string | null;
+  /** The data nodes whose configuration has no hba rules. */
+  readonly withoutHba: readonly string[];
   /** The initial ruleset that this node would bootstrap with. */
   readonly initialRuleset: () => Ruleset;
   /** The WAL samples reported by the other nodes. */

@@ -1,11 +1,13 @@
+import { readFile, writeFile } from "node:fs/promises";
 import { expect, test } from "vitest";
+import { parseDocument } from "yaml";
 import { adoptShape } from "../../../../src/features/adoption/schema.js";
 import { unlessPostgres } from "../../../support/runner/postgres_versions.js";
 import { clusterBinaries } from "../../harness/binaries.js";
 import { HEAL_MS, TestCluster } from "../../harness/cluster.js";
 import { quorate } from "../../harness/command.js";
 import { dedicatedCluster } from "../../harness/scenarios.js";
-import { startUnmanagedWithStandbys } from "./harness/unmanaged.js";
+import { adoptUnmanaged, startUnmanagedWithStandbys } from "./harness/unmanaged.js";
 
 const { major } = await clusterBinaries();
 
@@ -50,4 +52,28 @@ test("refuses adoption while an event trigger rejects the first record, and leav
   expect(json).toMatchObject({ ok: true, leader: "n1" });
   await cluster.untilHealthy();
   expect(await cluster.queryValue("n1", "select count(*) from kept")).toBe("1000");
+});
+
+// Follows features/adoption/service/hba_blocker.ts: reload
+test("refuses adoption until postgres.hba is set", async (context) => {
+  const cluster = await dedicatedCluster(context, await TestCluster.create(2));
+  await startUnmanagedWithStandbys(cluster, []);
+  const { config } = cluster.home;
+  const withHba = await readFile(config, "utf8");
+  const withoutHba = parseDocument(withHba);
+  withoutHba.deleteIn(["postgres", "hba"]);
+  await writeFile(config, withoutHba.toString());
+  cluster.startAll();
+  await cluster.untilStatus(
+    "the unmanaged data to be reported",
+    ({ blocked, nodes }) => blocked?.code === "not_adopted" && nodes.every(({ reachable }) => reachable),
+  );
+  expect(await adopt(cluster, "--yes")).toMatchObject({
+    code: 4,
+    json: { refusal: { code: "not_adoptable", reason: expect.stringContaining("postgres.hba") } },
+  });
+  await writeFile(config, withHba);
+  expect(await quorate(["reload", "--all", "-c", config], HEAL_MS)).toMatchObject({ code: 0 });
+  await adoptUnmanaged(cluster);
+  await cluster.untilHealthy();
 });

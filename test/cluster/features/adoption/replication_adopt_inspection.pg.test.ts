@@ -39,19 +39,17 @@ describe("inspection before an adoption", () => {
     expect(objections.find(({ code }) => code === "old_manager")?.reason).toContain(String(process.pid));
   });
 
-  it("reports a blocker while a role's MD5 password would fail under the default hba rules", async () => {
+  it("reports a blocker while a node has no hba rules, whether or not the server runs", async () => {
     const primary = await cluster.node("n1");
-    await writeFile(join(primary.dataDir, "pg_hba.conf"), "local all all trust\nhost all all all md5\n");
     await primary.start({ standby: false });
-    const hasHbaBlocker = async () => {
-      const inspector = new UnmanagedInspector(adoptionOptionsOf(primary));
+    const hasHbaBlocker = async (withoutHba: readonly string[]) => {
+      const inspector = new UnmanagedInspector({ ...adoptionOptionsOf(primary), withoutHba });
       const { objections } = await inspector.inspect(false).finally(() => inspector.close());
       return objections.some(({ code }) => code === "hba");
     };
-    await primary.write("create role shop login password 'secret'");
-    expect(await hasHbaBlocker()).toBe(false);
-    await primary.write(`alter role shop password 'md5${"0".repeat(32)}'`);
-    expect(await hasHbaBlocker()).toBe(true);
+    expect([await hasHbaBlocker([]), await hasHbaBlocker(["n1"])]).toEqual([false, true]);
+    await primary.stop();
+    expect([await hasHbaBlocker([]), await hasHbaBlocker(["n2"])]).toEqual([false, true]);
   });
 
   it("reads the settings from the files, ignoring session and superuser overrides", async () => {

@@ -2,8 +2,9 @@
  * Translates the lines of pg_hba.conf and pg_ident.conf. The first matching hba line decides, so omitting one could
  * admit a client that it rejected. The result therefore ends before a line that cannot be translated.
  */
-import { dirname, resolve } from "node:path";
+import { resolve } from "node:path";
 import { hasSecretOption } from "../../../../config/secrets.js";
+import { REJECT_ALL, splitLines, withAbsoluteFiles } from "../../../../postgres/hba_lines.js";
 import { checkIdentLine } from "../../../../postgres/ident_lines.js";
 import type { Value } from "./documents.js";
 import type { EffectiveConfig } from "./effective.js";
@@ -24,9 +25,6 @@ export interface AccessRules {
   /** The key or file that the lines come from. */
   readonly origin: string | null;
 }
-
-/** An empty `postgres.hba` would select Quorate's default, which accepts passwords from every address. */
-export const REJECT_ALL = "host all all all reject";
 
 const BOOTSTRAP_HBA = "bootstrap.pg_hba";
 const HBA_LINE = /^(local|host|hostssl|hostnossl|hostgssenc|hostnogssenc)(\s+\S+){3}/;
@@ -119,15 +117,6 @@ function linesAt(config: EffectiveConfig, name: string): readonly string[] {
   return splitLines(items.join("\n"));
 }
 
-/** Joins continued lines, and removes comments and surplus white space outside of quotes. */
-function splitLines(text: string): readonly string[] {
-  return text
-    .replace(/\\\r?\n/g, "")
-    .split(/\r?\n/)
-    .map((line) => line.replace(/("[^"]*"?)|#.*|\s+/g, (_, quoted?: string) => quoted ?? " ").trim())
-    .filter((line) => line !== "");
-}
-
 function isUsable(kind: AccessKind, line: string): boolean {
   const isValid = kind === "hba" ? HBA_LINE.test(line) : checkIdentLine(line) === undefined;
   return isValid && !hasSecretOption(withoutSecret(line));
@@ -137,11 +126,4 @@ function isUsable(kind: AccessKind, line: string): boolean {
 function withoutSecret(line: string): string {
   const [, fields] = BEFORE_SECRET_METHOD.exec(line) ?? [];
   return fields !== undefined && hasSecretOption(line) ? `${fields} reject` : line;
-}
-
-/** PostgreSQL resolves `@file` against the directory of pg_hba.conf, and Quorate's is elsewhere. */
-function withAbsoluteFiles(line: string, path: string | null): string {
-  if (path === null) return line;
-  const absolute = (match: string, file?: string) => (file === undefined ? match : `@${resolve(dirname(path), file)}`);
-  return line.replace(/"[^"]*"|(?<=[\s,])@([^\s,"]+)/g, absolute);
 }

@@ -5,7 +5,8 @@ import { DETECT_DEFAULT_MS, walSendersNeeded } from "../../../../config/derive.j
 import { isLoopback, sameAddress } from "../../../../config/hosts.js";
 import { DEFAULT_PORT } from "../../../../config/resolve.js";
 import { CodedError } from "../../../../platform/errors.js";
-import { REJECT_ALL, translateAccess } from "./access.js";
+import { REJECT_ALL } from "../../../../postgres/hba_lines.js";
+import { translateAccess } from "./access.js";
 import { displayName, type EffectiveConfig, type Source } from "./effective.js";
 import { isSynchronous } from "./keys.js";
 import { pathKey, type TranslatedNode, translateNode, type Values } from "./node.js";

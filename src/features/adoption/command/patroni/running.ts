@@ -4,7 +4,7 @@ import { join, resolve } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { CodedError } from "../../../../platform/errors.js";
 import { readArguments } from "../../../../platform/process/titles.js";
-import { REJECT_ALL } from "./access.js";
+import { REJECT_ALL } from "../../../../postgres/hba_lines.js";
 import { type ImportedCluster, importCluster } from "./cluster.js";
 import { invalidInput, parsePatroniText, readLocalConfig, valueAt } from "./documents.js";
 import { nodeName, pathKey, type Values } from "./node.js";

@@ -20,6 +20,7 @@ import { validateConfiguration } from "../../../../postgres/validation/validate_
 import type { Source } from "../../schema.js";
 import { findFileBlockers } from "../file_blockers.js";
 import { validateFirstRecord } from "../first_record_validation.js";
+import { hbaBlockers } from "../hba_blocker.js";
 import { archiveLocationsIn } from "../reused_archive.js";
 import { findContentBlockers } from "../server_blockers.js";
 import type { AdoptionOptions } from "../session.js";
@@ -79,6 +80,7 @@ export async function findSourceBlockers(preflight: Preflight): Promise<readonly
       ...(await findCopyBlockers(preflight, session, facts, needs)),
       // The other nodes' clones are backups too.
       ...(await findContentBlockers(options, session, { ...facts, backs_up: false }, async () => unlogged)),
+      ...hbaBlockers(options.withoutHba),
       ...(refused === null ? [] : [refused]),
       ...(await findHostBlockers(start, needs, signal)),
       ...(await validateConfiguration(start)).map(({ code, text, next }) => ({ code, reason: text, nextStep: next })),

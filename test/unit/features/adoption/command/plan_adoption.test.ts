@@ -114,3 +114,20 @@ test.each([
     `  n1:\n    host: ${first}\n`,
   );
 });
+
+test.each([
+  ["no network rule", "local all all peer\n", ["host all all all reject"]],
+  ["an include", "host a b all md5\ninclude deny.conf\nhost all all all md5\n", ["host a b all md5"]],
+  ["only an include", "include_dir hba.d\nhost all all all md5\n", ["host all all all reject"]],
+  [
+    "a continued line",
+    "hostssl all all all md5 \\\n clientcert=verify-ca\n",
+    ["hostssl all all all md5 clientcert=verify-ca"],
+  ],
+  ["a quoted type", '"host" all former all reject\n', ["host all former all reject"]],
+  ["a list in a file", "host all @former all reject\n", ["host all @/etc/pg/former all reject"]],
+])("the plan for a pg_hba.conf with %s admits no further client", (_, hba, expected) => {
+  expect(buildAdoptionPlan({ ...FACTS, hba }, [{ name: "hba_file", value: "/etc/pg/pg_hba.conf" }]).hba).toEqual(
+    expected,
+  );
+});
