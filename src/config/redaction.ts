@@ -45,11 +45,12 @@ function settings(value: unknown): unknown {
 
 /** Redacts `postgres.settings`: keeps all names, and only the values that cannot be secret. */
 export function redactSettings<T>(all: Readonly<Record<string, T>>): Record<string, T | string> {
-  const shown = Object.entries(all).map(([name, set]) => {
-    const isSafe = SAFE_SETTINGS.has(name.toLowerCase()) && SAFE_VALUE.test(String(set));
-    return [name, isSafe ? set : WITHHELD];
-  });
-  return Object.fromEntries(shown);
+  return Object.fromEntries(Object.entries(all).map(([name, value]) => [name, redactSetting(name, value)]));
+}
+
+/** Returns the value of a PostgreSQL parameter only if it cannot be secret. */
+export function redactSetting<T>(name: string, value: T): T | string {
+  return SAFE_SETTINGS.has(name.toLowerCase()) && SAFE_VALUE.test(String(value)) ? value : WITHHELD;
 }
 
 const METHOD = "trust|reject|scram-sha-256|md5|password|gss|sspi|ident|peer|pam|bsd|ldap|radius|cert|oauth";

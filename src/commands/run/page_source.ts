@@ -9,6 +9,7 @@ import { statusWithWarnings } from "../../admin_client/analysis/warnings.js";
 import { parseResponse, type StatusResponse } from "../../admin_client/sidecars/status_query.js";
 import { paintFor } from "../../cli/output/terminal.js";
 import type { NodeConfig } from "../../config/cluster_config.js";
+import { redactSetting } from "../../config/redaction.js";
 import { fetchHistory, fetchStatus } from "../../grpc/admin_client.js";
 import { type HistoryJson, historyShape } from "../../json_output/inspection_schemas.js";
 import { type StatusJson, statusShape } from "../../json_output/schemas.js";
@@ -136,16 +137,37 @@ export class PageSource {
   }
 }
 
-/** The page needs no authentication, and the text of a problem can quote catalog names or a command's output. */
+const DETAILS_HINT = "run quorate status for the details";
+
+/**
+ * The page needs no authentication. The text of a problem can quote catalog names or a command's output, and the value
+ * of a parameter can be a secret.
+ */
 function withoutDetails(status: StatusJson): StatusJson {
   const codeOnly = <T extends { readonly code: string }>(problem: T): T => ({
     ...problem,
     text: problem.code,
-    next: "run quorate status for the details",
+    next: DETAILS_HINT,
   });
   return {
     ...status,
-    nodes: status.nodes.map((node) => ({ ...node, troubles: node.troubles?.map(codeOnly) ?? null })),
+    nodes: status.nodes.map((node) => ({
+      ...node,
+      troubles: node.troubles?.map(codeOnly) ?? null,
+      pending_restart:
+        node.pending_restart?.map(({ name, from, to }) => ({
+          name,
+          from: redactSetting(name, from),
+          to: redactSetting(name, to),
+        })) ?? null,
+      held_settings:
+        node.held_settings?.map(({ name, wanted, runs }) => ({
+          name,
+          wanted: redactSetting(name, wanted),
+          runs: redactSetting(name, runs),
+          why: DETAILS_HINT,
+        })) ?? null,
+    })),
     poolers: status.poolers?.map((pooler) => ({ ...pooler, problems: pooler.problems?.map(codeOnly) })),
     orders: status.orders?.map((request) => ({ ...request, waits_for: null })),
   };

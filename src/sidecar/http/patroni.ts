@@ -4,6 +4,7 @@
  * https://patroni.readthedocs.io/en/latest/rest_api.html
  */
 
+import { redactSetting } from "../../config/redaction.js";
 import type { NodeStatus } from "../../core/messages/nodes.js";
 import type { PendingSetting } from "../../core/messages/postgres_facts.js";
 import type { NodeId } from "../../core/ruleset/ruleset.js";
@@ -102,10 +103,13 @@ function formatPatroniTime(unixSeconds: number): string {
   return `${seconds}.${String(micros % 1e6).padStart(6, "0")}+00:00`;
 }
 
-/** Like Patroni, omits these keys if no restart is pending. */
+/** Like Patroni, omits these keys if no restart is pending. Shows the same values as `/config`. */
 function pendingRestart(pending: readonly PendingSetting[]): object {
   if (pending.length === 0) return {};
-  const reasons = pending.map(({ name, from, to }) => [name, { old_value: from, new_value: to }] as const);
+  const reasons = pending.map(
+    ({ name, from, to }) =>
+      [name, { old_value: redactSetting(name, from), new_value: redactSetting(name, to) }] as const,
+  );
   return { pending_restart: true, pending_restart_reason: Object.fromEntries(reasons) };
 }
 
