@@ -31,6 +31,10 @@ ARG UPGRADE_FROM
 COPY deploy/docker/install_older_postgres.sh /usr/local/src/
 RUN set -f && sh /usr/local/src/install_older_postgres.sh "${POSTGRES}" ${UPGRADE_FROM}
 
+FROM server AS pgbouncer
+COPY deploy/docker/build_pgbouncer.sh /usr/local/src/
+RUN sh /usr/local/src/build_pgbouncer.sh
+
 FROM server AS commit_guard
 WORKDIR /build
 # The headers are only unpacked, because their package depends on clang and LLVM.
@@ -52,6 +56,7 @@ ARG UPGRADE_FROM
 ARG EXTRA_PACKAGES=""
 COPY deploy/docker/install_extra_packages.sh /usr/local/src/
 RUN set -f && sh /usr/local/src/install_extra_packages.sh "${POSTGRES}${UPGRADE_FROM:+ $UPGRADE_FROM}" ${EXTRA_PACKAGES}
+COPY --from=pgbouncer /built/usr /usr
 COPY --from=commit_guard /modules /usr/lib/postgresql
 # Docker and OpenShift give an arbitrary UID the group 0.
 RUN install -d -o postgres -g 0 -m 775 /var/lib/quorate /var/lib/postgresql /var/run/postgresql \

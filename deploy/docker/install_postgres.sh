@@ -40,6 +40,12 @@ fi
 # The package would otherwise create its own cluster.
 echo 'create_main_cluster = false' >> /etc/postgresql-common/createcluster.conf
 # pgBackRest must be newer than PostgreSQL. The repository that has this major version also has such a release.
-apt_install "postgresql-$major" pgbouncer pgbackrest
+apt_install "postgresql-$major" pgbackrest
+# Before 1.20, PgBouncer looks up passwords in each client's database. build_pgbouncer.sh then builds a newer one.
+if dpkg --compare-versions "$(apt-cache policy pgbouncer | sed -n 's/^ *Candidate: //p')" ge 1.20; then
+  apt_install pgbouncer
+else
+  apt_install libevent-2.1-7 libc-ares2
+fi
 apt-get clean
 rm -rf /var/lib/apt/lists/*

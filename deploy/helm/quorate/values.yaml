@@ -242,7 +242,7 @@ jobs:
   # not exist yet, or that only one pod can mount.
   skipTrialStart: false
   # With your own postgres.hba, the setup Job may exec in the data pods to use the Unix socket. This omits that
-  # permission. Your rules must then admit postgres from the Job's pod to the databases postgres and template1.
+  # permission. Your rules must then admit postgres from the Job's pod to the database postgres.
   skipExec: false
 
 # For the data nodes, the witness and the poolers.

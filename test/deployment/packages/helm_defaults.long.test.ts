@@ -53,12 +53,20 @@ describe("the Helm chart", needsPrograms("helm"), () => {
     [{}, true],
     [hba(), true],
     [hba("hostssl app,postgres quorate_pooler 10.0.0.0/8 scram-sha-256"), true],
-    [hba("hostssl app quorate_pooler 10.0.0.0/8 scram-sha-256"), false],
-    [{ pooler: { settings: { auth_query: "select * from mine($1)" } } }, false],
+    [{ pooler: { settings: { auth_user: "" } } }, false],
+    [{ pooler: { settings: { auth_query: "select * from mine($1)", auth_dbname: "mine" } } }, false],
     [{ pooler: { settings: { auth_dbname: "mine" } } }, false],
   ] as const)("with %j, sets auth_dbname: %s", ([values, expected]) => {
     const [{ command }] = render(values)["Deployment/pg-pooler"].spec.template.spec.containers;
     expect(command.join(" ").includes("auth_dbname = postgres")).toBe(expected);
+  });
+
+  test.for([
+    hba("hostssl app quorate_pooler 10.0.0.0/8 scram-sha-256"),
+    { pooler: { settings: { auth_query: "select * from mine($1)" } } },
+    { pooler: { settings: { auth_user: "mine" } } },
+  ])("with %j, refuses to look up passwords in each database", (values) => {
+    expect(template(values)).toMatchObject({ status: 1, stderr: expect.stringContaining("auth_dbname") });
   });
 
   test("passes the failure detection timeout to the Job for the Secrets, which each sync of Argo CD runs", () => {

@@ -12,11 +12,8 @@ select 'create role quorate_pooler' where to_regrole('quorate_pooler') is null \
   \set variable POOLER_PASSWORD
   \ir password.sql
 \endif
--- PgBouncer looks up passwords in postgres. Before 1.20, it uses the client's database, which is a copy of template1.
+-- PgBouncer looks up passwords in postgres.
 grant connect on database postgres to quorate_pooler;
-\connect template1
-\ir pooler.sql
-\connect postgres
 \ir pooler.sql
 
 \if :{?app_password}

@@ -43,7 +43,7 @@ data: {{- (.Files.Glob "files/*.{sql,mjs}").AsConfig | nindent 2 }}
               echo "could not log in with the password in Secret {{ $secrets.superuser }}: $error" >&2
               echo "Hint: if the password was changed in SQL, put it into the Secret." >&2
               {{- if (.Values.jobs).skipExec }}
-              echo "With jobs.skipExec, postgres.hba must admit postgres to the databases postgres and template1." >&2
+              echo "With jobs.skipExec, postgres.hba must admit postgres to the database postgres." >&2
               {{- end }}
               exit 78
             - psql

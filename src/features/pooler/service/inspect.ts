@@ -3,6 +3,7 @@
 import { realpath } from "node:fs/promises";
 import { errorMessage } from "../../../platform/errors.js";
 import type { HostPort } from "../decide/node_view.js";
+import { checkAuthDatabase } from "./auth_database.js";
 import type { Console, Row } from "./console.js";
 import {
   addressOf,
@@ -125,6 +126,11 @@ export async function inspect(options: InspectOptions): Promise<Inspection> {
       ...findings,
       ...checkPausedDatabases(following),
       ...checkSessionMode(following, users, routeOf(FALLBACK)),
+      ...checkAuthDatabase(
+        version,
+        config,
+        written.filter(({ name }) => name !== MARKER && !foreign.has(name)),
+      ),
       ...checkVersion(version),
       ...checkSettings(config, holdMs, pooled),
     ],

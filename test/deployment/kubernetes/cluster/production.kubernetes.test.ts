@@ -101,10 +101,8 @@ describe("production values", firstSkip(NEEDS_KUBERNETES, skipUnless(minio !== n
     const userAt = async (target: string) =>
       (await run(release.exec("pg-0", "psql", target, "-Atc", "select user"))).trim();
     expect(await userAt(uri)).toBe("app");
-    // PgBouncer before 1.20 has no auth_dbname, and so does not find the lookup function there.
     await run(release.exec("pg-0", "quorate", "psql", "--", "-c", "create database bare owner app template template0"));
-    const isOld = /^PgBouncer 1\.1\d\./.test(await run(release.exec("pg-0", "pgbouncer", "--version")));
-    expect(await userAt(uri.replace("/app?", "/bare?")).catch(() => "refused")).toBe(isOld ? "refused" : "app");
+    expect(await userAt(uri.replace("/app?", "/bare?"))).toBe("app");
   });
 
   test("volume-growth: takes one value, replaces no pod, reaches later volumes, and never shrinks", async () => {

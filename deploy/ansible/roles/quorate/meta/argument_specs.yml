@@ -120,8 +120,8 @@ argument_specs:
       quorate_pgbouncer_settings:
         description:
           - Settings for the section C([pgbouncer]), besides those that the agent needs. Other lines of the file are kept.
-          - With C(auth_user) and PgBouncer 1.20 or later, C(auth_dbname) defaults to C(postgres), unless you have your
-            own C(auth_query) or C(--databases).
+          - C(auth_user) needs PgBouncer 1.20 or later. C(auth_dbname) then defaults to C(postgres). With your own
+            C(auth_query) or C(--databases), you must set it.
           - The role only reloads PgBouncer. After changing C(listen_addr) or C(listen_port), restart it yourself.
         type: dict
         default: {}

@@ -53,16 +53,6 @@
     insertafter: ^\[databases\]
   diff: false
 
-- name: Set PgBouncer's settings
-  ansible.builtin.lineinfile:
-    path: /etc/pgbouncer/pgbouncer.ini
-    regexp: ^\s*{{ item }}\s*=
-    line: "{{ item }} = {{ quorate_pgbouncer_all_settings[item] }}"
-    insertafter: ^\[pgbouncer\]
-  loop: "{{ quorate_pgbouncer_all_settings | list }}"
-  # The surrounding lines may contain a password.
-  diff: false
-
 # Without auth_dbname, a role with CREATEDB can have auth_query run its own code as auth_user.
 - name: Look up passwords only in the database postgres
   vars:
@@ -78,21 +68,38 @@
       changed_when: false
       check_mode: false
 
+    - name: Require a PgBouncer that has auth_dbname
+      ansible.builtin.assert:
+        that: quorate_pgbouncer_version.stdout.split()[1] is version('1.20', '>=')
+        fail_msg: >-
+          With auth_user, a PgBouncer before 1.20 runs auth_query in each client's database, whose owner may run code as
+          auth_user. Hint: upgrade PgBouncer, or remove auth_user and list the roles in quorate_pgbouncer_users.
+        quiet: true
+
+    - name: Require auth_dbname for a custom lookup
+      ansible.builtin.assert:
+        that: not quorate_auth_is_custom
+        fail_msg: >-
+          With your own auth_query or --databases, the lookup may not work in the database postgres. Hint: set auth_dbname
+          in quorate_pgbouncer_settings to a database that a superuser owns.
+        quiet: true
+
     - name: Set auth_dbname
       ansible.builtin.lineinfile:
         path: /etc/pgbouncer/pgbouncer.ini
         line: auth_dbname = postgres
         insertafter: ^\[pgbouncer\]
       diff: false
-      register: quorate_auth_dbname
-      when: not quorate_auth_is_custom and quorate_pgbouncer_version.stdout.split()[1] is version('1.20', '>=')
 
-    - name: Warn that auth_dbname is not set
-      ansible.builtin.debug:
-        msg: >-
-          PgBouncer runs auth_query in each client's database, where a role with CREATEDB may run code as auth_user.
-          Hint: with PgBouncer 1.20 or later, set auth_dbname in quorate_pgbouncer_settings.
-      when: quorate_auth_dbname is skipped
+- name: Set PgBouncer's settings
+  ansible.builtin.lineinfile:
+    path: /etc/pgbouncer/pgbouncer.ini
+    regexp: ^\s*{{ item }}\s*=
+    line: "{{ item }} = {{ quorate_pgbouncer_all_settings[item] }}"
+    insertafter: ^\[pgbouncer\]
+  loop: "{{ quorate_pgbouncer_all_settings | list }}"
+  # The surrounding lines may contain a password.
+  diff: false
 
 - name: Write PgBouncer's user list
   ansible.builtin.copy:
