@@ -13,13 +13,16 @@ const SCRIPTS = {
   postrm: "case $1 in remove | purge) after_removal ;; esac",
 };
 
+/** For the fencing watchdog. Debian Policy allows only a versioned dependency on an essential package. */
+const BASH = "bash (>= 4.4)";
+
 function control({ arch, release, runtime }: Build, sizeKb: number): string {
   return `Package: quorate
 Version: ${PACKAGE_VERSION}-${release}
 Architecture: ${arch}
 Maintainer: ${MAINTAINER}
 Installed-Size: ${sizeKb}
-Depends: ${[`libc6 (>= ${runtime.glibc})`, ...runtime.requires.map(({ deb }) => deb)].join(", ")}
+Depends: ${[`libc6 (>= ${runtime.glibc})`, ...runtime.requires.map(({ deb }) => deb), BASH].join(", ")}
 Suggests: postgresql, pgbouncer, pgbackrest
 Section: database
 Priority: optional

@@ -19,6 +19,7 @@ import { resumeUpgrade } from "../../features/upgrade/startup.js";
 import { buildSnapshot } from "../../json_output/status_snapshot.js";
 import { Duties } from "../../platform/duties.js";
 import { setProcessName } from "../../platform/process/process_name.js";
+import { checkWatchdogRequirements } from "../../platform/process/watchdog_requirements.js";
 import { isJournal } from "../../platform/systemd/journal.js";
 import { registerCheckAges } from "../../platform/telemetry/check_metrics.js";
 import { createLog, type Log } from "../../platform/telemetry/log.js";
@@ -75,6 +76,8 @@ export async function prepareSidecar(
 ): Promise<() => Promise<Sidecar>> {
   setProcessName("quorate");
   lockSidecarCode();
+  const unavailable = node.witness ? null : await checkWatchdogRequirements();
+  if (unavailable !== null) throw unavailable;
   await checkDataDirLocation(node);
   const privileged = await dropPrivileges(config, node, options.record);
   let available = privileged;

@@ -50,8 +50,7 @@ const RENEW_INTERVAL_MS = 500;
  */
 const LEADER_RENEW_INTERVAL_MS = 50;
 /**
- * The delay before a restart if the watchdog fails to start or exits without firing, for example for lack of bash or
- * memory.
+ * The delay before a restart if the watchdog fails to start or exits without firing, for example for lack of memory.
  */
 const RESTART_DELAY_MS = 5_000;
 
