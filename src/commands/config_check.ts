@@ -10,9 +10,11 @@ import { dependsOnZones } from "../config/automatic_zone.js";
 import { timingBounds } from "../config/bounds.js";
 import { type ClusterConfig, membersOf, type NodeConfig, type RejoinConfig } from "../config/cluster_config.js";
 import { reportedNode } from "../config/comparison.js";
+import { isOnThisHost } from "../config/hosts.js";
 import { expectedRuleset, faultTolerance } from "../config/policy.js";
 import { formatProblem, type Problem } from "../config/problems.js";
 import { selectNode } from "../config/select_node.js";
+import { loadProblemLocator } from "../config/source.js";
 import { formatKilobytes } from "../config/units.js";
 import { witnessBackupWarnings } from "../config/witness_checks.js";
 import { failureScenarios, faultToleranceOf } from "../core/quorum/fault_tolerance.js";
@@ -20,6 +22,8 @@ import { formatPolicyYaml } from "../core/status/config_drift.js";
 import { addConfigImport } from "../features/adoption/config_import.js";
 import { lossLines } from "../features/membership/text.js";
 import { addSettingsCommands } from "../features/settings/command.js";
+import { errorParts } from "../platform/errors.js";
+import { checkWatchdogRequirements } from "../platform/process/watchdog_requirements.js";
 import { addConfigDiff } from "./config_diff.js";
 
 const EXAMPLES = `
@@ -58,6 +62,7 @@ async function checkConfig(context: CliContext, file: string | undefined, option
     secrets: "read",
     node: options.node,
     hosts: context.hosts,
+    strict: true,
   });
   const json = options.output === "json";
   const reject = (problems: readonly Problem[], code: ExitCode = EXIT.configuration, format = formatProblem) => {
@@ -67,6 +72,8 @@ async function checkConfig(context: CliContext, file: string | undefined, option
   };
   if (result.kind === "refused") return reject(result.problems);
   const { config } = result;
+  const lacking = await hostProblems(config, options.node, context);
+  if (lacking.length > 0) return reject(lacking);
   // Read the certificate now: validating the node switches to the PostgreSQL user, who may not have access to it.
   const fetchLocalDifferences = json ? null : await prepareLocalDriftCheck(context, config);
   let unchecked = config.nodes;
@@ -89,6 +96,20 @@ async function checkConfig(context: CliContext, file: string | undefined, option
   if (json) writeJson(context.stdout, { ...describeConfig(config, warnings), not_checked: skipped });
   else writeLines(context.stdout, renderConfig(config, warnings, skipped, options.details === true));
   for (const text of (await fetchLocalDifferences?.()) ?? []) writeLines(context.stdout, `warning: ${text}`);
+}
+
+/** What this host lacks for the selected data node, or by default for one that has its address. */
+async function hostProblems(
+  { file, nodes }: ClusterConfig,
+  selected: string | undefined,
+  { hosts }: CliContext,
+): Promise<readonly Problem[]> {
+  const isLocal = ({ id, host }: NodeConfig) => (selected === undefined ? isOnThisHost(host, hosts) : id === selected);
+  const node = nodes.find((each) => !each.witness && isLocal(each));
+  const unavailable = node === undefined ? null : await checkWatchdogRequirements();
+  if (node === undefined || unavailable === null) return [];
+  const { reason, hint } = errorParts(unavailable);
+  return [(await loadProblemLocator(file))(node.id, ["host"], `${reason}; ${hint}`)];
 }
 
 /** What only `--node` checks, on that node's host. */

@@ -11,6 +11,7 @@ import { crossCheck, findWarnings, tooManyNodes } from "./cross_checks.js";
 import { type ExpandedValues, expandValues } from "./expansion.js";
 import { exposedSecretWarnings } from "./exposed_secrets.js";
 import { isOnThisHost } from "./hosts.js";
+import { labelSpellingProblems } from "./label_checks.js";
 import { readPasswords } from "./passwords.js";
 import { checkPolicy, policyWarnings } from "./policy.js";
 import { type Problem, sortProblems } from "./problems.js";
@@ -37,6 +38,8 @@ export interface LoadOptions {
   readonly node?: string | undefined;
   /** Names and addresses of this host. If given, the binaries and certificates of local nodes are checked. */
   readonly hosts?: readonly string[] | undefined;
+  /** Also refuses labels that differ only in spelling, which are otherwise a warning. */
+  readonly strict?: boolean;
 }
 
 export type LoadResult =
@@ -82,7 +85,8 @@ async function readConfig(source: ConfigSource, options: LoadOptions): Promise<L
 
   setKubernetes(parsed.file.kubernetes !== undefined);
   const input = checkInput(source, parsed.file, parsed.refused);
-  const problems = [...parsed.problems, ...crossCheck(input)];
+  const spellings = labelSpellingProblems(input);
+  const problems = [...parsed.problems, ...crossCheck(input), ...(options.strict === true ? spellings : [])];
   const policyResult = checkPolicy(input);
   if (!policyResult.ok && policyResult.problem !== null) problems.push(policyResult.problem);
 
@@ -110,6 +114,7 @@ async function readConfig(source: ConfigSource, options: LoadOptions): Promise<L
     ),
     warnings: sortProblems([
       ...written.warnings,
+      ...spellings,
       ...findWarnings(input),
       ...policyWarnings(input, policyResult.policy),
       ...regionWarnings(input, policyResult.policy),

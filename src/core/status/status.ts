@@ -51,6 +51,7 @@ import { mayHaveFormerPrimary, supervisedUntil } from "../view/supervision.js";
 import { withoutSqlProblems } from "../view/without_sql.js";
 import { TERM_NONE } from "../wal/position.js";
 import { configDriftProblems } from "./config_drift.js";
+import { labelProblems } from "./label_problems.js";
 
 /** The ruleset change in progress, for display. */
 export function summarizeChange({ change, ruleset }: Leading): ChangeSummary | null {
@@ -243,6 +244,7 @@ function collectProblems(state: State): readonly Problem[] {
     ...healthCheckProblems(state),
     ...recordProblems(state),
     ...configDriftProblems(state),
+    ...labelProblems(state),
     ...applyDelayProblems(state),
     ...restoredInPlaceProblems(state),
     ...lostWalProblems(state),

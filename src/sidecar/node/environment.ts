@@ -1,6 +1,7 @@
 import { mkdir, readdir, readFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
+import { checkLabelsOfNewNode } from "../../config/label_checks.js";
 import type { Credentials } from "../../core/ports.js";
 import type { Durable } from "../../core/state/durable.js";
 import type { OtherName } from "../../core/state/state.js";
@@ -71,6 +72,12 @@ export async function openEnvironment(
       await locked.lock.release();
     },
   };
+  const misspelled = inactive === null ? checkLabelsOfNewNode(config, durable) : null;
+  if (misspelled !== null) {
+    // A reload falls back to the previous configuration in this process.
+    await lock.release();
+    throw misspelled;
+  }
   // An interrupted bootstrap leaves a data directory, and is repeated.
   const mayBootstrap = readDataMajorVersionSync(dataDir) === null || durable.bootstrapping > 0n || !durable.hadData;
   const locale = programs !== null && mayBootstrap ? await availableLocale(node, user, programs) : {};

@@ -1,7 +1,9 @@
-import { writeFile } from "node:fs/promises";
+import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
+import { parseDocument } from "yaml";
+import { EXIT } from "../../../src/admin_client/errors.js";
 import { PASSWORD_FILE } from "../../../src/local_cluster/plan.js";
 import { TestCluster } from "../harness/cluster.js";
 import { dedicatedCluster } from "../harness/scenarios.js";
@@ -34,4 +36,17 @@ test("reports an extension that rejects the first record without new terms, and 
   await writePassword("another one");
   cluster.startAll();
   await cluster.untilStatus("an established leader", ({ established }) => established);
+});
+
+test("a new node does not start without bash, or with two spellings of a zone", async (context) => {
+  const cluster = await dedicatedCluster(context, await TestCluster.create(2));
+  const refusal = (word: string) => ({ code: EXIT.failed, stderr: expect.stringContaining(word) });
+  vi.stubEnv("PATH", cluster.home.dir);
+  expect(await cluster.run("n1").finally(() => vi.unstubAllEnvs())).toMatchObject(refusal("bash"));
+
+  const config = parseDocument(await readFile(cluster.home.config, "utf8"));
+  config.setIn(["nodes", "n1", "labels"], { zone: "eu-1a" });
+  config.setIn(["nodes", "n2", "labels"], { zone: "EU-1a" });
+  await writeFile(cluster.home.config, config.toString());
+  expect(await cluster.run("n1")).toMatchObject(refusal("EU-1a"));
 });

@@ -5,6 +5,7 @@ import type { AdminRefusal } from "../../messages/admin_requests.js";
 import type { NodeFacts } from "../../messages/informational.js";
 import { validateRuleset } from "../../quorum/validate_ruleset.js";
 import { dataMembersIn, hasOwnEligibility, withDesiredHome } from "../../ruleset/home.js";
+import { findSpellingConflict, SPELLING_HINT } from "../../ruleset/label_spellings.js";
 import type { Incarnation, Member, NodeId, Ruleset } from "../../ruleset/ruleset.js";
 import { memberOf, PRIORITY_DEFAULT, sameRuleset } from "../../ruleset/ruleset.js";
 import type { RequestedMember, RequestedRuleset } from "../../state/change.js";
@@ -55,7 +56,7 @@ export function buildTargetRuleset(
   const ruleset = withDesiredHome({ policy: request.policy ?? current.policy, members: nextMembers }, current, request);
   if (sameRuleset(ruleset, current)) return { ok: true, ruleset: current };
   const needsConsent = nextMembers.length === 1 && current.members.length > 1 && request.singleNode !== true;
-  const fault = validateTarget(ruleset) ?? (needsConsent ? SINGLE_NODE_REFUSAL : null);
+  const fault = validateTarget(ruleset, current) ?? (needsConsent ? SINGLE_NODE_REFUSAL : null);
   return fault === null ? { ok: true, ruleset } : { ok: false, refusal: fault, isTransient: false };
 }
 
@@ -93,7 +94,7 @@ function unknownMember({ id, readmit }: RequestedMember): TargetRuleset {
   };
 }
 
-function validateTarget(ruleset: Ruleset): AdminRefusal | null {
+function validateTarget(ruleset: Ruleset, current: Ruleset): AdminRefusal | null {
   const { members, home } = ruleset;
   const invalid = (reason: string, nextStep: string): AdminRefusal => ({
     code: "invalid_ruleset",
@@ -110,6 +111,8 @@ function validateTarget(ruleset: Ruleset): AdminRefusal | null {
       `home region ${home} would have no data node`,
       "first make another region the home with quorate switchover --region REGION",
     );
+  const conflict = findSpellingConflict(members, current.members);
+  if (conflict !== null) return invalid(conflict.reason, SPELLING_HINT);
   const fault = validateRuleset(ruleset);
   return fault === null ? null : { code: fault.code, reason: fault.reason, nextStep: fault.nextStep, missing: [] };
 }

@@ -58,7 +58,13 @@ export async function initWorkingDirectory(context: Context, request: InitReques
   requireTrustedPath(context, file);
   if (isNew) await requireNoOtherConfig(dir, wanted);
   const text = isNew && wanted !== null ? configText(wanted) : null;
-  const loaded = await loadConfig({ file, env: context.env, secrets: "skip", ...(text === null ? {} : { text }) });
+  const loaded = await loadConfig({
+    file,
+    env: context.env,
+    secrets: "skip",
+    strict: true,
+    ...(text === null ? {} : { text }),
+  });
   if (loaded.kind === "refused")
     throw new CommandFailed(EXIT.configuration, "invalid_config", loaded.problems.map(formatProblem).join("\n"));
   const { config, warnings } = loaded;

@@ -7,6 +7,7 @@ import { satisfied } from "../../../core/quorum/policy.js";
 import { sufficesForAny } from "../../../core/quorum/sufficiency.js";
 import { validateRuleset } from "../../../core/quorum/validate_ruleset.js";
 import { hasOwnEligibility, withDesiredHome, withOwnEligibility } from "../../../core/ruleset/home.js";
+import { findSpellingConflict, SPELLING_HINT } from "../../../core/ruleset/label_spellings.js";
 import { type Member, memberOf, type NodeId, type Ruleset } from "../../../core/ruleset/ruleset.js";
 import { LEAD_LABEL } from "../../../core/status/config_drift.js";
 import type { Observation, ObservedNode } from "../service/observation.js";
@@ -89,6 +90,8 @@ function updateMember(member: Member, node: ObservedNode | undefined, desired: D
  * @param isComplete every listed node is a member after the step.
  */
 export function findHazard(seen: Observation, step: Step, target: Ruleset, isComplete: boolean): Blocker | null {
+  const conflict = findSpellingConflict(target.members, seen.ruleset.members);
+  if (conflict !== null) return { code: "invalid_ruleset", nodes: [], reason: conflict.reason, next: SPELLING_HINT };
   const invalid = validateRuleset(target);
   if (invalid !== null) return { code: "invalid_ruleset", nodes: [], reason: invalid.reason, next: invalid.nextStep };
   const { leader, ruleset } = seen;

@@ -1,4 +1,4 @@
-import { writeFile } from "node:fs/promises";
+import { symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { versionWarnings } from "../../../../src/admin_client/configuration/version_warnings.js";
@@ -25,6 +25,7 @@ test.each([
   );
   if (version !== null)
     await writeFile(join(directory, "pgbackrest"), `#!/bin/sh\necho pgBackRest ${version}\n`, { mode: 0o755 });
+  await symlink("/bin/bash", join(directory, "bash"));
   vi.stubEnv("PATH", directory);
   onTestFinished(() => void vi.unstubAllEnvs());
   const args = ["config", "check", join(directory, "quorate.yaml"), "-o", "json"];
