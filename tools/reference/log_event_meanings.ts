@@ -39,7 +39,8 @@ export const LOG_EVENT_MEANINGS: Meanings = {
     backup_repository_created: "The leader has created the stanza, because the repository had none.",
     backup_repository_upgraded: "The leader has upgraded the stanza to the new major version of PostgreSQL.",
     backup_started: "The leader has started a base backup, for the reason in `cause`.",
-    restore_note: "A restore on nodes without data reports which settings it has or has not recovered.",
+    restore_note:
+      "A restore or a staging copy reports which settings it has recovered, omitted or sized for the hosts.",
     configuration_stored: "The leader has added the current configuration to the newest backup.",
     backup_completed: "A base backup is complete, and a quorum has the WAL up to its end.",
     backup_warning: "The backup tool has printed a warning, such as the file and number of a corrupt page.",

@@ -37,26 +37,37 @@ async function readHugePoolBytes(): Promise<number> {
   return field("HugePages_Total") * field("Hugepagesize") * 1024;
 }
 
+/** The resources of this node's host and control groups. */
+export async function readHostResources(id: string): Promise<Omit<Resources, "wal" | "settings">> {
+  const shm = await ifExists(statfs(MEMORY_DIR));
+  const affinity = { id: `node ${id}`, amount: availableParallelism() };
+  return {
+    kernel: (await ifExists(bootId())) ?? hostname(),
+    memory: [{ id: "host", amount: totalmem() }, ...cgroupLimits("memory")],
+    cpus: [{ id: "host", amount: cpus().length || affinity.amount }, affinity, ...cgroupLimits("cpu")],
+    // A tmpfs without a limit reports no blocks.
+    shmBytes: shm?.blocks ? shm.blocks * shm.bsize : null,
+    hugePoolBytes: await readHugePoolBytes(),
+  };
+}
+
 export function resourcesService({ node }: NodeContext, local: LocalNode): Service {
-  const respond = async (): Promise<Resources> => {
+  const readSettings = async (): Promise<Resources["settings"]> => {
     const session = local.instance()?.background;
     if (session === undefined) throw new Error("PostgreSQL is not running");
     const rows = await session.query<{ name: string; value: string; is_altered: boolean }>(SETTINGS, [NAMES]);
     const isOwn = (name: string) => node.postgres.node_keys.includes(`settings.${name}`);
-    const settings = Object.fromEntries(
+    return Object.fromEntries(
       rows.map(({ name, value, is_altered }) => [name, { value, isOwn: is_altered || isOwn(name) }]),
     );
-    const [shm, disk] = [await ifExists(statfs(MEMORY_DIR)), local.walDisk?.()];
-    const segmentBytes = Number(settings.wal_segment_size?.value);
+  };
+  const respond = async ({ hostOnly }: { readonly hostOnly?: boolean | undefined }): Promise<Resources> => {
+    const settings = hostOnly === true ? {} : await readSettings();
+    const disk = local.walDisk?.();
+    const segmentBytes = Number(settings.wal_segment_size?.value ?? 0);
     const spaceBytes = disk == null ? 0 : disk.freeBytes + disk.segments * segmentBytes;
-    const affinity = { id: `node ${node.id}`, amount: availableParallelism() };
     return {
-      kernel: (await ifExists(bootId())) ?? hostname(),
-      memory: [{ id: "host", amount: totalmem() }, ...cgroupLimits("memory")],
-      cpus: [{ id: "host", amount: cpus().length || affinity.amount }, affinity, ...cgroupLimits("cpu")],
-      // A tmpfs without a limit reports no blocks.
-      shmBytes: shm?.blocks ? shm.blocks * shm.bsize : null,
-      hugePoolBytes: await readHugePoolBytes(),
+      ...(await readHostResources(node.id)),
       wal: { spaceBytes, segmentBytes, keepBytes: node.rejoin.keep_wal_kb * 1024 },
       settings,
     };

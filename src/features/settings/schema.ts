@@ -7,7 +7,10 @@ const limits = z.array(z.object({ id: z.string(), amount: z.number() }));
 export const RESOURCES_RPC = {
   method: "resources",
   command: "quorate config tune",
-  request: z.object({}),
+  request: z.object({
+    /** Omits `settings`, so that PostgreSQL need not run. Since 0.9.0. */
+    hostOnly: z.boolean().optional(),
+  }),
   response: z.object({
     /** The same for all containers of a host. */
     kernel: z.string(),

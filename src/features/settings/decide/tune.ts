@@ -10,12 +10,14 @@ import type { Resources } from "../schema.js";
 
 const GB = 1024 * MB;
 /** The peak of a sidecar and its failsafe process in the soak test, and a margin for their helper processes. */
-const RESERVED_BYTES = 224 * MB;
+export const RESERVED_BYTES = 224 * MB;
 export const MEMORY_MIN_BYTES = RESERVED_BYTES + 96 * MB;
 /** The least ratio of all shared memory to `shared_buffers`. */
-const SHARED_MEMORY_RATIO = 1.02;
+export const SHARED_MEMORY_RATIO = 1.02;
 /** Begins the reason of each version that the command stores. */
 export const TUNE_REASON = "config tune";
+/** In the reason of a restored version, precedes the parameters that were sized for the hosts. */
+export const FITTED_REASON = "; sized for the hosts: ";
 
 /** PostgreSQL's defaults for the tuned parameters. */
 export const DEFAULTS = {
@@ -46,23 +48,28 @@ const textOf = (name: string, amount: number) =>
   lookUp(UNIT_BYTES, name) ? formatKilobytes(amount / 1024) : `${amount}`;
 
 /** Rounds down by up to an eighth, to whole megabytes, so that slightly different hosts get the same values. */
-function rounded(bytes: number): number {
+export function rounded(bytes: number): number {
   const step = Math.max(MB, 2 ** (Math.floor(Math.log2(Math.max(bytes, MB))) - 3));
   return Math.max(MB, Math.floor(bytes / step) * step);
 }
 
 export type Report = Resources & { readonly node: string; readonly mayLead: boolean };
 
+type HostReport = Pick<Resources, "kernel" | "memory" | "cpus">;
+
 /** Nodes on one host, or in one cgroup, get equal parts of it. */
+export function shareOf(kind: "memory" | "cpus", report: HostReport, all: readonly HostReport[]): number {
+  const onHost = all.filter(({ kernel }) => kernel === report.kernel);
+  const users = (id: string) => onHost.filter((other) => other[kind].some((limit) => limit.id === id)).length;
+  return Math.max(1, Math.floor(Math.min(...report[kind].map(({ id, amount }) => amount / users(id)))));
+}
+
 export function withShares(reports: readonly Report[]) {
   return reports.map((report) => {
     const onHost = reports.filter(({ kernel }) => kernel === report.kernel);
-    const share = (kind: "memory" | "cpus") => {
-      const users = (id: string) => onHost.filter((other) => other[kind].some((limit) => limit.id === id)).length;
-      return Math.max(1, Math.floor(Math.min(...report[kind].map(({ id, amount }) => amount / users(id)))));
-    };
     const wal = { ...report.wal, spaceBytes: report.wal.spaceBytes / onHost.length, neededBytes: 0 };
-    return { ...report, wal, memoryBytes: share("memory"), cpuCount: share("cpus") };
+    const [memoryBytes, cpuCount] = [shareOf("memory", report, reports), shareOf("cpus", report, reports)];
+    return { ...report, wal, memoryBytes, cpuCount };
   });
 }
 
@@ -73,7 +80,7 @@ export interface Facts {
   readonly versions: readonly Pick<SettingsHistoryJson["versions"][number], "reason" | "document">[];
 }
 
-/** A value that this command stored, or that a rollback only restored to its default, may be replaced. */
+/** A value that this command or a restore has sized, or that a rollback only restored to its default, may be replaced. */
 function isChosen(name: Name, { nodes, current, versions }: Facts): boolean {
   const own = nodes.flatMap(({ mayLead, settings }) => (mayLead && settings[name]) || []);
   if (own.some(({ isOwn }) => isOwn)) return true;
@@ -81,6 +88,7 @@ function isChosen(name: Name, { nodes, current, versions }: Facts): boolean {
     return own.some(({ value }) => amountOf(name, value) !== amountOf(name, DEFAULTS[name]));
   const has = (index: number) => versions[index]?.document.settings[name] === current[name];
   const origin = versions.find(({ reason }, i) => has(i) && !has(i + 1) && !reason.startsWith("rollback to version"));
+  if (origin?.reason.split(FITTED_REASON)[1]?.split(", ").includes(name)) return false;
   return versions.length === 0 || origin?.reason.startsWith(TUNE_REASON) === false;
 }
 

@@ -151,7 +151,8 @@ for (const kind of ["directory", "s3"] as const)
 describe("a copy for staging", await needsRepository("directory"), () => {
   test("has the rows and settings, and leaves the original's repository and publishers alone", async (context) => {
     const original = await createCluster(context);
-    await original.configure({ work_mem: "7MB" });
+    // No host has this much memory, and nothing in the test uses it.
+    await original.configure({ work_mem: "7MB", logical_decoding_work_mem: "1500GB" });
     const storage = await addRepository(original);
     // An unreadable repository may have backups, so it postpones even the first bootstrap.
     await chmod(storage.directory, 0o000);
@@ -186,6 +187,8 @@ describe("a copy for staging", await needsRepository("directory"), () => {
     const state = `select concat_ws(' ', count(*), current_setting('work_mem'),
       (select concat_ws(',', subenabled, subslotname) from pg_subscription)) from orders`;
     for (const id of DATA_NODES) expect(await staging.queryValue(id, state)).toBe("100 7MB f");
+    const fits = "select pg_size_bytes(current_setting('logical_decoding_work_mem')) < pg_size_bytes('500GB')";
+    for (const id of DATA_NODES) expect(await staging.queryValue(id, fits)).toBe("true");
 
     // The original's section under another path, without the `restore_from` that would reveal the mistake.
     await symlink(storage.directory, `${own.directory}.alias`);

@@ -49,7 +49,7 @@ export async function openLastCopy(opening: Opening): Promise<void> {
   const keptDir = await mkdtemp(keptPath(context.node.data_dir, "before_last_copy", `${term}.`));
   await syncDirectory(context.node.data_dir);
   const recovery = { ...opening, keptDir };
-  if (isCopy) await prepareSnapshot(start);
+  if (isCopy) await prepareSnapshot(context, start);
   job.progress("verifying the WAL");
   const found = await readOwnWal(dataDir);
   const { end } = await recoverWal(recovery, found);

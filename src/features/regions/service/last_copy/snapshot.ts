@@ -17,6 +17,7 @@ import { reviewMasking } from "../../../restore/masking_files.js";
 import { checkOwnArchiveIsEmpty } from "../../../restore/own_archive.js";
 import type { Promotion } from "../../../restore/promote_directory.js";
 import { DETACH_SUBSCRIPTIONS, NO_CLUSTER_ROWS, repairRoles, rewriteState } from "../../../restore/rewrite_state.js";
+import { fitDataDirectory, fittedNotes, ownMemory } from "../../../settings/inherited_memory.js";
 import { removalRecords } from "../../decide/last_copy.js";
 import type { Obstacle } from "../../schema/last_copy.js";
 
@@ -64,10 +65,12 @@ export async function describeCopy(context: NodeContext, { dataDir }: SafeStartO
 }
 
 /** From here on, the directory can only become a copy. */
-export async function prepareSnapshot({ dataDir, user }: SafeStartOptions): Promise<void> {
+export async function prepareSnapshot({ log }: NodeContext, { dataDir, user }: SafeStartOptions): Promise<void> {
   await beginCopy(dataDir, user);
   await markAsCopy(dataDir, newIdentity(), user);
   await removeInheritedParameters(dataDir, user, true);
+  const fitted = await fitDataDirectory(dataDir, user, await ownMemory());
+  for (const { code, text } of fittedNotes(fitted)) log.logger.info({ mark: "restore_note", code }, text);
 }
 
 interface Opening {

@@ -24,6 +24,14 @@ import { repositoriesOf } from "../../../../sidecar/node/repositories.js";
 import type { NodeContext } from "../../../../sidecar/node/service.js";
 import { storedConfigurationIn } from "../../../backup/annotations.js";
 import type { BackupService } from "../../../backup/service.js";
+import {
+  type FittedSetting,
+  fitDataDirectory,
+  fitDocument,
+  fittedNotes,
+  fittedReason,
+  smallestMemory,
+} from "../../../settings/inherited_memory.js";
 import type { ReplicatedSettings } from "../../../settings/service.js";
 import { checkOriginalHasStopped, type RecoveryRefusal } from "../../decide/interlocks.js";
 import { digestMaskingFiles, reviewMasking } from "../../masking_files.js";
@@ -45,6 +53,7 @@ export interface RecoveryReview {
 type Copy = Pick<ReadyCopy, "dir" | "position" | "isForeign" | "lastCommit" | "sourceId">;
 
 interface PromotedRestore {
+  readonly dir: string;
   readonly term: Term;
   /** All nodes are empty. */
   readonly bootstrap: boolean;
@@ -109,15 +118,17 @@ export class ClusterRecovery {
     const { settings } = this;
     const { config, log } = this.context;
     if (restore.isForeign) await session.query(DETACH_SUBSCRIPTIONS);
+    // The repository and the other nodes have their own limits, which the deadline of the request must not shorten.
+    const withReports = <T>(work: Promise<T>): Promise<T> => {
+      const reports = new Periodic(restore.onProgress, { intervalMs: PROGRESS_INTERVAL_MS }).start();
+      return work.finally(() => reports.stop());
+    };
+    if (restore.isForeign || restore.bootstrap) await withReports(this.fitFiles(restore));
     if (!restore.bootstrap) return;
     const term = Number(restore.term);
     const { newest } = await readNewestSettings(session, term);
     const inTable = newest && storedVersionOf(newest);
-    // The repository has its own limit, which the deadline of the request must not shorten.
-    const reports = new Periodic(restore.onProgress, { intervalMs: PROGRESS_INTERVAL_MS }).start();
-    const { recovered, version } = await this.recover(restore.isForeign, inTable, restore.signal).finally(() =>
-      reports.stop(),
-    );
+    const { recovered, version, fitted } = await withReports(this.recover(restore.isForeign, inTable, restore.signal));
     if (recovered.kind === "refused") throw new Error(`${recovered.reason}. Hint: ${recovered.nextStep}`);
     for (const { code, text } of recovered.notes) log.logger.info({ mark: "restore_note", code }, text);
     // The settings of an earlier, abandoned attempt must be superseded.
@@ -130,11 +141,18 @@ export class ClusterRecovery {
       term,
       document,
       author: "quorate",
-      reason: "restored from a backup",
+      reason: `restored from a backup${fittedReason(fitted)}`,
       createdAt: new Date().toISOString(),
       confirmBy: null,
     });
   };
+
+  /** Each node has sized its own copy, but a node without one is cloned from this directory. */
+  private async fitFiles({ dir, signal }: PromotedRestore): Promise<void> {
+    const { environment, log } = this.context;
+    const fitted = await fitDataDirectory(dir, environment.user, await smallestMemory(this.context, signal));
+    for (const { code, text } of fittedNotes(fitted)) log.logger.info({ mark: "restore_note", code }, text);
+  }
 
   private sourceOf(isForeign: boolean): ReadOnlyRepository {
     const source = isForeign ? this.repositories.restoreFrom : this.repositories.repository;
@@ -158,13 +176,23 @@ export class ClusterRecovery {
     isForeign: boolean,
     inTable: StoredVersion | null,
     signal: AbortSignal,
-  ): Promise<{ readonly recovered: RecoveredSettings; readonly version: number }> {
+  ): Promise<{
+    readonly recovered: RecoveredSettings;
+    readonly version: number;
+    readonly fitted: readonly FittedSetting[];
+  }> {
     const { backups, failed } = await listAllBackups(this.sourcesOf(isForeign), signal, { needsAll: true });
     if (failed[0] !== undefined) throw unknownHistoryError(failed[0]);
     const stored = storedConfigurationIn(backups)?.configuration ?? null;
+    const version = Math.max(stored?.cluster_wide?.version ?? 0, inTable?.version ?? 0);
+    const { config } = this.context;
+    const recovered = recoverSettings(config, stored, inTable);
+    if (recovered.kind === "refused" || recovered.document === null) return { recovered, version, fitted: [] };
+    const { document, fitted } = fitDocument(recovered.document, config, await smallestMemory(this.context, signal));
     return {
-      recovered: recoverSettings(this.context.config, stored, inTable),
-      version: Math.max(stored?.cluster_wide?.version ?? 0, inTable?.version ?? 0),
+      recovered: { ...recovered, document, notes: [...recovered.notes, ...fittedNotes(fitted)] },
+      version,
+      fitted,
     };
   }
 

@@ -165,6 +165,7 @@ export class RestoreCommitter implements Restores {
       };
       await rewriteState(session, { records, rows, restore, roles: start.hba, credentials: passwords });
       await this.options.afterPrivatePromotion(session, {
+        dir: source.dir,
         term,
         bootstrap,
         isForeign: source.isForeign === true,

@@ -36,6 +36,7 @@ import {
 } from "../../../../postgres/private_server/private_server.js";
 import { markDone } from "../../../../postgres/server/archive_status.js";
 import { checkFreeSpace } from "../../../../sidecar/node/free_space.js";
+import { fitDataDirectory, ownMemory } from "../../../settings/inherited_memory.js";
 import { withArchive } from "../../archive_reader.js";
 import { type ChosenStop, chooseStop } from "./choose_stop.js";
 import { type CopyMarker, type CopyStore, copyDirOf, positionOf } from "./copy_marker.js";
@@ -226,6 +227,9 @@ async function restoreFiles(job: Preparation, { label, databaseBytes }: BaseBack
   const transfer = { signal: AbortSignal.any([signal, full.signal]), onProgress };
   const isForeign = plan.source === "restore_from";
   await restoreBackup({ repository, label, dir, isForeign, user: host.user, nodeDataDir: host.dataDir, ...transfer });
+  // The backup is from other hosts, or may be.
+  if (isForeign || !(await exists(join(host.dataDir, "PG_VERSION"))))
+    await fitDataDirectory(dir, host.user, await ownMemory());
   return store.write({ ...marker, backup: label });
 }
 
