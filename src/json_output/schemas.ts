@@ -190,7 +190,7 @@ const statusNode = z.looseObject({
     .nullable()
     .optional(),
   /**
-   * For a leader, the number of non-empty unlogged tables, which its next start empties. Null if the node is
+   * For a leader, the number of non-empty unlogged tables, which a leader change empties. Null if the node is
    * unreachable.
    */
   unlogged_tables: z.number().int().nullable().optional(),

@@ -41,6 +41,7 @@ import {
 import { Following } from "./operations/following.js";
 import { Leading } from "./operations/leading.js";
 import { ServerLifecycle } from "./operations/lifecycle.js";
+import { shutDownOnlyMember } from "./operations/only_member_shutdown.js";
 import { PromotionPermits } from "./operations/permits.js";
 import { Reconfiguration } from "./operations/reconfiguration.js";
 import { Rejoining } from "./operations/rejoining.js";
@@ -243,7 +244,12 @@ export class LocalPostgres implements PostgresPort {
     const isKept = await this.following.delayed.reattach();
     if (isKept) this.refreshHba();
     const runningInstance = isKept ? null : await findRunning(this.options);
-    if (runningInstance === null && !isKept) await fence({ dataDir });
+    if (runningInstance === null && !isKept) {
+      await shutDownOnlyMember(this.options.start).catch((error: unknown) =>
+        this.options.warn("could not shut the primary down cleanly, so it will be fenced", error),
+      );
+      await fence({ dataDir });
+    }
     const present = await hasDataOrIsEmpty(dataDir);
     this.runningInstance = runningInstance;
     if (runningInstance !== null)

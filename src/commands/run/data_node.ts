@@ -99,8 +99,11 @@ async function loadDamageEvidence({ jobs }: DataNodeContext, { damage }: LocalPo
 }
 
 /** The core must be running, because it would not receive an earlier report, and a stopped server causes no other. */
-async function loadSoleSlots({ log }: AdapterContext, postgres: LocalPostgres): Promise<void> {
+async function loadSoleSlots({ environment, log }: AdapterContext, postgres: LocalPostgres): Promise<void> {
   await postgres.soleSlots.load().catch((err: unknown) => {
     log.logger.warn({ err }, "could not determine whether this node has logical slots that an election should keep");
+  });
+  await postgres.soleSlots.offerUnloggedRows(environment.durable.promotionStarted).catch((err: unknown) => {
+    log.logger.warn({ err }, "could not determine whether this node has unlogged rows that an election should keep");
   });
 }

@@ -82,7 +82,7 @@ export interface ElectionPhases {
  * `grpc/wire/status.ts`, and its JSON name in `json_output/schemas.ts`. All other code passes it through.
  */
 export const NO_FINDINGS = Object.freeze({
-  /** Number of non-empty unlogged tables. The next start of PostgreSQL truncates them. */
+  /** Number of non-empty unlogged tables. A leader change or a crash empties them. */
   unloggedTables: 0,
 });
 

@@ -50,7 +50,7 @@ export interface Assessment {
   readonly collations: readonly string[];
   /** Every check has run since the sidecar started, and the slots were compared in the current role. */
   readonly isComplete: boolean;
-  /** The last term of this node as leader, if it then had logical slots that no standby copies. */
+  /** The last term of this node as leader, if it has logical slots or unlogged rows of that term that no standby has. */
   readonly soleSlotsTerm?: number;
 }
 

@@ -1,5 +1,5 @@
 /**
- * A former primary that alone has logical slots is preferred in the next election:
+ * A former primary that alone has logical slots, or unlogged rows from a clean shutdown, is preferred in the next election:
  * docs/development/elections.md#logical-slots-of-a-former-primary
  */
 

@@ -88,7 +88,7 @@ export function registerAdopt(program: Command, context: CliContext): void {
     .option("-y, --yes", "skip the confirmation prompt; required without a terminal")
     .option(
       "--empty-unlogged",
-      "allow unlogged tables to be emptied, which happens when PostgreSQL starts as a standby",
+      "allow unlogged tables to be emptied, which happens unless the same server stays the primary",
     )
     .option("--wait-for-clones", "allow writes to block until empty nodes are cloned; required without standbys")
     .option("--deadline <duration>", "time to wait for the leader; the adoption continues after the timeout", "5m")

@@ -14,7 +14,7 @@ const ASSIGNMENT = /^\s*([A-Za-z_][A-Za-z0-9_.]*)\s*(?:=\s*|\s)(.*)$/;
 /** The parameters that the sidecar manages in this file. All others come from ALTER SYSTEM or manual edits. */
 export const MANAGED_AUTO_CONF_PARAMETERS: ReadonlySet<string> = new Set([
   ...["primary_conninfo", "primary_slot_name", "synchronous_standby_names", "archive_command"],
-  ...["wal_receiver_timeout", "wal_retrieve_retry_interval", "synchronized_standby_slots"],
+  ...["wal_receiver_timeout", "wal_retrieve_retry_interval", "synchronized_standby_slots", "recovery_end_command"],
 ]);
 /** The prefix that comments out a line that PostgreSQL rejects. ALTER SYSTEM drops all comments. */
 const REJECTED_PREFIX = "# refused by Postgres: ";

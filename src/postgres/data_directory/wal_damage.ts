@@ -57,7 +57,17 @@ export async function checkNotReset(dataDir: string): Promise<void> {
  */
 export async function checkpointDamage(dataDir: string): Promise<string | null> {
   const wal = await walOf(dataDir);
-  if (wal === null) return null;
+  if (wal === null || (await endOfCheckpoint(wal)) !== null) return null;
+  return `the checkpoint record at ${formatLsn(wal.control.checkpointLsn)} is missing or invalid`;
+}
+
+/** The end of the checkpoint record at which recovery begins. Null if it is invalid, or a backup_label names another. */
+export async function checkpointEnd(dataDir: string): Promise<Lsn | null> {
+  const wal = await walOf(dataDir);
+  return wal === null ? null : endOfCheckpoint(wal);
+}
+
+async function endOfCheckpoint(wal: NonNullable<Awaited<ReturnType<typeof walOf>>>): Promise<Lsn | null> {
   const { checkpointLsn: lsn, walSegmentBytes: segmentBytes } = wal.control;
   const start = lsn - (lsn % BigInt(segmentBytes));
   const firstPage = pageOf(lsn);
@@ -71,10 +81,11 @@ export async function checkpointDamage(dataDir: string): Promise<string | null> 
     page.copy(bytes, offset);
     for (const next of following.length > 0 ? following : [null]) {
       next?.copy(bytes, offset + PAGE_BYTES);
-      if (endOfRecordAt({ bytes, start, segmentBytes }, lsn) !== null) return null;
+      const end = endOfRecordAt({ bytes, start, segmentBytes }, lsn);
+      if (end !== null) return end;
     }
   }
-  return `the checkpoint record at ${formatLsn(lsn)} is missing or invalid`;
+  return null;
 }
 
 /**

@@ -40,7 +40,7 @@ export const TABLE_SIZES = ["small", "large"] as const;
 type TableSize = (typeof TABLE_SIZES)[number];
 
 /**
- * The tables that autovacuum could analyze, smallest first. A promotion empties unlogged ones. `relpages` is zero until
+ * The tables that autovacuum could analyze, smallest first. A failover empties unlogged ones. `relpages` is zero until
  * a table is first vacuumed or analyzed, and `pg_relation_size` would wait for a lock. The first segment suffices,
  * because the sample of a larger table is no larger.
  */

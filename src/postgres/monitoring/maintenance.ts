@@ -2,6 +2,7 @@ import type { Problem } from "../../core/messages/postgres_facts.js";
 import type { SlotOwner } from "../../core/ruleset/slot_owner.js";
 import type { History } from "../../core/wal/history.js";
 import { SKIPPED } from "../../platform/duties.js";
+import { discardKeptUnlogged } from "../data_directory/kept_unlogged.js";
 import type { LocalPostgresOptions } from "../local_options.js";
 import { advanceRelayedSlots } from "../replication/relay_slots.js";
 import { maintainSlots, restrictToFollowers } from "../replication/slots.js";
@@ -81,7 +82,11 @@ export function createMaintenance(options: MaintenanceOptions): Maintenance {
   };
   const checkHost: Maintenance["host"] = async ({ instance, role }) => {
     measureDataSize();
-    await duty.disks.run(() => disks.check());
+    await duty.disks.run(async () => {
+      // A server that accepts clients has WAL of a later term, so the rows from before its start are obsolete.
+      if (lifetime.instance === instance && options.isServing()) await discardKeptUnlogged(instance.start.dataDir);
+      return disks.check();
+    });
     await duty.host.run(() => host.check(instance, role));
   };
   const checks: Maintenance["checks"] = async (current) => {

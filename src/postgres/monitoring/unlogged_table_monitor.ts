@@ -12,7 +12,7 @@ const CHECK_INTERVAL_MS = 60_000;
 /** The init fork of an unlogged relation, which replaces its contents at startup. */
 const INIT_FORK = /^\d+_init$/;
 
-/** Counts a leader's non-empty unlogged tables, which every restart empties. */
+/** Counts a leader's non-empty unlogged tables, which a leader change or a crash empties. */
 export class UnloggedTableMonitor {
   private checkedMs = Number.NEGATIVE_INFINITY;
   private lastReported = 0;

@@ -231,7 +231,8 @@ export class Leading {
   }
 
   private dropStandbySettings(): Promise<void> {
-    return writeAutoConf(this.options.start.dataDir, LEADER_TIMEOUTS, this.options.start.user);
+    const { dataDir, user } = this.options.start;
+    return writeAutoConf(dataDir, { ...LEADER_TIMEOUTS, recovery_end_command: null }, user);
   }
 
   async writeRecord(action: ActionOf<"write_record">): Promise<Lsn> {

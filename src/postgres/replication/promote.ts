@@ -18,6 +18,7 @@ import type { OsUser } from "../../platform/process/os_user.js";
 import { signal } from "../../platform/process/proc_table.js";
 import { readControlData } from "../data_directory/control_data.js";
 import { readHistory, realHistoriesAbove } from "../data_directory/history_file.js";
+import { completeUnloggedRestore, prepareUnloggedRestore } from "../data_directory/kept_unlogged.js";
 import { writePlaceholders } from "../data_directory/placeholders.js";
 import { findPostmaster } from "../data_directory/postmaster_pid.js";
 import { renameRecycled } from "../data_directory/recycled_segments.js";
@@ -97,6 +98,7 @@ export async function promote(options: PromoteOptions): Promise<PromoteOutcome> 
   const refusal = (await checkPreconditions(options)) ?? (await prepare(options, deadline));
   if (refusal !== undefined) return refusal;
   await options.permitted;
+  await prepareUnloggedRestore(options, options.position);
   return finish(options, deadline);
 }
 
@@ -106,6 +108,7 @@ export async function signalPromotion(
 ): Promise<void> {
   const { dataDir, user, term, position } = options;
   await writePlaceholders({ dataDir, held: position.timeline, term, user });
+  await prepareUnloggedRestore(options, position);
   await writeFileDurably({ path: join(dataDir, "promote"), content: "", user, sync: "none" });
   const postmaster = await findPostmaster(dataDir);
   if (postmaster === null || !signal(postmaster, "SIGUSR1")) throw new Error("PostgreSQL is not running");
@@ -132,6 +135,7 @@ async function finish(options: PromoteOptions, deadline: Deadline): Promise<Prom
   const [verified] = await Promise.all([
     skipOidRange(options.session).then(() => verifyTimeline(options)),
     restoreStandbySignal(options.dataDir, options.user),
+    completeUnloggedRestore(dataDir),
   ]);
   if (verified.kind === "failed") return verified;
   return { ...verified, namesMs, recoveryMs };

@@ -13,6 +13,7 @@ import type { Binaries } from "../binaries/binaries.js";
 import { type AutoConfChanges, writeAutoConf } from "../data_directory/auto_conf.js";
 import { readControlData } from "../data_directory/control_data.js";
 import { isRewindIncomplete } from "../data_directory/data_dir.js";
+import { keepUnlogged, RESTORE_UNLOGGED_COMMAND } from "../data_directory/kept_unlogged.js";
 import { checkDisksMounted, createMissingTablespaceDir } from "../data_directory/missing_disks.js";
 import { repairDataDirMode } from "../data_directory/modes.js";
 import { type NormalizeReport, normalize } from "../data_directory/normalize.js";
@@ -104,7 +105,10 @@ export async function safeStart(options: SafeStartOptions): Promise<Started> {
   await inspectLastRun(options, paths.logFile);
   const access = await prepareAccess(options, paths);
   await writeStandbySignal(dataDir, options.user);
+  const keepsUnlogged =
+    options.asPrimary !== true && (await keepUnlogged({ dataDir, user: options.user }, options.warn));
   const settings = {
+    recovery_end_command: keepsUnlogged ? RESTORE_UNLOGGED_COMMAND : null,
     ...standbySettings(options.synchronousStandbyNames ?? NO_SYNC_STANDBY),
     ...standbyTimeouts(options.userSettings, (options.applyDelayMs?.() ?? 0) > 0),
   };

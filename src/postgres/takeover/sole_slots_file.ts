@@ -4,6 +4,8 @@ import { join } from "node:path";
 import * as z from "zod";
 import { readIntactJsonFile, writeJsonFile } from "../../platform/json_file.js";
 import { Mutex } from "../../platform/mutex.js";
+import { hasData } from "../data_directory/data_dir.js";
+import { termOfKeptUnlogged } from "../data_directory/kept_unlogged.js";
 import type { LocalPostgresOptions } from "../local_options.js";
 
 const FILE = z.object({ term: z.int().nullable() });
@@ -16,7 +18,7 @@ export class SoleSlotsFile {
   private stored: number | null | undefined;
 
   constructor(
-    private readonly start: Pick<LocalPostgresOptions["start"], "stateDir" | "user">,
+    private readonly start: Pick<LocalPostgresOptions["start"], "stateDir" | "dataDir" | "user">,
     private readonly publish: (term: number | null) => void,
   ) {
     this.path = join(start.stateDir, "postgres", "sole_slots.json");
@@ -27,6 +29,16 @@ export class SoleSlotsFile {
       this.stored = (await readIntactJsonFile(this.path, FILE))?.term ?? null;
       if (this.stored !== null) this.publish(this.stored);
     });
+  }
+
+  /**
+   * Unlogged rows from a clean shutdown exist only on this node too. Follows `load`.
+   * @param ledTerm this node's last term as leader. Several nodes may have copies of another's files.
+   */
+  async offerUnloggedRows(ledTerm: bigint): Promise<void> {
+    const { dataDir } = this.start;
+    if (ledTerm === 0n || !(await hasData(dataDir))) return;
+    if ((await termOfKeptUnlogged(dataDir)) === ledTerm) this.publish(Number(ledTerm));
   }
 
   /** @param term null if the leader has no such slot. */

@@ -102,8 +102,8 @@ export async function findContentBlockers(
   if (unlogged > 0)
     addBlocker(
       UNLOGGED,
-      `${unlogged} unlogged ${unlogged === 1 ? "table" : "tables"} would be emptied when PostgreSQL starts as a ` +
-        "standby",
+      `${unlogged} unlogged ${unlogged === 1 ? "table" : "tables"} would be emptied if another server ` +
+        "becomes the primary",
       "save any unlogged data that you need, then try again with --empty-unlogged",
     );
   return blockers;

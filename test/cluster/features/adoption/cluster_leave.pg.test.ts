@@ -13,6 +13,7 @@ import { NOT_RUNNING_NOTE } from "../../../../src/features/adoption/service/plan
 import { HOST } from "../../../../src/local_cluster/plan.js";
 import { quorateCommand } from "../../../../src/local_cluster/sidecars.js";
 import { chownToUser, spawnIdentity } from "../../../../src/platform/process/os_user.js";
+import { KEPT_UNLOGGED_DIR } from "../../../../src/postgres/data_directory/kept_unlogged.js";
 import { CLUSTER_NAME_FILE } from "../../../../src/postgres/data_directory/origin.js";
 import { durableCodec } from "../../../../src/sidecar/state_files/durable_codec.js";
 import { StateFile } from "../../../../src/sidecar/state_files/state_file.js";
@@ -100,6 +101,21 @@ test("converts an adopted cluster under load to a standalone primary and standby
   }
   await load.stopAndVerifyOn(cluster.ids, "n1");
   for (const id of ["n2", "n3", "n1"]) await stopUnmanaged(cluster, id);
+});
+
+test("a node that was shut down cleanly keeps its unlogged rows, also after a dry run", async (context) => {
+  const cluster = await dedicatedCluster(context, await TestCluster.create(1));
+  cluster.startAll();
+  await cluster.queryValue(await cluster.leader(), "create unlogged table cache as select 7 as n");
+  await pause(cluster);
+  await cluster.stopSidecar("n1", "SIGHUP");
+  expect(await leave(cluster, "n1", "--dry-run")).toMatchObject({ code: 0 });
+  expect(await leave(cluster, "n1")).toMatchObject({ code: 0 });
+  expect(existsSync(join(unmanagedDataDir(cluster, "n1"), "base", KEPT_UNLOGGED_DIR))).toBe(false);
+  await startAsConfigured(cluster, "n1");
+  expect(await cluster.queryValue("n1", "select n from cache")).toBe("7");
+  expect(await cluster.queryValue("n1", "show recovery_end_command")).toBe("");
+  await stopUnmanaged(cluster, "n1");
 });
 
 test("advises adopting uninstalled nodes, although a standby still has the schema", async (context) => {

@@ -27,6 +27,7 @@ import { suspendedRepositories } from "../../../../postgres/backup_repository/du
 import { isUnconfirmedCopy } from "../../../../postgres/backup_repository/ownership.js";
 import { readControlData } from "../../../../postgres/data_directory/control_data.js";
 import { hasData } from "../../../../postgres/data_directory/data_dir.js";
+import { discardKeptUnlogged } from "../../../../postgres/data_directory/kept_unlogged.js";
 import { CLUSTER_NAME_FILE } from "../../../../postgres/data_directory/origin.js";
 import { findPostmaster } from "../../../../postgres/data_directory/postmaster_pid.js";
 import { fence } from "../../../../postgres/server/fence.js";
@@ -261,6 +262,7 @@ async function finish(
   // `pg_ctl restart` would reuse the sidecar's command line from this file.
   await rm(join(dataDir, "postmaster.opts"), { force: true });
   await rm(configBaselinePath(dataDir), { force: true });
+  await discardKeptUnlogged(dataDir);
   await rm(join(dataDir, CLUSTER_NAME_FILE), { force: true });
   if (as.kind === "primary") await rm(join(dataDir, "standby.signal"), { force: true });
   await syncDirectory(dataDir);

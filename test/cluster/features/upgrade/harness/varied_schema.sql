@@ -32,7 +32,7 @@ create table part1 partition of parts for values with (modulus 2, remainder 1) t
 insert into parts select i, 1 + i % 500 from generate_series(1, 5000) i;
 create materialized view totals as select document, count(*) from parts group by 1 order by 1;
 create unlogged table cache (id serial primary key, body text);
-insert into cache (body) values ('lost in any restart');
+insert into cache (body) values ('lost in an upgrade');
 select count(lo_from_bytea(0, convert_to(repeat(md5(i::text), 2000), 'utf8'))) from generate_series(1, 20) i;
 create sequence counter;
 select setval('counter', 4711), setval('documents_id_seq', 500);
