@@ -1,5 +1,4 @@
 import { stderrLines } from "../admin_client/context.js";
-import { confirmLosses } from "../admin_client/leadership/consent.js";
 import { formatRefusal } from "../admin_client/refusal.js";
 import { type NodeRestartOptions, restartNode } from "../admin_client/restart/restart.js";
 import { restartAll } from "../admin_client/restart/rolling_restart.js";
@@ -7,8 +6,7 @@ import { requireClientTls } from "../admin_client/sidecars/certificates.js";
 import type { RestartAllJson, RestartJson } from "../json_output/operation_schemas.js";
 
 export async function rollingRestart(request: NodeRestartOptions): Promise<RestartAllJson> {
-  const { context, config, deadlineMs } = request;
-  let { options } = request;
+  const { context, config, deadlineMs, options } = request;
   return restartAll({
     config,
     tls: await requireClientTls(context, config, undefined),
@@ -16,11 +14,8 @@ export async function rollingRestart(request: NodeRestartOptions): Promise<Resta
     force: options.force === true,
     settleMs: deadlineMs,
     report: stderrLines(context),
-    beforeSwitchover: async (status) => {
-      options = await confirmLosses(context, status, options);
-    },
     restart: async (node) => {
-      const result = await restartNode({ ...request, options }, node);
+      const result = await restartNode(request, node);
       if (result?.ok === true) context.stderr.write(`${formatResult(result)}\n`);
       return result;
     },

@@ -29,7 +29,8 @@ A standby performs a restartpoint, shuts down cleanly, starts and resumes stream
 transactions behind quorate pooler get half of --deadline to finish. Without --force, the command refuses if one takes
 longer, or if commits would block during the restart. A leader switches over to the best candidate as with quorate
 switchover, which restarts PostgreSQL. Parameters such as max_connections are raised on the standbys first, and lowered
-on the primary first. To lower one, the leader restarts PostgreSQL without a switchover, and writes pause meanwhile.
+on the primary first. To lower one, or if a switchover would lose unlogged rows or a replication slot, the leader
+restarts PostgreSQL without a switchover, and writes pause meanwhile.
 Ctrl-C cancels the request until PostgreSQL is stopped; after that, the request continues.
 
 --all restarts the standbys first and the leader last, then the standbys again if a parameter was lowered. It stops if

@@ -10,7 +10,7 @@ import type { TlsMaterial } from "../../platform/tls/material.js";
 import { formatPendingSettings, pendingSettings } from "../analysis/pending_settings.js";
 import type { AdminContext } from "../context.js";
 import { CommandFailed, EXIT } from "../errors.js";
-import { type Consent, confirmLosses, withFitnessConsent } from "../leadership/consent.js";
+import { type Consent, withFitnessConsent } from "../leadership/consent.js";
 import { refusalJson, withHint } from "../refusal.js";
 import { sendInterruptibly } from "../sidecars/cancellation.js";
 import { requireClientTls } from "../sidecars/certificates.js";
@@ -49,12 +49,11 @@ export async function restartNode(restartOptions: NodeRestartOptions, node: Node
     context.stderr.write(`${node.id} is the only member: the database is unavailable during the restart\n`);
   else if (isLeader && pending.some(requiresPrimaryFirst))
     context.stderr.write(`${node.id} is the leader: to lower a parameter, it restarts without a switchover\n`);
-  else if (isLeader) {
+  else if (isLeader)
     context.stderr.write(
-      `${node.id} is the leader: it will switch over to another node first and rejoin as a follower\n`,
+      `${node.id} is the leader: it will switch over to another node first and rejoin as a follower, unless that ` +
+        "would lose unlogged rows or a slot\n",
     );
-    await confirmLosses(context, nodeResponse.status, options);
-  }
   const json = await withFitnessConsent(context, options, (allowUnfit) =>
     requestRestart({ ...restartOptions, options: { ...options, allowUnfit } }, node, tls),
   );

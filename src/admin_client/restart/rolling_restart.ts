@@ -25,16 +25,14 @@ export interface RollingRestartOptions {
   readonly settleMs: number;
   /** Prints a progress message. */
   readonly report: (line: string) => void;
-  /** Called before the first restart if the leader is going to switch over. Throws to restart nothing. */
-  readonly beforeSwitchover?: (status: StatusJson) => Promise<void>;
   /** Returns null if interrupted by Ctrl-C. */
   readonly restart: (node: NodeConfig) => Promise<RestartJson | null>;
 }
 
 /**
  * Followers go first, because a standby needs max_connections and similar parameters at least as high as its primary.
- * The leader goes last and switches over to a node that already runs with the new parameters. If it lowers
- * such a parameter instead, the followers can do so only afterwards, in a second round.
+ * The leader goes last. It switches over to a node that already runs with the new parameters, or restarts in place. If
+ * it lowers such a parameter, the followers can do so only afterwards, in a second round.
  */
 export async function restartAll(options: RollingRestartOptions): Promise<RestartAllJson> {
   const done: RestartJson[] = [];
@@ -76,7 +74,6 @@ export async function restartAll(options: RollingRestartOptions): Promise<Restar
       return result(false, left, {
         reason: `node ${next} is not listed in ${options.config.file}. Hint: add it to the file.`,
       });
-    if (done.length === 0 && switchesOver(status, left)) await options.beforeSwitchover?.(status);
     const json = await options.restart(node);
     if (json === null) return result(false, left, { interrupted: true, reason: "interrupted" });
     done.push(json);
@@ -87,11 +84,6 @@ export async function restartAll(options: RollingRestartOptions): Promise<Restar
     }
     restarted.add(next);
   }
-}
-
-function switchesOver({ leader, nodes, ruleset }: StatusJson, left: readonly string[]): boolean {
-  const lowers = pendingSettings(nodes.find(({ id }) => id === leader)).some(requiresPrimaryFirst);
-  return left.includes(leader ?? "") && ruleset?.cohort.length !== 1 && !lowers;
 }
 
 /**

@@ -26,6 +26,7 @@ import { DISK_TLS_FILES, type TlsFiles } from "../../platform/tls/files.js";
 import type { OpenPorts } from "../../sidecar/node/privileges/privileged_ports.js";
 import type { NodeContext } from "../../sidecar/node/service.js";
 import { StartRefused } from "../../sidecar/node/state.js";
+import { mayLoseUnloggedRows } from "../../sidecar/node/unlogged_rows.js";
 import type { NodeServices } from "./services.js";
 
 /** @throws StartRefused if a file is missing or the peers would reject its content. */
@@ -133,13 +134,18 @@ function duplicateInstanceProblem({ node, addresses }: DuplicateNode): Problem {
 }
 
 function deliverTo(
-  { core, jobs, environment: { credentials }, services: { local, restore } }: NodeTransportOptions,
+  { core, jobs, log, environment, services: { local, restore } }: NodeTransportOptions,
   answer: Transport["answer"],
   warn: (text: string, cause: unknown) => void,
 ): Deliver {
+  const { credentials } = environment;
   return (incoming, received = null) => {
     const deliver = () => core.deliver(incoming);
     if (incoming.kind === "adopt") return void local.inspectForAdoption().then(deliver);
+    if (incoming.kind === "restart" && core.state?.volatile.leading != null)
+      return void mayLoseUnloggedRows({ environment, log }).then((inPlace) =>
+        core.deliver(inPlace ? { ...incoming, request: { ...incoming.request, inPlace } } : incoming),
+      );
     if (incoming.kind === "commit_restore" && restore !== null)
       return void restore.commits.check(incoming.request).then((checked) => {
         if ("request" in checked) core.deliver({ ...incoming, ...checked });

@@ -123,7 +123,7 @@ export type HandoverResult =
 export interface AdoptRequest {
   /** Return the plan without changing anything. */
   readonly dryRun: boolean;
-  /** Accept that unlogged tables are truncated, as on every start as a standby. */
+  /** Accept that unlogged tables are truncated if another node leads. */
   readonly emptyUnlogged: boolean;
   /** Accept write downtime until enough empty nodes have been cloned to satisfy the policy. */
   readonly waitForClones: boolean;
@@ -159,7 +159,7 @@ export interface RestartRequest {
   readonly force: boolean;
   /** As in `HandoverRequest`, for the switchover of a leader. */
   readonly acceptsUnfit?: boolean | undefined;
-  /** A leader does not switch over. Only its own sidecar requests this, for a major upgrade. */
+  /** A leader does not switch over. Only its own sidecar sets this: for a major upgrade, or to keep unlogged rows. */
   readonly inPlace?: boolean;
   /** Restart only if a setting is pending a restart. */
   readonly pendingOnly: boolean;

@@ -1,6 +1,6 @@
 /**
  * Restarts the leader's PostgreSQL as a primary, in the same term, to lower `max_connections` or a related parameter
- * (docs/development/requests.md#lowering-parameters), or because there is no other member.
+ * (docs/development/requests.md#lowering-parameters), to keep slots and unlogged rows, or because there is no other member.
  *
  * The leader keeps its lease meanwhile. Any failure after clients were rejected ends the term, and the next start is a
  * standby start with whatever values pg_control has by then.
@@ -9,6 +9,7 @@
 import { lookUp } from "../lookup.js";
 import type { AdminRefusal } from "../messages/admin_requests.js";
 import type { PrimaryRestarted } from "../messages/postgres.js";
+import { requiresPrimaryFirst } from "../messages/postgres_facts.js";
 import type { Leading } from "../state/leading.js";
 import type { RestartOperation } from "../state/operations.js";
 import type { StepContext } from "../state/step_context.js";
@@ -16,6 +17,7 @@ import { stepDown } from "../term/leadership.js";
 import { describeConflictingChange } from "../view/active_requests.js";
 import { overdueAtMs } from "../view/advance.js";
 import { waitsForQuorum } from "../view/leadership.js";
+import { areSettingsChecked, pendingSettingsOf } from "../view/postgres.js";
 import { completeRestart, refuseRestart } from "./replies.js";
 
 /**
@@ -37,7 +39,9 @@ export function checkPrimaryRestart(ctx: StepContext, leading: Leading): AdminRe
     };
   const blocked = waitsForQuorum(ctx);
   if (blocked !== null) return { ...blocked, code: "commits_would_wait" };
-  return checkMemberVersions(ctx, leading);
+  const mayLower =
+    !areSettingsChecked(ctx.postgres) || pendingSettingsOf(ctx.postgres)?.pending.some(requiresPrimaryFirst);
+  return mayLower ? checkMemberVersions(ctx, leading) : null;
 }
 
 /** After a crash, an older sidecar could start its standby with lower values than the WAL still to be replayed needs. */

@@ -3,8 +3,8 @@
  *
  * A follower shuts PostgreSQL down cleanly. The standby manager then treats it like any stopped server: it starts it
  * safely with the current settings and follows the leader again. The restart is refused if commits would have to wait
- * for this node. A leader switches over first, unless it is the only member or a parameter is to be lowered
- * (`primary_restart.ts`).
+ * for this node. A leader switches over first, unless it is the only member, a parameter is to be lowered, or a
+ * switchover would lose a slot or unlogged rows (`primary_restart.ts`).
  */
 
 import { RESTART_SWITCHOVER_TIMEOUT_MS } from "../limits.js";
@@ -25,6 +25,7 @@ import type { StepContext } from "../state/step_context.js";
 import { knownLeader } from "../view/leaders.js";
 import { isFresh } from "../view/peers.js";
 import { areSettingsChecked, pendingSettingsOf, postgresState } from "../view/postgres.js";
+import { everySwitchoverLosesSlot } from "../view/slot_loss.js";
 import { drainPoolerReaders, readerTicksMs } from "./pooler_pause.js";
 import { advancePrimaryRestart, beginPrimaryRestart, checkPrimaryRestart } from "./primary_restart.js";
 import { completeRestart, refuseRestart, replyToRestart } from "./replies.js";
@@ -43,11 +44,14 @@ export function onRestart(ctx: StepContext, call: string, request: RestartReques
   const unchecked = request.pendingOnly && !isChecked ? settingsNotChecked() : null;
   const inPlace =
     leading !== null &&
-    (request.inPlace === true || leading.ruleset.members.length === 1 || pending.some(requiresPrimaryFirst));
+    (request.inPlace === true ||
+      leading.ruleset.members.length === 1 ||
+      pending.some(requiresPrimaryFirst) ||
+      everySwitchoverLosesSlot(ctx));
   const refusal =
     checkPreconditions(ctx) ??
     unchecked ??
-    (inPlace ? checkLowering(ctx, leading, force) : force ? null : checkAvailability(ctx));
+    (inPlace ? checkRestartInPlace(ctx, leading, force) : force ? null : checkAvailability(ctx));
   if (refusal !== null) return refuseRestart(ctx, call, refusal);
   ctx.logEvent("info", "restart_asked", `PostgreSQL restart requested: ${cause}`, { force });
   const restartRequest = {
@@ -118,7 +122,7 @@ function checkAvailability(ctx: StepContext): AdminRefusal | null {
     : (checkFollowersRestarted(ctx) ?? checkSuccessorQuorum(ctx, leading));
 }
 
-function checkLowering(ctx: StepContext, leading: Leading, force: boolean): AdminRefusal | null {
+function checkRestartInPlace(ctx: StepContext, leading: Leading, force: boolean): AdminRefusal | null {
   const { leaderTransfer } = ctx.volatile;
   if (leaderTransfer !== null) return transferInProgress(leaderTransfer);
   return checkPrimaryRestart(ctx, leading) ?? (force ? null : checkFollowersRestarted(ctx));
@@ -251,7 +255,7 @@ function considerStop(ctx: StepContext, restart: RestartOperation): void {
       ),
     );
   const { force } = restart;
-  const refusal = leading !== null ? checkLowering(ctx, leading, force) : force ? null : checkAvailability(ctx);
+  const refusal = leading !== null ? checkRestartInPlace(ctx, leading, force) : force ? null : checkAvailability(ctx);
   if (refusal !== null) return refuseRestart(ctx, restart.call, refusal);
   // The settings were validated together with the checkpoint.
   const startRefusal = refusalForProblem(ctx, "would_not_start");

@@ -15,6 +15,7 @@ import type { ShutdownMode } from "../../sidecar/node/local_node.js";
 import type { PrivilegedResources } from "../../sidecar/node/privileges/drop_privileges.js";
 import { backgroundService, type NodeContext, type Service } from "../../sidecar/node/service.js";
 import { snapshotOptions } from "../../sidecar/node/status_source.js";
+import { mayLoseUnloggedRows } from "../../sidecar/node/unlogged_rows.js";
 import {
   type Action,
   type ClusterView,
@@ -77,6 +78,8 @@ export class AutomaticReload {
   private closed = false;
   /** Consecutive polls in which this node was ready and next in the queue. */
   private turnPolls = 0;
+  /** Whether a restart in this poll must not switch over. */
+  private inPlace = false;
   private waitingSinceMs: number | null = null;
   private quiet = { key: "", sinceMs: 0 };
   private request = { call: "", notBeforeMs: 0, pauseMs: RETRY_MS.first };
@@ -142,6 +145,8 @@ export class AutomaticReload {
   private async poll(): Promise<void> {
     const file = await this.file.poll();
     const restartsPostgres = file.kind === "valid" && (await this.wouldRestartPrimary(file));
+    const mayAct = this.turnPolls === TURN_POLLS - 1 && this.options.loop.state.volatile.leading !== null;
+    this.inPlace = mayAct && file.kind === "current" && (await mayLoseUnloggedRows(this.options));
     if (this.closed) return;
     const turnPolls = this.turnPolls;
     const problems = this.advance(file, restartsPostgres);
@@ -233,7 +238,7 @@ export class AutomaticReload {
     const { pauseMs } = this.request;
     const call = randomUUID();
     this.request = { call, notBeforeMs: performance.now() + pauseMs, pauseMs: Math.min(2 * pauseMs, RETRY_MS.last) };
-    this.options.loop.deliver(requestEvent(action, call));
+    this.options.loop.deliver(requestEvent(action, call, this.inPlace));
   }
 
   /** Replaces a request that the core would refuse at once with a wait. `step` is pure, so this has no effect. */
@@ -242,7 +247,10 @@ export class AutomaticReload {
     if (performance.now() < this.request.notBeforeMs)
       return wait("refused", `the last ${decision.kind} did not complete and will be repeated; see the sidecar log`);
     const { state } = this.options.loop;
-    const { output } = step(state, requestEvent(decision, "check"), { nowMs: state.volatile.nowMs, jitter: 0 });
+    const { output } = step(state, requestEvent(decision, "check", this.inPlace), {
+      nowMs: state.volatile.nowMs,
+      jitter: 0,
+    });
     for (const effect of output.after)
       if ((effect.kind === "answer_restart" || effect.kind === "answer_handover") && effect.result.kind === "refused")
         return wait("refused", effect.result.refusal.reason);
@@ -282,9 +290,9 @@ export class AutomaticReload {
   }
 }
 
-function requestEvent(action: Action, call: string): Event {
+function requestEvent(action: Action, call: string, inPlace: boolean): Event {
   const request = { deadlineMs: REQUEST_DEADLINE_MS, cause: CAUSE };
   return action.kind === "switchover"
     ? { kind: "switchover", call, request: { ...request, to: action.to } }
-    : { kind: "restart", call, request: { ...request, force: false, pendingOnly: true } };
+    : { kind: "restart", call, request: { ...request, force: false, pendingOnly: true, ...(inPlace && { inPlace }) } };
 }
