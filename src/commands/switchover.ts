@@ -5,7 +5,7 @@ import { requireNodeByName } from "../admin_client/configuration/lookup.js";
 import type { Interrupts } from "../admin_client/context.js";
 import { CommandFailed, EXIT } from "../admin_client/errors.js";
 import { waitForCaches } from "../admin_client/leadership/cold_cache.js";
-import { confirmLosses } from "../admin_client/leadership/consent.js";
+import { confirmLosses, slotLosses } from "../admin_client/leadership/consent.js";
 import { transferLeadership } from "../admin_client/leadership/handover.js";
 import { formatRefusal } from "../admin_client/refusal.js";
 import { requireClientTlsForNode } from "../admin_client/sidecars/certificates.js";
@@ -132,6 +132,7 @@ async function run(
     throw new CommandFailed(EXIT.usage, "invalid_argument", "--dry-run requires --region");
   for (const id of [options.to, options.node]) if (id !== undefined) requireNodeByName(config, id);
   const connect = async () => ({ config, tls: await requireClientTlsForNode(context, config, options.node) });
+  let yes = options.yes === true;
   if (options.at !== undefined) {
     const atMs = requireFutureTime(options.at);
     // Nobody may be at the terminal later.
@@ -139,12 +140,13 @@ async function run(
       ? mostCurrentStatus(await fetchAllStatuses(config, (await connect()).tls))
       : null;
     if (status !== null) await confirmLosses(context, status, options);
+    yes ||= status !== null && slotLosses(status).length > 0;
     if (!(await waitForSchedule(context, atMs))) return context.exitWith(EXIT.interrupted);
   }
   const cluster = await connect();
   if (cacheWaitMs !== undefined && !(await waitForCaches(context, cluster, options, cacheWaitMs)))
     return context.exitWith(EXIT.interrupted);
-  const request = { ...options, kind, deadlineMs, isUnattended: options.at !== undefined };
+  const request = { ...options, kind, deadlineMs, yes, isUnattended: options.at !== undefined };
   const execute = async () => {
     const { confirmRegion: confirmed } = options;
     if (confirmed !== undefined) {

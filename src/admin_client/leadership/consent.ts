@@ -1,15 +1,17 @@
 /** Asks the operator before a planned leader change loses something: docs/operations/takeover-checks.md#consent */
 
 import { unfitHint } from "../../core/messages/takeover.js";
+import { isSoleSlotProblem } from "../../core/view/slot_loss.js";
 import type { Refusal } from "../../json_output/operation_schemas.js";
 import type { StatusJson } from "../../json_output/schemas.js";
 import { describeUnloggedTables, takeoverConsequence } from "../analysis/takeover_summary.js";
 import { requireConfirmation } from "../confirmation.js";
 import { type AdminContext, writeLines } from "../context.js";
+import { CommandFailed, EXIT } from "../errors.js";
 import { newRefusal } from "../refusal.js";
 
 export interface Consent {
-  /** Skips the question about what every leader change loses. */
+  /** Accepts what every leader change loses. */
   readonly yes?: boolean | undefined;
   readonly allowUnfit?: boolean | undefined;
   /** An earlier step of the same command has reported the losses. */
@@ -18,29 +20,34 @@ export interface Consent {
   readonly isUnattended?: boolean | undefined;
 }
 
-/** Slots that only the leader has. */
-const SLOT_CODES = ["logical_slot_kept_by_leader_alone", "logical_slot_ends_with_leader"];
+const SLOTS_NEED_CONSENT =
+  "confirmation required: the leader change would destroy a logical replication slot; nothing was changed. Hint: to " +
+  "accept the loss, add --yes. quorate restart keeps the slot.";
 
-/** What a leader change loses, whichever node takes over. */
-function unavoidableLosses(status: StatusJson): string[] {
-  const leader = status.nodes.find(({ id }) => id === status.leader);
-  const slots = (leader?.troubles ?? []).filter(({ code }) => SLOT_CODES.includes(code));
-  return [...describeUnloggedTables(status), ...slots.map(({ text }) => text)];
+/** Describes the slots that only the leader has. */
+export function slotLosses({ nodes, leader }: StatusJson): string[] {
+  const problems = nodes.find(({ id }) => id === leader)?.troubles ?? [];
+  return problems.filter(isSoleSlotProblem).map(({ text }) => text);
 }
 
 /**
- * Reports the losses, and asks on a terminal. A script proceeds, because no choice of the node would avoid them.
+ * Reports what a leader change loses, whichever node takes over, and asks on a terminal. A script needs `--yes` to
+ * destroy a slot, but not to empty unlogged tables, which any crash does too.
  * @returns the options for the later steps of the command.
- * @throws if the operator declines.
+ * @throws without the consent that is needed.
  */
 export async function confirmLosses<T extends Consent>(
   context: AdminContext,
   status: StatusJson,
   options: T,
 ): Promise<T> {
-  const losses = options.areLossesConfirmed === true ? [] : unavoidableLosses(status);
+  if (options.areLossesConfirmed === true) return options;
+  const slots = slotLosses(status);
+  const losses = [...describeUnloggedTables(status), ...slots];
   for (const loss of losses) writeLines(context.stderr, `warning: ${loss}`);
   if (losses.length > 0 && mayAsk(context, options)) await requireConfirmation(context, {}, { question: "Continue?" });
+  else if (slots.length > 0 && options.yes !== true)
+    throw new CommandFailed(EXIT.usage, "confirmation_required", SLOTS_NEED_CONSENT);
   return { ...options, areLossesConfirmed: true };
 }
 

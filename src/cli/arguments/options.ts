@@ -113,5 +113,5 @@ export function addClientOptions(command: Command): Command {
 export function addConsentOptions(command: Command): Command {
   return command
     .option("--allow-unfit", "switch over even if the new leader would corrupt indexes, fail statements or lose a slot")
-    .option("-y, --yes", "skip the question about the unlogged tables and slots that every leader change loses");
+    .option("-y, --yes", "accept the loss of unlogged rows and logical slots in a switchover, without a question");
 }

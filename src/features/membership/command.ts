@@ -69,7 +69,7 @@ function register(program: Command, context: CliContext, verb: MembershipAction,
     .addHelpText("after", `${help.text}${EXIT_CODES_HELP}`);
   if (verb === "remove")
     command
-      .option("-y, --yes", "skip the confirmation prompt, which appears only on a terminal")
+      .option("-y, --yes", "skip the prompt on a terminal, and accept the loss of a removed leader's logical slots")
       .option("--single-node", "accept that only one member remains, which tolerates no failure");
   // For `remove`, --node never names the node to remove: `quorate remove $EMPTY --node n1` must not remove n1.
   const nodeHelp =
@@ -123,7 +123,7 @@ export function registerPolicy(program: Command, context: CliContext): void {
     .option("--dry-run", "show the change and whether it can start now, without applying it")
     .option("--wait <duration>", "time to wait for the nodes that the change requires", "10s")
     .option("--reason <text>", "reason to record in the history", DEFAULT_REASON)
-    .option("-y, --yes", "skip the question about the unlogged tables and slots that are lost if the leader steps down")
+    .option("-y, --yes", "accept the loss of unlogged rows and logical slots if the leader steps down")
     .addHelpText("after", SET);
   const check = policy
     .command("check")

@@ -50,6 +50,8 @@ export interface ClusterView {
   /** The cluster-wide settings may still be rolled back. */
   readonly settingsUnconfirmed: boolean;
   readonly commitsBlocked: boolean;
+  /** This node leads, and has logical slots that no standby copies. */
+  readonly hasSoleSlots: boolean;
   /** The ruleset is being changed. On the leader: its next sidecar could not resume the term. */
   readonly membersChanging: boolean;
 }
@@ -67,6 +69,7 @@ export type WaitCode =
   | "paused"
   | "unconfirmed"
   | "no_successor"
+  | "slots_lost"
   | "not_healthy"
   | "not_quiet"
   | "refused";
@@ -162,6 +165,7 @@ export function checkDetectOrder(
 function decideSwitchover(cluster: ClusterView, file: ChangedFile): Action | Wait {
   const { peers } = cluster;
   if (cluster.paused) return wait("paused", "a switchover is required, but the cluster is paused");
+  if (cluster.hasSoleSlots) return wait("slots_lost", "a switchover is required, but it would destroy a logical slot");
   const candidates = peers.filter(({ member, available, mayLead }) => member && available && mayLead);
   const listed = candidates.filter(({ id }) => file.listed.includes(id));
   const [first] = listed;

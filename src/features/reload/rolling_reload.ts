@@ -130,6 +130,8 @@ async function reloadAfterSwitchover(
     // The results of the other nodes must still be reported.
     if (!(error instanceof CommandFailed)) throw error;
     if (error.code === "not_confirmed") return advise("repeat the command, and confirm the switchover");
+    if (error.code === "confirmation_required")
+      return advise("the switchover would destroy a logical slot; to accept that, repeat the command with --yes");
     return { result: { ...emptyResult(leader), reason: error.message } };
   }
   if (switchover === null) return { ...fail("the switchover was interrupted"), interrupted: true };

@@ -27,7 +27,7 @@ export const OPERATION_HANDLERS: Readonly<Record<Operation, (scene: OperationCon
     await cluster.tested.killNodes(cluster.tested.ids);
     cluster.tested.startAll();
   },
-  switchover: ({ cluster }) => cluster.mustRun("switchover"),
+  switchover: ({ cluster }) => cluster.mustRun("switchover", "--yes"),
   restart: async ({ cluster, leader }) => {
     for (const id of [...cluster.tested.others(leader), leader]) {
       await cluster.mustRun("restart", id);

@@ -167,7 +167,7 @@ describe("user-created replication slots", () => {
       return /logical_slot_(ends_with_leader|kept_by_leader_alone)/.test(text) ? text : null;
     });
     expect(report).toMatch(/lonely.*postgres/);
-    expect((await quorate(["switchover", "-c", cluster.home.config])).code).toBe(0);
+    expect((await quorate(["switchover", "--yes", "-c", cluster.home.config])).code).toBe(0);
     await cluster.untilLeader([leader]);
     await waitForSlots(cluster, cluster.ids, "");
     expect(cluster.logTail()).toContain("lonely");

@@ -50,6 +50,6 @@ async function injectFault(cluster: YearCluster, fault: LeaderFault, leader: str
     case "node killed":
       return cluster.tested.killNode(leader);
     case "switchover":
-      await cluster.mustRun("switchover");
+      await cluster.mustRun("switchover", "--yes");
   }
 }

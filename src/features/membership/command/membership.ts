@@ -55,9 +55,9 @@ export async function changeMembership(
       )
     : null;
   if (unfit !== null) return { ...nothing, refusal: unfit };
-  // The question below covers the losses.
-  if (removesLeader) await confirmLosses(context, status, { yes: true });
-  // Without a terminal, as in a script, no confirmation is required.
+  // On a terminal, the question below covers the losses.
+  if (removesLeader) await confirmLosses(context, status, { yes: context.prompter.isTty || options.yes });
+  // Without a terminal, as in a script, the removal itself needs no confirmation.
   if (verb === "remove" && isMember(status, node) && context.prompter.isTty) {
     const question = [...consequencesOfRemoval(status, node), `remove ${node} from the cluster?`].join("\n");
     await requireConfirmation(context, options, { question });
@@ -104,16 +104,13 @@ async function configUpdateHint(change: MembershipChange): Promise<string | null
       return lacking.length === 0 ? [] : [`add ${entries[index]} to the configuration file of ${lacking.join(", ")}`];
     });
     if (inKubernetes()) return steps.length === 0 ? null : `${bootstrappedHint()}: ${entries.join(", ")}`;
-    const unset = files.filter(({ founded }) => !founded).map(({ id }) => id);
-    if (unset.length > 0)
-      steps.push(`set \`founded: true\` on ${unset.join(", ")}, so that wiped nodes cannot bootstrap a second cluster`);
     return steps.length === 0 ? null : `${steps.join("; ")}; then reload the nodes`;
   }
   if (entries.length === 1) entries.push("with `single_node: true`");
   return `${bootstrappedHint()}${entries.length === 0 ? "" : `: ${entries.join(", ")}`}`;
 }
 
-const fileShape = z.object({ founded: z.boolean(), nodes: z.array(z.object({ id: z.string() })) });
+const fileShape = z.object({ nodes: z.array(z.object({ id: z.string() })) });
 
 /** What a member has loaded. If that is unknown, its file is assumed to lack only the joining node. */
 async function loadedFile({ config, tls, node: joining }: MembershipChange, status: StatusJson, id: string) {
@@ -123,5 +120,5 @@ async function loadedFile({ config, tls, node: joining }: MembershipChange, stat
   const bootstrapNodes = status.nodes.find((each) => each.id === id)?.founds;
   const listed = data?.nodes.map((each) => each.id) ?? bootstrapNodes;
   const lists = (member: string) => member === id || (listed?.includes(member) ?? member !== joining);
-  return { id, lists, founded: data?.founded ?? bootstrapNodes == null };
+  return { id, lists };
 }

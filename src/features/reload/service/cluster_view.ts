@@ -6,6 +6,7 @@ import { lookUp } from "../../../core/lookup.js";
 import { restartRecordOf } from "../../../core/sidecar_restart/restart_record.js";
 import type { State } from "../../../core/state/state.js";
 import { clusterState, hasPostgres } from "../../../core/status/cluster_state.js";
+import { isSoleSlotProblem } from "../../../core/view/slot_loss.js";
 import { fetchConfiguration } from "../../../grpc/admin_client.js";
 import type { Snapshot } from "../../../json_output/status_snapshot.js";
 import { redactText } from "../../../platform/telemetry/redact.js";
@@ -126,6 +127,7 @@ export function buildClusterView(
     paused: snapshot.paused,
     settingsUnconfirmed: snapshot.nodes.some((row) => row.reachable && hasCode(row, ["settings_unconfirmed"])),
     commitsBlocked: snapshot.blocked !== null,
+    hasSoleSlots: volatile.leading !== null && volatile.postgres.problems.some(isSoleSlotProblem),
     membersChanging: snapshot.change !== null || cannotResume,
   };
 }

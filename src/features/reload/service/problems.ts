@@ -44,6 +44,8 @@ export function pendingRestart(wait: Wait | null): Problem {
 function hintFor(wait: Wait | null, what: string): string {
   if (wait?.code === "no_successor" || wait?.code === "refused")
     return "if this persists, restart the node when an interruption of writes is acceptable";
+  if (wait?.code === "slots_lost")
+    return "undo the change, or accept the loss of the slot with quorate switchover --yes";
   if (wait?.code === "detect_order") return "set the same timings.detect in the file of every node";
   if (wait?.code === "conflict") return "make the two changes one after the other";
   return `${what} starts as soon as this condition ends`;

@@ -22,7 +22,7 @@ async function addTemporaryNode({ cluster, load, defer }: ScenarioContext, name?
   const node = tested.node(id);
   defer(async () => {
     await cluster.waitUntilSettled(`a healthy cluster that ${id} can leave`);
-    await cluster.mustRun("remove", id);
+    await cluster.mustRun("remove", id, "--yes");
     await tested.killNode(id);
     tested.plan = before;
     await cluster.edit(({ nodes }) => {
@@ -96,7 +96,7 @@ export const NODES: readonly Scenario[] = [
     description: "removes a follower from the cluster, and adds it again",
     async run(context) {
       const id = await pickFollower(context);
-      await context.cluster.mustRun("remove", id);
+      await context.cluster.mustRun("remove", id, "--yes");
       await context.cluster.mustRun("join", id, "--wait", "90s");
       return {};
     },

@@ -52,7 +52,7 @@ export const TRANSIENT_FAULTS: readonly Scenario[] = [
         cluster.tested.others(await cluster.waitUntilSettled("a follower to move to a small disk")),
       );
       const disk = await moveToSmallDisk(context, leader);
-      await cluster.mustRun("switchover", "--to", leader);
+      await cluster.mustRun("switchover", "--yes", "--to", leader);
       await cluster.waitUntilSettled(`${leader} to lead with a small disk`);
       disk.shrink(FREE_MB);
       await waitForOtherLeader(context, leader, "whose disk is full");

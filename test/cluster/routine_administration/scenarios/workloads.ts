@@ -65,7 +65,7 @@ export const WORKLOADS: readonly Scenario[] = [
       await archive.disable();
       for (let segment = 0; segment < 4; segment++)
         await cluster.queryLeader("update orders set what = what where id <= 1000", "select pg_switch_wal()");
-      const { code, stdout, stderr } = await cluster.command("switchover");
+      const { code, stdout, stderr } = await cluster.command("switchover", "--yes");
       // The switchover may be refused because of the archive.
       if (code !== 0 && !/archiv/.test(stdout + stderr))
         throw new Error(`the switchover exited with code ${code}: ${stderr}`);

@@ -21,7 +21,22 @@ test("a user on a terminal can decline the loss of unlogged tables", async () =>
   await expect(confirmLosses(userWho(false).context, UNLOGGED, {})).rejects.toMatchObject({ code: "not_confirmed" });
 });
 
+const slotWith = (code: string) => statusOf({}, { n1: { troubles: [{ code, text: "slot cdc", next: "" }] } });
+const SLOT = slotWith("logical_slot_ends_with_leader");
+
 test.each([
+  ["a script", null, {}, SLOT, "confirmation_required"],
+  ["a script before PostgreSQL 17", null, {}, slotWith("logical_slot_kept_by_leader_alone"), "confirmation_required"],
+  ["a scheduled switchover", true, { isUnattended: true }, SLOT, "confirmation_required"],
+  ["--allow-unfit", null, { allowUnfit: true }, SLOT, "confirmation_required"],
+  ["a user who declines", false, {}, SLOT, "not_confirmed"],
+] as const)("no slot is destroyed for %s", async (_, answer, options, status, code) => {
+  await expect(confirmLosses(userWho(answer).context, status, options)).rejects.toMatchObject({ code });
+});
+
+test.each([
+  ["a user who gives up a slot", true, {}, SLOT, 1],
+  ["a script that gives up a slot", null, { yes: true }, SLOT, 1],
   ["a user who agrees", true, {}, UNLOGGED, 1],
   ["a script", null, {}, UNLOGGED, 1],
   ["--yes", false, { yes: true }, UNLOGGED, 1],

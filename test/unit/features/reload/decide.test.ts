@@ -46,6 +46,7 @@ function view(self: string, nodes: Nodes = {}, change: Partial<ClusterView> = {}
     paused: false,
     settingsUnconfirmed: false,
     commitsBlocked: false,
+    hasSoleSlots: false,
     membersChanging: false,
   };
   return { self: node(self), peers, ...state, ...change };
@@ -140,6 +141,11 @@ describe("switchover", () => {
   test("needs a successor and a cluster that is not paused", () => {
     expect(reloads(view("n1", {}, { paused: true }), restarts)[1]).toBe("paused");
     expect(reloads(view("n1", { n2: { mayLead: false }, n3: DOWN }), restarts)[1]).toBe("no_successor");
+  });
+
+  test("destroys no slot, which a change without a restart does not concern", () => {
+    expect(reloads(view("n1", {}, { hasSoleSlots: true }), restarts)).toEqual(["slots_lost", "slots_lost"]);
+    expect(reloads(view("n1", {}, { hasSoleSlots: true }))).toEqual(["reload", "reload"]);
   });
 
   test("goes to a node that the file lists", () => {
