@@ -16,16 +16,16 @@ services:
   n1:
     <<: *node
     environment: { QUORATE_NODE: n1 }
-    volumes: ["./deploy/docker/quorate.yaml:/etc/quorate/quorate.yaml:ro", "tls-n1:/etc/quorate/tls:ro", "n1:/var/lib/quorate"]
+    volumes: ["./deploy/docker/quorate.yaml:/etc/quorate/quorate.yaml:ro", "tls-n1:/etc/quorate/tls:ro", "n1:/var/lib/quorate", "home-n1:/var/lib/postgresql"]
   n2:
     <<: *node
     environment: { QUORATE_NODE: n2 }
-    volumes: ["./deploy/docker/quorate.yaml:/etc/quorate/quorate.yaml:ro", "tls-n2:/etc/quorate/tls:ro", "n2:/var/lib/quorate"]
+    volumes: ["./deploy/docker/quorate.yaml:/etc/quorate/quorate.yaml:ro", "tls-n2:/etc/quorate/tls:ro", "n2:/var/lib/quorate", "home-n2:/var/lib/postgresql"]
   # To make n3 a witness, which stores no data, use the commented line in deploy/docker/quorate.yaml before the first start.
   n3:
     <<: *node
     environment: { QUORATE_NODE: n3 }
-    volumes: ["./deploy/docker/quorate.yaml:/etc/quorate/quorate.yaml:ro", "tls-n3:/etc/quorate/tls:ro", "n3:/var/lib/quorate"]
+    volumes: ["./deploy/docker/quorate.yaml:/etc/quorate/quorate.yaml:ro", "tls-n3:/etc/quorate/tls:ro", "n3:/var/lib/quorate", "home-n3:/var/lib/postgresql"]
 
   # PgBouncer with `quorate pooler`, which routes clients to the primary.
   pooler:
@@ -71,6 +71,10 @@ volumes:
   n1:
   n2:
   n3:
+  # Each has the record of the bootstrap, so that nodes whose data is missing start no empty cluster.
+  home-n1:
+  home-n2:
+  home-n3:
   tls-n1:
   tls-n2:
   tls-n3:

@@ -24,6 +24,3 @@ postgres:
   # Client authentication, as in pg_hba.conf.
   hba:
     - host all all 10.0.0.0/24 scram-sha-256
-
-# Enable this after bootstrap, so that nodes without data never bootstrap a second cluster.
-# founded: true

@@ -193,9 +193,7 @@ function describeSecurity({ insecure, nodes }: ClusterConfig): string {
   return insecure ? "no TLS (insecure: true)" : "loopback only, no TLS";
 }
 
-/**
- * Describes which nodes may bootstrap. Wiped nodes cannot detect that the cluster exists, so the file must state it.
- */
+/** Describes which nodes may bootstrap. */
 function bootstrapFields({ adopt, founded, nodes, kubernetes }: ClusterConfig): [string, string][] {
   if (kubernetes !== undefined)
     return [["bootstrap", founded ? "disabled" : `once; ConfigMap ${kubernetes.bootstrap_config_map} records it`]];
@@ -206,7 +204,7 @@ function bootstrapFields({ adopt, founded, nodes, kubernetes }: ClusterConfig): 
     .join(", ");
   return [
     ["bootstrap", `by ${ids}, once all of them are running and empty`],
-    ["", "afterwards, set `founded: true` so that wiped nodes cannot bootstrap a second cluster"],
+    ["", "only once: each host then keeps a record outside data_dir"],
   ];
 }
 

@@ -393,7 +393,7 @@ export const fileSchema = z.strictObject(
     ),
     founded: key(
       booleanKey("founded"),
-      "Declares that the cluster has been bootstrapped. Set it to `true` on every host once the cluster exists: a node without data then waits for a leader to clone from, and never bootstraps a second cluster. An explicit `false` allows a bootstrap on hosts that have data under another cluster name.",
+      "Declares that the cluster has been bootstrapped, so that a node without data waits for a leader to clone from. Each host also records this by itself; the key extends that to reinstalled hosts. An explicit `false` allows a bootstrap on hosts that have data under another cluster name.",
       { text: "not set" },
     ),
     adopt: key(

@@ -105,8 +105,7 @@ function joinIds(nodes: readonly { readonly id: string }[]): string {
 export const bootstrappedHint = (): string =>
   inKubernetes()
     ? "set `replicas` and `witness.enabled` with helm upgrade, and allow 90 s for the ConfigMap to reach all pods, so that it lists all members"
-    : "set `founded: true` in the configuration file of every node, so that wiped nodes cannot bootstrap a second " +
-      "cluster, and list all members there";
+    : "list all members in the configuration file of every node";
 
 function certificateWarnings(
   { nodes }: StatusJson,

@@ -16,6 +16,7 @@ import { silenceService } from "../../features/silences/service.js";
 import { type UpgradeOptions, UpgradeService } from "../../features/upgrade/service.js";
 import { ReplayStaleness } from "../../sidecar/event_loop/replay_staleness.js";
 import { BackgroundChecks, dutyRoleOf } from "../../sidecar/node/background_checks.js";
+import { bootstrapRecorder } from "../../sidecar/node/bootstrap_recorder.js";
 import { certificateExpiryService } from "../../sidecar/node/certificate_expiry.js";
 import { ClientRouting } from "../../sidecar/node/client_routing.js";
 import { clusterNameService } from "../../sidecar/node/cluster_name.js";
@@ -115,6 +116,7 @@ export async function createServices(context: NodeContext, options: Options) {
     node.witness ? null : debianClusterService(context),
     node.witness ? null : new PrewarmService(context, local),
     clusterNameService(context, local),
+    bootstrapRecorder(context),
     failsafe,
     host,
     // It stores only the duties that have been added.

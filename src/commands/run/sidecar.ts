@@ -351,6 +351,7 @@ function coreConfig(
     unixOffsetMs: Date.now() - clock.nowMs(),
     admitObservers: true,
     ...(environment.otherName === null ? {} : { dataUnder: environment.otherName }),
+    ...(environment.bootstrapRecord === null ? {} : { bootstrapRecord: environment.bootstrapRecord }),
     ...(environment.location === undefined ? {} : { location: environment.location }),
     ...(node.witness ? { witness: true } : {}),
     observers: config.nodes.filter(({ observer }) => observer).map(({ id }) => id),

@@ -298,6 +298,9 @@ export const STATUS_CODES = {
     package_auto_installed: warning(
       "[Debian's tools](../installation/existing-cluster.md#debian-and-ubuntu) could remove the binaries as unused",
     ),
+    bootstrap_unrecorded: warning(
+      "The node could not write its [bootstrap record](../installation/configuration.md#bootstrap)",
+    ),
     debian_cluster_registered: warning(
       "[Debian's tools](../installation/existing-cluster.md#debian-and-ubuntu) could delete the data",
     ),

@@ -30,7 +30,7 @@ import { comparePositions, isEmptyPosition, POSITION_EMPTY, type Position } from
 import { blockedByCatchUp, canCatchUp } from "./catch_up.js";
 import { missingCommits } from "./committed.js";
 import { blockedByCopies } from "./conditional_votes.js";
-import { heldByRepository, refusedBootstrap } from "./refused_bootstrap.js";
+import { heldByRepository, nodesWithHold, refusedBootstrap } from "./refused_bootstrap.js";
 import { rulesetsAfterVoiding, writersMissing } from "./void.js";
 
 /**
@@ -311,6 +311,9 @@ function decideBootstrap(
   // If the cluster exists, the hint must not suggest starting the missing nodes as new ones.
   if (hadData.length > 0 && missing.length > 0)
     return { ok: false, blocked: refusedBootstrap(initial, hadData, missing) };
+  const recorded = isEmptyPosition(newestOf(voters)) ? nodesWithHold(voters, "recorded") : [];
+  if (recorded.length > 0 && missing.length > 0)
+    return { ok: false, blocked: refusedBootstrap(initial, recorded, missing) };
   if (missing.length > 0) {
     return blocked(
       "founding_incomplete",
@@ -337,6 +340,7 @@ function decideBootstrap(
   const position = newestOf(voters);
   const held = isEmptyPosition(position) ? heldByRepository(voters) : null;
   if (held !== null) return { ok: false, blocked: held };
+  if (recorded.length > 0) return { ok: false, blocked: refusedBootstrap(initial, recorded, []) };
   const newest = voters.filter((a) => comparePositions(a.position, position) === 0).map((a) => a.id);
   const candidate = members
     .filter((m) => newest.includes(m.id) && m.eligible && enforcementFor([ruleset], m.id).ok)

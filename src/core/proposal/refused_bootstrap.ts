@@ -17,8 +17,9 @@ export function refusedBootstrap(
     kubernetes === true
       ? ["the bootstrap ConfigMap records it", "start all pods and follow the hint that quorate status then shows"]
       : [
-          "founded: true is set",
-          "rename the state directories and remove `founded: true` from the configuration files",
+          "the host has a bootstrap record, founded: true is set",
+          "stop the sidecars, rename the state directories, delete the bootstrap records that quorate status names, " +
+            "remove any `founded: true` from the configuration files, and start the sidecars",
         ];
   return {
     code: "founded_already",
@@ -28,16 +29,21 @@ export function refusedBootstrap(
       "observed earlier, or there is data under another name)",
     missing,
     nextStep:
-      `bring ${[...missing, "a node that has the data"].join(" or ")} back online. If the cluster or its nodes ` +
+      `bring ${[...missing, "a node that has the data"].join(" or ")} back online, and check that the disks are mounted. If the cluster or its nodes ` +
       "were renamed in the configuration, restore the old names. Only if the data is lost on every node, " +
       `${hasRepository === true ? `run ${RESTORE}, or ` : ""}${reset} to bootstrap again`,
   };
 }
 
+type Reporting = readonly { readonly id: NodeId; readonly initial: string }[];
+
+export function nodesWithHold(nodes: Reporting, hold: BootstrapHold): NodeId[] {
+  return nodes.filter(({ initial }) => bootstrapHoldOf(initial) === hold).map(({ id }) => id);
+}
+
 /** Why empty nodes wait for data; null if each has confirmed that there is nothing to restore or adopt. */
-export function heldByRepository(nodes: readonly { readonly id: NodeId; readonly initial: string }[]): Blocked | null {
-  const reporting = (state: BootstrapHold) =>
-    nodes.filter(({ initial }) => bootstrapHoldOf(initial) === state).map(({ id }) => id);
+export function heldByRepository(nodes: Reporting): Blocked | null {
+  const reporting = (hold: BootstrapHold) => nodesWithHold(nodes, hold);
   if (reporting("adoption").length > 0) return AWAITS_ADOPTION;
   if (reporting("restorable").length > 0)
     return {

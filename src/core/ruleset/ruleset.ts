@@ -161,10 +161,13 @@ export const BOOTSTRAP_DISABLED = "founded already";
 /** What a node without data found in its backup repository. `restorable` also stands for `restore_from`. */
 export type RepositoryState = "unchecked" | "empty" | "restorable";
 
-/** `adoption` stands for `adopt: true`, which takes precedence over the repository. */
-export type BootstrapHold = RepositoryState | "adoption";
+/**
+ * `adoption` stands for `adopt: true`, which takes precedence over the repository. `recorded` stands for the bootstrap
+ * record, if there is nothing to restore.
+ */
+export type BootstrapHold = RepositoryState | "adoption" | "recorded";
 
-const REPOSITORY_SUFFIX = /; repository (unchecked|restorable|adoption)$/;
+const REPOSITORY_SUFFIX = /; repository (unchecked|restorable|adoption|recorded)$/;
 
 /** Marks the text of an initial ruleset, so that no empty cluster is bootstrapped. Existing data can be adopted. */
 export function withBootstrapHold(text: string, repository: BootstrapHold): string {

@@ -65,6 +65,8 @@ export interface NodeConfig {
   readonly hasBackups?: boolean;
   /** Set if this node has data only under another cluster or node name. It then takes part in no bootstrap. */
   readonly dataUnder?: OtherName;
+  /** The file on this host which records that the cluster exists. Set only on a node that has never had data. */
+  readonly bootstrapRecord?: string;
   /** The location that distinguishes this node's state directory from a copy of it; absent if unknown. */
   readonly location?: string;
 }

@@ -348,14 +348,16 @@ function describeUnmanaged(state: State, { systemIdentifier, position }: Unmanag
 /** An empty node for which the cluster already exists waits for a leader to clone from. */
 function describeEmpty(state: State): string | null {
   const { postgres, following, leading } = state.volatile;
-  const { dataUnder } = state.config;
+  const { dataUnder, bootstrapRecord } = state.config;
   const waits = postgres.data === "absent" && postgres.clone === null && following === null && leading === null;
-  if (!waits || !isBootstrapDisabled(state)) return null;
+  const isRecorded = bootstrapRecord !== undefined && !state.durable.hadData;
+  if (!waits || !(isRecorded || isBootstrapDisabled(state))) return null;
   if (dataUnder !== undefined) return describeRenamed(state.config.self, dataUnder);
   const { founded, kubernetes } = state.config.initial;
   const declared = kubernetes === true ? "the cluster is recorded as bootstrapped" : "is configured with founded: true";
   const evidence = founded === true ? declared : "has detected an existing cluster";
-  return `bootstrap skipped: this node has no data and ${evidence}; waiting for a leader to clone from`;
+  const record = isRecorded ? ` (bootstrap record: ${bootstrapRecord})` : "";
+  return `bootstrap skipped: this node has no data and ${evidence}${record}; waiting for a leader to clone from`;
 }
 
 /** The path of a node's directory contains both the cluster name and the node name. */

@@ -48,7 +48,9 @@ export function bootstrapText({ config, durable, volatile }: BootstrapState & Pi
     return withBootstrapHold(initialRulesetText(config.initial), "adoption");
   // A witness has no backup tool. A bootstrap requires all nodes, so the data nodes' checks are enough.
   const isChecking = config.initial.hasRepository === true && config.witness !== true && !durable.hadData;
-  return withBootstrapHold(initialRulesetText(config.initial), isChecking ? volatile.postgres.repository : "empty");
+  const repository = isChecking ? volatile.postgres.repository : "empty";
+  const isRecorded = repository === "empty" && config.bootstrapRecord !== undefined && !durable.hadData;
+  return withBootstrapHold(initialRulesetText(config.initial), isRecorded ? "recorded" : repository);
 }
 
 /**

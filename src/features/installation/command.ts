@@ -85,9 +85,8 @@ Examples:
   quorate setup n4                                    set up a host without waiting for the others
 
 Run it as root. It checks the bundle, the host's address, the PostgreSQL binaries and the ports. It then installs the
-files in /etc/quorate, sets QUORATE_NODE in /etc/default/quorate, and enables and starts quorate.service. Once the
-cluster is bootstrapped, it sets \`founded: true\` in the installed file. It replaces no other configuration,
-certificate or key, and can be repeated.
+files in /etc/quorate, sets QUORATE_NODE in /etc/default/quorate, and enables and starts quorate.service. It replaces
+no configuration, certificate or key, and can be repeated.
 
 Debian's package starts an empty PostgreSQL cluster on port 5432. --disable-postgresql stops and masks such a service
 and keeps its files. It refuses a server that has databases, tables, roles or clients.
@@ -108,7 +107,7 @@ export function registerSetup(host = systemdHost()): RegisterCommand {
       .description("install a bundle from quorate init on this host, and start the service")
       .argument("<bundle>", "directory with this host's copy of bundles/NODE")
       .option("--disable-postgresql", "stop and mask an empty PostgreSQL service that occupies the port")
-      .option("--wait <duration>", "wait this long for the bootstrap, to set `founded: true`", parseDurationOption)
+      .option("--wait <duration>", "wait this long for the bootstrap of the cluster", parseDurationOption)
       .addOption(new Option("--no-start", "do not enable or start the service").conflicts("wait"));
     addOutputOption(command)
       .addHelpText("after", SETUP_EXAMPLES)

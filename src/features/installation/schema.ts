@@ -33,7 +33,7 @@ export const setupShape = z.looseObject({
   started: z.boolean(),
   /** The sidecar reported an established leader. */
   bootstrapped: z.boolean(),
-  /** The installed file has `founded: true`. */
+  /** The host has a bootstrap record, or its file has `founded: true`. */
   founded: z.boolean(),
   warnings: z.array(z.string()),
 });

@@ -22,16 +22,12 @@ export function nextSteps(file: string, nodes: InitJson["nodes"]): InitJson["nex
     {
       text:
         "On all hosts at the same time, as root, with the node's name as NODE (for an .rpm, use dnf install).\n" +
-        "quorate setup waits for the other hosts, then sets `founded: true`, which prevents a second bootstrap:",
+        "quorate setup waits for the other hosts:",
       commands: ["apt install ./quorate_*.deb", "quorate setup NODE --disable-postgresql --wait 30m"],
     },
     {
       text: "On this machine, check that the cluster is healthy:",
       commands: [`quorate status${option}`],
-    },
-    {
-      text: `Set \`founded: true\` in ${shown(file)} too. Then apply the hosts' files:`,
-      commands: [`quorate reload --all${option}`],
     },
   ];
 }
@@ -60,19 +56,18 @@ export function formatInit({ cluster, dir, config, nodes, created, warnings, nex
 }
 
 export function formatSetup(
-  { cluster, node, config, postgres, started, bootstrapped, founded }: SetupJson,
+  { cluster, node, config, postgres, started, bootstrapped }: SetupJson,
   bundle: string,
 ): string {
-  const missing = bootstrapped ? "not set: set it on every host" : "not set: repeat this command after the bootstrap";
   return [
     renderFields([
       ["node", `${node} of cluster ${cluster}`],
       ["configuration", config],
       ["PostgreSQL", postgres ?? "none (witness)"],
       ["quorate.service", started ? "enabled and running" : "not started (--no-start)"],
-      ["founded: true", founded ? "set" : missing],
+      ["bootstrap", bootstrapped ? "complete" : "begins when all nodes are running"],
     ]),
     "",
-    `next: check the cluster with \`quorate status\`${founded ? `, and delete the bundle directory ${bundle}, which contains a private key` : ""}`,
+    `next: check the cluster with \`quorate status\`${bootstrapped ? `, and delete the bundle directory ${bundle}, which contains a private key` : ""}`,
   ].join("\n");
 }

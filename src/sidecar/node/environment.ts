@@ -16,6 +16,7 @@ import {
 import { DEFAULT_LOCALE, hasLocale } from "../../postgres/server/locale.js";
 import { setSignalLogger } from "../../startup/no_debugger.js";
 import type { ProblemRegistry } from "../event_loop/problem_registry.js";
+import { bootstrapRecordPaths, findBootstrapRecord } from "../state_files/bootstrap_record.js";
 import { CredentialFile } from "../state_files/credential_file.js";
 import { durableCodec } from "../state_files/durable_codec.js";
 import { isLocked, lockData, lockDirectory } from "../state_files/lock.js";
@@ -85,8 +86,10 @@ export async function openEnvironment(
     CredentialFile.open(stateDir, configuredPasswords(node), inactive !== null),
   );
   const otherName = await findDataUnderOtherName(config, node, durable);
+  const needsRecord = !durable.hadData && config.kubernetes === undefined;
+  const bootstrapRecord = needsRecord ? await findBootstrapRecord(bootstrapRecordPaths(config, node.id)) : null;
   const nodeState = { durable, persist, credentials, otherName, location, locale, sidecarStart: newIdentity() };
-  return { reserve, stateDir, dataDir, lock, user, programs, inactive, ...nodeState };
+  return { reserve, stateDir, dataDir, lock, user, programs, inactive, bootstrapRecord, ...nodeState };
 }
 
 /** Returns the locale for a new cluster if it is available on this host. */

@@ -148,16 +148,12 @@ test("its commands lead to a healthy cluster with TLS, which systemctl controls"
   );
   await expectHealthy(admin);
   for (const command of commands(PAGE, "4. Verify the cluster")) await asAdministrator(admin, adapt(command));
-  for (const command of commands(PAGE, "5. Prevent a second bootstrap")) await asAdministrator(admin, command);
-  await expectHealthy(admin);
 
   const config = await asAdministrator(admin, "cat quorate.yaml");
   for (const host of hosts) {
     expect(await host.run("cat /etc/quorate/quorate.yaml")).toBe(config);
-    expect(JSON.parse(await host.run("quorate config check -o json"))).toMatchObject({
-      founded: true,
-      insecure: false,
-    });
+    expect(JSON.parse(await host.run("quorate config check -o json"))).toMatchObject({ insecure: false });
+    await host.run(`test -f /etc/quorate/bootstrapped/shop.${host.id}`);
     expect(await host.run("stat -c '%U %a' /etc/quorate/tls/tls.key")).toBe("root 600\n");
     const handshake = await admin.tryRun(
       `openssl s_client -brief -alpn h2 -CAfile ~deploy/shop/quorate-tls/ca.crt -connect ${host.ip}:7432 </dev/null`,

@@ -128,7 +128,7 @@ describe("config check", () => {
   }, async () => {
     const { stdout } = await cli(["config", "check", await file(VALID_CONFIG)]);
     expect(stdout).toMatch(/^bootstrap +by n1, n2, n3, once all of them are running and empty$/m);
-    expect(stdout).toMatch(/^ +afterwards, set `founded: true` so that wiped nodes cannot bootstrap/m);
+    expect(stdout).toMatch(/^ +only once: each host then keeps a record outside data_dir$/m);
     const bootstrapped = await file(`${VALID_CONFIG}founded: true\n`);
     expect((await cli(["config", "check", bootstrapped])).stdout).toMatch(/^bootstrap +disabled \(`founded: true`\)/m);
   });

@@ -183,7 +183,7 @@ describe("quorate status", () => {
         null,
       ).warnings;
     };
-    expect(warningsFor(["n1", "n2"])).toEqual([expect.stringMatching(/n1 .*n3.*`founded: true`.*n1, n2, n3/)]);
+    expect(warningsFor(["n1", "n2"])).toEqual([expect.stringMatching(/n1 .*n3.*n1, n2, n3/)]);
     expect(warningsFor(["n1", "n2"], false)).toEqual([]);
     expect(warningsFor(["n1", "n2", "n3", "n4"])).toEqual([]);
     expect(warningsFor(null)).toEqual([]);

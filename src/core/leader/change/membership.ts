@@ -56,7 +56,7 @@ function refuseJoinWhileBootstrappingAlone(
     nextStep:
       kubernetes === true
         ? "raise `replicas` with helm upgrade instead"
-        : `set \`founded: true\` in the file on ${self}, run quorate reload --all, then retry`,
+        : `add the new nodes to the file on ${self}, remove single_node, run quorate reload ${self}, then retry`,
   };
 }
 

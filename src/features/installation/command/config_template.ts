@@ -29,9 +29,6 @@ policy: majority
 # Mutual TLS between the sidecars. The paths are relative to this file.
 tls: { ca: tls/ca.crt, cert: tls/tls.crt, key: tls/tls.key }
 
-# Set this after bootstrap, so that hosts that lost their disks cannot bootstrap a second cluster.
-# ${FOUNDED}
-
 # port: 7432                  # sidecar
 # http: { port: 8008 }        # health checks and metrics
 postgres:
@@ -60,7 +57,7 @@ function scalar(text: string): string {
   return /^[\w/][\w./-]*$/.test(text) && parse(text) === text ? text : JSON.stringify(text);
 }
 
-/** Adds `founded: true` to a file that does not set the key, and changes nothing else. */
+/** The file as `quorate setup` up to 0.8.0 has left it after the bootstrap. */
 export function withFounded(text: string): string {
   const commented = new RegExp(`^# ${FOUNDED}$`, "m");
   if (commented.test(text)) return text.replace(commented, FOUNDED);

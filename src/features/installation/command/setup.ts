@@ -1,4 +1,5 @@
 /** `quorate setup`: installs a bundle on this host and starts the sidecar. Every step can be repeated. */
+
 import { realpath } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { type AdminContext, writeLines } from "../../../admin_client/context.js";
@@ -8,8 +9,9 @@ import { isLoopback } from "../../../config/hosts.js";
 import { loadConfig } from "../../../config/load.js";
 import { exists, readIfExists } from "../../../platform/exists.js";
 import { deadlineAfter, poll, pollUntil } from "../../../platform/polling.js";
+import { bootstrapRecordPaths } from "../../../sidecar/state_files/bootstrap_record.js";
 import { CONFIG_FILE, NODE_TLS_DIR, nodeOfEnvironmentFile, TLS_FILES, tlsPathsIn } from "../layout.js";
-import { NewFiles, replaceFile, requireTrustedPath, writeFailed } from "../new_files.js";
+import { NewFiles, replaceFile, requireTrustedPath } from "../new_files.js";
 import type { SetupJson } from "../schema.js";
 import { type Bundle, readBundle } from "./bundle.js";
 import { withFounded } from "./config_template.js";
@@ -42,6 +44,8 @@ interface HostFile {
 const UNIT = "quorate.service";
 const START_TIMEOUT_MS = 30_000;
 const POLL_MS = 1000;
+const RECORD_TIMEOUT_MS = 30_000;
+const RECORD_POLL_MS = 100;
 
 export async function setUpHost(context: AdminContext, host: SetupHost, request: SetupRequest): Promise<SetupJson> {
   await requireUnit(host);
@@ -78,7 +82,7 @@ export async function setUpHost(context: AdminContext, host: SetupHost, request:
     disabled_service: service,
     started: request.start,
     bootstrapped,
-    founded: await updateFounded(context, config.file, bootstrapped),
+    founded: await isProtected(context, bundle, bootstrapped),
     warnings: warnings.filter((warning) => warning !== null),
   };
 }
@@ -188,7 +192,6 @@ async function startSidecar(host: SetupHost, bundle: Bundle): Promise<void> {
 }
 
 async function waitForBootstrap({ stderr }: AdminContext, bundle: Bundle, waitMs: number | null): Promise<boolean> {
-  // Before a quorum has the first ruleset, the bootstrap may have to be repeated, which `founded: true` would prevent.
   const isBootstrapped = async () => {
     const { status } = await fetchLocalStatus(bundle);
     return status?.established === true && status.ruleset?.decided === true;
@@ -203,22 +206,14 @@ async function waitForBootstrap({ stderr }: AdminContext, bundle: Bundle, waitMs
     EXIT.failed,
     "not_bootstrapped",
     `timed out waiting for the bootstrap of cluster ${config.cluster}. The sidecar of ${node.id} keeps running. Hint: ` +
-      "quorate status shows what is missing. Then repeat the command, which sets `founded: true`.",
+      "quorate status shows what is missing.",
   );
 }
 
-/** Sets `founded: true` once the cluster exists, unless the file sets the key. Returns whether it is true now. */
-async function updateFounded({ env }: AdminContext, file: string, bootstrapped: boolean): Promise<boolean> {
-  const load = async (text: string) => {
-    const loaded = await loadConfig({ file, text, env, secrets: "skip" });
-    return loaded.kind === "loaded" ? loaded.config : null;
-  };
-  const text = (await readIfExists(file)) ?? "";
-  if ((await load(text))?.founded === true) return true;
-  // The edit is invalid if the file has `founded: false`, or is written as a single flow mapping.
-  if (!bootstrapped || (await load(withFounded(text)))?.founded !== true) return false;
-  await replaceFile(await realpath(file), withFounded(text)).catch((error: unknown) =>
-    Promise.reject(writeFailed(error)),
-  );
-  return true;
+/** Whether this host takes part in no second bootstrap. Its sidecar writes the record once it leads or streams. */
+async function isProtected({ env }: AdminContext, { config, node }: Bundle, bootstrapped: boolean): Promise<boolean> {
+  const installed = await loadConfig({ file: config.file, env, secrets: "skip" });
+  if (installed.kind === "loaded" && installed.config.founded) return true;
+  const [record] = bootstrapRecordPaths(config, node.id);
+  return pollUntil(deadlineAfter(bootstrapped ? RECORD_TIMEOUT_MS : 0), RECORD_POLL_MS, () => exists(record));
 }

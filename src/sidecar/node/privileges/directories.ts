@@ -8,6 +8,7 @@ import {
   existsSync,
   fchownSync,
   fstatSync,
+  fsyncSync,
   lstatSync,
   mkdirSync,
   openSync,
@@ -65,6 +66,24 @@ export function prepareNodeDirectories(options: NodeDirectories): void {
   } finally {
     closeSync(outer);
     closeSync(inner);
+  }
+}
+
+/**
+ * Gives the user a directory inside one that only root can write to. Elsewhere, the user creates it if that is possible.
+ * @throws if the file system refuses.
+ */
+export function prepareUserDirectory(path: string, user: OsUser): void {
+  const groups = asUser(user, () => process.getgroups?.() ?? []);
+  if (!isProtectedFrom(path, { uid: user.uid, groups: [user.gid, ...groups] })) return;
+  if (!existsSync(path)) mkdirAsRoot(path);
+  const fd = openSync(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW);
+  try {
+    if (!isRootControlled(fd) || readdirSync(path).length > 0) return;
+    fchownSync(fd, user.uid, user.gid);
+    fsyncSync(fd);
+  } finally {
+    closeSync(fd);
   }
 }
 

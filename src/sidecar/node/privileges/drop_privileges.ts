@@ -16,9 +16,10 @@ import type { TlsFiles } from "../../../platform/tls/files.js";
 import type { TlsPaths } from "../../../platform/tls/material.js";
 import { PrivilegedTlsFiles } from "../../../platform/tls/privileged_files.js";
 import type { BinarySelection } from "../../../postgres/binaries/selection.js";
+import { bootstrapRecordDir } from "../../state_files/bootstrap_record.js";
 import { httpHost, reclaimHttpPort } from "../http_port.js";
 import { StartRefused } from "../state.js";
-import { prepareNodeDirectories } from "./directories.js";
+import { prepareNodeDirectories, prepareUserDirectory } from "./directories.js";
 import { canOpenAs, findNodeBinaries, findUnreadableFiles, resolveNodeUser } from "./node_user.js";
 import { FIRST_UNPRIVILEGED_PORT, type OpenPorts, openPorts } from "./privileged_ports.js";
 
@@ -68,9 +69,18 @@ export async function dropPrivileges(
   if ((node.http.port ?? FIRST_UNPRIVILEGED_PORT) < FIRST_UNPRIVILEGED_PORT)
     await reclaimHttpPort(node, httpHost(node), (run) => asUser(user, run));
   const ports = await openPorts(node, httpHost(node));
+  if (config.kubernetes === undefined) prepareRecordDirectory(config, user);
   if (!node.witness) startPriorityHelper(user);
   switchUserPermanently(user);
   return { programs, tlsFiles, record, openPorts: ports };
+}
+
+function prepareRecordDirectory(config: ClusterConfig, user: OsUser): void {
+  try {
+    prepareUserDirectory(bootstrapRecordDir(config), user);
+  } catch {
+    // The configuration may be read-only. The sidecar then uses the home directory, and reports if that fails too.
+  }
 }
 
 /** Returns a privileged reader for the TLS files, or null if the user can read all of them. */

@@ -1,7 +1,6 @@
 import { cp, mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { loadConfig } from "../../../../src/config/load.js";
 import type { SetupHost } from "../../../../src/features/installation/command/host.js";
 import { registerSetup } from "../../../../src/features/installation/command.js";
 import { setupShape } from "../../../../src/features/installation/schema.js";
@@ -9,6 +8,7 @@ import { destroyLocalCluster } from "../../../../src/local_cluster/cleanup.js";
 import { type ClusterPaths, createClusterDir } from "../../../../src/local_cluster/cluster_dir.js";
 import { freePorts } from "../../../../src/local_cluster/free_ports.js";
 import { startSidecar } from "../../../../src/local_cluster/sidecars.js";
+import { exists } from "../../../../src/platform/exists.js";
 import { findBinaries } from "../../../../src/postgres/binaries/binaries.js";
 import { NEEDS_LINUX } from "../../../support/runner/skip.js";
 import { cli, errorCode } from "../../../unit/cli/cli_run.js";
@@ -44,7 +44,7 @@ function loopbackHost(paths: ClusterPaths, id: string): SetupHost {
   };
 }
 
-test("three nodes bootstrap from the bundles of `quorate init`, and then set `founded`", NEEDS_LINUX, async () => {
+test("three nodes bootstrap from the bundles of `quorate init`, and record that", NEEDS_LINUX, async () => {
   // Setup succeeds, and the cluster becomes healthy, although the hosts have no commit guard.
   await privateModulePath();
   const paths = await createClusterDir(undefined);
@@ -65,12 +65,11 @@ test("three nodes bootstrap from the bundles of `quorate init`, and then set `fo
     await cp(join(paths.dir, "bundles", id), copy, { recursive: true, dereference: true });
     return cli(["setup", copy, "--wait", wait, "--json"], [nodes.get(id) ?? expect.unreachable()]);
   };
-  const installed = (id: string) =>
-    loadConfig({ file: join(paths.dir, `etc-${id}`, "quorate.yaml"), env: {}, secrets: "skip" });
+  const isRecorded = (id: string) => exists(join(paths.dir, `etc-${id}`, "bootstrapped", `shop.${id}`));
 
-  // With `founded: true` on the first host, the cluster could never bootstrap.
+  // With a record on the first host, the cluster could never bootstrap.
   expect(errorCode(await setup("n1", "0s"))).toBe("not_bootstrapped");
-  expect(await installed("n1")).toMatchObject({ config: { founded: false } });
+  expect(await isRecorded("n1")).toBe(false);
 
   for (const run of await Promise.all([...nodes.keys()].map((id) => setup(id, `${HEAL_MS}ms`)))) {
     expect(run).toMatchObject({ code: 0 });
@@ -80,7 +79,7 @@ test("three nodes bootstrap from the bundles of `quorate init`, and then set `fo
       warnings: expect.arrayContaining([expect.stringContaining("commit-guard install")]),
     });
   }
-  for (const id of nodes.keys()) expect(await installed(id)).toMatchObject({ config: { founded: true } });
+  for (const id of nodes.keys()) expect(await isRecorded(id)).toBe(true);
   expect(JSON.parse((await setup("n1", "1m")).stdout)).toMatchObject({ created: [], founded: true });
   await waitFor("a healthy cluster", HEAL_MS, async () => (await quorate(["status", "-c", paths.config])).code === 0);
 });

@@ -93,7 +93,7 @@ async function joinSecondNewNode(cluster: TestCluster, { added, original }: { ad
   await waitUntilAwaitingJoin(cluster, second);
   const joined = await changeMembership(cluster, "join", second, added);
   expect(joined).toMatchObject({ code: 0, ok: true });
-  expect(joined.next_step).toMatch(new RegExp(`${second} \\(.*${added}.*founded: true`));
+  expect(joined.next_step).toMatch(new RegExp(`${second} \\(.*${added}`));
   expect(joined.next_step).not.toContain(`${original} (`);
   const load = await loadOn(cluster);
   await load.expectProgress();

@@ -4,9 +4,9 @@ import { decide } from "../../../../src/core/proposal/decide.js";
 import type { InitialRuleset, Ruleset, RulesetRecord } from "../../../../src/core/ruleset/ruleset.js";
 import {
   BOOTSTRAP_DISABLED,
+  type BootstrapHold,
   initialRulesetText,
   parseBootstrapNodes,
-  type RepositoryState,
   withBootstrapHold,
 } from "../../../../src/core/ruleset/ruleset.js";
 import type { NodeReply } from "../../../../src/core/state/election.js";
@@ -81,7 +81,7 @@ describe("bootstrap", () => {
   });
 
   it("waits until every node has confirmed that the repository is empty, unless there is data to adopt", () => {
-    const held = (id: string, repository: RepositoryState, change: Partial<NodeReply> = {}) =>
+    const held = (id: string, repository: BootstrapHold, change: Partial<NodeReply> = {}) =>
       empty(id, { initial: withBootstrapHold(initialRulesetText(INITIAL), repository), ...change });
     const outcome = (...replies: NodeReply[]) => {
       const decision = decide([held("n0", "empty"), ...replies], INITIAL, byName);
@@ -92,6 +92,11 @@ describe("bootstrap", () => {
     expect(outcome(held("n1", "restorable"), held("n2", "unchecked"))).toBe("restore_required");
     const adopted = { position: { timeline: 1n, lsn: 1n }, systemIdentifier: "s" };
     expect(outcome(held("n1", "restorable"), held("n2", "unchecked", adopted))).toBe("n2");
+    // A bootstrap record prevents only an empty cluster, and a restore is the better advice.
+    expect(outcome(held("n1", "empty"), held("n2", "recorded"))).toBe("founded_already");
+    expect(outcome(held("n1", "recorded"))).toBe("founded_already");
+    expect(outcome(held("n1", "restorable"), held("n2", "recorded"))).toBe("restore_required");
+    expect(outcome(held("n1", "recorded"), held("n2", "empty", adopted))).toBe("n2");
     expect(parseBootstrapNodes(held("n1", "restorable").initial)).toEqual(["n0", "n1", "n2"]);
   });
 });

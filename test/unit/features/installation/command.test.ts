@@ -66,7 +66,6 @@ describe("quorate init", () => {
     const text = (await readFile(file, "utf8")).replaceAll(/^( *)# (?=\w+:| )/gm, "$1");
     expect(await loadConfig({ file, text, env: {}, secrets: "skip" })).toMatchObject({
       config: {
-        founded: true,
         nodes: Array(3).fill({
           postgres: { settings: { shared_buffers: "1GB" }, socket_dirs: ["/var/run/postgresql"], commit_guard: "auto" },
         }),
@@ -74,10 +73,12 @@ describe("quorate init", () => {
     });
   });
 
-  test("the printed steps include `founded: true`, and two nodes get a warning", { tags: ["wording"] }, async () => {
+  test("the printed steps need no edit after the bootstrap, and two nodes get a warning", {
+    tags: ["wording"],
+  }, async () => {
     const { dir } = await start();
     const { stdout } = await cli(["init", "--dir", dir, "--cluster", "shop", "10.0.0.1", "fd00::2"]);
-    expect(stdout).toContain("founded: true");
+    expect(stdout).not.toContain("founded");
     expect(stdout).toContain("'root@[fd00::2]:'");
     expect(stdout).toContain("warning: two nodes");
   });

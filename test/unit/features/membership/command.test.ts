@@ -138,7 +138,7 @@ describe("quorate join", () => {
   test("advises only what each file lacks", { tags: ["wording"] }, async () => {
     const loaded = (id: string) => (id === "n1" ? fileWith(true, "n1", "n2") : fileWith(id === "n3", "n1", "n2", "n3"));
     const { stdout } = await run("join", "n3", "-c", (await cluster({}, false, loaded)).file);
-    expect(stdout).toContain("next: add n3 (10.0.0.1) to the configuration file of n1; set `founded: true` on n2, so");
+    expect(stdout).toContain("next: add n3 (10.0.0.1) to the configuration file of n1; then reload the nodes");
   });
 
   test("Ctrl-C cancels the request", async () => {

@@ -100,7 +100,8 @@
       no_node_has_data: >-
         cluster {{ quorate_cluster }} was bootstrapped before, but no node has data. Hint: mount the disks, or restore a
         backup with -e quorate_restore_to=latest. To bootstrap an empty cluster instead, stop the sidecars, and delete
-        {{ quorate_tls_dir }}/founded on the controller, and /etc/quorate/quorate.yaml and the data_dir on each host.
+        {{ quorate_tls_dir }}/founded on the controller, and /etc/quorate/quorate.yaml, /etc/quorate/bootstrapped and the
+        data_dir on each host.
 
 - name: Check that no key of a hand-written configuration is lost
   when: quorate_is_node and quorate_host.has_config and not quorate_host.managed and not quorate_discard_config_keys
