@@ -152,7 +152,10 @@ describe("quorate restart", () => {
 
   test("announces the switchover before the restart of a leader", { tags: ["wording"] }, async () => {
     const { stderr } = await run("restart", "n1", "-c", (await cluster(DONE)).file);
-    expect(stderr).toContain("n1 is the leader: it will switch over to another node first and rejoin as a follower\n");
+    expect(stderr).toContain(
+      "n1 is the leader: it will switch over to another node first and rejoin as a follower, unless that would lose " +
+        "unlogged rows or a slot\n",
+    );
   });
 
   test("a leader switches over first, and -o json prints only JSON on stdout", async () => {
