@@ -12,8 +12,8 @@ Examples:
   sudo quorate commit-guard install --bin-dir /usr/lib/postgresql/18/bin
 
 Needs a C compiler, make and PostgreSQL's server headers. The module is tested on a temporary server first. Running
-servers are not affected: PostgreSQL loads the module at its next start, if \`postgres.commit_guard\` enables it.
-The packages include modules, so this command is needed only if none of them fits.`;
+servers are not affected: PostgreSQL loads the module at its next start, unless \`postgres.commit_guard\` is false.
+The packages include modules, so this command is needed only if none of them fits, or after an installation by npm.`;
 
 const TEST_EXAMPLES = `
 Examples:
@@ -21,7 +21,7 @@ Examples:
   quorate commit-guard test /tmp/quorate_commit_guard.so --bin-dir /usr/lib/postgresql/18/bin`;
 
 const NEXT =
-  "next: set postgres.commit_guard to auto or true, then run quorate reload --all and quorate restart --all --pending";
+  "next: repeat this on every data node. If the cluster is running, then run quorate restart --all --pending";
 const SCHEMA = "quorate.commit_guard/1";
 
 type Result = Pick<CommitGuardJson, "path" | "postgres" | "changed">;

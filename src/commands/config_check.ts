@@ -8,7 +8,13 @@ import type { CliContext } from "../cli/context.js";
 import { renderFields, renderTable, writeJson } from "../cli/output/render.js";
 import { dependsOnZones } from "../config/automatic_zone.js";
 import { timingBounds } from "../config/bounds.js";
-import { type ClusterConfig, membersOf, type NodeConfig, type RejoinConfig } from "../config/cluster_config.js";
+import {
+  type ClusterConfig,
+  hasCommitGuard,
+  membersOf,
+  type NodeConfig,
+  type RejoinConfig,
+} from "../config/cluster_config.js";
 import { reportedNode } from "../config/comparison.js";
 import { isOnThisHost } from "../config/hosts.js";
 import { expectedRuleset, faultTolerance } from "../config/policy.js";
@@ -173,16 +179,14 @@ function describeConfig(config: ClusterConfig, warnings: readonly Problem[]): ob
 }
 
 const GUARD_TEXTS = [
-  [true, "required"],
-  ["auto", "enabled if a module passes its test"],
+  [true, "enabled"],
   [false, "disabled: a cancelled commit returns success, and a failover can lose it"],
-  [null, "off, unless the cluster was bootstrapped with it; `postgres.commit_guard: auto` protects cancelled commits"],
 ] as const;
 
 function commitGuardFields({ nodes }: ClusterConfig): [string, string][] {
   const servers = nodes.filter(({ witness }) => !witness);
-  return GUARD_TEXTS.flatMap(([setting, text]): [string, string][] => {
-    const ids = servers.filter(({ postgres }) => postgres.commit_guard === setting).map(({ id }) => id);
+  return GUARD_TEXTS.flatMap(([isEnabled, text]): [string, string][] => {
+    const ids = servers.filter((node) => hasCommitGuard(node) === isEnabled).map(({ id }) => id);
     if (ids.length === 0) return [];
     return [["commit guard", ids.length === servers.length ? text : `${ids.join(", ")}: ${text}`]];
   });

@@ -35,7 +35,7 @@ export interface PostgresConfig {
   readonly ident: readonly string[];
   /** Absolute paths of directories with a Unix socket for local clients. */
   readonly socket_dirs: readonly string[];
-  /** Null if the key is not set: the default depends on the data directory. */
+  /** As in the file, or null if the key is not set. See `hasCommitGuard`. */
   readonly commit_guard: boolean | "auto" | null;
   /** The file-only parameters that cluster-wide settings may set nevertheless. */
   readonly allow_cluster_wide: readonly string[];
@@ -182,4 +182,8 @@ export function credentials(user: string, password: string | null, file?: string
   const role = { user };
   Object.defineProperties(role, { password: { value: password }, file: { value: file } });
   return Object.freeze(role) as Credentials;
+}
+
+export function hasCommitGuard({ witness, postgres }: NodeConfig): boolean {
+  return !witness && postgres.commit_guard !== false;
 }

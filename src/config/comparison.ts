@@ -13,7 +13,7 @@ export function hasSameValues(a: ClusterConfig, b: ClusterConfig): boolean {
 /** `commit_guard` was released as a boolean, so the key's exact value has a field of its own. */
 export function reportedNode(node: NodeConfig) {
   const { commit_guard: setting } = node.postgres;
-  return { ...node, postgres: { ...node.postgres, commit_guard: Boolean(setting), commit_guard_setting: setting } };
+  return { ...node, postgres: { ...node.postgres, commit_guard: setting !== false, commit_guard_setting: setting } };
 }
 
 /** An absent section becomes null, because a missing key means that the other side's version does not have it. */

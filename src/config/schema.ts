@@ -134,8 +134,8 @@ const postgres = z.strictObject(
     ),
     commit_guard: key(
       booleanOrAuto,
-      "Loads the commit guard, which keeps a cancelled or terminated commit waiting for its quorum. If no module passes its test, PostgreSQL starts without it: `auto` then causes a warning, and `true` degrades the cluster. A change between on and off needs a restart of PostgreSQL.",
-      { text: "`auto` if 0.6.0 or later bootstrapped the cluster with the guard, otherwise `false`" },
+      "Loads the commit guard, which keeps a cancelled or terminated commit waiting for its quorum. Without a module that passes its test, no cluster is bootstrapped, adopted or upgraded, and an existing node runs degraded. `auto` means `true`. A change needs a restart of PostgreSQL.",
+      { text: "`true`" },
     ),
     allow_cluster_wide: key(
       z.array(

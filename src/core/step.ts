@@ -91,7 +91,7 @@ import { onCopySwapped, swapPromotedCopy } from "./standby/promoted_copy.js";
 import { observeRelay, serveRelayed, trackRelay } from "./standby/relay.js";
 import { awaitReturningLeader, onReport, resetUnservedTimeout, trackStreaming } from "./standby/reports.js";
 import { manageStandby } from "./standby/standby_manager.js";
-import { compareTakeover, onAssessed } from "./standby/takeover.js";
+import { compareTakeover, onAssessed, onGuardTested } from "./standby/takeover.js";
 import { startListenerForNewData, trackRejection } from "./standby/tcp_listener.js";
 import type { Durable } from "./state/durable.js";
 import type { State } from "./state/state.js";
@@ -358,6 +358,8 @@ function onPostgres(ctx: StepContext, report: PostgresReport | ProbeReport): voi
       return onWorkObserved(ctx, report.op, report.stalled);
     case "takeover_assessed":
       return onAssessed(ctx, report.assessment);
+    case "commit_guard_tested":
+      return onGuardTested(ctx, report.isUsable);
     case "starved":
       return onStarved(ctx, report);
     case "probed":
@@ -369,7 +371,8 @@ function onPostgres(ctx: StepContext, report: PostgresReport | ProbeReport): voi
       // rejected.
       return sendFollow(ctx, true);
     default:
-      return onReport(ctx, report);
+      onReport(ctx, report);
+      return compareTakeover(ctx);
   }
 }
 

@@ -1,6 +1,7 @@
 /** Builds the output of `quorate status`: the cluster state as observed by this node. */
 
 import { lookUp } from "../core/lookup.js";
+import { isGuardInactive } from "../core/messages/commit_guard.js";
 import { type NodeStatus, UNREPORTED_VERSION } from "../core/messages/nodes.js";
 import { isLowOnDiskSpace } from "../core/messages/postgres_facts.js";
 import { isStuck, ownRisks, risksOfSuccessor } from "../core/messages/takeover.js";
@@ -137,7 +138,8 @@ function survivedFailures(
   lowOnDisk: ReadonlySet<NodeId>,
 ): NodeId[][] {
   const voters = streamingVoters(effective, observed);
-  const isUnfit = (id: NodeId) => risksOfSuccessor(observed.get(id)?.status, leader).length > 0;
+  // The promotion of an unguarded node loses nothing by itself.
+  const isUnfit = (id: NodeId) => !risksOfSuccessor(observed.get(id)?.status, leader).every(isGuardInactive);
   // While automatic failover is paused, a failed leader is not replaced.
   const isIrreplaceable = (id: NodeId) => durable.pause.paused && observed.get(id)?.status?.role === "leader";
   const succession = { leader: leader?.node ?? null, unfit: new Set(voters.filter(isUnfit)) };

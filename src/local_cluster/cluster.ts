@@ -4,6 +4,7 @@ import { loadConfig } from "../config/load.js";
 import { formatProblem } from "../config/problems.js";
 import type { ClusterPaths } from "./cluster_dir.js";
 import { describeProblem, isHealthy, type LocalStatus, pollClusterStatus } from "./cluster_status.js";
+import { commitGuardOf } from "./commit_guard.js";
 import { type ClusterPlan, configText, PASSWORD_FILE } from "./plan.js";
 import { logTail, type Sidecar, startSidecar } from "./sidecars.js";
 import { LocalClusterError, until } from "./waiting.js";
@@ -36,7 +37,7 @@ export class LocalCluster {
   async writeConfig(): Promise<void> {
     const { password } = this.plan;
     if (password !== null) await writeFile(join(this.paths.dir, PASSWORD_FILE), `${password}\n`, { mode: 0o600 });
-    await writeFile(this.paths.config, configText(this.plan));
+    await writeFile(this.paths.config, configText({ ...this.plan, commitGuard: await commitGuardOf(this.plan) }));
     const loaded = await loadConfig({ file: this.paths.config, env: {}, secrets: "skip" });
     if (loaded.kind === "refused") throw new ConfigRefused(loaded.problems.map(formatProblem).join("\n"));
   }

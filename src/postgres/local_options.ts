@@ -12,7 +12,6 @@ import type { History } from "../core/wal/history.js";
 import type { Duties } from "../platform/duties.js";
 import type { CloneLimits } from "./clone/clone_job.js";
 import type { LocalCopy } from "./clone/local_copy.js";
-import type { GuardMode } from "./commit_guard/mode.js";
 import type { PromotionRecord } from "./data_directory/foreign_promotion.js";
 import type { Passwords } from "./roles/role_manager.js";
 import type { Instance } from "./server/instance.js";
@@ -35,8 +34,8 @@ export interface LocalPostgresOptions {
   /** `timings.detect`, from which the limits for operations without progress are derived. */
   readonly detectMs?: number;
   readonly analyzeAfterPromotion?: boolean;
-  /** `postgres.commit_guard`, or null if it is not set. */
-  readonly commitGuard?: GuardMode | null;
+  /** Whether PostgreSQL is to load the commit guard. */
+  readonly commitGuard?: boolean;
   readonly walSegmentSizeMb?: number;
   /** Called when this node bootstraps a cluster. */
   readonly localeRequirement?: () => LocaleRequirements;

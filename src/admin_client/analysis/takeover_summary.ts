@@ -1,5 +1,6 @@
 /** Describes which nodes could take over, and what a leader change would lose: docs/operations/takeover-checks.md */
 
+import { GUARD_INACTIVE, isGuardInactive } from "../../core/messages/commit_guard.js";
 import { hasPostgres } from "../../core/status/cluster_state.js";
 import type { StatusJson } from "../../json_output/schemas.js";
 
@@ -18,13 +19,15 @@ export function takeoverConsequence({ takeover }: NodeJson): string | null {
   if (takeover == null) return null;
   const worst = Object.entries(CONSEQUENCES).find(([effect]) => takeover.risks.some((risk) => risk.effect === effect));
   if (takeover.state === "unchecked") return "has not been checked yet";
+  if (worst?.[0] === "loss" && takeover.risks.some(isGuardInactive)) return "would lead without the commit guard";
   return worst?.[1] ?? null;
 }
 
 /** Orders nodes by the worst effect of their promotion, as an election does. 0 is best. */
 export function unfitRank({ nodes }: StatusJson, id: string): number {
   const risks = nodes.find((node) => node.id === id)?.takeover?.risks ?? [];
-  return Math.max(0, ...risks.map(({ effect }) => ["loss", "errors", "corruption"].indexOf(effect) + 1));
+  const order = ["loss", GUARD_INACTIVE, "errors", "corruption"];
+  return Math.max(0, ...risks.map((risk) => order.indexOf(isGuardInactive(risk) ? risk.code : risk.effect) + 1));
 }
 
 /** Such as "n3; n2 would corrupt indexes". Null without a leader, or if no follower reports an assessment. */

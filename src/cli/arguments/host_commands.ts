@@ -16,7 +16,7 @@ const PROCEDURES: ReadonlyMap<string, (pod: string) => string> = new Map([
       "to remove a node, lower `replicas` with helm upgrade. To stop using Quorate, copy the data with pg_dump or " +
       "pg_basebackup before helm uninstall.",
   ],
-  ["commit-guard install", () => "the image includes the module. Set the chart's value `commitGuard` to true."],
+  ["commit-guard install", () => "the image includes the module, and PostgreSQL loads it by default."],
   ["setup", () => "helm install creates a cluster, and helm upgrade with a higher `replicas` adds nodes."],
   [
     "tls init",

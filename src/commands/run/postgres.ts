@@ -5,6 +5,7 @@
 
 import { applyDelayOf } from "../../config/apply_delay.js";
 import type { ClusterConfig, NodeConfig, PostgresConfig } from "../../config/cluster_config.js";
+import { hasCommitGuard } from "../../config/cluster_config.js";
 import { isLoopback } from "../../config/hosts.js";
 import { ruleDigestsOf } from "../../config/rule_digests.js";
 import { REWIND_FROM_BYTES } from "../../core/limits.js";
@@ -90,7 +91,7 @@ export function postgresOptions(wiring: Wiring): LocalPostgresOptions {
     slotRelocation: () => core.read(ownSlotRelocation) ?? undefined,
     start: startOptionsOf(wiring, () => settings.effective),
     detectMs: config.timings.detect_ms,
-    commitGuard: node.postgres.commit_guard,
+    commitGuard: hasCommitGuard(node),
     ruleDigests: () => ruleDigestsOf(settings.effective ?? node.postgres),
     walSegmentSizeMb: node.postgres.wal_segment_kb / 1024,
     localeRequirement: () => localeRequirement(config, node, core.state),

@@ -5,6 +5,7 @@
 import type { FileHandle } from "node:fs/promises";
 import { applyDelayOf } from "../../config/apply_delay.js";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
+import { hasCommitGuard } from "../../config/cluster_config.js";
 import { coreTimings } from "../../config/derive.js";
 import { initialRuleset } from "../../config/initial_ruleset.js";
 import type { LogEvent } from "../../core/messages/effects.js";
@@ -358,6 +359,7 @@ function coreConfig(
     applyDelayMs: applyDelayOf(node),
     rewindFromBytes: rewindFromBytes(),
     ...(node.witness ? {} : { truncatesWal: node.rejoin.truncate, hasBackups: node.backup !== undefined }),
+    commitGuard: hasCommitGuard(node),
     tls: node.tls !== null,
     automatic: config.automatic,
   };

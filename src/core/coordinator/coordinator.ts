@@ -24,6 +24,7 @@ import { stepDown } from "../term/leadership.js";
 import { blockedBySuspension } from "../term/lease_deadlines.js";
 import { lastAdvanceMs, nodesInTerm } from "../view/advance.js";
 import { blockedByFollowers, blockedByFullDisk, hasFullDisk, refineBlocked } from "../view/blocked.js";
+import { blockedByGuardTests } from "../view/commit_guard.js";
 import { highestTerm, isExcessiveTerm } from "../view/leaders.js";
 import { waitsForQuorum, yieldsToElection } from "../view/leadership.js";
 import { membersWithStatus } from "../view/membership.js";
@@ -38,7 +39,7 @@ import {
   mayBeBusy,
   timeoutFactor,
 } from "../view/timeout_scaling.js";
-import { TERM_NONE } from "../wal/position.js";
+import { isEmptyPosition, TERM_NONE } from "../wal/position.js";
 import { advanceCatchingUp, futileCatchUps } from "./catching_up.js";
 import { abandonElection, allowsOnlyReturn, decideOnReturn } from "./election.js";
 import { reasonToEndOwnTerm } from "./own_term.js";
@@ -131,7 +132,10 @@ function preVote(ctx: StepContext, idle: Idle, { reason, isRequested }: WantedEl
   const adoptionBlocker = findAdoptionBlocker(ctx);
   const futile = isRequested ? [] : futileCatchUps(ctx, idle);
   if (adoptionBlocker !== null) return { ok: false, blocked: adoptionBlocker };
-  return decideCached(ctx.config, predictReplies(ctx.state(), reason), candidateRule(ctx), futile);
+  const decision = decideCached(ctx.config, predictReplies(ctx.state(), reason), candidateRule(ctx), futile);
+  const runsInitdb = decision.ok && decision.proposal.bootstrapping && isEmptyPosition(decision.proposal.position);
+  const guardBlocker = runsInitdb ? blockedByGuardTests(ctx.state()) : null;
+  return guardBlocker === null ? decision : { ok: false, blocked: guardBlocker };
 }
 
 function reportPreVote(

@@ -33,6 +33,8 @@ export interface NodeFacts extends RuleDigests {
   readonly applyDelayMs?: number;
   /** Whether the running server has loaded a tested commit guard. Absent if the guard is neither loaded nor enabled. */
   readonly commitGuard?: boolean;
+  /** The guard is enabled, but no module has passed its test. */
+  readonly awaitsCommitGuard?: boolean | undefined;
   readonly http?: HttpAddress;
 }
 

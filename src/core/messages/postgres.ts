@@ -216,6 +216,8 @@ export type PostgresReport =
   | { readonly kind: "copy_swapped"; readonly op: OpId }
   | { readonly kind: "observed"; readonly observation: Observation }
   | { readonly kind: "takeover_assessed"; readonly assessment: Assessment }
+  /** Unsolicited: whether the next start of PostgreSQL would load the commit guard. */
+  | { readonly kind: "commit_guard_tested"; readonly isUsable: boolean }
   /** Unsolicited: a query has had no response for `ms`. The next `observed` clears this condition. */
   | { readonly kind: "unanswered"; readonly ms: number }
   /** Unsolicited: PostgreSQL responds, but a lock on a catalog or a missing privilege has prevented an observation. */

@@ -51,6 +51,9 @@ export const STATUS_CODES = {
     founding_incomplete: blocking("Bootstrap waits for all configured nodes"),
     different_configuration: blocking("Bootstrap waits until all files have the same policy and node list"),
     repository_unchecked: blocking("Bootstrap waits for confirmation that the backup repository is empty"),
+    commit_guard_required: blocking(
+      "Bootstrap waits until every data node has a tested [commit guard](../operations/commit-guard.md)",
+    ),
     founded_already: blocking("The cluster exists, but no reachable member has its data"),
     restore_required: blocking("No node has data, but the repository has backups or WAL, or `restore_from` is set"),
     not_adopted: blocking("An existing PostgreSQL server or data directory awaits adoption"),
@@ -317,7 +320,6 @@ export const STATUS_CODES = {
     commit_guard_overridden: degraded(
       "`shared_preload_libraries` in `postgresql.auto.conf` keeps the commit guard from loading",
     ),
-    commit_guard_unavailable: warning("Any other problem of the commit guard, with `postgres.commit_guard: auto`"),
     certificate_expiring: degraded(
       "A node, CA or HTTPS certificate has less than 7 days and a tenth of its lifetime left",
     ),
@@ -376,6 +378,10 @@ export const STATUS_CODES = {
     locale_missing: risk("errors", degraded("The locale of a database, or of a collation in use, is missing")),
     extension_outdated: risk("errors", degraded("The extension's package is older than the version in the database")),
     database_unreadable: risk("errors", degraded("Connecting to a database, or reading its catalogs, keeps failing")),
+    commit_guard_inactive: risk(
+      "loss",
+      degraded("The [commit guard](../operations/commit-guard.md) is enabled, but PostgreSQL runs without it"),
+    ),
     logical_slot_unconsumed: risk("loss", warning("A logical slot cannot be copied until its consumer connects")),
     physical_slot_unconsumed: risk("loss", warning("A physical slot cannot be copied until its consumer connects")),
     logical_slot_synchronizing: risk(

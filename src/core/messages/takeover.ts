@@ -1,6 +1,7 @@
 /** Whether a node could take over as leader, and what would be lost: docs/operations/takeover-checks.md */
 
 import { lookUp } from "../lookup.js";
+import { isGuardInactive } from "./commit_guard.js";
 import type { Problem } from "./postgres_facts.js";
 import { STATUS_CODES, type TakeoverCode, type TakeoverEffect } from "./status_codes.js";
 
@@ -124,7 +125,7 @@ export function isStuck({ code }: Coded): boolean {
 
 /** How unfit a node is, for ranking. 0 is best. */
 export interface Unfitness {
-  /** One corruption outweighs any number of errors. */
+  /** One corruption outweighs any number of errors, and one error outweighs an inactive commit guard. */
   readonly harm: number;
   readonly loss: number;
   /** The node runs an older minor version, or its checks have not finished. */
@@ -136,8 +137,10 @@ const FIT: Unfitness = Object.freeze({ harm: 0, loss: 0, doubt: 0 });
 export function unfitnessOf(status: Reported | null | undefined): Unfitness {
   if (status?.takeover === undefined) return FIT;
   const count = (effect: TakeoverEffect) => ownRisks(status).filter((risk) => effectOf(risk) === effect).length;
+  // This counts even if it is shared: after a start of all nodes, the others may not have confirmed their guard yet.
+  const isUnguarded = status.takeover.risks.some(isGuardInactive);
   return {
-    harm: count("corruption") * TAKEOVER_CODE_COUNT * SUBJECTS_MAX + count("errors"),
+    harm: 2 * (count("corruption") * TAKEOVER_CODE_COUNT * SUBJECTS_MAX + count("errors")) + Number(isUnguarded),
     loss: count("loss"),
     doubt: count("none") + (status.takeover.isComplete ? 0 : 2),
   };

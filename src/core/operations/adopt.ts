@@ -19,6 +19,7 @@ import { BOOTSTRAP_DISABLED, initialRulesetText, memberOf, withoutBootstrapHold 
 import type { State } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
 import { AWAITS_ADOPTION, adoptionObjections, unmanagedNodes, unmanagedPostgresOf } from "../view/adoption.js";
+import { blockedByMissingGuard } from "../view/commit_guard.js";
 import { highestTerm, knownLeader } from "../view/leaders.js";
 import { isFresh } from "../view/peers.js";
 import { repairHint } from "../view/repair_hint.js";
@@ -160,6 +161,7 @@ function findBlockers(
     ...unreachableNodes(state, ids),
     ...configurationMismatches(state, ids),
     ...primaryCannotLead(state),
+    ...missingGuard(state),
     ...(primaries.length > 1 ? [severalPrimaries(primaries)] : []),
     ...others.flatMap(({ id, unmanaged }) => compareWithPrimary(local, id, unmanaged)),
     ...(waitForClones
@@ -183,7 +185,13 @@ function findBlockers(
 export function findClusterBlockers(state: State): readonly AdoptionBlocker[] {
   const ids = state.config.initial.nodes.map(({ id }) => id);
   const exists = existingCluster(state);
-  return exists === null ? [...unreachableNodes(state, ids), ...configurationMismatches(state, ids)] : [exists];
+  if (exists !== null) return [exists];
+  return [...unreachableNodes(state, ids), ...configurationMismatches(state, ids), ...missingGuard(state)];
+}
+
+function missingGuard(state: State): readonly Blocker[] {
+  const blocked = blockedByMissingGuard(state);
+  return blocked === null ? [] : [{ ...blocker("not_adoptable", [], blocked.reason, blocked.nextStep), keepsPlan: true }];
 }
 
 /** A cluster is adopted only once, and never beside an existing cluster. */

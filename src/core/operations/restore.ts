@@ -14,6 +14,7 @@ import type { RestoreOperation } from "../state/operations.js";
 import type { Suspicion } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
 import { activeAdminRequests } from "../view/active_requests.js";
+import { blockedByMissingGuard } from "../view/commit_guard.js";
 import { hasActiveLeader, isExcessiveTerm, knownLeader, nextTerm } from "../view/leaders.js";
 import { isFresh } from "../view/peers.js";
 import { blockedByRestore, restoringPeer } from "../view/restore.js";
@@ -94,6 +95,8 @@ function checkNodes(ctx: StepContext, request: CommitRestoreRequest, term: Term)
   const facts = { self: ctx.self, term, initial: ctx.config.initial, bootstrap: request.bootstrap };
   const decision = decideRestore(replies, facts);
   if (!decision.ok) return decision.refusal;
+  const missingGuard = request.bootstrap ? blockedByMissingGuard(state) : null;
+  if (missingGuard !== null) return { ...missingGuard, code: "not_possible" };
   // An observer does not take part, but would follow the new leader.
   const older = Object.values(ctx.volatile.peers)
     .filter((peer) => isFresh(state, peer) && peer.status.restoreTerm === undefined)

@@ -5,6 +5,7 @@
 
 import { LAG_CAUGHT_UP_BYTES } from "../limits.js";
 import { lookUp } from "../lookup.js";
+import { GUARD_INACTIVE, isGuardInactive } from "../messages/commit_guard.js";
 import type { NodeStatus } from "../messages/nodes.js";
 import type { Problem } from "../messages/postgres_facts.js";
 import { isProblemCode } from "../messages/status_codes.js";
@@ -32,7 +33,13 @@ export function onAssessed(ctx: StepContext, assessment: Assessment): void {
   compareTakeover(ctx);
 }
 
-/** Called after each poll of the server, and for each status of a peer. */
+export function onGuardTested(ctx: StepContext, isUsable: boolean): void {
+  const guardModule = isUsable ? "usable" : "unusable";
+  if (guardModule !== ctx.postgres.guardModule) ctx.setPostgres({ guardModule });
+  compareTakeover(ctx);
+}
+
+/** Called after each poll or report of the server, and for each status of a peer. */
 export function compareTakeover(ctx: StepContext): void {
   const before = ctx.postgres.takeover;
   if (before === null) return;
@@ -42,12 +49,12 @@ export function compareTakeover(ctx: StepContext): void {
   const { collations, isComplete } = before.assessment;
   const leaderCollation = nextLeaderCollation(ctx, before.leaderCollation, leader?.takeover);
   const unversioned = unversionedFindings(ctx.config.self, unversionedOf(collations), leaderCollation);
-  const findings = [...before.assessment.findings, ...unversioned, ...lagFindings(walTarget)].map((finding) => ({
-    ...finding,
-    isShared:
-      finding.code === CORRUPT_SOURCE ||
-      (isHarmful(finding) && !otherAssessments(ctx).some((other) => isFreeOf(other, finding))),
-  }));
+  const findings = [
+    ...before.assessment.findings,
+    ...unversioned,
+    ...guardFindings(ctx),
+    ...lagFindings(walTarget),
+  ].map((finding) => ({ ...finding, isShared: isSharedFinding(ctx, finding) }));
   const risks = [
     ...findings.map(({ code, subject, isShared, blocksDatabase }) => ({
       code,
@@ -80,6 +87,22 @@ function followedLeader(ctx: StepContext): NodeStatus | null {
   const peer = following === null ? undefined : lookUp(peers, following.leader);
   const isLeading = isFresh(ctx.state(), peer) && peer.status.role === "leader" && peer.status.term === following?.term;
   return isLeading ? peer.status : null;
+}
+
+function isSharedFinding(ctx: StepContext, finding: TakeoverFinding): boolean {
+  if (finding.code === CORRUPT_SOURCE) return true;
+  if (isGuardInactive(finding))
+    return !membersWithStatus(ctx.state()).some(([, { status }]) => status.facts.commitGuard === true);
+  return isHarmful(finding) && !otherAssessments(ctx).some((other) => isFreeOf(other, finding));
+}
+
+/** Without a usable module, a server that has not been inspected yet is taken for unguarded. */
+function guardFindings({ postgres: { settings, guardModule, data } }: StepContext): TakeoverFinding[] {
+  if (data !== "present" || (settings?.commitGuard ?? guardModule !== "unusable")) return [];
+  const text = "PostgreSQL runs without the commit guard, so a commit that is cancelled on this node can be lost";
+  const restart = "run quorate restart --all --pending";
+  const next = guardModule === "unusable" ? `make the module usable as this node advises, then ${restart}` : restart;
+  return [{ code: GUARD_INACTIVE, subject: "", text, next }];
 }
 
 /** A node that is down counts with its last status, so that a failure of the only fit node hides no risk. */

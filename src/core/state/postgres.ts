@@ -159,6 +159,8 @@ export interface LocalPostgres {
   readonly tlsOffer: TlsOffer;
   /** Checked only until the node has data. */
   readonly repository: RepositoryState;
+  /** The module of the commit guard. It is tested only if the guard is enabled. */
+  readonly guardModule: "untested" | "usable" | "unusable";
   /** From this node's last term as leader. */
   readonly findings: Findings;
 }
@@ -270,6 +272,7 @@ export function initialPostgresState(data: StartupData): LocalPostgres {
     clientPaths: NO_CLIENT_PATHS,
     tlsOffer: "unknown",
     repository: "unchecked",
+    guardModule: "untested",
     findings: NO_FINDINGS,
   };
 }

@@ -63,6 +63,8 @@ export interface NodeConfig {
   readonly truncatesWal?: boolean;
   /** `backup` is configured. Absent on a witness. */
   readonly hasBackups?: boolean;
+  /** The commit guard is enabled. */
+  readonly commitGuard?: boolean;
   /** Set if this node has data only under another cluster or node name. It then takes part in no bootstrap. */
   readonly dataUnder?: OtherName;
   /** The file on this host which records that the cluster exists. Set only on a node that has never had data. */

@@ -127,6 +127,7 @@ export function headline(input: HealthInput & { readonly blocked: { readonly cod
   if (blocked?.code === "not_adopted")
     return "not bootstrapped: an existing PostgreSQL server is waiting to be adopted";
   if (blocked?.code === "restore_required") return "not bootstrapped: waiting for quorate restore";
+  if (blocked?.code === "commit_guard_required") return "not bootstrapped: waiting for the commit guard";
   if (leader === null && input.unsupervised !== undefined) return `${DEGRADED_REASONS.primary_unsupervised(input)}`;
   if (leader === null) return "no leader: writes are unavailable";
   if (!established || input.rejects_clients === true) return "not accepting writes yet";

@@ -26,6 +26,7 @@ import { leaseRequestOf, leaseWaitMs } from "../term/lease_held.js";
 import { hasLostState } from "../view/adoption.js";
 import { applyDelayMsOf, applyDelayProblems } from "../view/apply_delay.js";
 import { listenerProblems } from "../view/client_path.js";
+import { awaitsCommitGuard } from "../view/commit_guard.js";
 import { forkProblems, ownRemoval } from "../view/forks.js";
 import { healthProblems } from "../view/health.js";
 import { healthCheckProblems } from "../view/health_checks.js";
@@ -204,6 +205,7 @@ function factsOf(state: State): NodeFacts {
   if (hbaDigest !== undefined) facts.hbaDigest = hbaDigest;
   if (identDigest !== undefined) facts.identDigest = identDigest;
   if (commitGuard !== undefined) facts.commitGuard = commitGuard && postmasterPid === postgres.postmasterPid;
+  if (awaitsCommitGuard(state)) facts.awaitsCommitGuard = true;
   const applyDelayMs = applyDelayMsOf(state);
   if (applyDelayMs > 0) facts.applyDelayMs = applyDelayMs;
   return facts;

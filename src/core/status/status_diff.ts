@@ -122,6 +122,7 @@ const FIELDS: { readonly [K in Exclude<keyof NodeStatus, keyof Findings>]-?: Fie
   work: { shown: (work) => work && `${work.step} ${work.ageMs} ${work.stalled}` },
   replicationTls: IMMEDIATE,
   facts: {
+    acted: ({ awaitsCommitGuard }) => awaitsCommitGuard,
     shown: ({ postmasterPid, hbaDigest, identDigest, applyDelayMs, commitGuard, phases, rejoin, divergedWal }) => [
       ...[postmasterPid, hbaDigest, identDigest, applyDelayMs, phases?.term, phases?.recruitMs, phases?.establishMs],
       ...[rejoin?.term, rejoin?.percent, rejoin?.work?.phase, rejoin?.work?.bytes, commitGuard, divergedWal?.end.lsn],

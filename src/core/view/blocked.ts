@@ -19,7 +19,7 @@ import { postgresState } from "./postgres.js";
 /** The codes that `decide` returns if no replying node has data. */
 const WITHOUT_DATA: ReadonlySet<string> = new Set([
   ...["founding_incomplete", "founded_already", "different_configuration", "nobody"],
-  ...["restore_required", "repository_unchecked"],
+  ...["restore_required", "repository_unchecked", "commit_guard_required"],
 ]);
 
 /** The codes that indicate missing nodes. */

@@ -92,6 +92,7 @@ export const facts = message<NodeFacts, pb.NodeFacts>({
   identDigest: orAbsent(name),
   applyDelayMs: orAbsent(count),
   commitGuard: orAbsent(flag),
+  awaitsCommitGuard: orAbsent(flag),
   http: orAbsent(message<HttpAddress, pb.HttpAddress>({ host: orNull(name), port: orNull(port), isHttps: flag })),
 });
 

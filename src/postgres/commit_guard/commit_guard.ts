@@ -1,9 +1,9 @@
 /** Decides whether the node's server loads the commit guard: docs/development/replication.md#commit-guard */
 import { lookUp } from "../../core/lookup.js";
+import type { PostgresReport } from "../../core/messages/postgres.js";
 import type { Problem, ReportProblems } from "../../core/messages/postgres_facts.js";
 import { deadlineAfter, withTimeout } from "../../platform/polling.js";
 import { readAutoConf } from "../data_directory/auto_conf.js";
-import { hasData } from "../data_directory/data_dir.js";
 import { DamagedWal } from "../data_directory/wal_damage.js";
 import { Instance, type InstanceOptions } from "../server/instance.js";
 import { fileSettings } from "../server/settings.js";
@@ -11,8 +11,7 @@ import type { SafeStartOptions } from "../server/start_options.js";
 import { oneRow } from "../session/runner.js";
 import { dataDirConfValue } from "../validation/parts.js";
 import { libraryEntry } from "./location.js";
-import { type GuardMode, guardMode } from "./mode.js";
-import { asWarning, OVERRIDDEN, startFailedProblem, untestedProblem } from "./problems.js";
+import { OVERRIDDEN, startFailedProblem, untestedProblem } from "./problems.js";
 import { ModuleVerifier, type Verdict } from "./verifier.js";
 
 export const PRELOAD_PARAMETER = "shared_preload_libraries";
@@ -23,8 +22,8 @@ const ABORT_POLL_MS = 20;
 const GUARDED_ATTEMPTS = 2;
 
 interface CommitGuardOptions {
-  /** `postgres.commit_guard`, or null if it is not set. */
-  readonly commitGuard?: GuardMode | null;
+  readonly commitGuard?: boolean;
+  readonly report: (report: PostgresReport) => void;
   readonly reportProblems: ReportProblems;
   readonly warn: (text: string, cause: unknown) => void;
 }
@@ -33,9 +32,10 @@ export class CommitGuard {
   private readonly verifier: ModuleVerifier;
   /** Set while a server runs that did not start with a module that passed its test. */
   private startFailure: Problem | null = null;
-  /** As of the last start or check. A clone or a restore can change it. */
-  private mode: GuardMode = false;
-  private reported: Problem | undefined;
+  /** The text of the problem, or null without one. Undefined before the first verdict. */
+  private reported: string | null | undefined;
+  private wasUsable: boolean | undefined;
+  private advanceTest: "due" | "running" | "obsolete" = "due";
 
   constructor(
     private readonly options: CommitGuardOptions,
@@ -45,18 +45,26 @@ export class CommitGuard {
   }
 
   /**
-   * Tests the module while the node waits for its bootstrap, clone or adoption. On a slow host, the first start would
-   * otherwise give up on the result. A node without data cannot know yet whether its cluster has the guard.
+   * Tests the module while the node waits for its bootstrap, clone or adoption, which may depend on the result. Called
+   * periodically, so that a module that is installed meanwhile is found.
    */
   async testInAdvance(start: SafeStartOptions): Promise<void> {
-    const { commitGuard } = this.options;
-    if (commitGuard === null ? !(await hasData(start.dataDir)) : commitGuard) await this.verifier.verify(start);
+    if (this.advanceTest !== "due") return;
+    this.advanceTest = "running";
+    try {
+      await this.usableModule(start);
+    } catch (error) {
+      if (!this.closing.aborted) this.options.warn("could not test the commit guard in advance", error);
+    } finally {
+      if (this.advanceTest === "running") this.advanceTest = "due";
+    }
   }
 
   /** Starts PostgreSQL with the module if possible, and otherwise without it. */
   readonly start = async (options: InstanceOptions): Promise<Instance> => {
     const { start } = options;
     this.startFailure = null;
+    this.advanceTest = "obsolete";
     const path = await this.usableModule(start);
     if (path === undefined) return Instance.start(options);
     let failure: unknown;
@@ -79,15 +87,16 @@ export class CommitGuard {
    * start will use another file, so that an upgrade of the package causes no restart.
    */
   async forRunning({ running }: Instance, start: SafeStartOptions): Promise<SafeStartOptions> {
+    this.advanceTest = "obsolete";
+    if (this.options.commitGuard !== true) return start;
     const usable = await this.usableModule(start);
-    if (this.mode === false) return start;
     const path = running.commitGuard ?? usable;
     return path === undefined ? start : withModule(start, path);
   }
 
   /** Whether the server has loaded a tested module. Absent if it has not, and the guard is disabled. */
   async observe({ running, observer }: Instance): Promise<{ readonly commitGuard?: boolean }> {
-    if (running.commitGuard === undefined) return this.mode === false ? {} : { commitGuard: false };
+    if (running.commitGuard === undefined) return this.options.commitGuard === true ? { commitGuard: false } : {};
     const { names } = await oneRow<{ names: string }>(
       observer,
       `select current_setting('${PRELOAD_PARAMETER}') as names`,
@@ -96,15 +105,19 @@ export class CommitGuard {
   }
 
   private async usableModule(start: SafeStartOptions): Promise<string | undefined> {
-    this.mode = await guardMode(this.options.commitGuard ?? null, start.dataDir);
-    const verdict = this.mode === false ? undefined : await this.verdictFor(start);
-    const failure = typeof verdict === "string" ? undefined : verdict;
-    const problem = failure !== undefined && this.mode === "auto" ? asWarning(failure) : failure;
-    if (problem?.text !== this.reported?.text) {
-      this.reported = problem;
-      if (problem !== undefined) this.options.warn(`${problem.text}. Hint: ${problem.next}`, problem.code);
-      this.options.reportProblems("commit_guard", problem === undefined ? [] : [problem]);
+    const { commitGuard, report, reportProblems, warn } = this.options;
+    if (commitGuard !== true) return undefined;
+    const verdict = await this.verdictFor(start);
+    const problem = typeof verdict === "string" ? null : verdict;
+    if ((problem?.text ?? null) !== this.reported) {
+      this.reported = problem?.text ?? null;
+      if (problem !== null) warn(`${problem.text}. Hint: ${problem.next}`, problem.code);
+      reportProblems("commit_guard", problem === null ? [] : [problem]);
     }
+    const isUsable = problem === null;
+    if (isUsable !== this.wasUsable) report({ kind: "commit_guard_tested", isUsable });
+    // A report is dropped until the core has started, which only a start of PostgreSQL proves.
+    if (this.advanceTest === "obsolete") this.wasUsable = isUsable;
     return typeof verdict === "string" ? verdict : undefined;
   }
 

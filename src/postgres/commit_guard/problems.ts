@@ -6,7 +6,8 @@ import { shellQuote } from "../../platform/shell_quote.js";
 import type { Binaries } from "../binaries/binaries.js";
 
 function installHint({ binDir, source }: Binaries): string {
-  if (source === "npm") return "use a PostgreSQL installation with server headers, or set postgres.commit_guard: false";
+  if (source === "npm")
+    return "install PostgreSQL with its server headers, then run sudo quorate commit-guard install on this node";
   return inKubernetes()
     ? "use an image that is built from Quorate's Dockerfile"
     : `run sudo quorate commit-guard install --bin-dir ${shellQuote(binDir)} on this node`;
@@ -42,11 +43,6 @@ export function startFailedProblem(error: unknown): Problem {
     text: `PostgreSQL started only without the commit guard: ${errorMessage(error)}`,
     next: "check the PostgreSQL log for a conflict with another library, then run quorate restart for this node",
   };
-}
-
-/** A degraded cluster stops playbooks and automatic restarts, which a default must not cause. */
-export function asWarning(problem: Problem): Problem {
-  return { ...problem, code: "commit_guard_unavailable" };
 }
 
 export const OVERRIDDEN: Problem = {

@@ -77,10 +77,9 @@ export class SettingsMonitor {
       warn: options.warn,
     });
     this.commitGuard = new CommitGuard(options, running.shutdownSignal);
-    this.commitGuard
-      .testInAdvance(options.start)
-      .catch((error: unknown) => options.warn("could not test the commit guard in advance", error));
+    void this.commitGuard.testInAdvance(options.start);
     const tick = () => {
+      void this.commitGuard.testInAdvance(options.start);
       // `check` reads the same files, and reports a failure.
       stopIfReplayIsPaused(options, running).catch(() => undefined);
       void this.check();

@@ -4,7 +4,6 @@ import type { History } from "../../core/wal/history.js";
 import type { Lsn } from "../../core/wal/lsn.js";
 import type { Position } from "../../core/wal/position.js";
 import { comparePositions, formatPosition, isEmptyPosition } from "../../core/wal/position.js";
-import { markNewCluster } from "../commit_guard/mode.js";
 import { writeAutoConf } from "../data_directory/auto_conf.js";
 import type { ActionOf, LocalPostgresOptions } from "../local_options.js";
 import { createPostgresControl } from "../replication/local_control.js";
@@ -176,7 +175,6 @@ export class Leading {
       locale,
       ...(walSegmentSizeMb === undefined ? {} : { walSegmentSizeMb }),
     });
-    await markNewCluster(this.options.commitGuard ?? null, start);
     reportProblems("locale", problems);
     for (const { text } of problems) warn(text, null);
     if (movedTo !== null)

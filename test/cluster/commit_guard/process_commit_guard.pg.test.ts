@@ -42,6 +42,7 @@ describe("the commit guard on one server", NEEDS_COMPILER, () => {
       {
         commitGuard: true,
         warn,
+        report: vi.fn(),
         reportProblems: (_, problems) => {
           codes = problems.map(({ code }) => code);
         },
@@ -90,14 +91,19 @@ describe("the commit guard on one server", NEEDS_COMPILER, () => {
     expect(proveCommitGuard).toHaveBeenCalledOnce();
   });
 
-  test("is tested in advance on an empty node, but not in a cluster without it", async () => {
-    await installModule();
+  test("is tested in advance until a module passes, but not if it is disabled", async () => {
+    const path = await privateModulePath();
     vi.mocked(proveCommitGuard).mockClear();
-    const options = { commitGuard: null, warn: vi.fn(), reportProblems: vi.fn() };
-    const guard = new CommitGuard(options, new AbortController().signal);
-    await guard.testInAdvance(instance.startOptions());
+    const options = { warn: vi.fn(), report: vi.fn(), reportProblems: vi.fn() };
+    const guardWith = (commitGuard: boolean) => new CommitGuard({ ...options, commitGuard }, new AbortController().signal);
+    const [guard, empty] = [guardWith(true), { ...instance.startOptions(), dataDir: join(instance.stateDir, "absent") }];
+    await guard.testInAdvance(empty);
+    expect(options.report).toHaveBeenLastCalledWith({ kind: "commit_guard_tested", isUsable: false });
+    await rename(await buildModule(), path);
+    await guardWith(false).testInAdvance(empty);
     expect(proveCommitGuard).not.toHaveBeenCalled();
-    await guard.testInAdvance({ ...instance.startOptions(), dataDir: join(instance.stateDir, "absent") });
+    await guard.testInAdvance(empty);
+    expect(options.report).toHaveBeenLastCalledWith({ kind: "commit_guard_tested", isUsable: true });
     expect(proveCommitGuard).toHaveBeenCalledOnce();
     expect((await start()).state).toEqual({ commitGuard: true, codes: [] });
     expect(proveCommitGuard).toHaveBeenCalledOnce();

@@ -115,6 +115,8 @@ export class TestCluster {
       policy: "majority",
       binDir,
       tls: true,
+      // The module needs a compiler, and each node would test it.
+      commitGuard: false,
       ...TEST_TIMINGS,
       ...overrides,
       settings: { ...LOW_MEMORY_SETTINGS, ...overrides.settings },

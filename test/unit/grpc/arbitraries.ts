@@ -307,6 +307,7 @@ const facts: fc.Arbitrary<NodeStatus["facts"]> = fc.oneof(
     applyDelayMs: fc.nat(),
     divergedWal: fc.record({ end: position, code: text(16), detail: text(40) }),
     commitGuard: fc.boolean(),
+    awaitsCommitGuard: fc.boolean(),
     http: fc.constantFrom({ host: null, port: null, isHttps: false }, { host: "10.0.0.1", port: 8008, isHttps: true }),
   }),
 );

@@ -33,7 +33,6 @@ tls: { ca: tls/ca.crt, cert: tls/tls.crt, key: tls/tls.key }
 # http: { port: 8008 }        # health checks and metrics
 postgres:
   socket_dirs: [/var/run/postgresql]  # for local clients, such as sudo -u postgres psql
-  commit_guard: auto          # a cancelled commit keeps waiting for its quorum; true requires the module
   # port: 5432
   # settings:                 # as in postgresql.conf
   #   shared_buffers: 1GB

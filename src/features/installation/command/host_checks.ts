@@ -1,8 +1,9 @@
 /** Checks that a node can run on this host. Nothing here changes the host. */
+
 import { createServer, isIP } from "node:net";
 import { join } from "node:path";
 import { CommandFailed, EXIT, errorCodeOf } from "../../../admin_client/errors.js";
-import { type ClusterConfig, type NodeConfig, postgresDirOf } from "../../../config/cluster_config.js";
+import { type ClusterConfig, hasCommitGuard, type NodeConfig, postgresDirOf } from "../../../config/cluster_config.js";
 import { isLoopback, isOnThisHost } from "../../../config/hosts.js";
 import { errorMessage, hasCode } from "../../../platform/errors.js";
 import { exists } from "../../../platform/exists.js";
@@ -48,10 +49,10 @@ export async function requirePostgres(host: SetupHost, node: NodeConfig): Return
 
 /** Returns a warning if the configuration enables the commit guard, and no module works with these binaries. */
 export async function checkCommitGuard(host: SetupHost, node: NodeConfig, binDir: string): Promise<string | null> {
-  if (!node.postgres.commit_guard) return null;
+  if (!hasCommitGuard(node)) return null;
   const { ok, stderr } = await host.testCommitGuard(binDir);
   if (ok) return null;
-  return `${stderr.split("\n")[0]}. Hint: build it with quorate commit-guard install --bin-dir ${shellQuote(binDir)}`;
+  return `${stderr.split("\n")[0]}. A bootstrap waits for the module. Hint: build it with quorate commit-guard install --bin-dir ${shellQuote(binDir)}`;
 }
 
 /** Binds the port briefly, on the addresses on which the node will listen. */

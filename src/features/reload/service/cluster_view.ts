@@ -3,6 +3,7 @@
 import * as z from "zod";
 import type { ClusterConfig, NodeConfig } from "../../../config/cluster_config.js";
 import { lookUp } from "../../../core/lookup.js";
+import { isGuardInactive, isGuardProblem } from "../../../core/messages/commit_guard.js";
 import { restartRecordOf } from "../../../core/sidecar_restart/restart_record.js";
 import type { State } from "../../../core/state/state.js";
 import { clusterState, hasPostgres } from "../../../core/status/cluster_state.js";
@@ -123,13 +124,19 @@ export function buildClusterView(
     self,
     peers: views.filter((view) => view !== self),
     leader: snapshot.established ? snapshot.leader : null,
-    healthy: clusterState(snapshot) === "healthy",
+    healthy: clusterState({ ...snapshot, nodes: snapshot.nodes.map(withoutInactiveGuard) }) === "healthy",
     paused: snapshot.paused,
     settingsUnconfirmed: snapshot.nodes.some((row) => row.reachable && hasCode(row, ["settings_unconfirmed"])),
     commitsBlocked: snapshot.blocked !== null,
     hasSoleSlots: volatile.leading !== null && volatile.postgres.problems.some(isSoleSlotProblem),
     membersChanging: snapshot.change !== null || cannotResume,
   };
+}
+
+/** A restart loads the commit guard, and one that cannot takes no protection from a server that has none. */
+function withoutInactiveGuard(row: Snapshot["nodes"][number]) {
+  if (row.troubles?.some(isGuardInactive) !== true) return row;
+  return { ...row, troubles: row.troubles.filter((problem) => !isGuardInactive(problem) && !isGuardProblem(problem)) };
 }
 
 /** Changes whenever a member's sidecar or PostgreSQL restarts, even between two polls. */

@@ -2,13 +2,12 @@
 import { constants } from "node:fs";
 import { access, lstat, readdir, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import type { NodeConfig } from "../../../../config/cluster_config.js";
+import { hasCommitGuard, type NodeConfig } from "../../../../config/cluster_config.js";
 import { CodedError, errorMessage } from "../../../../platform/errors.js";
 import { exists, ifExists } from "../../../../platform/exists.js";
 import { checkHost } from "../../../../postgres/backup_repository/host_check.js";
 import { type Binaries, findBinaries, InvalidBinDir, isExecutable } from "../../../../postgres/binaries/binaries.js";
 import { upgradeImageHint } from "../../../../postgres/binaries/image.js";
-import { guardMode } from "../../../../postgres/commit_guard/mode.js";
 import { ModuleVerifier } from "../../../../postgres/commit_guard/verifier.js";
 import { isMountPoint } from "../../../../postgres/data_directory/data_dir.js";
 import {
@@ -56,14 +55,10 @@ export async function checkUpgradeHost(
     const [problem] = repository === undefined ? [] : await checkHost(repository.config, host);
     if (problem !== undefined) throw new CodedError(problem.code, problem.reason, { hint: problem.hint });
   }
-  const mode = await guardMode(node.postgres.commit_guard, start.dataDir);
-  if (mode === false) return;
+  if (!hasCommitGuard(node)) return;
   // The result is stored, so the first start of the new version does not wait for this test.
-  const verifier = new ModuleVerifier(signal);
-  const verdict = await verifier.verify({ ...start, binaries });
+  const verdict = await new ModuleVerifier(signal).verify({ ...start, binaries });
   if (typeof verdict === "string") return;
-  // A node that has no usable module now loses no protection.
-  if (mode === "auto" && typeof (await verifier.verify(start)) !== "string") return;
   throw new CodedError(verdict.code, verdict.text, { hint: `${verdict.next}, or set postgres.commit_guard: false` });
 }
 

@@ -263,6 +263,7 @@ export interface NodeFacts {
   applyDelayMs?: number | undefined;
   divergedWal: DivergedWal | undefined;
   commitGuard?: boolean | undefined;
+  awaitsCommitGuard?: boolean | undefined;
   http: HttpAddress | undefined;
 }
 
@@ -2148,6 +2149,7 @@ function createBaseNodeFacts(): NodeFacts {
     applyDelayMs: undefined,
     divergedWal: undefined,
     commitGuard: undefined,
+    awaitsCommitGuard: undefined,
     http: undefined,
   };
 }
@@ -2207,6 +2209,9 @@ export const NodeFacts: MessageFns<NodeFacts> = {
     }
     if (message.commitGuard !== undefined) {
       writer.uint32(1520).bool(message.commitGuard);
+    }
+    if (message.awaitsCommitGuard !== undefined) {
+      writer.uint32(1528).bool(message.awaitsCommitGuard);
     }
     if (message.http !== undefined) {
       HttpAddress.encode(message.http, writer.uint32(146).fork()).join();
@@ -2369,6 +2374,14 @@ export const NodeFacts: MessageFns<NodeFacts> = {
             }
 
             message.commitGuard = reader.bool();
+            continue;
+          }
+          case 191: {
+            if (tag !== 1528) {
+              break;
+            }
+
+            message.awaitsCommitGuard = reader.bool();
             continue;
           }
           case 18: {
