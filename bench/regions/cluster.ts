@@ -1,3 +1,4 @@
+import { commitGuardOf } from "../../src/local_cluster/commit_guard.js";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { parseDocument } from "yaml";
@@ -94,7 +95,8 @@ export class SiteCluster extends NamespaceCluster<SiteNode> {
       this.nodes.push({ id, site, host: this.sites.hosts[site], dataDir, pgPort, port, witness: witness === true });
     }
     const local = { nodes, settings: LOW_MEMORY_SETTINGS, binDir: bench.binaries.binDir, password: null };
-    const document = parseDocument(configText({ ...plan, ...local, detect: flag(bench.flags, "detect") }));
+    const commitGuard = await commitGuardOf(local);
+    const document = parseDocument(configText({ ...plan, ...local, commitGuard, detect: flag(bench.flags, "detect") }));
     for (const { id, host } of this.nodes) document.setIn(["nodes", id, "host"], host.address);
     document.setIn(["postgres", "hba"], [`host all all ${SUBNET} trust`]);
     await writeFile(home.config, document.toString());

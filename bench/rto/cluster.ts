@@ -1,3 +1,4 @@
+import { commitGuardOf } from "../../src/local_cluster/commit_guard.js";
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { closeSync, openSync } from "node:fs";
@@ -241,7 +242,9 @@ export async function startThreeHosts(
     },
   ]);
   const settings = { ...SETTINGS, ...overrides.settings };
-  const postgres = { bin_dir: cluster.bench.binaries.binDir, settings, hba: [`host all all ${SUBNET} trust`] };
+  const { binDir } = cluster.bench.binaries;
+  const commit_guard = await commitGuardOf({ binDir });
+  const postgres = { bin_dir: binDir, commit_guard, settings, hba: [`host all all ${SUBNET} trust`] };
   const config = {
     cluster: CLUSTER,
     policy: "majority",

@@ -8,6 +8,5 @@ nodes:
   # n3: { host: n3, labels: { zone: c }, witness: true }
 policy: majority
 tls: { ca: tls/ca.crt, cert: tls/tls.crt, key: tls/tls.key }
-# A new cluster has the commit guard. For an older one, add `commit_guard: true` below: docs/operations/commit-guard.md
 # The `certificates` service of docker-compose.yml creates this password. PgBouncer uses it too.
 postgres: { superuser: { password_file: tls/superuser.password } }

@@ -43,6 +43,7 @@ Examples:
   quorate failover -c quorate.yaml                       replace a leader that is reachable but not working
   quorate failover -c quorate.yaml --to n3
   quorate failover -c quorate.yaml                       while automatic failover is paused: run one election
+  quorate failover --to n2 --allow-unfit                 promote a node that sorts text differently; then REINDEX
   quorate failover --confirm-region east                 let a restarted region elect a leader without the others
 
 Use this if the leader has failed and the sidecars have not detected it; for a healthy leader, use switchover. The
@@ -106,6 +107,7 @@ function register(program: Command, context: CliContext, { kind, description, ex
       .option("--force", "terminate long transactions behind quorate pooler, instead of refusing");
   else
     command
+      .option("--allow-unfit", "promote a node even if it sorts text differently, which corrupts indexes")
       .option("--confirm-region <region>", "confirm that no other region was promoted while this one was down")
       .option("-y, --yes", "skip the confirmation prompt of --confirm-region; required without a terminal");
   addCommonOptions(

@@ -186,6 +186,8 @@ const statusNode = z.looseObject({
     .looseObject({
       state: z.string(),
       risks: z.array(z.looseObject({ code: z.string(), subject: z.string(), effect: z.string() })),
+      /** The node sorts an index differently from the leader, and no election chooses it by itself. Since 0.9.0. */
+      needs_consent: z.literal(true).optional(),
     })
     .nullable()
     .optional(),

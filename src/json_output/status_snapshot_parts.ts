@@ -4,7 +4,7 @@ import { type Findings, NO_FINDINGS } from "../core/messages/informational.js";
 import type { NodeStatus } from "../core/messages/nodes.js";
 import type { RejoinWork } from "../core/messages/postgres_facts.js";
 import { offersTls } from "../core/messages/replication_tls.js";
-import { corruptSourcesOf, effectOf, ownRisks, risksOfSuccessor } from "../core/messages/takeover.js";
+import { corruptSourcesOf, effectOf, ownRisks, risksOfSuccessor, sortsDifferently } from "../core/messages/takeover.js";
 import type { WorkStatus } from "../core/messages/work.js";
 import { followerName } from "../core/quorum/sync_standby_names.js";
 import type { NodeId } from "../core/ruleset/ruleset.js";
@@ -124,8 +124,9 @@ export function takeoverJson(status: NodeStatus | null, leader: NodeStatus | nul
   if (status?.takeover === undefined) return null;
   const isUnfit = risksOfSuccessor(status, status.node === leader?.node ? null : leader).length > 0;
   const risks = ownRisks(status).map((risk) => ({ code: risk.code, subject: risk.subject, effect: effectOf(risk) }));
+  const consent = sortsDifferently(status) ? { needs_consent: true as const } : {};
   const checked = risks.some(({ effect }) => effect === "delay") ? "behind" : "ready";
-  return { state: isUnfit ? "unfit" : status.takeover.isComplete ? checked : "unchecked", risks };
+  return { state: isUnfit ? "unfit" : status.takeover.isComplete ? checked : "unchecked", risks, ...consent };
 }
 
 /** The core keeps the last observation, since it would clone a node that does not stream. Only the display expires. */

@@ -26,10 +26,10 @@ export function parseAdminRequest(verb: string, [call = "", ...words]: readonly 
     return { kind: "restart", call, request: { force, pendingOnly, deadlineMs, cause, ...consent } };
   }
   if (verb === "give-up") {
-    const ends = words.findIndex((word) => ["policy", "deadline", "stranded"].includes(word));
+    const ends = words.findIndex((word) => ["policy", "deadline", "stranded", "allow-unfit"].includes(word));
     const policy = words.includes("policy") ? parsePolicy(words.slice(words.indexOf("policy"))) : null;
     const giveUp = { nodes: ends < 0 ? words : words.slice(0, ends), policy, stranded: value("stranded")?.split(",") };
-    return { kind: "failover", call, request: { to: null, deadlineMs, cause, giveUp } };
+    return { kind: "failover", call, request: { to: null, deadlineMs, cause, giveUp, ...consent } };
   }
   const force = words.includes("force") ? { force: true } : {};
   const request = {

@@ -126,6 +126,7 @@ import { retentionText } from "./witness.js";
  *   cannot-write N on|off                      a witness cannot write WAL to its disk
  *   free N MB [tablespace]                     set the free disk space; less than 32 MB is insufficient
  *   assess N... [CODE...|unchecked]            report these takeover risks, all with the same subject, for each node
+ *   assess N... [unindexed|guarded|unguarded]  the collation orders no index; the commit guard is or is not loaded
  *   assess N slots@TERM                        N alone had logical slots as leader of TERM
  *   takeover                                   print the assessment that each node publishes
  *   cannot-follow N A B                        N reports that the servers of A and B reject its connections

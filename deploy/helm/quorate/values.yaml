@@ -49,8 +49,8 @@ services:
 # A standby that has yet to receive more WAL than this is not ready, and leaves RELEASE-ro. Replay lag does not count.
 readinessMaxLag: 16MB
 
-# Keeps a cancelled or terminated commit waiting for its quorum. With null, a new cluster has the guard, and one that
-# was bootstrapped without it does not. A change restarts PostgreSQL node by node. See docs/operations/commit-guard.md.
+# Keeps a cancelled or terminated commit waiting for its quorum. Only false disables the guard, and a failover can then
+# lose such a commit. A change restarts PostgreSQL node by node. See docs/operations/commit-guard.md.
 commitGuard: null
 
 # Further keys of quorate.yaml, such as { timings: { detect: 3s } }. See docs/reference/configuration.md.

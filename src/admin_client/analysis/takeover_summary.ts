@@ -17,6 +17,7 @@ const CONSEQUENCES: Readonly<Record<string, string>> = {
 /** The worst consequence of the node's promotion; null if there is none. */
 export function takeoverConsequence({ takeover }: NodeJson): string | null {
   if (takeover == null) return null;
+  if (takeover.needs_consent === true) return "would corrupt indexes, and leads only with consent";
   const worst = Object.entries(CONSEQUENCES).find(([effect]) => takeover.risks.some((risk) => risk.effect === effect));
   if (takeover.state === "unchecked") return "has not been checked yet";
   if (worst?.[0] === "loss" && takeover.risks.some(isGuardInactive)) return "would lead without the commit guard";

@@ -39,7 +39,7 @@ export function whatIf(status: StatusJson, lost: readonly NodeSelector[]): WhatI
   const { leader } = status;
   if (leader !== null && remaining.has(leader) && satisfiedAll(rulesets, leader, remaining)) {
     const others = new Set([...remaining].filter((id) => id !== leader));
-    const next = status.paused ? [] : electable(status, rulesets, others);
+    const next = status.paused ? [] : electable(status, rulesets, others).filter((id) => !needsConsent(status, id));
     const then =
       next[0] === undefined
         ? `if ${leader} also fails, no leader can be elected`
@@ -49,7 +49,8 @@ export function whatIf(status: StatusJson, lost: readonly NodeSelector[]): WhatI
       `writes continue with ${leader} as leader; ${then}`,
     );
   }
-  const candidates = electable(status, rulesets, remaining).filter((id) => id !== leader);
+  const possible = electable(status, rulesets, remaining).filter((id) => id !== leader);
+  const candidates = possible.filter((id) => !needsConsent(status, id));
   const [first] = status.paused ? [] : candidates;
   if (first !== undefined)
     return response(
@@ -57,6 +58,11 @@ export function whatIf(status: StatusJson, lost: readonly NodeSelector[]): WhatI
       `${first} is elected and writes ` +
         `resume${candidates.length > 1 ? ` (other candidates: ${candidates.slice(1).join(", ")})` : ""}` +
         unfitRemark(status, first),
+    );
+  if (candidates.length === 0 && possible[0] !== undefined)
+    return response(
+      { ...common, writes: "stop", leader: null, electable: [] },
+      `writes are blocked: ${possible[0]} would corrupt indexes, and leads only after quorate failover --to ${possible[0]} --allow-unfit`,
     );
   const paused = status.paused && candidates.length > 0;
   const needed = missingFor(rulesets, remaining).filter((set) => set.length > 0);
@@ -92,6 +98,10 @@ function electable(status: StatusJson, rulesets: readonly Ruleset[], remaining: 
         unfitRank(status, a.id) - unfitRank(status, b.id) || priorityOf(b) - priorityOf(a) || (a.id < b.id ? -1 : 1),
     )
     .map(({ id }) => id);
+}
+
+function needsConsent({ nodes }: StatusJson, id: NodeId): boolean {
+  return nodes.find((node) => node.id === id)?.takeover?.needs_consent === true;
 }
 
 function unfitRemark({ nodes }: StatusJson, id: NodeId): string {

@@ -81,5 +81,5 @@ export async function withFitnessConsent<T extends { readonly refusal: Refusal |
   const result = await send(options.allowUnfit === true);
   if (result?.refusal?.code !== "target_unfit" || !mayAsk(context, options)) return result;
   writeLines(context.stderr, result.refusal.reason);
-  return (await context.prompter.confirm("Switch over anyway?")) ? send(true) : result;
+  return (await context.prompter.confirm("Make it the leader anyway?")) ? send(true) : result;
 }

@@ -75,7 +75,7 @@ function quorumNodes({ nodes, leader }: StatusJson): string[] {
   return active.map(({ id }) => id);
 }
 
-/** A failover proceeds in any case, because the leader may be unusable. */
+/** A failover needs consent only to another sort order, because the leader may be unusable. */
 function warnOfUnfitTarget({ stderr }: AdminContext, { nodes }: StatusJson, to: string | undefined): void {
   const target = nodes.find(({ id }) => id === to);
   if (target?.takeover?.state === "unfit") stderr.write(`warning: ${to} ${takeoverConsequence(target)}\n`);

@@ -12,6 +12,7 @@ import { hasPassed } from "../state/clock.js";
 import type { CatchingUp, FailedCatchUp, Idle, Proposal, Recruiting } from "../state/election.js";
 import type { StepContext } from "../state/step_context.js";
 import { overdueAtMs } from "../view/advance.js";
+import { awaitsCollationCheck, needsConsentToLead } from "../view/takeover.js";
 import { electionsKeepFailing } from "../view/timeout_scaling.js";
 import { formatPosition } from "../wal/position.js";
 import { afterProvisionalCatchUp, awaitReplay, hasReplayed, hasRulesetsAtPosition } from "./awaiting_replay.js";
@@ -22,13 +23,14 @@ import { sendPromote } from "./promoting.js";
 /** Once elections keep failing, the delay of an election that needs a catch-up which has just failed. */
 const FAILED_CATCH_UP_PAUSE_MS = 120_000;
 
-/** Promotes the candidate, after it has replayed its WAL and caught up if necessary. */
+/** Promotes the candidate, after it has replayed its WAL, checked its collations and caught up if necessary. */
 export function executeProposal(ctx: StepContext, recruiting: Recruiting, proposal: Proposal): void {
   const { candidate, catchUpFrom: source, position } = proposal;
   if (!hasReplayed(recruiting, candidate)) {
     ctx.set({ election: recruiting });
     return awaitReplay(ctx, recruiting, candidate);
   }
+  if (awaitsCollationCheck(ctx.state(), candidate)) return ctx.set({ election: recruiting, blocked: null });
   if (source === null) return sendPromote(ctx, recruiting, proposal);
   const { term, attempt, failedAttempts } = recruiting;
   const { timings } = ctx.config;
@@ -88,7 +90,11 @@ export function onCatchUpResult(
   retryAfterFailedCatchUp(ctx, election, reason);
 }
 
-function onCaughtUp(ctx: StepContext, { recruiting, proposal }: CatchingUp): void {
+function onCaughtUp(ctx: StepContext, election: CatchingUp): void {
+  const { recruiting, proposal, candidate } = election;
+  // The candidate may have found a difference meanwhile, or the operator's request may have ended.
+  if (needsConsentToLead(ctx.state(), candidate))
+    return retryAfterFailedCatchUp(ctx, election, "its host sorts text differently");
   if (hasRulesetsAtPosition(recruiting, proposal)) sendPromote(ctx, recruiting, { ...proposal, catchUpFrom: null });
   else ctx.set({ election: afterProvisionalCatchUp(recruiting, proposal) });
 }

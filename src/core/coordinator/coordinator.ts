@@ -12,6 +12,7 @@ import type { Blocked } from "../messages/nodes.js";
 import { findAdoptionBlocker } from "../operations/adopt.js";
 import { candidateRule, isOverriddenByFailover, requestedElection } from "../operations/failover.js";
 import { electionAfterRestore } from "../operations/restore.js";
+import { COLLATION_DIFFERS } from "../proposal/consent.js";
 import { decideCached } from "../proposal/decision_cache.js";
 import { MISSING_MEMBER_CODES } from "../proposal/force_remove.js";
 import { predictReplies, rankOf } from "../proposal/pre_vote.js";
@@ -234,12 +235,13 @@ function reportPausedElection(ctx: StepContext, reason: Suspicion): void {
   logBlocked(ctx, blocked.code === "paused" ? { ...blocked, nextStep } : blocked, reason);
 }
 
-/** A quorum loss takes precedence over a pause, because neither `resume` nor `failover` would elect a leader. */
+/** A quorum loss or a missing consent takes precedence over a pause, because `resume` would elect no leader. */
 function findQuorumLoss(ctx: StepContext, reason: Suspicion): Blocked | null {
   if (!mayElect(ctx)) return null;
   const replies = predictReplies(ctx.state(), { ...reason, firstHand: true });
   const decision = decideCached(ctx.config, replies, candidateRule(ctx));
-  if (decision.ok || !MISSING_MEMBER_CODES.has(decision.blocked.code)) return null;
+  if (decision.ok) return null;
+  if (decision.blocked.code !== COLLATION_DIFFERS && !MISSING_MEMBER_CODES.has(decision.blocked.code)) return null;
   return { ...decision.blocked, reason: `${decision.blocked.reason}. Elections are also paused` };
 }
 

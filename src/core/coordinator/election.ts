@@ -15,6 +15,7 @@ import { knownLeader } from "../view/leaders.js";
 import { isMember, membersWithStatus } from "../view/membership.js";
 import { mayReturnAsLeader } from "../view/paused_leader.js";
 import { isFresh, replyShowsLostPromise, reportsVote } from "../view/peers.js";
+import { needsConsentToLead } from "../view/takeover.js";
 import { hasHomeReplayedTooLong, unfitnessThatCounts } from "./preferences.js";
 
 /** The `Recruit` replies received so far. */
@@ -30,6 +31,7 @@ export function repliesOf(ctx: StepContext, election: Recruiting): NodeReply[] {
       a.rewindsFrom && !replyShowsLostPromise(state, id, memberReplies, election.term) ? a.rewindsFrom : undefined,
     unknownNode: !isKnown(id, a),
     unfitness: unfitnessThatCounts(ctx, election, id),
+    needsConsent: needsConsentToLead(state, id),
     // An operator may have confirmed this node since its reply.
     restarted: id === ctx.self ? ctx.volatile.restarted : a.restarted,
   }));

@@ -16,7 +16,7 @@ import type { Proposal, Recruiting } from "../state/election.js";
 import type { StepContext } from "../state/step_context.js";
 import { isFresh } from "../view/peers.js";
 import { soleSlotsHolder } from "../view/sole_slots.js";
-import { unfitnessInElection } from "../view/takeover.js";
+import { needsConsentToLead, unfitnessInElection } from "../view/takeover.js";
 
 /**
  * Whether the outstanding reply of node `id` could keep the leader in the home region, or provide a fitter one. A node
@@ -52,6 +52,7 @@ export function optionalCatchUpCause(ctx: StepContext, { replies }: Recruiting, 
   if (!isForHome && !isFitter(ctx, candidate, source)) return null;
   const reply = lookUp(replies, source);
   const mayLead = memberOf(ruleset, source)?.eligible === true && candidateRule(ctx).mayBeCandidate(source);
+  if (needsConsentToLead(ctx.state(), source)) return null;
   const hasQuorum = suffices(proposal.rulesInForce, new Set(proposal.recruited), source);
   if (!mayLead || !hasQuorum || reply === undefined || !isReplayed(reply)) return null;
   if (unfitnessInElection(ctx.state(), source).harm > unfitnessInElection(ctx.state(), candidate).harm) return "harm";

@@ -22,8 +22,10 @@ export interface HandoverRequest {
   readonly cause: string;
   /** Switchover only: terminate long-running transactions instead of refusing the request. */
   readonly force?: boolean;
-  /** Switchover only: proceed even if the target would corrupt or lose something. */
+  /** Proceed even if the target would corrupt or lose something. A failover needs this only for another sort order. */
   readonly acceptsUnfit?: boolean | undefined;
+  /** The leader's own sidecar is stopping, so `acceptsUnfit` is no operator's consent to another sort order. */
+  readonly isShutdown?: boolean;
   /** Failover only: force-removes permanently lost members without which no leader can be elected. */
   readonly giveUp?: ForceRemoveRequest;
   /** Failover only: the operator attests that no other region has force-removed this one. */

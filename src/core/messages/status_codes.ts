@@ -41,6 +41,9 @@ export const STATUS_CODES = {
     region_unconfirmed: blocking(
       "An [isolated region has restarted](../operations/regions.md#restart-of-an-isolated-region)",
     ),
+    collation_differs: blocking(
+      "Only a node with [another sort order](../operations/takeover-checks.md#failover-to-another-sort-order) could lead, which needs consent",
+    ),
     paused: blocking("An election is needed, but automatic failover is paused"),
     restore_under_way: blocking("A restore is replacing the cluster's data"),
     uninstalled: blocking("The leader was [converted to plain PostgreSQL](../installation/uninstall.md)"),
@@ -368,7 +371,7 @@ export const STATUS_CODES = {
   takeover: {
     collation_mismatch: risk(
       "corruption",
-      degraded("The host's libc or ICU collation version differs from the recorded one"),
+      degraded("The host's libc or ICU collation version differs from the recorded one, or from the leader's"),
     ),
     corrupt_pages: risk(
       "errors",

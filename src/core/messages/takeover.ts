@@ -49,6 +49,10 @@ export interface Assessment {
   readonly findings: readonly TakeoverFinding[];
   /** The collations in use whose version on this host is the recorded one, as subjects. */
   readonly collations: readonly string[];
+  /** The subjects of the collations, matching or not, that are known to order no index. */
+  readonly unindexed?: readonly string[];
+  /** The collations of every database have been checked since the sidecar started. `isComplete` implies this. */
+  readonly areCollationsChecked?: boolean;
   /** Every check has run since the sidecar started, and the slots were compared in the current role. */
   readonly isComplete: boolean;
   /** The last term of this node as leader, if it has logical slots or unlogged rows of that term that no standby has. */
@@ -70,11 +74,22 @@ export interface TakeoverRisk extends Pick<TakeoverFinding, "subject" | "blocksD
   readonly code: TakeoverFinding["code"] | TakeoverCode;
   /** No other member is known to be free of the risk, so the choice of the leader makes no difference. */
   readonly isShared?: boolean | undefined;
+  /** The node sorts an index differently from the last leader, so it leads only with an operator's consent. */
+  readonly blocksElection?: boolean | undefined;
 }
 
 /** A node's assessment after the comparison with the other members. */
 export interface Takeover extends Pick<Assessment, "collations" | "isComplete"> {
   readonly risks: readonly TakeoverRisk[];
+  /** The node is about to check its collations, and an election that has chosen it waits for the result. */
+  readonly awaitsCollationCheck?: boolean | undefined;
+}
+
+/** How a node sorts, as subjects. Two nodes differ if one has a subject in each list. */
+export interface CollationVersions {
+  /** The host has the recorded version. */
+  readonly matching: readonly string[];
+  readonly mismatched: readonly string[];
 }
 
 interface Reported {
@@ -84,6 +99,11 @@ interface Reported {
 /** The risks in which a node differs from some other member. */
 export function ownRisks(status: Reported | null | undefined): readonly TakeoverRisk[] {
   return status?.takeover?.risks.filter(({ isShared }) => isShared !== true) ?? [];
+}
+
+/** Whether the node votes, but leads only with an operator's consent. */
+export function sortsDifferently(status: Reported | null | undefined): boolean {
+  return status?.takeover?.risks.some(({ blocksElection }) => blocksElection === true) === true;
 }
 
 /** The nodes on which a clone of this node has found corrupt pages, until they report them. */
@@ -105,7 +125,9 @@ export function risksOfSuccessor(successor: Reported | null | undefined, leader:
   const isOnLeader = ({ code, subject }: TakeoverRisk) =>
     code !== CORRUPT_PAGES &&
     leader?.takeover?.risks.some((risk) => risk.code === code && risk.subject === subject) === true;
-  return ownRisks(successor).filter((risk) => needsConsent(risk) && !isOnLeader(risk));
+  return ownRisks(successor).filter(
+    (risk) => risk.blocksElection === true || (needsConsent(risk) && !isOnLeader(risk)),
+  );
 }
 
 /** This node's index searches can miss rows, or it cannot open a database, and another member has no such fault. */
@@ -125,7 +147,7 @@ export function isStuck({ code }: Coded): boolean {
 
 /** How unfit a node is, for ranking. 0 is best. */
 export interface Unfitness {
-  /** One corruption outweighs any number of errors, and one error outweighs an inactive commit guard. */
+  /** Each of these outweighs any number of the next: another sort order, corruption, errors, no commit guard. */
   readonly harm: number;
   readonly loss: number;
   /** The node runs an older minor version, or its checks have not finished. */
@@ -139,8 +161,9 @@ export function unfitnessOf(status: Reported | null | undefined): Unfitness {
   const count = (effect: TakeoverEffect) => ownRisks(status).filter((risk) => effectOf(risk) === effect).length;
   // This counts even if it is shared: after a start of all nodes, the others may not have confirmed their guard yet.
   const isUnguarded = status.takeover.risks.some(isGuardInactive);
+  const harms = [Number(sortsDifferently(status)), count("corruption"), count("errors"), Number(isUnguarded)];
   return {
-    harm: 2 * (count("corruption") * TAKEOVER_CODE_COUNT * SUBJECTS_MAX + count("errors")) + Number(isUnguarded),
+    harm: harms.reduce((sum, harm) => sum * TAKEOVER_CODE_COUNT * SUBJECTS_MAX + harm),
     loss: count("loss"),
     doubt: count("none") + (status.takeover.isComplete ? 0 : 2),
   };

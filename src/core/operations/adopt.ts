@@ -191,7 +191,9 @@ export function findClusterBlockers(state: State): readonly AdoptionBlocker[] {
 
 function missingGuard(state: State): readonly Blocker[] {
   const blocked = blockedByMissingGuard(state);
-  return blocked === null ? [] : [{ ...blocker("not_adoptable", [], blocked.reason, blocked.nextStep), keepsPlan: true }];
+  return blocked === null
+    ? []
+    : [{ ...blocker("not_adoptable", [], blocked.reason, blocked.nextStep), keepsPlan: true }];
 }
 
 /** A cluster is adopted only once, and never beside an existing cluster. */

@@ -2,6 +2,7 @@
 
 import { lookUp } from "../lookup.js";
 import { type AdminRefusal, type HandoverRequest, operatorCause } from "../messages/admin_requests.js";
+import { COLLATION_DIFFERS, withConsent } from "../proposal/consent.js";
 import { decide } from "../proposal/decide.js";
 import type { CandidateRule } from "../proposal/decision_cache.js";
 import { anyNode } from "../proposal/decision_cache.js";
@@ -19,6 +20,7 @@ import { isSwitchingOver } from "../view/leadership.js";
 import { mayLeadTerm, reachableMembers } from "../view/membership.js";
 import { isFresh } from "../view/peers.js";
 import { mayElect } from "../view/self.js";
+import { permitsOtherOrder } from "../view/takeover.js";
 import type { Term } from "../wal/position.js";
 import { TERM_NONE } from "../wal/position.js";
 import { checkRegion } from "./confirm_region.js";
@@ -45,6 +47,7 @@ export function onFailover(ctx: StepContext, call: string, request: HandoverRequ
     term: known?.term ?? TERM_NONE,
     cause: request.cause,
     confirmRegion: request.confirmRegion,
+    ...(request.acceptsUnfit === true ? { acceptsUnfit: true } : {}),
     sinceMs: ctx.nowMs,
     untilMs: ctx.nowMs + request.deadlineMs,
     ...(removal === null ? {} : { forceRemoval: removal.forceRemoval, minTerm: removal.minTerm }),
@@ -104,7 +107,8 @@ function checkFailover(ctx: StepContext, requested: LeaderTransfer): AdminRefusa
     );
   if (to !== null && to === from)
     return refusal("target_leads", `${to} is already the leader`, [to], "specify another node");
-  const answers = predictReplies(ctx.state(), suspicionFor(requested));
+  const predicted = predictReplies(ctx.state(), suspicionFor(requested));
+  const answers = withConsent(predicted, (id) => permitsOtherOrder(requested, id));
   const rank = byRank(ctx.state());
   if (requested.forceRemoval !== undefined) return checkForceRemoval(ctx, requested.forceRemoval, answers);
   const decision = decide(answers, ctx.config.initial, rank, [], (id) => isRequestedLeader(requested, id));
@@ -117,6 +121,7 @@ function checkFailover(ctx: StepContext, requested: LeaderTransfer): AdminRefusa
       [],
       "start all nodes in the configuration to bootstrap the cluster",
     );
+  if (decision.blocked.code === COLLATION_DIFFERS) return { ...decision.blocked, code: "target_unfit" };
   const unrestricted = decide(answers, ctx.config.initial, rank);
   if (!unrestricted.ok) {
     const { reason, missing, nextStep } = refineBlocked(ctx.state(), unrestricted.blocked);

@@ -5,6 +5,7 @@
 import { FORCED_PROMOTION_LEAP, TERM_LEAP_MAX } from "../limits.js";
 import { lookUp } from "../lookup.js";
 import type { AdminRefusal, ForceRemoveRequest } from "../messages/admin_requests.js";
+import { COLLATION_DIFFERS } from "../proposal/consent.js";
 import { decide } from "../proposal/decide.js";
 import { decideForceRemoval, isAmong } from "../proposal/force_remove.js";
 import { byRank } from "../proposal/pre_vote.js";
@@ -148,8 +149,8 @@ export function checkForceRemoval(
     mayBeCandidate: () => true,
   });
   if (decision.ok) return null;
-  const { reason, missing, nextStep } = decision.blocked;
-  return { code: "not_possible", reason, missing, nextStep };
+  const { code, reason, missing, nextStep } = decision.blocked;
+  return { code: code === COLLATION_DIFFERS ? "target_unfit" : "not_possible", reason, missing, nextStep };
 }
 
 /** Whether this leader's WAL records all these members as force-removed. */

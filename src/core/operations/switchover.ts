@@ -12,6 +12,7 @@ import { lookUp } from "../lookup.js";
 import type { AdminRefusal, HandoverRequest } from "../messages/admin_requests.js";
 import type { Observation } from "../messages/postgres.js";
 import { isHarmful, unfitHint } from "../messages/takeover.js";
+import { COLLATION_DIFFERS } from "../proposal/consent.js";
 import { decide } from "../proposal/decide.js";
 import { byRank, predictReplies } from "../proposal/pre_vote.js";
 import { preferredHomeNodes } from "../ruleset/home.js";
@@ -63,6 +64,7 @@ export function onSwitchover(ctx: StepContext, call: string, request: HandoverRe
       waitsFor: "",
       ...(request.force === true ? { force: true } : {}),
       ...(request.acceptsUnfit === true ? { acceptsUnfit: true } : {}),
+      ...(request.isShutdown === true ? { isShutdown: true } : {}),
     },
   });
   ctx.logEvent(
@@ -322,6 +324,7 @@ function findElectionBlocker(ctx: StepContext, leading: Leading, to: NodeId): Bl
   const answers = predictReplies(ctx.state(), reason);
   const decision = decide(answers, ctx.config.initial, byRank(ctx.state()), [], (id) => id === to);
   if (decision.ok) return null;
+  if (decision.blocked.code === COLLATION_DIFFERS) return findFitnessBlocker(ctx, to);
   const { reason: why, missing, nextStep } = refineBlocked(ctx.state(), decision.blocked);
   return blocker(false, { code: "not_possible", reason: `${to} cannot be elected: ${why}`, missing, nextStep });
 }

@@ -30,6 +30,7 @@ import { comparePositions, isEmptyPosition, POSITION_EMPTY, type Position } from
 import { blockedByCatchUp, canCatchUp } from "./catch_up.js";
 import { missingCommits } from "./committed.js";
 import { blockedByCopies } from "./conditional_votes.js";
+import { blockedByCollation, withConsent } from "./consent.js";
 import { heldByRepository, nodesWithHold, refusedBootstrap } from "./refused_bootstrap.js";
 import { rulesetsAfterVoiding, writersMissing } from "./void.js";
 
@@ -124,6 +125,10 @@ function decideAt(
   const voided = rulesetsAfterVoiding(rules, recruited);
   const without = voided === null ? null : chooseCandidate(voided, rules.newestNumber, position, recruited, choice);
   if (without !== null) return { ok: true, proposal: without };
+  if (recruited.some(({ needsConsent }) => needsConsent === true)) {
+    const permitted = decideAt(position, withConsent(recruited), unknownNodes, choice);
+    if (permitted.ok) return { ok: false, blocked: blockedByCollation(permitted.proposal.candidate) };
+  }
   return explainBlocked(rules, recruited, unknownNodes, newest);
 }
 
@@ -161,6 +166,7 @@ export function chooseCandidate(
     // An empty node would need a clone, which cannot end at exactly this position.
     if (source === undefined || (source !== null && isEmptyPosition(answer.position))) continue;
     if (!mayBeCandidate(candidate) || !mayLead(rules.newest, answer)) continue;
+    if (answer.needsConsent === true) continue;
     if (!sufficesByIncarnation(rules, recruited, candidate)) continue;
     if (!enforcementFor(rules.all, candidate).ok) continue;
     const ids = recruited.map((a) => a.id).sort();

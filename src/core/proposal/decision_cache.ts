@@ -85,6 +85,7 @@ function sameReply(a: NodeReply, b: NodeReply | undefined): boolean {
     a.committed === b.committed &&
     a.discardedTerm === b.discardedTerm &&
     compareDamage(a.unfitness, b.unfitness) === 0 &&
+    a.needsConsent === b.needsConsent &&
     a.isStreaming === b.isStreaming &&
     a.isEstimate === b.isEstimate &&
     a.statusReplayLsn === b.statusReplayLsn &&

@@ -19,6 +19,7 @@ import type { Decision, ForceRemoval, NodeReply } from "../state/election.js";
 import type { Position } from "../wal/position.js";
 import { comparePositions, POSITION_EMPTY } from "../wal/position.js";
 import { strandedWitnesses } from "./catch_up.js";
+import { blockedByCollation, withConsent } from "./consent.js";
 import type { Choice } from "./decide.js";
 import { chooseCandidate, isWitnessIn, positionOnlyVotes, rulesetsOfReplies } from "./decide.js";
 
@@ -74,6 +75,9 @@ function proposalAmong(replies: readonly NodeReply[], removal: ForceRemoval, cho
   const alone = { ...rules, newest: ruleset, effectiveRulesets: [ruleset], all: [ruleset, ruleset] };
   const proposal = chooseCandidate(alone, null, position, replies, choice);
   if (proposal === null) {
+    const permitted = chooseCandidate(alone, null, position, withConsent(replies), choice);
+    if (permitted !== null)
+      return blocked(blockedByCollation(permitted.candidate, "repeat this command with --allow-unfit"));
     // A failed catch-up may succeed later, so it never justifies this loss.
     const stranded = strandedWitnesses(replies, isWitnessIn(rules)).filter((id) => removal.stranded?.includes(id));
     const usable = replies.map((a) => (stranded.includes(a.id) ? { ...a, position: POSITION_EMPTY } : a));

@@ -26,7 +26,7 @@ import { postgresState } from "../view/postgres.js";
 import { regionEvidence } from "../view/region_evidence.js";
 import { bootstrapText, mayElect, walEvidence } from "../view/self.js";
 import { soleSlotsHolder } from "../view/sole_slots.js";
-import { unfitnessInElection } from "../view/takeover.js";
+import { needsConsentToLead, unfitnessInElection } from "../view/takeover.js";
 import { electionDelayFactor } from "../view/timeout_scaling.js";
 import { reportsNoSql, reportsRecovery } from "../view/without_sql.js";
 import { TERM_NONE } from "../wal/position.js";
@@ -61,6 +61,7 @@ export function predictReplies(state: State, reason: Suspicion): NodeReply[] {
       ...regionEvidence(state),
       ...walEvidence(state),
       unfitness: unfitnessInElection(state, config.self),
+      needsConsent: needsConsentToLead(state, config.self),
       isStreaming: volatile.postgres.streaming,
       statusReplayLsn: volatile.postgres.replayLsn,
       isEstimate: volatile.postgres.finalPosition === null && durable.rewindsFrom === undefined,
@@ -93,6 +94,7 @@ export function predictReplies(state: State, reason: Suspicion): NodeReply[] {
       committed: status.committed,
       discardedTerm: status.discardedTerm,
       unfitness: unfitnessInElection(state, id),
+      needsConsent: needsConsentToLead(state, id),
       isStreaming: status.streaming,
       statusReplayLsn: status.replayLsn,
       isEstimate: status.history === undefined && status.rewindsFrom === undefined,

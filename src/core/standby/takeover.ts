@@ -1,6 +1,6 @@
 /**
- * Compares this node's assessment with the other members: docs/operations/takeover-checks.md. The result is only
- * published, and starts no action.
+ * Compares this node's assessment with the other members: docs/operations/takeover-checks.md. The result restricts
+ * and ranks the candidates of an election, but starts no action.
  */
 
 import { LAG_CAUGHT_UP_BYTES } from "../limits.js";
@@ -17,13 +17,13 @@ import {
   isHarmful,
   type Takeover,
   type TakeoverFinding,
-  UNVERSIONED_COLLATION,
 } from "../messages/takeover.js";
 import { hasPassed } from "../state/clock.js";
 import type { StepContext } from "../state/step_context.js";
 import { INITIAL_TAKEOVER, type WalTarget } from "../state/takeover.js";
 import { membersWithStatus } from "../view/membership.js";
 import { isFresh } from "../view/peers.js";
+import { type CollationFinding, collationCheckWait, compareSortOrder } from "./sort_order.js";
 
 /** A standby is behind if it lacks WAL that the leader had this long ago. */
 const BEHIND_MS_MIN = 10_000;
@@ -47,34 +47,38 @@ export function compareTakeover(ctx: StepContext): void {
   const walTarget = nextWalTarget(ctx, before.walTarget, leader);
   const leaderVersion = ctx.volatile.leading !== null ? null : (leader?.facts.postgresVersion ?? before.leaderVersion);
   const { collations, isComplete } = before.assessment;
-  const leaderCollation = nextLeaderCollation(ctx, before.leaderCollation, leader?.takeover);
-  const unversioned = unversionedFindings(ctx.config.self, unversionedOf(collations), leaderCollation);
-  const findings = [
-    ...before.assessment.findings,
-    ...unversioned,
-    ...guardFindings(ctx),
-    ...lagFindings(walTarget),
-  ].map((finding) => ({ ...finding, isShared: isSharedFinding(ctx, finding) }));
+  const compared = compareSortOrder(ctx, before.assessment, leader);
+  const { isAwaited, uncheckedSinceMs } = collationCheckWait(ctx, before.assessment, before.uncheckedSinceMs);
+  const findings = [...compared, ...guardFindings(ctx), ...lagFindings(walTarget)].map((finding: CollationFinding) => ({
+    ...finding,
+    isShared: finding.blocksElection !== true && isSharedFinding(ctx, finding),
+  }));
   const risks = [
-    ...findings.map(({ code, subject, isShared, blocksDatabase }) => ({
+    ...findings.map(({ code, subject, isShared, blocksDatabase, blocksElection }) => ({
       code,
       subject,
       ...(isShared ? { isShared } : {}),
       ...(blocksDatabase ? { blocksDatabase } : {}),
+      ...(blocksElection ? { blocksElection } : {}),
     })),
     ...(isOlder(ctx.postgres.settings?.version, leaderVersion)
       ? [{ code: "older_minor_version" as const, subject: "" }]
       : []),
   ];
-  const published = reuseIfEqual(before.published, { risks, collations, isComplete });
+  const published = reuseIfEqual(before.published, {
+    risks,
+    collations,
+    isComplete,
+    ...(isAwaited ? { awaitsCollationCheck: true } : {}),
+  });
   const problems = reuseIfEqual(before.problems, findings.map(problemOf));
   const isSame =
     walTarget === before.walTarget &&
     leaderVersion === before.leaderVersion &&
-    leaderCollation === before.leaderCollation;
+    uncheckedSinceMs === before.uncheckedSinceMs;
   if (isSame && published === before.published && problems === before.problems) return;
   ctx.setPostgres({
-    takeover: { assessment: before.assessment, walTarget, leaderVersion, leaderCollation, published, problems },
+    takeover: { assessment: before.assessment, walTarget, leaderVersion, uncheckedSinceMs, published, problems },
   });
 }
 
@@ -133,26 +137,6 @@ function problemOf({
   if (nextIfShared !== undefined) return { code, text, next: nextIfShared };
   const shared = `${code}_shared`;
   return { code: isProblemCode(shared) ? shared : code, text, next };
-}
-
-function unversionedOf(collations: readonly string[]): string | null {
-  return collations.find((subject) => subject.startsWith(UNVERSIONED_COLLATION)) ?? null;
-}
-
-function nextLeaderCollation(ctx: StepContext, before: string | null, leader: Takeover | undefined): string | null {
-  if (ctx.volatile.leading !== null) return null;
-  return unversionedOf(leader?.collations ?? []) ?? (leader?.isComplete === true ? null : before);
-}
-
-function unversionedFindings(self: string, own: string | null, leader: string | null): TakeoverFinding[] {
-  if (own === null || leader === null || own === leader) return [];
-  const text =
-    `collation version mismatch: the leader sorts with ${leader}, but this host with ${own}. Index searches can miss ` +
-    "rows, and writes can create duplicate keys";
-  const next =
-    `use the same operating system on ${self} and the leader. After a leader change between such hosts, rebuild the ` +
-    "indexes as docs/operations/takeover-checks.md describes: no finding reminds you, since this locale has no recorded version";
-  return [{ code: "collation_mismatch", subject: leader, text, next }];
 }
 
 /** A receiver that has just connected is behind until it has reached the position that the leader had then. */

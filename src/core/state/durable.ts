@@ -2,6 +2,7 @@ import { PROMISES_KEPT, TERM_REAL_MAX } from "../limits.js";
 import type { Divergence } from "../messages/forks.js";
 import type { Attempt, Pause, PromiseRecord, Relocation } from "../messages/nodes.js";
 import { NEVER_PAUSED, SIDECAR_START_UNKNOWN } from "../messages/nodes.js";
+import type { CollationVersions } from "../messages/takeover.js";
 import type { Incarnation, NodeId } from "../ruleset/ruleset.js";
 import type { Position, Term } from "../wal/position.js";
 import { TERM_NONE } from "../wal/position.js";
@@ -92,6 +93,11 @@ export interface Durable {
   readonly removedNodes?: readonly NodeId[];
   /** The last term promised to a forced removal in a cluster with regions, and the members to be removed. */
   readonly removal?: { readonly term: Term; readonly nodes: readonly NodeId[] };
+  /**
+   * The collation versions of the last established leader, and whether this node sorted an index differently at its last
+   * check (`standby/sort_order.ts`). Absent if no collation depends on the host.
+   */
+  readonly sortOrder?: SortOrder | undefined;
   /** The latest known pause state of elections. */
   readonly pause: Pause;
 }
@@ -102,6 +108,11 @@ export const LOCATION_SUPERSEDED = "";
 export interface PeerRelocation extends Relocation {
   readonly node: NodeId;
   readonly incarnation: Incarnation;
+}
+
+export interface SortOrder {
+  readonly leader: CollationVersions;
+  readonly differs: boolean;
 }
 
 export interface Adopting {

@@ -113,6 +113,8 @@ export interface NodeReply extends RegionEvidence, WalEvidence {
   readonly restoreTerm?: Term | undefined;
   /** From the node's last status. */
   readonly unfitness?: Unfitness;
+  /** From the node's last status: it sorts differently, and no operator has permitted it to lead. */
+  readonly needsConsent?: boolean;
   readonly initial: string;
   /**
    * The node is in no ruleset known to the coordinator. Its reply proves that data exists, but does not count

@@ -44,6 +44,8 @@ export interface LeaderTransfer {
   /** Transactions running through poolers delay the switchover, but do not cause a refusal. */
   readonly force?: boolean;
   readonly acceptsUnfit?: boolean;
+  /** See `HandoverRequest`. */
+  readonly isShutdown?: boolean;
 }
 
 /**

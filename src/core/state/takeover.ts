@@ -9,8 +9,8 @@ export interface TakeoverState {
   readonly walTarget: WalTarget | null;
   /** The PostgreSQL version of the last leader that this node followed. It is kept during an election. */
   readonly leaderVersion: string | null;
-  /** That leader's subject for `UNVERSIONED_COLLATION`. */
-  readonly leaderCollation: string | null;
+  /** Since when PostgreSQL has accepted SQL while the collations were unchecked. */
+  readonly uncheckedSinceMs: number | null;
   readonly published: Takeover;
   readonly problems: readonly Problem[];
 }
@@ -26,7 +26,7 @@ export const INITIAL_TAKEOVER: TakeoverState = Object.freeze({
   assessment: NOT_ASSESSED,
   walTarget: null,
   leaderVersion: null,
-  leaderCollation: null,
+  uncheckedSinceMs: null,
   published: Object.freeze({ risks: [], collations: [], isComplete: false }),
   problems: [],
 });

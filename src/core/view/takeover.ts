@@ -6,12 +6,14 @@ import {
   corruptSourcesOf,
   hasCorruptPages,
   risksOfSuccessor,
+  sortsDifferently,
   type Takeover,
   type TakeoverRisk,
   type Unfitness,
   unfitnessOf,
 } from "../messages/takeover.js";
 import type { NodeId } from "../ruleset/ruleset.js";
+import type { LeaderTransfer } from "../state/operations.js";
 import type { State } from "../state/state.js";
 import { isFresh } from "./peers.js";
 import { soleSlotsHolder } from "./sole_slots.js";
@@ -32,6 +34,24 @@ export function unfitnessInElection(state: State, id: NodeId): Unfitness {
   const unfitness = unfitnessOfNode(state, id);
   const holder = soleSlotsHolder(state);
   return holder === null || holder === id ? unfitness : { ...unfitness, loss: unfitness.loss + 1 };
+}
+
+/** Whether the node sorts differently, and no request to this sidecar permits it to lead nevertheless. */
+export function needsConsentToLead(state: View, id: NodeId): boolean {
+  const { leaderTransfer, restore } = state.volatile;
+  // Only the node that restores a backup has that data, and the operator has chosen it.
+  if (restore !== null && id === state.config.self) return false;
+  return sortsDifferently(takeoverOf(state, id)) && !(leaderTransfer !== null && permitsOtherOrder(leaderTransfer, id));
+}
+
+export function permitsOtherOrder({ acceptsUnfit, isShutdown, to }: LeaderTransfer, id: NodeId): boolean {
+  return acceptsUnfit === true && isShutdown !== true && (to === null || to === id);
+}
+
+/** Whether the node is reachable, and about to report whether it sorts differently. */
+export function awaitsCollationCheck(state: State, id: NodeId): boolean {
+  const isReachable = id === state.config.self || isFresh(state, lookUp(state.volatile.peers, id));
+  return isReachable && takeoverOf(state, id).takeover?.awaitsCollationCheck === true;
 }
 
 /** The nodes whose promotion would damage least. Of those, the ones that have finished their checks, if any has. */

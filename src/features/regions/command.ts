@@ -42,6 +42,7 @@ interface ForceRemoveOptions extends CommonOptions {
   readonly skipArchive?: boolean;
   readonly assumeLost?: boolean;
   readonly allowInconsistent?: boolean;
+  readonly allowUnfit?: boolean;
   readonly deadline: string;
   readonly reason: string;
   readonly dryRun?: boolean;
@@ -66,6 +67,11 @@ export function registerForceRemove(program: Command, context: CliContext): void
     .option("--skip-archive", "do not read the WAL archive")
     .option("--assume-lost", "continue although the archive may still advance, or the data has another cluster name")
     .option("--allow-inconsistent", "with --keep, open data whose WAL ends before it is consistent")
+    .addOption(
+      new Option("--allow-unfit", "elect a node even if it sorts text differently, which corrupts indexes").conflicts(
+        "keep",
+      ),
+    )
     .option("--dry-run", "show the possible data loss without making changes")
     .option("-y, --yes", "skip the confirmation prompt; required without a terminal")
     .option("--deadline <duration>", "time to wait for the remaining members", "10s")

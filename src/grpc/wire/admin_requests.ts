@@ -69,7 +69,7 @@ export const forceRemoveRequest = codec(
   "GiveUp",
   pb.GiveUpRequest,
   arranged(
-    message<ForceRemoveRequest & Pick<HandoverRequest, "deadlineMs" | "cause">, pb.GiveUpRequest>(
+    message<ForceRemoveRequest & Pick<HandoverRequest, "deadlineMs" | "cause" | "acceptsUnfit">, pb.GiveUpRequest>(
       {
         nodes: listOf(nodeId, WIRE_LIMITS.members),
         policy: orNull(policy),
@@ -77,14 +77,21 @@ export const forceRemoveRequest = codec(
         stranded: orEmpty(listOf(nodeId, WIRE_LIMITS.members)),
         deadlineMs: requestTimeout,
         cause: text,
+        acceptsUnfit: trueOrAbsent,
       },
       ({ nodes }) => (nodes.length === 0 ? "nodes is empty" : undefined),
     ),
-    ({ giveUp, deadlineMs, cause }: ForceRemoveFailover) => ({ ...giveUp, deadlineMs, cause }),
-    ({ deadlineMs, cause, ...giveUp }) => ({
+    ({ giveUp, deadlineMs, cause, acceptsUnfit }: ForceRemoveFailover) => ({
+      ...giveUp,
+      deadlineMs,
+      cause,
+      acceptsUnfit,
+    }),
+    ({ deadlineMs, cause, acceptsUnfit, ...giveUp }) => ({
       to: null,
       deadlineMs,
       cause,
+      ...(acceptsUnfit === true ? { acceptsUnfit } : {}),
       giveUp,
     }),
   ),

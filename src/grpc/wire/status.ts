@@ -95,11 +95,13 @@ const takeover = message<Takeover, pb.Takeover>({
       subject: text,
       isShared: trueOrAbsent,
       blocksDatabase: trueOrAbsent,
+      blocksElection: trueOrAbsent,
     }),
     WIRE_LIMITS.takeoverSubjects,
   ),
   collations: firstOf(text, WIRE_LIMITS.takeoverSubjects),
   isComplete: flag,
+  awaitsCollationCheck: trueOrAbsent,
 });
 
 const tlsOffer = enumOf(pb.TlsOffer);

@@ -60,6 +60,20 @@ export type ServerNeedsRow = {
 export const DATABASE_COLLATION_VERSION =
   "select (select pg_database_collation_actual_version(oid) from pg_database where oid = $1) as actual";
 
+/**
+ * Whether the default collation, which has the OID 100, may order an index or a partition key. Expressions, predicates,
+ * containers and the operator classes of extensions can compare text without recording that.
+ */
+const MAY_INDEX_BY_DEFAULT = `
+  exists (select from (select indcollation, indclass, indexprs is not null or indpred is not null
+                         from pg_index where indexrelid >= ${FIRST_USER_OID}
+                        union all select partcollation, partclass, partexprs is not null from pg_partitioned_table)
+                   keys(collations, classes, has_expression)
+           where 100 = any(collations::oid[]) or has_expression
+              or exists (select from pg_opclass o where o.oid = any(classes::oid[])
+                            and (o.oid >= ${FIRST_USER_OID}
+                                 or opcintype = any('{jsonb,record,anyarray,anyrange,anymultirange}'::regtype[]::oid[]))))`;
+
 /** Only collations that order stored data count: those of indexes, partition keys and constraints. */
 export const DATABASE_NEEDS = `
   with used(oid) as (
@@ -83,7 +97,8 @@ export const DATABASE_NEEDS = `
                 group by probin order by probin) as libraries,
          array(select json_build_object('name', extname, 'version', extversion) from pg_extension
                 where oid >= ${FIRST_USER_OID} order by extname) as extensions,
-         current_setting('dynamic_library_path') as library_path`;
+         current_setting('dynamic_library_path') as library_path,
+         ${MAY_INDEX_BY_DEFAULT} as indexes_by_default`;
 
 export type CollationEntry = Omit<CollationRow, "actual"> & { oid: string; schema: string; name: string };
 
@@ -92,6 +107,7 @@ export type DatabaseNeedsRow = {
   libraries: { library: string; extension: string | null }[];
   extensions: { name: string; version: string }[];
   library_path: string;
+  indexes_by_default: boolean;
 };
 
 /** The comparison fails if the host lacks the locale. @param name the quoted name of the collation. */

@@ -62,7 +62,19 @@ export function evaluateHost(facts: HostFacts): Omit<Assessment, "isComplete"> {
   ]
     .flatMap(firstPerSubject)
     .map((finding) => ({ ...finding, subject: boundedLine(finding.subject, SUBJECT_CHARS_MAX) }));
-  return { findings, collations: [...matching].slice(0, SUBJECTS_MAX) };
+  return { findings, collations: [...matching].slice(0, SUBJECTS_MAX), unindexed: unindexedSubjects(facts) };
+}
+
+/** The default collations that order no index in any database. One that has not been read may have such an index. */
+function unindexedSubjects({ databases, libcOrder }: HostFacts): string[] {
+  const keyOf = (each: Omit<CollationRow, "actual">) =>
+    isUnversioned(each) ? UNVERSIONED_COLLATION + libcOrder : subjectOf(each);
+  const indexed = databases.flatMap((database): readonly Omit<CollationRow, "actual">[] => {
+    const { needs, is_template } = database;
+    if (needs?.kind !== "read") return is_template ? [] : [database];
+    return needs.indexes_by_default ? [database, ...needs.collations] : needs.collations;
+  });
+  return [...new Set(databases.map(keyOf)).difference(new Set(indexed.map(keyOf)))];
 }
 
 function firstPerSubject(findings: readonly TakeoverFinding[]): TakeoverFinding[] {
@@ -95,11 +107,15 @@ function collationsInUse({ databases }: HostFacts): UsedCollation[] {
 export function usesUnversionedCollation(databases: HostFacts["databases"]): boolean {
   return databases
     .flatMap((database) => [database, ...(database.needs?.kind === "read" ? database.needs.collations : [])])
-    .some(({ provider, locale }) => provider === "c" && /^C\.utf-?8$/i.test(locale));
+    .some(isUnversioned);
+}
+
+function isUnversioned({ provider, locale }: Pick<CollationRow, "provider" | "locale">): boolean {
+  return provider === "c" && /^C\.utf-?8$/i.test(locale);
 }
 
 /** The separator is escaped within the parts. For ordinary ones, the result is the same as in 0.4.0. */
-function subjectOf({ provider, locale, recorded }: CollationRow): string {
+function subjectOf({ provider, locale, recorded }: Omit<CollationRow, "actual">): string {
   const parts = [lookUp(PROVIDERS, provider) ?? provider, locale, recorded ?? ""];
   return boundedLine(parts.map((part) => part.replace(/[ %]/g, encodeURIComponent)).join(" "), SUBJECT_CHARS_MAX);
 }

@@ -225,6 +225,8 @@ export class TakeoverMonitor {
         ...(slots ?? []).map((problem) => ({ ...problem, subject: "" })),
       ].map(boundedProblem),
       collations: host?.collations ?? [],
+      unindexed: host?.unindexed ?? [],
+      areCollationsChecked: host?.isComplete === true,
       isComplete: host?.isComplete === true && slots !== null,
       ...(this.soleSlotsTerm === null ? {} : { soleSlotsTerm: this.soleSlotsTerm }),
     };

@@ -100,6 +100,7 @@ async function switchOver(loop: Loop, clock: SystemClock, to: string | null): Pr
     force: true,
     // Without a switchover, an election would promote the same node.
     acceptsUnfit: to === null,
+    isShutdown: true,
   };
   loop.deliver({ kind: "switchover", call, request });
   const timeoutAtMs = clock.nowMs() + CATCH_UP_TIMEOUT_MS + timings.establishMs;

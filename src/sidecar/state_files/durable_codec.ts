@@ -129,18 +129,24 @@ function isFileState(value: unknown): value is FileState {
       (position) => position === undefined || isPosition(position),
     ) &&
     (value.settledRestore === undefined || typeof value.settledRestore === "bigint") &&
-    (value.removedNodes === undefined || isNodeList(value.removedNodes)) &&
+    (value.removedNodes === undefined || isStringList(value.removedNodes)) &&
     (value.divergence === undefined || isDivergence(value.divergence)) &&
     (value.removal === undefined || isRemoval(value.removal)) &&
+    (value.sortOrder === undefined || isSortOrder(value.sortOrder)) &&
     isPause(value.pause)
   );
 }
 
-function isRemoval(value: unknown): boolean {
-  return isRecord(value) && typeof value.term === "bigint" && isNodeList(value.nodes);
+function isSortOrder(value: unknown): boolean {
+  if (!isRecord(value) || !isRecord(value.leader)) return false;
+  return typeof value.differs === "boolean" && [value.leader.matching, value.leader.mismatched].every(isStringList);
 }
 
-function isNodeList(value: unknown): boolean {
+function isRemoval(value: unknown): boolean {
+  return isRecord(value) && typeof value.term === "bigint" && isStringList(value.nodes);
+}
+
+function isStringList(value: unknown): boolean {
   return Array.isArray(value) && value.every((id) => typeof id === "string");
 }
 

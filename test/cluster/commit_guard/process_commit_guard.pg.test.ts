@@ -95,8 +95,12 @@ describe("the commit guard on one server", NEEDS_COMPILER, () => {
     const path = await privateModulePath();
     vi.mocked(proveCommitGuard).mockClear();
     const options = { warn: vi.fn(), report: vi.fn(), reportProblems: vi.fn() };
-    const guardWith = (commitGuard: boolean) => new CommitGuard({ ...options, commitGuard }, new AbortController().signal);
-    const [guard, empty] = [guardWith(true), { ...instance.startOptions(), dataDir: join(instance.stateDir, "absent") }];
+    const guardWith = (commitGuard: boolean) =>
+      new CommitGuard({ ...options, commitGuard }, new AbortController().signal);
+    const [guard, empty] = [
+      guardWith(true),
+      { ...instance.startOptions(), dataDir: join(instance.stateDir, "absent") },
+    ];
     await guard.testInAdvance(empty);
     expect(options.report).toHaveBeenLastCalledWith({ kind: "commit_guard_tested", isUsable: false });
     await rename(await buildModule(), path);

@@ -248,17 +248,19 @@ export const grown: Scenario = {
 };
 
 export const takenOver: Scenario = {
-  name: `the playbook replaces ${LAST_RELEASE} from npm, without a client error, an election or a PostgreSQL restart`,
+  name: `the playbook replaces ${LAST_RELEASE} from npm and loads the commit guard, without a client error`,
   async run(cluster) {
     const { controller } = cluster;
-    const [before, { term }] = [await pids(cluster), await cluster.leader()];
+    const { term } = await cluster.leader();
     const ca = await controller.host.run(`cat ${TLS_DIR}/ca.crt`);
     await controller.usePackage(await cluster.packages.first());
     controller.vars.quorate_postgresql_version = "15";
     await controller.expectRefusal("config_keys_missing", `-e '{"quorate_config": {}}'`);
     assert.equal((await controller.playbook("--check")).length, cluster.hosts.length);
     await cluster.expectNoClientErrors(() => controller.playbook());
-    assert.deepEqual([(await pids(cluster)).postmasters, (await cluster.leader()).term], [before.postmasters, term]);
+    // The leader switches over once, for its restart.
+    assert.equal((await cluster.leader()).term, Number(term) + 1);
+    assert.deepEqual(new Set((await cluster.healthy()).nodes.map((node) => node.commit_guard)), new Set([true]));
     for (const host of cluster.hosts) {
       const unit = host === cluster.pooler ? "quorate-pooler" : "quorate";
       assert.ok(await runsInstalledPackage(host, unit), `${host.id} still runs the old release`);

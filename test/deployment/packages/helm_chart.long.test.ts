@@ -148,7 +148,7 @@ describe("the Helm chart", needsPrograms("helm"), () => {
     );
   });
 
-  test("leaves the commit guard to the bootstrap, unless a value decides", async () => {
+  test("leaves the commit guard at its default, unless a value decides", async () => {
     const guardOf = async (values: object) => (await configOf(render(values))).nodes[0]?.postgres.commit_guard;
     expect(await guardOf({})).toBeNull();
     expect(await guardOf({ commitGuard: null })).toBeNull();

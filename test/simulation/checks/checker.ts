@@ -93,6 +93,7 @@ export class Checker {
     if (request.forceRemoved !== undefined) this.world.forcedPromotions.chosen(request, at);
     this.chosen.push({ term: request.term, at });
     this.world.mark("chosen");
+    this.world.assessments.checkCandidate(machine, election.candidate);
     if (request.recruited.some((id) => this.world.machineById(id)?.postgres.rewind.isIncomplete))
       this.world.mark("chosen_with_position_only_vote");
     if (machine.durable().promise.term > request.term) this.world.mark("chosen_though_outbid");

@@ -91,6 +91,8 @@ const WORLD = [
   ...[
     "action unfit",
     "note unfit_candidate",
+    "note blocked_collation_differs",
+    "chosen_with_consent",
     "action storage_hangs",
     "action refuses_connections",
     "note probe_failed",

@@ -25,6 +25,7 @@ function boundUsOf({ config }: World): number {
 /** Repairs these machines and permanently partitions them from the others. */
 function heal(world: World, core: readonly Machine[]): void {
   powerOffFormerHosts(world);
+  world.assessments.repair();
   world.network.partition(core.reduce((mask, m) => mask | (1 << m.index), 0));
   for (const machine of world.machines)
     machine.postgres.replication.timeOut((other) => core.includes(machine) !== core.includes(other));

@@ -21,6 +21,22 @@ export const TAKEOVER_MUTANTS: readonly Mutant[] = [
     script: "takeover_election.txt",
   },
   {
+    name: "other-sort-order-elected",
+    file: "src/core/proposal/decide.ts",
+    find: "if (answer.needsConsent === true) continue;",
+    replace: "if (answer.needsConsent === true && Boolean(0)) continue;",
+    why: "A node that sorts differently leads only with consent (docs/development/invariants.md#i24)",
+    script: "takeover_sort_order.txt",
+  },
+  {
+    name: "collation-check-not-awaited",
+    file: "src/core/coordinator/catching_up.ts",
+    find: "if (awaitsCollationCheck(ctx.state(), candidate))",
+    replace: "if (awaitsCollationCheck(ctx.state(), candidate) && Boolean(0))",
+    why: "An election waits for the first collation check of its candidate (docs/development/invariants.md#i24)",
+    script: "takeover_sort_order.txt",
+  },
+  {
     name: "switchover-without-consent",
     file: "src/core/operations/switchover.ts",
     find: "leaderTransfer.acceptsUnfit === true ? null",

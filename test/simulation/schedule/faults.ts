@@ -1,5 +1,4 @@
 import type { RestartRecord } from "../../../src/core/messages/postgres_facts.js";
-import { receivedCode } from "../../../src/core/messages/status_codes.js";
 import { detachStageOf } from "../../../src/core/sidecar_restart/detach.js";
 import { restartRecordOf } from "../../../src/core/sidecar_restart/restart_record.js";
 import type { State } from "../../../src/core/state/state.js";
@@ -238,7 +237,7 @@ function applyTimed(world: World, machine: Machine, action: TimedAction): void {
     case "disk_full":
       return fillDisk(world, machine, forUs);
     case "unfit":
-      return makeUnfit(world, machine, forUs);
+      return world.assessments.makeUnfit(machine, forUs);
     case "replay_stalls":
       machine.postgres.stalledUntilUs = world.nowUs + forUs;
       return;
@@ -263,21 +262,6 @@ function applyTimed(world: World, machine: Machine, action: TimedAction): void {
 function fillDisk(world: World, machine: Machine, forUs: number): void {
   for (const each of world.machines) reportDiskSpace(each, each === machine ? 2 ** 20 : 2 ** 40);
   world.after(forUs, () => reportDiskSpace(machine, 2 ** 40));
-}
-
-const UNFIT_CODES = ["collation_mismatch", "library_missing", "logical_slot_not_synchronized"];
-
-/** Only reports the risk. It outlasts other faults, so that elections meet it. */
-function makeUnfit(world: World, machine: Machine, forUs: number): void {
-  const report = (to: Machine, codes: readonly string[]) => {
-    const findings = codes.map((code) => ({ code: receivedCode(code), subject: "x", text: code, next: "repair it" }));
-    const assessment = { findings, collations: codes.length === 0 ? ["x"] : [], isComplete: true };
-    if (to.loop !== null && !to.witness)
-      to.whenAwake(() => to.deliver({ kind: "postgres", report: { kind: "takeover_assessed", assessment } }));
-  };
-  for (const each of world.machines) if (each.loop?.state.volatile.postgres.takeover === null) report(each, []);
-  report(machine, UNFIT_CODES.slice(forUs % UNFIT_CODES.length));
-  world.after(4 * forUs, () => report(machine, []));
 }
 
 /** Restarts the sidecar, which announces its downtime to the others and leaves PostgreSQL running. */

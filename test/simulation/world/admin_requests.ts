@@ -94,8 +94,8 @@ export class AdminRequests {
     });
   }
 
-  /** Requests a failover that force-removes nodes or confirms a region. */
-  failover(machine: Machine, options: Pick<HandoverRequest, "giveUp" | "confirmRegion">): void {
+  /** Requests a failover that force-removes nodes, confirms a region or accepts another sort order. */
+  failover(machine: Machine, options: Pick<HandoverRequest, "giveUp" | "confirmRegion" | "acceptsUnfit">): void {
     const deadlineMs = 6 * this.world.detectMs;
     this.send(machine, { at: 0, kind: "admin_request", what: "failover", node: machine.index, deadlineMs }, options);
   }

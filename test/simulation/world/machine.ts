@@ -297,6 +297,7 @@ export class Machine {
       present: postgres.hasData,
       previousDataKept: postgres.previousDataKept,
       rewindIncomplete: isIncomplete,
+      ...(world.assessments.isActive && !this.witness ? { isAssessed: true } : {}),
       known:
         this.storedPositions.incarnation === this.disk.incarnation ? this.storedPositions.known : NO_KNOWN_POSITIONS,
     };
@@ -315,6 +316,7 @@ export class Machine {
     if (leading !== null && leading.number.subterm > 0) world.mark("leader_adopted_after_a_change");
     this.isPlannedRestart = false;
     scheduleHostProbe(this);
+    world.assessments.started(this);
     this.afterEvent();
   }
 

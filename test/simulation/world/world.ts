@@ -9,6 +9,7 @@ import { Violation } from "../checks/violation.js";
 import type { SimConfig } from "../schedule/config.js";
 import { EAST, labelsOf } from "../schedule/regions.js";
 import { AdminRequests } from "./admin_requests.js";
+import { Assessments } from "./assessments.js";
 import { Calls } from "./calls.js";
 import { Clients } from "./clients.js";
 import { ClusterSettings } from "./cluster_settings.js";
@@ -49,6 +50,7 @@ export class World {
   readonly clients: Clients;
   readonly operators: Operators;
   readonly adminRequests: AdminRequests;
+  readonly assessments: Assessments;
   readonly restores: Restores;
   readonly forcedPromotions = new ForcedPromotions(this);
   readonly settings: ClusterSettings;
@@ -94,6 +96,7 @@ export class World {
     this.clients = new Clients(this);
     this.operators = new Operators(this);
     this.adminRequests = new AdminRequests(this);
+    this.assessments = new Assessments(this);
     this.restores = new Restores(this);
     this.settings = new ClusterSettings(this);
     for (let i = 0; i < config.nodes; i++) this.machines.push(new Machine(this, i));

@@ -3,7 +3,7 @@ import { cli } from "../cli/cli_run.js";
 import { loadText, VALID_CONFIG } from "../config/config_text.js";
 
 test.for([
-  ["port: 5432", false, null],
+  ["port: 5432", true, null],
   ["commit_guard: Auto", true, "auto"],
   ["commit_guard: yes", true, true],
   ["commit_guard: off", false, false],

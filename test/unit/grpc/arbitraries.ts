@@ -349,7 +349,7 @@ export const route = fc.record(
   },
   { requiredKeys: ["state", "term", "askedMs", "port"] },
 );
-export const giveUp = fc.record({
+const removal = fc.record({
   to: fc.constant(null),
   deadlineMs: fc.nat(1e6),
   cause: text(80),
@@ -360,6 +360,10 @@ export const giveUp = fc.record({
     archivedTimeline: fc.option(anyTerm, { nil: undefined }),
   }),
 });
+export const giveUp = fc.oneof(
+  removal,
+  removal.map((request) => ({ ...request, acceptsUnfit: true })),
+);
 export const handedOver: fc.Arbitrary<HandoverResult> = fc.oneof(
   fc.record({ kind: fc.constant("done" as const), leader: id, term: leaderTerm }),
   fc.record({
@@ -597,9 +601,11 @@ export const nodeStatus: fc.Arbitrary<NodeStatus> = fc.oneof(
         { code: "library_missing" as const, subject: "$libdir/vector", isShared: true },
         { code: "replay_paused" as const, subject: "" },
         { code: "database_unreadable" as const, subject: "16384", blocksDatabase: true },
+        { code: "collation_mismatch" as const, subject: "ICU de 153.112", blocksElection: true },
       ],
       collations: ["libc en_US.UTF-8 2.36"],
       isComplete: status.voter,
+      ...(status.voter ? {} : { awaitsCollationCheck: true }),
     },
   })),
   withoutSettings.map((status) => ({ ...status, unreached: ["n2", "constructor"] })),

@@ -37,6 +37,7 @@ const SURVEY_VALID_MS = 30_000;
 interface ForceRemovalOptions extends LastCopyOptions {
   readonly keep?: string;
   readonly allowInconsistent?: boolean;
+  readonly allowUnfit?: boolean;
   /** With `keep`: for `quorate open-snapshot`. */
   readonly asCopy?: boolean;
   readonly nodes: readonly string[];
@@ -243,12 +244,14 @@ async function removeByElection(removal: Removal): Promise<ForceRemovalJson | nu
   const cause = requestCause(context, options.reason);
   const archivedTimeline = await highestArchivedTimeline(context, { config, tls }, responses, nodes);
   const giveUp = { nodes: plan.gone, policy, archivedTimeline, stranded: plan.json.stranded };
+  const consent = options.allowUnfit === true ? { acceptsUnfit: true as const } : {};
+  const request = { to: null, deadlineMs, cause, giveUp, ...consent };
   const startedMs = performance.now();
   const reply = await sendInterruptibly({
     context,
     to,
     cause,
-    send: (signal) => sendAdminRequest(to, ADMIN_CALLS.giveUp, { to: null, deadlineMs, cause, giveUp }, signal),
+    send: (signal) => sendAdminRequest(to, ADMIN_CALLS.giveUp, request, signal),
   });
   if (reply === null) return null;
   const outcome = reply.ok

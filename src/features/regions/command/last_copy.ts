@@ -1,4 +1,5 @@
 /** Makes one data directory the leader without any vote: docs/operations/disaster-recovery.md */
+
 import { randomUUID } from "node:crypto";
 import type { Cluster } from "../../../admin_client/context.js";
 import { CommandFailed } from "../../../admin_client/errors.js";
@@ -11,6 +12,7 @@ import type { CliContext } from "../../../cli/context.js";
 import { type ApprovalOptions, approvePlan } from "../../../cli/operation.js";
 import type { NodeConfig } from "../../../config/cluster_config.js";
 import { operatorCause } from "../../../core/messages/admin_requests.js";
+import { COLLATION_DIFFERS } from "../../../core/proposal/consent.js";
 import type { Refusal } from "../../../json_output/operation_schemas.js";
 import { deadlineAfter, poll } from "../../../platform/polling.js";
 import { checkLoaded } from "../../restore/masking_checks.js";
@@ -190,9 +192,15 @@ export async function keepLastCopy(
     context.stderr.write(`the recovery continues on ${node.id}; quorate status shows its progress\n`);
     return null;
   }
-  const term = result.kind === "failed" ? undefined : await untilLeading(cluster, node);
+  const outcome = result.kind === "failed" ? undefined : await untilLeading(cluster, node);
   const common = { last_copy, asked: node.id, took_ms: Math.round(performance.now() - startedMs) };
-  if (term !== undefined) return { ...common, ok: true, leader: node.id, term };
+  if (typeof outcome === "number") return { ...common, ok: true, leader: node.id, term: outcome };
+  if (outcome !== undefined)
+    return {
+      ...common,
+      ok: false,
+      reason: `${node.id} is now the only member. ${outcome.reason}. Hint: ${outcome.next_step}.`,
+    };
   const reason =
     result.kind === "failed"
       ? `could not recover the data of ${node.id}: ${result.message}. No data was deleted. Hint: fix the cause, and run ${command} again.`
@@ -206,9 +214,11 @@ function requireCopyPlan({ node, copy }: LastCopyPlanJson): Obstacle | null {
   return { code: "earlier_version", reason, next_step: `upgrade Quorate on ${node}` };
 }
 
-function untilLeading({ config, tls }: Cluster, node: NodeConfig): Promise<number | undefined> {
+/** Returns the term, or the obstacle if the election needs consent. */
+function untilLeading({ config, tls }: Cluster, node: NodeConfig) {
   return poll(deadlineAfter(ELECTION_MS), POLL_MS, async () => {
     const { status } = await fetchNodeStatus(config, node, tls);
+    if (status?.blocked?.code === COLLATION_DIFFERS) return status.blocked;
     // A leader accepts clients before it writes the decided marker.
     const isServing = status?.leader === node.id && status.established && status.ruleset?.decided === true;
     return isServing ? (status.term ?? undefined) : undefined;

@@ -52,8 +52,9 @@ async function importAndFailOver(context: TestContext, file: string) {
   const { config, keys } = configImportShape.parse(JSON.parse(run.stdout));
   expect(keys.filter(({ status, reason }) => status !== "carried_over" && !reason)).toEqual([]);
 
-  // Patroni has no equivalent of these two keys, and their defaults are not for tests.
+  // Patroni has no equivalent of these keys, and their defaults are not for tests.
   const document = parseDocument(config);
+  document.setIn(["postgres", "commit_guard"], false);
   for (const { id, port, dataDir } of cluster.plan.nodes) {
     document.setIn(["nodes", id, "port"], port);
     document.setIn(["nodes", id, "data_dir"], dataDir);

@@ -15,7 +15,7 @@ import { cli, errorCode } from "../../../unit/cli/cli_run.js";
 import { HEAL_MS } from "../../harness/cluster.js";
 import { quorate } from "../../harness/command.js";
 import { waitFor } from "../../harness/waiting.js";
-import { privateModulePath } from "../../server_harness/commit_guard.js";
+import { CAN_BUILD_GUARD, installModule } from "../../server_harness/commit_guard.js";
 
 /** A host whose /etc is a directory of the test, and whose service manager starts a real sidecar. */
 function loopbackHost(paths: ClusterPaths, id: string): SetupHost {
@@ -45,8 +45,8 @@ function loopbackHost(paths: ClusterPaths, id: string): SetupHost {
 }
 
 test("three nodes bootstrap from the bundles of `quorate init`, and record that", NEEDS_LINUX, async () => {
-  // Setup succeeds, and the cluster becomes healthy, although the hosts have no commit guard.
-  await privateModulePath();
+  // Without a compiler, the hosts have no commit guard.
+  if (CAN_BUILD_GUARD) await installModule();
   const paths = await createClusterDir(undefined);
   onTestFinished(async () => expect(await destroyLocalCluster(paths)).toEqual([]));
   await mkdir(paths.logs, { recursive: true });
@@ -57,7 +57,7 @@ test("three nodes bootstrap from the bundles of `quorate init`, and record that"
   // The nodes share a port and a socket directory, so only one of them can have a socket there.
   const text = (await readFile(paths.config, "utf8"))
     .replace("/var/run/postgresql", paths.dir)
-    .replace("# port: 5432", `port: ${postgres}`);
+    .replace("# port: 5432", `port: ${postgres}${CAN_BUILD_GUARD ? "" : "\n  commit_guard: false"}`);
   await writeFile(paths.config, `${text}port: ${port}\nhttp: { port: ${http} }\n`);
   const nodes = new Map(["n1", "n2", "n3"].map((id) => [id, registerSetup(loopbackHost(paths, id))]));
   const setup = async (id: string, wait: string) => {
@@ -76,7 +76,7 @@ test("three nodes bootstrap from the bundles of `quorate init`, and record that"
     expect(setupShape.parse(JSON.parse(run.stdout))).toMatchObject({
       bootstrapped: true,
       founded: true,
-      warnings: expect.arrayContaining([expect.stringContaining("commit-guard install")]),
+      warnings: expect.not.arrayContaining([expect.stringContaining("commit-guard install")]),
     });
   }
   for (const id of nodes.keys()) expect(await isRecorded(id)).toBe(true);

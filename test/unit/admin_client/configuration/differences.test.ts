@@ -89,10 +89,11 @@ async function valuesWith(postgres: string) {
   return comparableValues(read.config, String);
 }
 
-test("an unset commit_guard equals the default of 0.5.0", async () => {
+test("commit_guard is compared as a boolean with a sidecar of 0.5.0", async () => {
   const released = { nodes: ["n1", "n2", "n3"].map((id) => ({ id, postgres: { commit_guard: false } })) };
-  expect(diffConfigs(await valuesWith(""), released)).toEqual([]);
-  expect(diffConfigs(released, await valuesWith(""))).toEqual([]);
+  expect(diffConfigs(await valuesWith("commit_guard: false"), released)).toEqual([]);
+  expect(diffConfigs(released, await valuesWith("commit_guard: false"))).toEqual([]);
+  expect(diffConfigs(await valuesWith(""), released)).toHaveLength(1);
   expect(diffConfigs(await valuesWith("commit_guard: auto"), released)).toHaveLength(1);
 });
 

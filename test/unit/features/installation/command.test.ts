@@ -67,7 +67,7 @@ describe("quorate init", () => {
     expect(await loadConfig({ file, text, env: {}, secrets: "skip" })).toMatchObject({
       config: {
         nodes: Array(3).fill({
-          postgres: { settings: { shared_buffers: "1GB" }, socket_dirs: ["/var/run/postgresql"], commit_guard: "auto" },
+          postgres: { settings: { shared_buffers: "1GB" }, socket_dirs: ["/var/run/postgresql"], commit_guard: null },
         }),
       },
     });

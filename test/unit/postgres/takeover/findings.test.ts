@@ -6,7 +6,14 @@ import { libcOrderOf } from "../../../../src/postgres/takeover/libc_order.js";
 
 type Database = HostFacts["databases"][number];
 
-const READ = { kind: "read", collations: [], libraries: [], extensions: [], library_path: "" } satisfies DatabaseNeeds;
+const READ = {
+  kind: "read",
+  collations: [],
+  libraries: [],
+  extensions: [],
+  library_path: "",
+  indexes_by_default: true,
+} satisfies DatabaseNeeds;
 const LIBC = { provider: "c", locale: "en_US", recorded: "2.36", actual: "2.36" };
 const SHOP: Database = { oid: "1", name: "shop", is_template: false, ...LIBC, needs: READ };
 const ICU = { oid: "2", schema: "public", name: "de", provider: "i", locale: "de", recorded: "153.112" };
@@ -70,4 +77,16 @@ test("libc's C.UTF-8 is compared by the version of glibc, up to 2.35", () => {
   const databases = [unversioned, using({ ...ICU, ...unversioned }), { ...unversioned, provider: "b" }, {}];
   expect(databases.map((each) => usesUnversionedCollation([{ ...SHOP, ...each }]))).toEqual([true, true, false, false]);
   expect(["glibc 2.31\n", "glibc 2.35", "glibc 2.41", ""].map(libcOrderOf)).toEqual(["2.31", "2.35+", "2.35+", null]);
+});
+
+test("a default collation counts as indexed unless every database is known to have no such index", () => {
+  const unindexed = (...databases: readonly Partial<Database>[]) => {
+    const host = { self: "n1", missingLibraries: [], available: new Map(), replay: "running" as const };
+    return evaluateHost({ ...host, databases: databases.map((each) => ({ ...SHOP, ...each })) }).unindexed;
+  };
+  const plain = { needs: { ...READ, indexes_by_default: false } };
+  expect(unindexed(plain, { is_template: true, needs: undefined })).toEqual(["libc en_US 2.36"]);
+  expect(unindexed(plain, {})).toEqual([]);
+  expect(unindexed(plain, { needs: undefined })).toEqual([]);
+  expect(unindexed({ needs: { ...plain.needs, collations: [{ ...ICU, ...LIBC }] } })).toEqual([]);
 });

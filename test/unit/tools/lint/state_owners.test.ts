@@ -25,7 +25,7 @@ const OWNERS: Readonly<Record<string, string>> = {
     postgres.sql postgres.listener postgres.diskFullSinceMs postgres.listenerRetries postgres.rejectsSinceMs
     postgres.clientPaths postgres.withoutHotStandby postgres.takeover postgres.tail durable.truncatedAt
     postgres.repository postgres.cloneWait postgres.rewindWait postgres.known durable.lostWal durable.discardedCommits
-    postgres.clusterSettings postgres.guardModule`,
+    postgres.clusterSettings postgres.guardModule durable.sortOrder`,
   leader: `volatile.progress leading.catchUpTargets leading.change leading.checkpoint leading.counted leading.displaced leading.establishedMs
     leading.firstRecord leading.lateProposal leading.recordFailure
     leading.flushLsn leading.followRefused leading.followSentMs leading.history leading.invited

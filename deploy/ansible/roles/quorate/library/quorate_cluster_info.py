@@ -81,8 +81,6 @@ def notes_of(status):
     notes = list(status.get("warnings", []))
     if status.get("paused"):
         notes.append("automatic failover is paused")
-    if status.get("established") and not any("commit_guard" in node for node in status["nodes"]):
-        notes.append("the commit guard is off. Hint: to build and enable it, set postgres.commit_guard to true in quorate_config")
     if status.get("blocked"):
         notes.append("{reason}. Hint: {next_step}".format(**status["blocked"]))
     for each in status.get("nodes", []) + status.get("poolers", []):

@@ -35,8 +35,8 @@ argument_specs:
           - If C(backup) or C(restore_from) uses pgBackRest, the data nodes get it. Mount a C(repository.path) on them first.
           - C(masking) may be a list of maps with one key each, which run in that order. In a map, the entries without a
             role run first.
-          - A new cluster uses the package's commit guard. If C(postgres.commit_guard) is C(true), the data nodes get a C
-            compiler and the server headers, and build the module.
+          - The nodes use the package's commit guard. With PostgreSQL 19, or if C(postgres.commit_guard) is C(true), the data
+            nodes get a C compiler and the server headers, and build the module.
         type: dict
         default: {}
       quorate_node_config:

@@ -106,10 +106,11 @@ quorate_virtual_ip_sidecars: >-
 quorate_repositories: >-
   {{ ['backup', 'restore_from'] | select('in', quorate_config) | map('extract', quorate_config) | list
      + ([quorate_config.backup.second] if quorate_config.backup.second is defined else []) }}
-# The default and `auto` use the package's module.
+quorate_commit_guard: "{{ quorate_merged_config.postgres.commit_guard | default('auto') | lower }}"
+# The default and `auto` use the package's module, which exists up to PostgreSQL 18.
 quorate_builds_commit_guard: >-
-  {{ quorate_has_postgresql and quorate_merged_config.postgres.commit_guard | default('auto') | lower != 'auto'
-     and quorate_merged_config.postgres.commit_guard | bool }}
+  {{ quorate_has_postgresql and (quorate_postgresql_version | string | regex_replace('[.].*', '') | int > 18
+     if quorate_commit_guard == 'auto' else quorate_commit_guard | bool) }}
 quorate_versioned_packages: "{{ quorate_platform.packages + ([quorate_platform.headers] if quorate_builds_commit_guard else []) }}"
 quorate_extra_packages: >-
   {{ quorate_postgresql_extra_packages + (quorate_platform.compiler if quorate_builds_commit_guard else [])

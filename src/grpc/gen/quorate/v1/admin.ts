@@ -137,6 +137,7 @@ export interface GiveUpRequest {
   cause: string;
   archivedTimeline?: bigint | undefined;
   stranded: string[];
+  acceptsUnfit: boolean;
 }
 
 export interface AdoptRequest {
@@ -1740,6 +1741,7 @@ function createBaseGiveUpRequest(): GiveUpRequest {
     cause: "",
     archivedTimeline: undefined,
     stranded: [],
+    acceptsUnfit: false,
   };
 }
 
@@ -1768,6 +1770,9 @@ export const GiveUpRequest: MessageFns<GiveUpRequest> = {
     }
     for (const v of message.stranded) {
       writer.uint32(1442).string(v!);
+    }
+    if (message.acceptsUnfit !== false) {
+      writer.uint32(1680).bool(message.acceptsUnfit);
     }
     return writer;
   },
@@ -1839,6 +1844,14 @@ export const GiveUpRequest: MessageFns<GiveUpRequest> = {
             }
 
             message.stranded.push(reader.string());
+            continue;
+          }
+          case 210: {
+            if (tag !== 1680) {
+              break;
+            }
+
+            message.acceptsUnfit = reader.bool();
             continue;
           }
         }

@@ -483,6 +483,7 @@ export interface Takeover {
   risks: TakeoverRisk[];
   collations: string[];
   isComplete: boolean;
+  awaitsCollationCheck: boolean;
 }
 
 export interface TakeoverRisk {
@@ -490,6 +491,7 @@ export interface TakeoverRisk {
   subject: string;
   isShared: boolean;
   blocksDatabase: boolean;
+  blocksElection: boolean;
 }
 
 export interface WitnessLog {
@@ -4934,7 +4936,7 @@ export const NodeStatus: MessageFns<NodeStatus> = {
 };
 
 function createBaseTakeover(): Takeover {
-  return { risks: [], collations: [], isComplete: false };
+  return { risks: [], collations: [], isComplete: false, awaitsCollationCheck: false };
 }
 
 export const Takeover: MessageFns<Takeover> = {
@@ -4947,6 +4949,9 @@ export const Takeover: MessageFns<Takeover> = {
     }
     if (message.isComplete !== false) {
       writer.uint32(24).bool(message.isComplete);
+    }
+    if (message.awaitsCollationCheck !== false) {
+      writer.uint32(32).bool(message.awaitsCollationCheck);
     }
     return writer;
   },
@@ -4988,6 +4993,14 @@ export const Takeover: MessageFns<Takeover> = {
             message.isComplete = reader.bool();
             continue;
           }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.awaitsCollationCheck = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -5002,7 +5015,7 @@ export const Takeover: MessageFns<Takeover> = {
 };
 
 function createBaseTakeoverRisk(): TakeoverRisk {
-  return { code: "", subject: "", isShared: false, blocksDatabase: false };
+  return { code: "", subject: "", isShared: false, blocksDatabase: false, blocksElection: false };
 }
 
 export const TakeoverRisk: MessageFns<TakeoverRisk> = {
@@ -5018,6 +5031,9 @@ export const TakeoverRisk: MessageFns<TakeoverRisk> = {
     }
     if (message.blocksDatabase !== false) {
       writer.uint32(32).bool(message.blocksDatabase);
+    }
+    if (message.blocksElection !== false) {
+      writer.uint32(40).bool(message.blocksElection);
     }
     return writer;
   },
@@ -5065,6 +5081,14 @@ export const TakeoverRisk: MessageFns<TakeoverRisk> = {
             }
 
             message.blocksDatabase = reader.bool();
+            continue;
+          }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.blocksElection = reader.bool();
             continue;
           }
         }
