@@ -1,9 +1,9 @@
-import { commitGuardOf } from "../../src/local_cluster/commit_guard.js";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { parseDocument } from "yaml";
 import { type ClusterPaths, createClusterDir } from "../../src/local_cluster/cluster_dir.js";
 import { isHealthy, type LocalStatus } from "../../src/local_cluster/cluster_status.js";
+import { commitGuardOf } from "../../src/local_cluster/commit_guard.js";
 import { configText, LOW_MEMORY_SETTINGS, planNodes, portsNeeded } from "../../src/local_cluster/plan.js";
 import { sendSignal } from "../../src/local_cluster/proc_files.js";
 import { quorateCommand } from "../../src/local_cluster/sidecars.js";

@@ -1,4 +1,3 @@
-import { commitGuardOf } from "../../src/local_cluster/commit_guard.js";
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { closeSync, openSync } from "node:fs";
@@ -16,6 +15,7 @@ import {
   isHealthy,
   type LocalStatus,
 } from "../../src/local_cluster/cluster_status.js";
+import { commitGuardOf } from "../../src/local_cluster/commit_guard.js";
 import { LOW_MEMORY_SETTINGS } from "../../src/local_cluster/plan.js";
 import type { ProcEntry } from "../../src/local_cluster/proc_files.js";
 import { CLUSTER_DIR_VARIABLE } from "../../src/local_cluster/processes.js";

@@ -18,7 +18,8 @@ export type NodeSelector = { readonly node: string } | { readonly label: string;
 export type WhatIf =
   { readonly ok: true; readonly answer: WhatIfJson } | { readonly ok: false; readonly reason: string };
 
-export function whatIf(status: StatusJson, lost: readonly NodeSelector[]): WhatIf {
+/** @param hasConsent the leader change is planned, and asks for consent to another sort order itself. */
+export function whatIf(status: StatusJson, lost: readonly NodeSelector[], hasConsent = false): WhatIf {
   const rulesets = rulesetsFromStatus(status);
   if (rulesets === null)
     return {
@@ -50,7 +51,7 @@ export function whatIf(status: StatusJson, lost: readonly NodeSelector[]): WhatI
     );
   }
   const possible = electable(status, rulesets, remaining).filter((id) => id !== leader);
-  const candidates = possible.filter((id) => !needsConsent(status, id));
+  const candidates = possible.filter((id) => hasConsent || !needsConsent(status, id));
   const [first] = status.paused ? [] : candidates;
   if (first !== undefined)
     return response(

@@ -83,7 +83,7 @@ export const endMaintenance: Step = async (context, cluster, node, options) => {
 };
 
 function forecastWithout(status: StatusJson, id: string) {
-  const result = whatIf(status, [{ node: id }]);
+  const result = whatIf(status, [{ node: id }], true);
   if (!result.ok)
     throw new CommandFailed(
       EXIT.refused,

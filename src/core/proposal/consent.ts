@@ -17,7 +17,7 @@ export function blockedByCollation(
   consent = `run quorate failover --to ${candidate} --allow-unfit`,
 ): Blocked {
   return {
-    code: COLLATION_DIFFERS,
+    code: "collation_differs",
     reason:
       `${candidate} could lead, but its host sorts text differently from the last leader's, so index searches could ` +
       "miss rows, and writes could create duplicate keys",

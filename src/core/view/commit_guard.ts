@@ -35,7 +35,7 @@ export function blockedByMissingGuard(state: State): Blocked | null {
     reason: `a new cluster needs the commit guard, which is unusable on ${ids}. ${first.id}: ${first.problem.text}`,
     missing: [],
     nextStep:
-      `on ${ids}: ${first.problem.next}. To accept that a failover can lose a cancelled commit, set ` +
+      `${first.id}: ${first.problem.next}${lacking.length > 1 ? ", and do likewise on the others" : ""}. To accept that a failover can lose a cancelled commit, set ` +
       "postgres.commit_guard: false instead, and run quorate reload --all",
   };
 }

@@ -1,17 +1,23 @@
 import { rename, rm, writeFile } from "node:fs/promises";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { describe, expect, test } from "vitest";
 import type { LocalStatus } from "../../../src/local_cluster/cluster_status.js";
-import { adoptUnmanaged, startUnmanagedWithStandbys } from "../features/adoption/harness/unmanaged.js";
-import { followHint, paste, untilHint } from "../harness/hints.js";
-import { buildLastRelease, needsLastRelease } from "../harness/released.js";
-import { waitFor } from "../harness/waiting.js";
 import { prebuiltName } from "../../../src/postgres/commit_guard/location.js";
+import { adoptUnmanaged, startUnmanagedWithStandbys } from "../features/adoption/harness/unmanaged.js";
 import { expectRefused, expectUpgraded, NEEDS_PAIR, oldCluster, PAIR } from "../features/upgrade/harness/upgrade.js";
 import { clusterBinaries } from "../harness/binaries.js";
 import { HEAL_MS, TestCluster } from "../harness/cluster.js";
+import { followHint, paste, untilHint } from "../harness/hints.js";
+import { buildLastRelease, needsLastRelease } from "../harness/released.js";
 import { dedicatedCluster, loadOn } from "../harness/scenarios.js";
-import { addPrebuilt, buildModule, copyApplication, NEEDS_COMPILER, privateModulePath } from "../server_harness/commit_guard.js";
+import { waitFor } from "../harness/waiting.js";
+import {
+  addPrebuilt,
+  buildModule,
+  copyApplication,
+  NEEDS_COMPILER,
+  privateModulePath,
+} from "../server_harness/commit_guard.js";
 
 const binaries = await clusterBinaries();
 const NEEDS_RELEASED = await needsLastRelease();
@@ -84,7 +90,8 @@ describe("without postgres.commit_guard", { ...NEEDS_COMPILER, timeout: 4 * HEAL
 
   // Follows postgres/commit_guard/problems.ts: commit-guard install
   test("a bootstrap waits for the module, and names the command that installs it", async (context) => {
-    await privateModulePath();
+    // The shell does not inherit the variable, and would install the module for every test on this host.
+    const env = { QUORATE_COMMIT_GUARD_DIR: dirname(await privateModulePath()) };
     const cluster = await dedicatedCluster(context, await TestCluster.create(2, DEFAULT));
     cluster.startAll();
     const { blocked, leader } = await cluster.untilStatus(
@@ -92,7 +99,7 @@ describe("without postgres.commit_guard", { ...NEEDS_COMPILER, timeout: 4 * HEAL
       (status) => status.blocked?.code === "commit_guard_required" && status.blocked.next_step.includes(INSTALL),
     );
     expect(leader).toBeNull();
-    await followHint(cluster, blocked?.next_step ?? "", INSTALL);
+    await followHint(cluster, blocked?.next_step ?? "", INSTALL, "", { env });
     await expectGuard(cluster, null);
   });
 
@@ -113,28 +120,34 @@ describe("without postgres.commit_guard", { ...NEEDS_COMPILER, timeout: 4 * HEAL
   });
 
   // Follows core/standby/takeover.ts: restart
-  test("an unguarded cluster of the last release upgrades node by node, and gains it", NEEDS_RELEASED, async (context) => {
-    const path = await privateModulePath();
-    const released = await buildLastRelease();
-    const cluster = await dedicatedCluster(context, await TestCluster.create(3, { ...DEFAULT, detect: "10s" }));
-    for (const id of cluster.ids) cluster.entryPoints.set(id, released);
-    cluster.startAll();
-    const { leader, term } = await cluster.untilHealthy();
-    const load = await loadOn(cluster);
-    await rename(await buildModule(), path);
-    for (const id of [...cluster.others(leader), leader]) {
-      await cluster.restartSidecarWith(id, null);
-      expect(await cluster.untilHealthy()).toMatchObject({ leader, term });
-    }
-    await cluster.untilStatus("the pending restarts", ({ nodes }) =>
-      nodes.every((node) => node.pending_restart?.length === 1 && guardCodes(node).join() === "commit_guard_inactive"),
-    );
-    expect(await paste(cluster, "quorate status")).toMatchObject({ code: 1 });
-    await followHint(cluster, await untilHint(cluster, "commit_guard_inactive"), "quorate restart --all --pending");
-    await expectGuard(cluster, null);
-    await load.stopAndVerify();
-    await waitFor("a healthy status", HEAL_MS, async () => (await paste(cluster, "quorate status")).code === 0);
-  });
+  test(
+    "an unguarded cluster of the last release upgrades node by node, and gains it",
+    NEEDS_RELEASED,
+    async (context) => {
+      const path = await privateModulePath();
+      const released = await buildLastRelease();
+      const cluster = await dedicatedCluster(context, await TestCluster.create(3, { ...DEFAULT, detect: "10s" }));
+      for (const id of cluster.ids) cluster.entryPoints.set(id, released);
+      cluster.startAll();
+      const { leader, term } = await cluster.untilHealthy();
+      const load = await loadOn(cluster);
+      await rename(await buildModule(), path);
+      for (const id of [...cluster.others(leader), leader]) {
+        await cluster.restartSidecarWith(id, null);
+        expect(await cluster.untilHealthy()).toMatchObject({ leader, term });
+      }
+      await cluster.untilStatus("the pending restarts", ({ nodes }) =>
+        nodes.every(
+          (node) => node.pending_restart?.length === 1 && guardCodes(node).join() === "commit_guard_inactive",
+        ),
+      );
+      expect(await paste(cluster, "quorate status")).toMatchObject({ code: 1 });
+      await followHint(cluster, await untilHint(cluster, "commit_guard_inactive"), "quorate restart --all --pending");
+      await expectGuard(cluster, null);
+      await load.stopAndVerify();
+      await waitFor("a healthy status", HEAL_MS, async () => (await paste(cluster, "quorate status")).code === 0);
+    },
+  );
 
   test("a major upgrade switches to the package's module, and never drops the guard", NEEDS_PAIR, async (context) => {
     await privateModulePath();

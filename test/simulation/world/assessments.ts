@@ -68,8 +68,17 @@ export class Assessments {
     if (machine.loop === null || machine.witness) return;
     machine.whenAwake(() => {
       const codes = this.codes.get(machine) ?? [];
-      const findings = codes.map((code) => ({ code: receivedCode(code), subject: SUBJECT, text: code, next: "repair it" }));
-      const assessment = { findings, collations: codes.includes("collation_mismatch") ? [] : [SUBJECT], isComplete: true };
+      const findings = codes.map((code) => ({
+        code: receivedCode(code),
+        subject: SUBJECT,
+        text: code,
+        next: "repair it",
+      }));
+      const assessment = {
+        findings,
+        collations: codes.includes("collation_mismatch") ? [] : [SUBJECT],
+        isComplete: true,
+      };
       machine.deliver({ kind: "postgres", report: { kind: "takeover_assessed", assessment } });
     });
   }

@@ -97,3 +97,15 @@ test("the summary names the lost nodes and the outcome", { tags: ["wording"] }, 
     { says: expect.stringMatching(/^without n4 \(n3 and n5 are already unavailable\): writes are blocked/) },
   ]);
 });
+
+test("a node that needs consent is no candidate", () => {
+  const held = { takeover: { state: "unfit", risks: [], needs_consent: true as const } };
+  expect(evaluate(zonedStatus({}, { n3: held }), { node: "n1" })).toMatchObject({
+    leader: "n2",
+    electable: ["n2", "n4"],
+  });
+  expect(evaluate(zonedStatus({}, { n2: held, n3: held, n4: held }), { node: "n1" })).toMatchObject({
+    writes: "stop",
+    electable: [],
+  });
+});
