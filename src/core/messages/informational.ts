@@ -33,7 +33,7 @@ export interface NodeFacts extends RuleDigests {
   readonly applyDelayMs?: number;
   /** Whether the running server has loaded a tested commit guard. Absent if the guard is neither loaded nor enabled. */
   readonly commitGuard?: boolean;
-  /** The guard is enabled, but no module has passed its test. */
+  /** Whether no module has passed its test yet. Absent if the guard is disabled. */
   readonly awaitsCommitGuard?: boolean | undefined;
   readonly http?: HttpAddress;
 }

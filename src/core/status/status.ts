@@ -205,7 +205,7 @@ function factsOf(state: State): NodeFacts {
   if (hbaDigest !== undefined) facts.hbaDigest = hbaDigest;
   if (identDigest !== undefined) facts.identDigest = identDigest;
   if (commitGuard !== undefined) facts.commitGuard = commitGuard && postmasterPid === postgres.postmasterPid;
-  if (awaitsCommitGuard(state)) facts.awaitsCommitGuard = true;
+  if (config.commitGuard === true) facts.awaitsCommitGuard = awaitsCommitGuard(state);
   const applyDelayMs = applyDelayMsOf(state);
   if (applyDelayMs > 0) facts.applyDelayMs = applyDelayMs;
   return facts;
