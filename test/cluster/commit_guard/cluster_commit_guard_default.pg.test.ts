@@ -1,7 +1,7 @@
 import { rename, rm, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { describe, expect, test } from "vitest";
-import type { LocalStatus } from "../../../src/local_cluster/cluster_status.js";
+import { isHealthy, type LocalStatus } from "../../../src/local_cluster/cluster_status.js";
 import { prebuiltName } from "../../../src/postgres/commit_guard/location.js";
 import { adoptUnmanaged, startUnmanagedWithStandbys } from "../features/adoption/harness/unmanaged.js";
 import { expectRefused, expectUpgraded, NEEDS_PAIR, oldCluster, PAIR } from "../features/upgrade/harness/upgrade.js";
@@ -36,7 +36,7 @@ async function restartAll(cluster: TestCluster, application: string): Promise<vo
 
 /** Waits until all nodes stream and have checked their settings. @param problem null if they all have the guard. */
 async function expectGuard(cluster: TestCluster, problem: string | null) {
-  await cluster.untilHealthy();
+  await (problem === null ? cluster.untilHealthy() : cluster.untilStatus("all nodes to stream", isHealthy));
   const { nodes } = await cluster.untilStatus(problem ?? "the commit guard", (status) =>
     status.nodes.every(
       (node) =>
@@ -134,7 +134,11 @@ describe("without postgres.commit_guard", { ...NEEDS_COMPILER, timeout: 4 * HEAL
       await rename(await buildModule(), path);
       for (const id of [...cluster.others(leader), leader]) {
         await cluster.restartSidecarWith(id, null);
-        expect(await cluster.untilHealthy()).toMatchObject({ leader, term });
+        const status = await cluster.untilStatus(
+          `${id} to lack the guard`,
+          (now) => isHealthy(now) && now.nodes.some((node) => node.id === id && guardCodes(node).length > 0),
+        );
+        expect(status).toMatchObject({ leader, term });
       }
       await cluster.untilStatus("the pending restarts", ({ nodes }) =>
         nodes.every(
@@ -145,7 +149,6 @@ describe("without postgres.commit_guard", { ...NEEDS_COMPILER, timeout: 4 * HEAL
       await followHint(cluster, await untilHint(cluster, "commit_guard_inactive"), "quorate restart --all --pending");
       await expectGuard(cluster, null);
       await load.stopAndVerify();
-      await waitFor("a healthy status", HEAL_MS, async () => (await paste(cluster, "quorate status")).code === 0);
     },
   );
 

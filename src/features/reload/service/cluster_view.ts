@@ -6,7 +6,7 @@ import { lookUp } from "../../../core/lookup.js";
 import { isGuardInactive, isGuardProblem } from "../../../core/messages/commit_guard.js";
 import { restartRecordOf } from "../../../core/sidecar_restart/restart_record.js";
 import type { State } from "../../../core/state/state.js";
-import { clusterState, hasPostgres } from "../../../core/status/cluster_state.js";
+import { clusterState, type HealthInput, hasPostgres } from "../../../core/status/cluster_state.js";
 import { isSoleSlotProblem } from "../../../core/view/slot_loss.js";
 import { fetchConfiguration } from "../../../grpc/admin_client.js";
 import type { Snapshot } from "../../../json_output/status_snapshot.js";
@@ -124,7 +124,7 @@ export function buildClusterView(
     self,
     peers: views.filter((view) => view !== self),
     leader: snapshot.established ? snapshot.leader : null,
-    healthy: clusterState({ ...snapshot, nodes: snapshot.nodes.map(withoutInactiveGuard) }) === "healthy",
+    healthy: isHealthyForRestart(snapshot),
     paused: snapshot.paused,
     settingsUnconfirmed: snapshot.nodes.some((row) => row.reachable && hasCode(row, ["settings_unconfirmed"])),
     commitsBlocked: snapshot.blocked !== null,
@@ -134,9 +134,13 @@ export function buildClusterView(
 }
 
 /** A restart loads the commit guard, and one that cannot takes no protection from a server that has none. */
-function withoutInactiveGuard(row: Snapshot["nodes"][number]) {
-  if (row.troubles?.some(isGuardInactive) !== true) return row;
-  return { ...row, troubles: row.troubles.filter((problem) => !isGuardInactive(problem) && !isGuardProblem(problem)) };
+export function isHealthyForRestart(input: HealthInput): boolean {
+  const nodes = input.nodes.map((node) =>
+    node.troubles?.some(isGuardInactive) === true
+      ? { ...node, troubles: node.troubles.filter((problem) => !isGuardInactive(problem) && !isGuardProblem(problem)) }
+      : node,
+  );
+  return clusterState({ ...input, nodes }) === "healthy";
 }
 
 /** Changes whenever a member's sidecar or PostgreSQL restarts, even between two polls. */
