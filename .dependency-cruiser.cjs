@@ -97,7 +97,8 @@ const MAY_IMPORT = {
     "core/status/cluster_state",
     "grpc/admin_client",
     "json_output/schemas",
-    "platform/process/(run_as_user|script_file|server_memory|start_child)",
+    "platform/process/(os_user|run_as_user|script_file|server_memory|start_child)",
+    "postgres/(binaries/binaries|commit_guard/location)",
   ],
   "local_cluster/testing": [
     "config/(units|load)",

@@ -362,7 +362,7 @@ const removal = fc.record({
 });
 export const giveUp = fc.oneof(
   removal,
-  removal.map((request) => ({ ...request, acceptsUnfit: true })),
+  removal.map((request) => ({ ...request, acceptsUnfit: true as const })),
 );
 export const handedOver: fc.Arbitrary<HandoverResult> = fc.oneof(
   fc.record({ kind: fc.constant("done" as const), leader: id, term: leaderTerm }),
