@@ -37,9 +37,11 @@ export class LocalCluster {
   async writeConfig(): Promise<void> {
     const { password } = this.plan;
     if (password !== null) await writeFile(join(this.paths.dir, PASSWORD_FILE), `${password}\n`, { mode: 0o600 });
-    await writeFile(this.paths.config, configText({ ...this.plan, commitGuard: await commitGuardOf(this.plan) }));
+    await writeFile(this.paths.config, configText(this.plan));
     const loaded = await loadConfig({ file: this.paths.config, env: {}, secrets: "skip" });
     if (loaded.kind === "refused") throw new ConfigRefused(loaded.problems.map(formatProblem).join("\n"));
+    // This needs PostgreSQL's binaries, whose absence must not hide an invalid plan.
+    await writeFile(this.paths.config, configText({ ...this.plan, commitGuard: await commitGuardOf(this.plan) }));
   }
 
   start(id: string): void {
