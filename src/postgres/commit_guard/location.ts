@@ -1,10 +1,13 @@
 import { existsSync } from "node:fs";
+import { readFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { programOutput } from "../../platform/process/run_program.js";
 import type { Binaries } from "../binaries/binaries.js";
 
 export const MODULE_NAME = "quorate_commit_guard";
+/** Defined by the module since 0.9.0. */
+const SUBSCRIPTIONS_PARAMETER = `${MODULE_NAME}.protects_subscriptions`;
 
 const TIMEOUT_MS = 10_000;
 
@@ -33,7 +36,7 @@ export function prebuiltPath({ major }: Binaries): string {
 export class ModuleLocator {
   private installed: { readonly binDir: string; readonly path: string } | null = null;
 
-  /** Returns the modules that exist for these binaries: the one built on this host, then the package's. */
+  /** Returns the modules that exist for these binaries. One built on this host comes first, unless it is outdated. */
   async find(binaries: Binaries): Promise<string[]> {
     const { binDir } = binaries;
     if (this.installed?.binDir !== binDir) {
@@ -42,8 +45,20 @@ export class ModuleLocator {
       const path = canLocate ? await modulePath(binaries).catch(() => null) : null;
       this.installed = path === null ? null : { binDir, path };
     }
-    return [...(this.installed === null ? [] : [this.installed.path]), prebuiltPath(binaries)].filter(existsSync);
+    const found = [...(this.installed === null ? [] : [this.installed.path]), prebuiltPath(binaries)].filter(
+      existsSync,
+    );
+    const [own, packaged] = found;
+    return own === undefined || packaged === undefined || (await isCurrent(own)) ? found : [packaged, own];
   }
+}
+
+/** An upgrade does not replace a module that was built on the host. Its test reports a file that cannot be read. */
+function isCurrent(path: string): Promise<boolean> {
+  return readFile(path).then(
+    (module) => module.includes(SUBSCRIPTIONS_PARAMETER),
+    () => true,
+  );
 }
 
 export const NO_MODULE = "no module is installed, and this build of Quorate includes none";
