@@ -49,4 +49,9 @@ test("a new node does not start without bash, or with two spellings of a zone", 
   config.setIn(["nodes", "n2", "labels"], { zone: "EU-1a" });
   await writeFile(cluster.home.config, config.toString());
   expect(await cluster.run("n1")).toMatchObject(refusal("EU-1a"));
+
+  config.setIn(["nodes", "n2", "labels"], { zone: "eu-1b" });
+  await writeFile(cluster.home.config, config.toString());
+  cluster.startAll();
+  await cluster.untilHealthy();
 });

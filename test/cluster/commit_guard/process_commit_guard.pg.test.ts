@@ -2,7 +2,9 @@ import { appendFile, readdir, readFile, rename, writeFile } from "node:fs/promis
 import { basename, dirname, join } from "node:path";
 import { beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { commitGuardShape } from "../../../src/features/installation/schema.js";
+import { programOutput } from "../../../src/platform/process/run_program.js";
 import { CommitGuard } from "../../../src/postgres/commit_guard/commit_guard.js";
+import { prebuiltName } from "../../../src/postgres/commit_guard/location.js";
 import { proveCommitGuard } from "../../../src/postgres/commit_guard/proof.js";
 import { writeAutoConf } from "../../../src/postgres/data_directory/auto_conf.js";
 import { validateConfiguration } from "../../../src/postgres/validation/validate_configuration.js";
@@ -10,7 +12,14 @@ import { errorCode } from "../../unit/cli/cli_run.js";
 import { HEAL_MS } from "../harness/cluster.js";
 import { quorate } from "../harness/command.js";
 import { until } from "../harness/waiting.js";
-import { buildModule, installModule, NEEDS_COMPILER, privateModulePath } from "../server_harness/commit_guard.js";
+import {
+  addPrebuilt,
+  buildModule,
+  copyApplication,
+  installModule,
+  NEEDS_COMPILER,
+  privateModulePath,
+} from "../server_harness/commit_guard.js";
 import { binaries, Instance, SUPERUSER, testUser } from "../server_harness/instance.js";
 
 vi.mock("../../../src/postgres/commit_guard/proof.js", { spy: true });
@@ -172,4 +181,17 @@ test("quorate commit-guard install replaces a module only with one that works", 
   expect(errorCode(await run("install"))).toBe("commit_guard_failed");
   expect(await readFile(path)).toEqual(installed);
   expect(await readdir(dirname(path))).toEqual([basename(path)]);
+});
+
+test("a module that was built on the host precedes the package's, unless it is outdated", NEEDS_COMPILER, async () => {
+  const [own, application] = [await privateModulePath(), await copyApplication()];
+  await addPrebuilt(application, binaries);
+  const chosen = async () => {
+    const args = [join(application, "bin/quorate.js"), "commit-guard", "test", "--bin-dir", binaries.binDir, "--json"];
+    return commitGuardShape.parse(JSON.parse(await programOutput(process.execPath, args))).path;
+  };
+  await rename(await buildModule(), own);
+  expect(await chosen()).toBe(own);
+  await rename(await buildModule([".protects_subscriptions", ".other"]), own);
+  expect(await chosen()).toBe(join(application, prebuiltName(binaries.major)));
 });
