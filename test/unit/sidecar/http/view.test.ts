@@ -26,6 +26,7 @@ function leading(stage: Leading["stage"], term = 3n): Leading {
     senders: {},
     displaced: {},
     relays: [],
+    ruleset: { policy: { at_least: 1 }, members: [] },
     effectiveRulesets: [],
     change: null,
     syncStandbyNames: "",
