@@ -52,8 +52,8 @@ export async function createServices(context: NodeContext, options: Options) {
   const slotReserveBytes = (): number => local.slotReserveBytes?.() ?? 0;
   const backups = await BackupService.open(context, () => local.instance(), settings, slotReserveBytes);
   const tls = certificates && (await ReplicationTls.open({ ...context, certificates, report: core.report, warn }));
-  const adapterContext = { ...context, tls: tls ?? undefined, clients: new ClientRouting() };
-  const { programs } = environment;
+  const [clients, { programs }] = [new ClientRouting(), environment];
+  const adapterContext = { ...context, tls: tls ?? undefined, clients };
   const adapter = await (programs === null
     ? createWitnessNode(adapterContext)
     : createDataNode({ ...adapterContext, environment: { ...environment, programs } }, settings, backups, () =>
@@ -123,8 +123,7 @@ export async function createServices(context: NodeContext, options: Options) {
     checks,
   ]);
   const phases = { beforeReady, afterReady, all: [...beforeReady, ...afterReady] };
-  const { lag } = adapterContext.clients;
-  return { ...phases, local, failsafe, host, onDisk, settings, membership, restore, checks, outages, lag };
+  return { ...phases, local, failsafe, host, onDisk, settings, membership, restore, checks, outages, lag: clients.lag };
 }
 
 function coreReadings({ core, clock }: NodeContext): Service {

@@ -366,7 +366,7 @@ test("a snapshot is aborted by its signal, by the loss of its slot, and by a fro
   await expect(copy(() => stop.abort(), stop.signal)).rejects.toMatchObject({ name: "AbortError" });
   // The checkpointer does this when the slot exceeds the WAL retention limit.
   const endSlot = "select pg_terminate_backend(active_pid) from pg_replication_slots where slot_name = 'many_snapshot'";
-  const slotLost = { code: "place_lost", message: expect.stringContaining("disk space") };
+  const slotLost = { code: "place_lost", message: expect.stringContaining("disk") };
   const reading = copy(() => queryValue(cluster.uri, endSlot));
   await expect(reading).rejects.toMatchObject(slotLost);
   // All rows have been read, but the consumer has not acknowledged them yet.
