@@ -36,7 +36,8 @@ export async function findBootstrapRecord([beside, inHome]: readonly [string, st
       () => true,
       (error: unknown) => !hasCode(error, "ENOENT", "ENOTDIR", "ENAMETOOLONG", ...absent),
     );
-  if (await mayExist(beside)) return beside;
+  // Root may have read the configuration in a directory that this user cannot enter, and so cannot have written to.
+  if ((await mayExist(dirname(beside), "EACCES")) && (await mayExist(beside))) return beside;
   // A service may have inherited the home directory of another user.
   return (await mayExist(inHome, "EACCES")) ? inHome : null;
 }

@@ -1,4 +1,4 @@
-import { mkdir, mkdtemp, rm, symlink, writeFile } from "node:fs/promises";
+import { chmod, mkdir, mkdtemp, rm, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
@@ -49,4 +49,25 @@ test("a path that cannot be checked counts as a record", async () => {
   const { paths } = await host();
   await symlink(dirname(paths[0]), dirname(paths[0]));
   expect(await findBootstrapRecord(paths)).toBe(paths[0]);
+});
+
+test("a configuration directory that the user cannot enter has no record, but the home directory may", async () => {
+  const { root, paths } = await host();
+  await chmod(root, 0o755);
+  const findWithout = async (dir: string) => {
+    const isRoot = process.geteuid?.() === 0;
+    await chmod(dir, 0);
+    if (isRoot) process.seteuid?.(65534);
+    try {
+      return await findBootstrapRecord(paths);
+    } finally {
+      if (isRoot) process.seteuid?.(0);
+      await chmod(dir, 0o755);
+    }
+  };
+  expect(await findWithout(join(root, "etc"))).toBeNull();
+  await writeBootstrapRecord([paths[1]], user);
+  expect(await findWithout(join(root, "etc"))).toBe(paths[1]);
+  await mkdir(dirname(paths[0]));
+  expect(await findWithout(dirname(paths[0]))).toBe(paths[0]);
 });
