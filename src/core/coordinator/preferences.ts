@@ -66,7 +66,8 @@ export function unfitnessThatCounts(ctx: StepContext, election: Recruiting, id: 
   const isDelayed = (limitMs: number) =>
     hasPassed(ctx, election.startedMs, limitMs) &&
     Object.entries(election.replies).every(([other, reply]) => !isFitter(ctx, other, id) || !isReplayed(reply));
-  if (unfitness.harm > 0) return isDelayed(bootstrapMs) ? { ...unfitness, harm: 0, loss: 0 } : unfitness;
+  if (unfitness.harm > 0 && isDelayed(bootstrapMs)) return { ...unfitness, harm: 0, loss: 0 };
+  // Also with harm, which all nodes can have alike if none has the commit guard.
   return unfitness.loss > 0 && isDelayed(detectMs) ? { ...unfitness, loss: 0 } : unfitness;
 }
 
