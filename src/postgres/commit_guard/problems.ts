@@ -6,10 +6,9 @@ import { shellQuote } from "../../platform/shell_quote.js";
 import type { Binaries } from "../binaries/binaries.js";
 
 function installHint({ binDir, source }: Binaries): string {
-  if (source === "npm")
-    return "install PostgreSQL with its server headers, then run sudo quorate commit-guard install on this node";
-  return inKubernetes()
-    ? "use an image that is built from Quorate's Dockerfile"
+  if (inKubernetes()) return "use an image that is built from Quorate's Dockerfile";
+  return source === "npm"
+    ? "install PostgreSQL with its server headers, then run sudo quorate commit-guard install on this node"
     : `run sudo quorate commit-guard install --bin-dir ${shellQuote(binDir)} on this node`;
 }
 
