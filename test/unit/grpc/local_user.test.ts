@@ -59,7 +59,8 @@ describe("peer user of a loopback connection", NEEDS_LINUX, () => {
     const server = createServer({ pauseOnConnect: true }).listen(0, HOST);
     onTestFinished(() => void server.close());
     await once(server, "listening");
-    const target = { host: HOST, port: (server.address() as { port: number }).port };
+    // On the usual address, other connections can share the local port, which could then not be bound again.
+    const target = { host: HOST, port: (server.address() as { port: number }).port, localAddress: "127.0.0.77" };
     const first = connect(target);
     const [[accepted]] = await Promise.all([once(server, "connection"), once(first, "connect")]);
     onTestFinished(() => accepted.destroy());
