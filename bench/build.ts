@@ -3,7 +3,7 @@ import { writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { driverSettings } from "../src/admin_client/connection/driver_settings.js";
-import type { haproxySection } from "../tools/reference/proxy_configs.js";
+import type { haproxySection } from "../src/config/haproxy_section.js";
 import { UsageError } from "./options.js";
 
 /** A version of Quorate, with the client and proxy settings that its own manual recommends. */
@@ -20,9 +20,12 @@ export async function loadBuild(checkout: string): Promise<Build> {
     throw new UsageError(`could not find a build in ${root}. Hint: run \`npm ci\` in that checkout.`);
   const load = async <K extends keyof Build>(path: string, name: K): Promise<Build[K]> =>
     (await import(pathToFileURL(join(root, path)).href))[name];
+  // Up to 0.8.0, the section was in tools/.
+  const section = "src/config/haproxy_section.ts";
+  const haproxy = existsSync(join(root, section)) ? section : "tools/reference/proxy_configs.ts";
   return {
     program: join(root, "bin/quorate.js"),
-    haproxySection: await load("tools/reference/proxy_configs.ts", "haproxySection"),
+    haproxySection: await load(haproxy, "haproxySection"),
     driverSettings: await load("src/admin_client/connection/driver_settings.ts", "driverSettings"),
   };
 }

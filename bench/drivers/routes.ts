@@ -2,12 +2,13 @@
 import { chmod, copyFile, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { parseDocument } from "yaml";
+import { haproxySection } from "../../src/config/haproxy_section.js";
 import { tlsPathsIn } from "../../src/features/installation/layout.js";
 import { hostsFile, prepareBouncer } from "../../src/local_cluster/pgbouncer.js";
 import { quorateCommand } from "../../src/local_cluster/sidecars.js";
 import { until } from "../../src/local_cluster/waiting.js";
 import { chooseOsUser } from "../../src/platform/process/os_user.js";
-import { haproxySection, keepalivedConfig, VIRTUAL_IP_CHECK } from "../../tools/reference/proxy_configs.js";
+import { keepalivedConfig, VIRTUAL_IP_CHECK } from "../../tools/reference/proxy_configs.js";
 import { type Build, commandOf } from "../build.js";
 import { ROLE } from "../rto/clients.js";
 import { type NamespaceCluster, PG_PORT } from "../rto/cluster.js";

@@ -31,6 +31,7 @@ import { addSettingsCommands } from "../features/settings/command.js";
 import { errorParts } from "../platform/errors.js";
 import { checkWatchdogRequirements } from "../platform/process/watchdog_requirements.js";
 import { addConfigDiff } from "./config_diff.js";
+import { addConfigPrinters } from "./config_print.js";
 
 const EXAMPLES = `
 Examples:
@@ -58,6 +59,7 @@ export function registerConfigCheck(program: Command, context: CliContext): void
     .action((file: string | undefined, options: CheckOptions) => checkConfig(context, file, options));
   addConfigDiff(config, context);
   addConfigImport(config, context);
+  addConfigPrinters(config, context);
   addSettingsCommands(config, context);
 }
 

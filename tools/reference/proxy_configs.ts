@@ -1,47 +1,6 @@
-/** The HAProxy and keepalived configurations that Quorate recommends. proxy_files.ts copies them to the manual and deploy/. */
+/** The keepalived configuration that Quorate recommends. proxy_files.ts copies it to the manual and deploy/. */
 import { fileURLToPath } from "node:url";
-
-/** A string is a placeholder in a template. */
-type Port = number | string;
-
-export interface ProxiedNode {
-  readonly id: string;
-  readonly host: string;
-  readonly pgPort: Port;
-  readonly httpPort: Port;
-}
-
-/**
- * A `listen` section that needs no `defaults`.
- *
- * A check has `inter` to connect and `timeout check` to respond. A silent host is therefore down within 3 s, while a
- * sidecar may refuse connections for 1 s or stall for 4 s. 24 days is HAProxy's longest timeout. Keepalives find dead
- * peers instead, also in the process that remains after a reload and runs no checks.
- *
- * `tcp-ut` would disconnect slow readers. `init-state down` would keep new sessions off standbys after a reload, but
- * fails connections until the first check, and is unreliable before HAProxy 3.4.
- */
-export function haproxySection(kind: "write" | "read", bind: string, nodes: readonly ProxiedNode[]): string {
-  return `listen postgres_${kind}
-    bind ${bind}
-    mode tcp
-    timeout connect 1s
-    timeout check 1s
-    timeout client 24d
-    timeout server 24d
-    option redispatch 1
-    option tcpka
-    clitcpka-idle 4s
-    clitcpka-intvl 1s
-    clitcpka-cnt 4
-    srvtcpka-idle 4s
-    srvtcpka-intvl 1s
-    srvtcpka-cnt 4
-    option httpchk OPTIONS ${kind === "write" ? "/primary" : "/replica"}
-${kind === "write" ? "    http-check send-state\n" : ""}    http-check expect status 200
-    default-server inter 500ms fall 3 rise 1 on-marked-down shutdown-sessions
-${nodes.map(({ id, host, pgPort, httpPort }) => `    server ${id} ${host}:${pgPort} check port ${httpPort}\n`).join("")}`;
-}
+import type { Port } from "../../src/config/haproxy_section.js";
 
 /** keepalived runs a copy of this script as `nobody`. It needs curl and ss. */
 export const VIRTUAL_IP_CHECK = fileURLToPath(

@@ -1,6 +1,8 @@
 /** The files that repeat the recommended settings of PgBouncer, HAProxy and keepalived. */
+
+import { haproxySection } from "../../src/config/haproxy_section.js";
 import { PGBOUNCER_LINES } from "../../src/config/pgbouncer_settings.js";
-import { haproxySection, keepalivedConfig } from "./proxy_configs.js";
+import { keepalivedConfig } from "./proxy_configs.js";
 import { withRegion } from "./region.js";
 
 const ROLE = "deploy/ansible/roles/quorate";
@@ -51,17 +53,6 @@ export function proxyFiles(): Record<string, string> {
     withRegion("deploy/helm/quorate/files/pgbouncer.yaml", yaml),
     withRegion(`${ROLE}/vars/main.yml`, yaml),
     withRegion("docs/connecting/haproxy.md", fenced("", haproxySection("write", "*:5000", threeNodes("10.0.0.")))),
-    withRegion(
-      "docs/installation/install.md",
-      fenced("", haproxySection("write", "127.0.0.1:5000", threeNodes("10.0.0."))),
-    ),
-    withRegion(
-      "docs/connecting/standby-reads.md",
-      fenced("", haproxySection("read", "127.0.0.1:5001", threeNodes("10.0.0."))).replace(
-        "/replica",
-        "/replica?durable&lag=16MB",
-      ),
-    ),
     withRegion(
       "deploy/docker/haproxy/haproxy.cfg",
       `${haproxySection("write", "*:5000", threeNodes("n"))}\n${haproxySection("read", "*:5001", threeNodes("n"))}`,

@@ -89,7 +89,7 @@ async function expectVerifiedProxy(admin: Host, node: Host): Promise<void> {
     `quorate psql -- -c "create role shop login password 'PASSWORD'" -c 'create database shop owner shop'`,
   );
   await admin.run("apt-get install -y -qq --no-install-recommends haproxy postgresql-client");
-  await admin.write("/root/haproxy.cfg", adapt(blocks(PAGE, step, "")[0] ?? ""));
+  await admin.write("/root/haproxy.cfg", await asAdministrator(admin, "quorate config haproxy"));
   await admin.run("cat /root/haproxy.cfg >>/etc/haproxy/haproxy.cfg && systemctl restart haproxy");
   await admin.write("/home/deploy/shop/connect.sh", blocks(PAGE, step, "sh").join(""));
   await asAdministrator(admin, "bash -e connect.sh");
