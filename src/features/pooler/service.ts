@@ -21,7 +21,7 @@ export function startAgent(options: Omit<AgentOptions, "log" | "onRouted">): Pic
   const ready = () => {
     if (isReady) return;
     isReady = true;
-    void manager.send({ READY: "1", STATUS: agent.statusText });
+    void manager.sendState("READY", agent.statusText);
   };
   const agent = new Agent({ ...options, log, onRouted: ready });
   const manager = new ServiceManager({ env, pid, warn: (text) => log.warn(text) });

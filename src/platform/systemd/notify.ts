@@ -18,12 +18,21 @@ export interface NotifyOptions {
  */
 const SEND_DEADLINE_MS = 5000;
 
-/** After a failed probe, the next ones follow sooner by this factor, so that several fit before systemd's timeout. */
-const RETRIES_PER_INTERVAL = 10;
+/**
+ * A message can be lost without an error: systemd ignores it if the sender has exited, and before version 246
+ * `systemd-notify` does not wait. So no single message may matter.
+ */
+const KEEPALIVES_PER_TIMEOUT = 6;
+const STATE_REPEATS = 10;
+const STATE_REPEAT_MS = 2000;
+
+/** After a failed probe, the next ones follow sooner by this factor. */
+const RETRIES_PER_INTERVAL = 3;
 
 export class ServiceManager {
   private readonly options: NotifyOptions;
   private warned = false;
+  private stateRepeats: Periodic | undefined;
 
   constructor(options: NotifyOptions) {
     this.options = options;
@@ -40,6 +49,16 @@ export class ServiceManager {
     if (!this.isEnabled || usec === undefined || !/^[1-9]\d{0,14}$/.test(usec)) return null;
     if (pid !== undefined && pid !== String(this.options.pid)) return null;
     return Number(usec) / 1000;
+  }
+
+  /** Like `send`, and repeats the state for a while in the background. systemd ignores a state that it already has. */
+  async sendState(state: "READY" | "STOPPING", status: string): Promise<void> {
+    if (!this.isEnabled) return;
+    void this.stateRepeats?.stop();
+    let left = STATE_REPEATS;
+    const pauseMs = () => (left-- > 0 ? STATE_REPEAT_MS : null);
+    this.stateRepeats = new Periodic(() => this.send({ [state]: "1" }), { pauseMs }).start();
+    await this.send({ [state]: "1", STATUS: status });
   }
 
   /** `STATUS=` is shown by `systemctl status`. Resolves after delivery or failure; never rejects. */
@@ -79,7 +98,7 @@ export class SystemdWatchdog {
   start(): void {
     const { watchdogMs } = this.manager;
     if (watchdogMs === null || this.stopped) return;
-    const intervalMs = watchdogMs / 2;
+    const intervalMs = watchdogMs / KEEPALIVES_PER_TIMEOUT;
     const pauseMs = () => (this.isResponsive ? intervalMs : intervalMs / RETRIES_PER_INTERVAL);
     this.keepalives = new Periodic(() => this.sendKeepalive(), { pauseMs, keepAlive: true }).start();
     // After a reload, systemd's timeout is already running.

@@ -5,7 +5,8 @@ import { Periodic } from "../periodic.js";
 import { abortAfter } from "../polling.js";
 import type { ServiceManager } from "./notify.js";
 
-const EXTEND_INTERVAL_MS = 10_000;
+/** Several messages in a row may be lost. */
+const EXTEND_INTERVAL_MS = 5_000;
 const EXTEND_BY_MS = 30_000;
 /** For a sidecar that waits for hung storage. Debian's unit gives PostgreSQL as long. */
 const EXTEND_MAX_MS = 3_600_000;

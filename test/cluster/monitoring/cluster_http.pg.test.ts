@@ -150,7 +150,7 @@ describe("interfaces for load balancers, monitoring and systemd", () => {
     expect(environments.some((text) => text.includes("LC_ALL=C"))).toBe(true);
     expect(environments.filter((text) => text.includes("NOTIFY_SOCKET"))).toEqual([]);
     expect(await cluster.stopSidecar(follower)).toBe("exit code 0");
-    await socket.until("the STOPPING=1 notification", () => socket.count("STOPPING=1") === 1);
+    await socket.until("the STOPPING=1 notification", () => socket.count("STOPPING=1") > 0);
     // A planned stop keeps the port open for the checks of load balancers, but the sidecar is not live.
     expect([0, 503]).toContain((await probe(cluster.node(follower).httpPort, "HEAD /liveness")).code);
     cluster.start(follower);

@@ -37,5 +37,5 @@ test("notifies systemd of readiness only after PgBouncer has loaded the leader's
   desk.publish({ state: "serves", term: 2n, askedMs: null, port: 5001 });
   await socket.until("the service to be ready", () => socket.messages.length > 0);
   expect(reloadedBeforeReady).toBe(true);
-  expect(socket.messages).toEqual([expect.stringMatching(/^READY=1\tSTATUS=.*\bn1\b/)]);
+  expect(socket.messages[0]).toMatch(/^READY=1\tSTATUS=.*\bn1\b/);
 });

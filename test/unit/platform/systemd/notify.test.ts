@@ -32,6 +32,20 @@ describe("systemd notifications", () => {
     expect(warnings).toEqual([]);
   });
 
+  test("repeats the latest state for a limited time, also without a watchdog", async () => {
+    vi.useFakeTimers();
+    onTestFinished(() => void vi.useRealTimers());
+    const { manager } = createManager("/some/socket");
+    const send = vi.spyOn(manager, "send").mockResolvedValue();
+    await manager.sendState("READY", "leads");
+    await vi.advanceTimersByTimeAsync(5_000);
+    expect(send.mock.calls.flat()).toEqual([{ READY: "1", STATUS: "leads" }, { READY: "1" }, { READY: "1" }]);
+    send.mockClear();
+    await manager.sendState("STOPPING", "stops");
+    await vi.advanceTimersByTimeAsync(3_600_000);
+    expect(send.mock.calls.map(([sent]) => Object.keys(sent)[0])).toEqual(Array(11).fill("STOPPING"));
+  });
+
   test("sends nothing and starts no process without NOTIFY_SOCKET", async () => {
     const { manager, warnings } = createManager("", {}, "/nowhere/at/all");
     await manager.send({ READY: "1" });
@@ -93,6 +107,25 @@ describe("systemd watchdog", () => {
     expect(send.mock.calls).toEqual([[{ WATCHDOG: "1", STATUS: "leader" }]]);
   });
 
+  test("meets systemd's timeout although four of five keepalives are lost", async () => {
+    vi.useFakeTimers();
+    onTestFinished(() => void vi.useRealTimers());
+    const { manager } = createManager("/some/socket", { WATCHDOG_USEC: "30000000" });
+    const sentMs: number[] = [];
+    vi.spyOn(manager, "send").mockImplementation(async () => void sentMs.push(Date.now()));
+    const watchdog = new SystemdWatchdog(
+      manager,
+      async () => "leader",
+      () => undefined,
+    );
+    watchdog.start();
+    await vi.advanceTimersByTimeAsync(120_000);
+    watchdog.stop();
+    const received = sentMs.filter((_, i) => i % 5 === 0);
+    expect(received.length).toBeGreaterThan(3);
+    expect(Math.max(...received.slice(1).map((ms, i) => ms - received[i]!))).toBeLessThan(30_000);
+  });
+
   test("sends keepalives although each reload replaces it within its interval", async () => {
     vi.useFakeTimers();
     onTestFinished(() => void vi.useRealTimers());
@@ -102,7 +135,7 @@ describe("systemd watchdog", () => {
     for (let reloads = 0; reloads < 3; reloads++) {
       const watchdog = new SystemdWatchdog(manager, probe, () => undefined);
       watchdog.start();
-      await vi.advanceTimersByTimeAsync(14_000);
+      await vi.advanceTimersByTimeAsync(4_000);
       watchdog.stop();
     }
     expect(send.mock.calls.map(([sent]) => sent.WATCHDOG)).toEqual(["1", "1", "1"]);
