@@ -99,8 +99,9 @@ export class ChangeStream implements Submittable {
     }
     this.#next += 1;
     this.#bytes -= buffered.bytes;
-    if (this.#next === this.#buffer.length) {
-      this.#buffer = [];
+    // The buffer never empties while the consumer is behind. `shift` would move a large array for each message.
+    if (this.#next > this.#buffer.length / 2) {
+      this.#buffer = this.#buffer.slice(this.#next);
       this.#next = 0;
     }
     if (this.#paused && this.#bytes < BUFFER_MAX_BYTES / 2) {
