@@ -14,6 +14,7 @@ import { requireLiveServer, requireResponse } from "../../postgres/session/deadl
 import { destroyClient } from "../../postgres/session/destroy_client.js";
 import { legacyPassword, normalizePassword } from "../../postgres/session/saslprep.js";
 import { AUTH_METHODS, type AuthMethod, SCRAM_METHODS } from "../../postgres/session/scram_client.js";
+import { DISABLE_TRANSACTION_TIMEOUT, NO_TIMEOUTS } from "../../postgres/session/startup_options.js";
 import { connectAsUser, PASSWORD_MISSING, passwordFor } from "../../postgres/session/user_connection.js";
 import { PRIMARY_ONLY, restrict, userParameters } from "../../postgres/session/user_parameters.js";
 import type { Address } from "./login.js";
@@ -40,16 +41,8 @@ const SETTINGS = [
   ...["synchronous_commit=on", "client_min_messages=warning", "default_transaction_read_only=off"],
   // While it skips changes, a walsender responds after half of this timeout.
   "wal_sender_timeout=30s",
-  ...["statement_timeout=0", "lock_timeout=0", "idle_session_timeout=0", "idle_in_transaction_session_timeout=0"],
+  ...Object.entries(NO_TIMEOUTS).map(([name, value]) => `${name}=${value}`),
 ];
-
-/**
- * An exported snapshot keeps a transaction open for the whole initial copy. This is not a startup setting because
- * versions before 17 do not have transaction_timeout and would reject the connection.
- */
-export const DISABLE_TRANSACTION_TIMEOUT = `
-  select pg_catalog.set_config('transaction_timeout', '0', false)
-   where pg_catalog.current_setting('transaction_timeout', true) is not null`;
 
 /** The parameters of a connection string to a cluster, with those of the environment. @throws ConninfoError */
 export function clusterParameters(text: string, env = process.env): Conninfo {

@@ -111,6 +111,10 @@ export class PrivateServer {
     return new PrivateServer(options, target, await launch(options, { stop: target, localSegments: [] }));
   }
 
+  get major(): number {
+    return this.options.binaries.major;
+  }
+
   get isRunning(): boolean {
     return this.run.child.exitStatus() === null;
   }

@@ -6,14 +6,31 @@
 import { NO_TRACKING } from "../sql/statement_tracking.js";
 import { MAJOR_MIN, parametersFor } from "../versions.js";
 
+/** The timeouts of every version that the server, a database or a role may set. Any role can override them. */
+export const NO_TIMEOUTS: Readonly<Record<string, string>> = {
+  statement_timeout: "0",
+  lock_timeout: "0",
+  idle_session_timeout: "0",
+  idle_in_transaction_session_timeout: "0",
+};
+
+/** Disables all timeouts of this version. */
+export function noTimeouts(major: number): Record<string, string> {
+  return parametersFor(major, { ...NO_TIMEOUTS, transaction_timeout: "0" });
+}
+
+/** Completes `NO_TIMEOUTS` after the login, if the version was not known before it. */
+export const DISABLE_TRANSACTION_TIMEOUT = `
+  select pg_catalog.set_config('transaction_timeout', '0', false)
+   where pg_catalog.current_setting('transaction_timeout', true) is not null`;
+
 /** Overrides parameters that could lock the sidecar out or reduce its privileges. */
 const LOGIN_PARAMETERS: Readonly<Record<string, string>> = {
   // A missing library would terminate every new session.
   session_preload_libraries: "",
   local_preload_libraries: "",
   role: "none",
-  statement_timeout: "0",
-  idle_session_timeout: "0",
+  ...NO_TIMEOUTS,
 };
 
 /**
@@ -28,8 +45,6 @@ const STATEMENT_PARAMETERS: Readonly<Record<string, string>> = {
   default_transaction_read_only: "off",
   default_transaction_isolation: "read committed",
   default_transaction_deferrable: "off",
-  lock_timeout: "0",
-  idle_in_transaction_session_timeout: "0",
   exit_on_error: "off",
   standard_conforming_strings: "on",
   transform_null_equals: "off",
@@ -63,7 +78,7 @@ export function sqlOptions(major: number, overrides: Readonly<Record<string, str
 
 /** The parameters of `sqlOptions`, for a command line. */
 export function sqlParameters(major: number, overrides: Readonly<Record<string, string>>): Record<string, string> {
-  const newer = parametersFor(major, { transaction_timeout: "0", event_triggers: "off" });
+  const newer = { ...noTimeouts(major), ...parametersFor(major, { event_triggers: "off" }) };
   return { ...LOGIN_PARAMETERS, ...SAFE_SEARCH_PATH, ...STATEMENT_PARAMETERS, ...newer, ...overrides };
 }
 
@@ -74,12 +89,10 @@ export function sqlParameters(major: number, overrides: Readonly<Record<string, 
 export function adminOptions(major: number, overrides: Readonly<Record<string, string>>): string {
   return formatOptions({
     ...LOGIN_PARAMETERS,
-    ...NO_TIMEOUTS,
-    idle_in_transaction_session_timeout: "0",
+    ...noTimeouts(major),
     exit_on_error: "off",
     // A standby rejects serializable transactions.
     default_transaction_isolation: "read committed",
-    ...parametersFor(major, { transaction_timeout: "0" }),
     ...overrides,
   });
 }
@@ -89,20 +102,12 @@ export function walsenderOptions(): string {
   return formatOptions({ ...LOGIN_PARAMETERS, ...SAFE_SEARCH_PATH, ...NO_TRACKING });
 }
 
-/** Disables timeouts that the server or database may set. Any role can set these. */
-const NO_TIMEOUTS: Readonly<Record<string, string>> = {
-  statement_timeout: "0",
-  lock_timeout: "0",
-  idle_session_timeout: "0",
-};
-
 /**
  * Returns `options` for a non-superuser, who cannot set the other parameters.
  * @param major of the server. If it is unknown, `transaction_timeout` still applies.
  */
 export function roleOptions(overrides: Readonly<Record<string, string>> = {}, major = MAJOR_MIN): string {
-  const newer = parametersFor(major, { transaction_timeout: "0" });
-  return formatOptions({ ...SAFE_SEARCH_PATH, ...NO_TIMEOUTS, ...newer, ...overrides });
+  return formatOptions({ ...SAFE_SEARCH_PATH, ...noTimeouts(major), ...overrides });
 }
 
 /** Returns `options` for an unmanaged server of any version. */

@@ -3,8 +3,7 @@
  * with ALTER DATABASE and ALTER ROLE, so whatever the migration depends on is set here.
  */
 
-import { parametersFor } from "../../../postgres/versions.js";
-import { DISABLE_TRANSACTION_TIMEOUT } from "../../feed/sessions.js";
+import { DISABLE_TRANSACTION_TIMEOUT, NO_TIMEOUTS, noTimeouts } from "../../../postgres/session/startup_options.js";
 
 type Settings = Readonly<Record<string, string>>;
 
@@ -15,16 +14,6 @@ type Settings = Readonly<Record<string, string>>;
  *   such a session.
  */
 export type SessionKind = "migration" | "application";
-
-const NO_TIMEOUTS: Settings = {
-  statement_timeout: "0",
-  lock_timeout: "0",
-  idle_session_timeout: "0",
-  idle_in_transaction_session_timeout: "0",
-};
-
-/** A server rejects a connection that names a setting it does not have. */
-const noTimeouts = (major: number): Settings => parametersFor(major, { ...NO_TIMEOUTS, transaction_timeout: "0" });
 
 /** The cluster that subscribes is read-only by default. */
 const WRITABLE: Settings = { default_transaction_read_only: "off" };

@@ -8,7 +8,7 @@ import { requireLiveServer, requireResponse } from "../../../../postgres/session
 import { destroyClient } from "../../../../postgres/session/destroy_client.js";
 import { oneRow } from "../../../../postgres/session/runner.js";
 import { ScramClient } from "../../../../postgres/session/scram_client.js";
-import { roleOptions } from "../../../../postgres/session/startup_options.js";
+import { DISABLE_TRANSACTION_TIMEOUT, roleOptions } from "../../../../postgres/session/startup_options.js";
 import type { Source } from "../../schema.js";
 
 export const CONNECT_MS = 5_000;
@@ -30,6 +30,10 @@ export async function openSession(login: BackupSource, database = "postgres", op
     login,
     (target) => new ScramClient({ ...target, ...config, database, options, connectionTimeoutMillis: CONNECT_MS }),
   );
+  await requireResponse(client, client.query(DISABLE_TRANSACTION_TIMEOUT)).catch((error: unknown) => {
+    destroyClient(client);
+    throw error;
+  });
   requireLiveServer(client);
   return {
     login,

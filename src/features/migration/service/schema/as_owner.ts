@@ -10,8 +10,8 @@
 import { randomBytes } from "node:crypto";
 import { type Client, DatabaseError, escapeIdentifier, escapeLiteral } from "pg";
 import { hasCode } from "../../../../platform/errors.js";
+import { mask, matchSql, NAME } from "../../../../postgres/sql/lexer.js";
 import { firstValue, rowsOf } from "../session.js";
-import { mask, matchSql, NAME } from "./sql_lexer.js";
 
 export interface OwnerStatement {
   readonly sql: string;

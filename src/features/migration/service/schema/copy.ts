@@ -1,6 +1,7 @@
 /** Copies databases and their schemas to the target cluster. */
 
 import { type Client, escapeIdentifier } from "pg";
+import { matchSql, NAME, rewrite, statementsOf } from "../../../../postgres/sql/lexer.js";
 import type { Endpoint } from "../../schema.js";
 import { EVENT_TRIGGERS } from "../replication/publication.js";
 import { majorOf } from "../replication/subscription.js";
@@ -11,7 +12,6 @@ import { dump, findPrograms, type Login } from "./client_programs.js";
 import { type Dump, dumpOf, type Entry, ownerStatement } from "./dump_entries.js";
 import { WRITE_TRIGGER } from "./fingerprints.js";
 import { errorsOf, requireNoErrors, restoreEntries, type SqlError } from "./restore.js";
-import { matchSql, NAME, rewrite, statementsOf } from "./sql_lexer.js";
 
 export interface SchemaCopy {
   /** The directory with pg_dump and pg_dumpall. */

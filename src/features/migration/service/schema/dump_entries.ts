@@ -1,7 +1,7 @@
 /** The entries of a schema dump: their restore order, how they are compared, and how they are reverted. Pure. */
 import { escapeIdentifier } from "pg";
+import { matchSql, NAME, rewrite, statementsOf } from "../../../../postgres/sql/lexer.js";
 import type { ArchiveEntry } from "./archive.js";
-import { matchSql, NAME, rewrite, statementsOf } from "./sql_lexer.js";
 
 export interface Entry extends ArchiveEntry {
   /** The same in each database that has this object. */

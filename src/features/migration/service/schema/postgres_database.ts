@@ -3,10 +3,10 @@
  * copied.
  */
 import type { Client } from "pg";
+import { matchSql, NAME } from "../../../../postgres/sql/lexer.js";
 import type { Endpoint, Finding } from "../../schema.js";
 import { firstValue, rowsOf, withSession } from "../session.js";
 import { fingerprintsOf } from "./fingerprints.js";
-import { matchSql, NAME } from "./sql_lexer.js";
 
 /** Each could lock the administrator out of the target, or take away the superuser's privileges there. */
 const PROTECTED_SETTINGS = [

@@ -3,10 +3,10 @@
  * superuser.
  */
 import { type Client, escapeIdentifier, escapeLiteral } from "pg";
+import { mask, NAME } from "../../../../postgres/sql/lexer.js";
 import { MigrationRefused } from "../error.js";
 import { isRejection, runAsOwner, tryBatchAsOwner } from "./as_owner.js";
 import { type Entry, ownerStatement, qualifiedName } from "./dump_entries.js";
-import { mask, NAME } from "./sql_lexer.js";
 
 /** A statement that the target rejected. */
 export interface SqlError {

@@ -1,6 +1,7 @@
 /** Copies what is stored outside the databases: roles, and the owners, grants and settings of databases. */
 import { createHash, randomBytes } from "node:crypto";
 import { type Client, escapeIdentifier } from "pg";
+import { matchSql, NAME, statementsOf } from "../../../../postgres/sql/lexer.js";
 import { firstValue, STATE_DATABASE, withSession } from "../session.js";
 import { UNLOGGED } from "../session_settings.js";
 import type { MigratedDatabase } from "../state.js";
@@ -9,7 +10,6 @@ import { concernsOwnRole, databaseStatements, dumpSchema, type SchemaCopy } from
 import { inverseOf } from "./dump_entries.js";
 import { isCopiedForPostgres, isPostgresAccessible } from "./postgres_database.js";
 import { errorsOf, requireNoErrors, type SqlError } from "./restore.js";
-import { matchSql, NAME, statementsOf } from "./sql_lexer.js";
 
 /** The role or membership exists already. */
 const DUPLICATE = "42710";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { rewrite, statementsOf } from "../../../../../src/features/migration/service/schema/sql_lexer.js";
+import { rewrite, statementLines, statementsOf } from "../../../../src/postgres/sql/lexer.js";
 
 test.each([
   "SELECT 'it''s;\nCREATE ROLE x;\n-- ';",
@@ -32,4 +32,14 @@ test("a rewrite changes nothing inside quotes", () => {
 test("a string of several megabytes is read", () => {
   const statement = `SELECT '${"it''s ".repeat(500_000)}', $$${"x".repeat(5_000_000)}$$;`;
   expect(statementsOf(statement)).toEqual([statement]);
+});
+
+test.each([
+  ["select 1;;\n\n-- a;\nselect 2; select 3", [1, 4, 4]],
+  ["/* a\n/* ; */\n*/ select ';\n', $a$;\n$a$;\r\nselect", [3, 6]],
+  ["create rule r as on insert to t do (notify a;\nnotify b);\nselect", [1, 3]],
+  ["create function f() returns int BEGIN\nATOMIC select case when a then 1 end;\nend;\nbegin;\nend;", [1, 4, 5]],
+  ["select 'open", []],
+])("the statements of %j begin on the lines %j", (script, lines) => {
+  expect(statementLines(script)).toEqual(lines);
 });

@@ -1,5 +1,5 @@
 /**
- * Separates the SQL that pg_dump generated from the names and values that users chose. A regular expression is applied
+ * Separates the keywords of SQL from the names and values that users chose. A regular expression is applied
  * only to masked text, so nothing inside quotes can match it. Requires `standard_conforming_strings = on`.
  */
 
@@ -27,7 +27,7 @@ export interface MaskedSql {
 }
 
 /** @throws Error if a quote or comment does not end. */
-export function mask(sql: string): MaskedSql {
+export function mask(sql: string, replaceComment = (_comment: string) => " "): MaskedSql {
   const quoted = new Map<string, number>();
   let text = "";
   let position = 0;
@@ -42,7 +42,7 @@ export function mask(sql: string): MaskedSql {
     if (comment === "/*") TOKEN.lastIndex = endOfBlockComment(sql, match.index);
     position = TOKEN.lastIndex;
     if (comment !== undefined) {
-      text += " ";
+      text += replaceComment(sql.slice(match.index, position));
       continue;
     }
     if (!quoted.has(token)) quoted.set(token, quoted.size);
@@ -71,6 +71,31 @@ function endOfBlockComment(sql: string, start: number): number {
 export function statementsOf(script: string): readonly string[] {
   const { text, unmask } = mask(script);
   return [...text.matchAll(/[^\s;][^;]*;?/g)].map(([statement]) => unmask(statement));
+}
+
+/** The line on which each statement begins, counted from 1. Empty if the script cannot be parsed. */
+export function statementLines(script: string): readonly number[] {
+  let masked: MaskedSql;
+  try {
+    masked = mask(script, (comment) => comment.replaceAll(/[^\n]+/g, " "));
+  } catch (error) {
+    if (error instanceof SyntaxError) return [];
+    throw error;
+  }
+  const lines: number[] = [];
+  let [line, parentheses, blocks, isInside] = [1, 0, 0, false];
+  for (const [token] of masked.text.toLowerCase().matchAll(/begin\s+atomic\b|["']\d+["']|[\w$\u0080-\uffff]+|\S|\n/g)) {
+    if (token === ";" && parentheses + blocks === 0) isInside = false;
+    else if (!isInside && token !== "\n") {
+      lines.push(line);
+      isInside = true;
+    }
+    if (token === "(" || token === ")") parentheses += token === "(" ? 1 : -1;
+    else if (/^begin\s/.test(token) || (blocks > 0 && token === "case")) blocks += 1;
+    else if (blocks > 0 && token === "end") blocks -= 1;
+    line += masked.unmask(token).split("\n").length - 1;
+  }
+  return lines;
 }
 
 /** `String.replace` outside quotes. Comments are removed. */
