@@ -14,7 +14,7 @@ import { isOnThisHost } from "./hosts.js";
 import { labelSpellingProblems } from "./label_checks.js";
 import { readPasswords } from "./passwords.js";
 import { checkPolicy, policyWarnings } from "./policy.js";
-import { type Problem, sortProblems } from "./problems.js";
+import { firstProblems, type Problem, sortProblems } from "./problems.js";
 import { regionWarnings } from "./region_checks.js";
 import { resolveCluster } from "./resolve.js";
 import { type FileConfig, fileSchema, KNOWN_KEYS } from "./schema.js";
@@ -51,7 +51,7 @@ const PARSE_OPTIONS = { jitless: true } as const;
 /** Limits the time to find a suggestion. No known key is nearly this long. */
 const COMPARED_KEY_CHARS = 200;
 
-/** Reads and validates a quorate.yaml and applies defaults. On failure it returns all errors, not only the first. */
+/** Reads and validates a quorate.yaml and applies defaults. On failure it returns the first 20 errors. */
 export async function loadConfig(options: LoadOptions): Promise<LoadResult> {
   const { file } = options;
   const read: TextRead = options.text === undefined ? await readText(file) : { kind: "read", text: options.text };
@@ -63,7 +63,7 @@ export async function loadConfig(options: LoadOptions): Promise<LoadResult> {
   const result = await readConfig(source, options);
   return result.kind === "loaded"
     ? result
-    : { ...result, problems: sortProblems(explainPasteArtifacts(source, result.problems)) };
+    : { ...result, problems: firstProblems(explainPasteArtifacts(source, result.problems)) };
 }
 
 async function readConfig(source: ConfigSource, options: LoadOptions): Promise<LoadResult> {

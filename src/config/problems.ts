@@ -27,3 +27,16 @@ export function sortProblems(problems: readonly Problem[]): readonly Problem[] {
       return seen.has(text) ? false : seen.add(text);
     });
 }
+
+export const PROBLEMS_MAX = 20;
+
+/** The first errors of a file, sorted. The last one counts those that are omitted. */
+export function firstProblems(problems: readonly Problem[]): readonly Problem[] {
+  const sorted = sortProblems(problems);
+  const omitted = sorted.length - PROBLEMS_MAX;
+  if (omitted <= 0) return sorted;
+  const more = ` (and ${omitted} more after it; only the first ${PROBLEMS_MAX} are shown)`;
+  return sorted
+    .slice(0, PROBLEMS_MAX)
+    .map((each, i) => (i < PROBLEMS_MAX - 1 ? each : { ...each, message: each.message.replace(/(?=; )|$/, more) }));
+}

@@ -69,7 +69,7 @@ const WAL_RETENTION = { min: 256 * 1024, max: 2 ** 31, of: "WAL retention" } as 
 /** Each log file gets a quarter of this and must be large enough to hold the reason for a failed start. */
 const LOG_RETENTION = { min: 1024, max: 2 ** 30, of: "PostgreSQL log retention" } as const;
 
-export const HBA_LINE = /^\s*(local|host|hostssl|hostnossl|hostgssenc|hostnogssenc)\s+[^\r\n]+$/;
+export const HBA_LINE = /^\s*(local|host|hostssl|hostnossl|hostgssenc|hostnogssenc)\s[^\r\n]+$/;
 
 const concurrentClones = integerInRange("a number of clones", 1, 8);
 

@@ -1,4 +1,5 @@
 import {
+  type Alias,
   type Document,
   isAlias,
   isMap,
@@ -12,11 +13,21 @@ import {
 } from "yaml";
 import type { Problem } from "./problems.js";
 import { maskVariables, readText, unmaskVariables } from "./text.js";
+import { type ExceededLimit, exceededYamlLimit } from "./yaml_limits.js";
 
 export type Path = readonly (string | number)[];
 
 /** Length limits, so that a very long key or value does not bury the error. */
 const DISPLAY_MAX = { path: 200, message: 4000 };
+
+const QUOTE_HINT = "put the whole value in single quotes";
+const SPACE_HINT = "put a space after the colon, as in `key: value`";
+
+/** Typing mistakes that the library reports as something else, by the line of the error. */
+const LINE_HINTS: readonly (readonly [RegExp, string])[] = [
+  [/^ *[\w.-]+:[^\s:][^:]*$/, SPACE_HINT],
+  [/^ *[\w.-]+: +"[^"]*" *[^\s#]/, QUOTE_HINT],
+];
 
 const SYNTAX_HINTS: Readonly<Record<string, string>> = {
   DUPLICATE_KEY: "remove one of them",
@@ -24,8 +35,9 @@ const SYNTAX_HINTS: Readonly<Record<string, string>> = {
   BAD_INDENT: "align the key with the other keys of its block",
   MULTIPLE_DOCS: "remove everything from the second `---` on",
   MISSING_CHAR: "close the open bracket or quote",
+  BAD_SCALAR_START: QUOTE_HINT,
   BLOCK_AS_IMPLICIT_KEY: "put each nested key on its own line",
-  MULTILINE_IMPLICIT_KEY: "put a space after the colon, as in `key: value`",
+  MULTILINE_IMPLICIT_KEY: SPACE_HINT,
   UNEXPECTED_TOKEN: "check for an extra or missing bracket, quote or colon at or just before this position",
 };
 
@@ -39,23 +51,36 @@ const SYNTAX_MESSAGES: Readonly<Record<string, string>> = {
 export class ConfigSource {
   readonly file: string;
   readonly #document: Document.Parsed;
-  readonly #text: string;
+  readonly #textLines: readonly string[];
+  readonly #exceeded: ExceededLimit | null;
+  /** Each alias with its target. The library would search the whole document for every one. */
+  readonly #aliases = new Map<Alias, unknown>();
   readonly #lines = new LineCounter();
 
   constructor(file: string, text: string) {
     this.file = file;
-    this.#text = text;
-    this.#document = parseDocument(maskVariables(this.#text), {
+    this.#textLines = text.split("\n");
+    const masked = maskVariables(text);
+    this.#exceeded = exceededYamlLimit(masked);
+    this.#document = parseDocument(this.#exceeded === null ? masked : "", {
       lineCounter: this.#lines,
       prettyErrors: false,
       merge: true,
       // Otherwise the library prints its own warnings to stderr.
       logLevel: "error",
     });
+    const anchors = new Map<string, unknown>();
+    visit(this.#document, {
+      Node: (_, node) => {
+        if (isAlias(node)) this.#aliases.set(node, anchors.get(node.source));
+        else if (node.anchor !== undefined) anchors.set(node.anchor, node);
+      },
+    });
   }
 
   /** The YAML syntax errors. If there are any, the values cannot be validated. */
   syntaxProblems(): readonly Problem[] {
+    if (this.#exceeded !== null) return [{ file: this.file, column: 1, path: "", ...this.#exceeded }];
     const errors = [...this.#document.errors, ...this.#document.warnings].sort((a, b) => a.pos[0] - b.pos[0]);
     // Only the first syntax error is reliable, because the parser misreads what follows. Duplicate keys are reliable
     // anywhere.
@@ -64,7 +89,9 @@ export class ConfigSource {
     const problems = reported.map((error) => {
       const what = SYNTAX_MESSAGES[error.code] ?? `YAML: ${error.message}`;
       const more = later.length > 0 ? ` (and ${later.length} more after it)` : "";
-      const hint = SYNTAX_HINTS[error.code] ?? "correct the syntax at this position";
+      const line = error === first ? this.line(this.#lines.linePos(error.pos[0]).line) : "";
+      const mistake = LINE_HINTS.find(([pattern]) => pattern.test(line))?.[1];
+      const hint = mistake ?? SYNTAX_HINTS[error.code] ?? "correct the syntax at this position";
       return this.#at(error.pos[0], "", `${what}${more}; ${hint}`);
     });
     return first === undefined ? [...problems, ...this.#unknownAliases()] : problems;
@@ -72,20 +99,12 @@ export class ConfigSource {
 
   /** Detected here because the library does not report the location of an unknown alias. */
   #unknownAliases(): readonly Problem[] {
-    const anchors = new Set<string>();
-    const problems: Problem[] = [];
-    visit(this.#document, {
-      Node: (_, node) => {
-        if (isAlias(node)) {
-          if (anchors.has(node.source)) return;
-          const message =
-            `YAML: alias *${node.source} has no preceding anchor; write the value itself, quote it if it is a ` +
-            `string, or define &${node.source} first`;
-          problems.push(this.#at(node.range?.[0] ?? 0, "", message));
-        } else if (node.anchor !== undefined) anchors.add(node.anchor);
-      },
+    return [...this.#aliases].flatMap(([{ source, range }, target]) => {
+      const message =
+        `YAML: alias *${source} has no preceding anchor; write the value itself, quote it if it is a ` +
+        `string, or define &${source} first`;
+      return target === undefined ? this.#at(range?.[0] ?? 0, "", message) : [];
     });
-    return problems;
   }
 
   /**
@@ -125,13 +144,7 @@ export class ConfigSource {
         if (!isAlias(node) && node.anchor !== undefined) named.add(node.anchor);
       },
     });
-    let used = false;
-    visit(this.#document.contents, {
-      Alias: (_, { source }) => {
-        used ||= named.has(source);
-      },
-    });
-    return used;
+    return this.#aliases.keys().some(({ source }) => named.has(source));
   }
 
   /** Creates a problem located at the key `path`, or at its nearest ancestor that is present in the file. */
@@ -148,7 +161,7 @@ export class ConfigSource {
 
   /** The text of a line, counted from 1. */
   line(number: number): string {
-    return this.#text.split("\n")[number - 1] ?? "";
+    return this.#textLines[number - 1] ?? "";
   }
 
   #at(offset: number, path: string, message: string): Problem {
@@ -201,7 +214,7 @@ export class ConfigSource {
   }
 
   #resolved(node: unknown): unknown {
-    return isAlias(node) ? node.resolve(this.#document) : node;
+    return isAlias(node) ? this.#aliases.get(node) : node;
   }
 }
 

@@ -2,6 +2,7 @@
 export function nearestWord(input: string, known: readonly string[]): string | undefined {
   const maxDistance = Math.max(1, Math.floor(input.length / 3));
   const ranked = known
+    .filter((word) => Math.abs(word.length - input.length) <= maxDistance)
     .map((word) => ({ word, distance: editDistance(input.toLowerCase(), word) }))
     .sort((a, b) => a.distance - b.distance);
   const best = ranked[0];

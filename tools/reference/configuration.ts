@@ -1,6 +1,9 @@
 /** docs/reference/configuration.md, from the descriptions in the zod schema. */
+
 import type { KeyDefault } from "../../src/config/key.js";
+import { PROBLEMS_MAX } from "../../src/config/problems.js";
 import { formatKilobytes } from "../../src/config/units.js";
+import { YAML_LIMITS } from "../../src/config/yaml_limits.js";
 import type { Annotated } from "./json_schema.js";
 import { code, codeBlock, page, paragraph, requireNone, table } from "./markdown.js";
 
@@ -133,6 +136,8 @@ export function configurationPage(keys: readonly Key[]): string {
     keyTable("both"),
     "## Value formats",
     table(["Type", "Format"], VALUES),
+    paragraph(`A file may have up to 1 MB, ${YAML_LIMITS.tokens} YAML tokens, ${YAML_LIMITS.keys} keys in one map,
+      ${YAML_LIMITS.aliases} aliases and ${YAML_LIMITS.depth} levels of nesting. The first ${PROBLEMS_MAX} errors are printed.`),
     "## Variables and anchors",
     paragraph(`\`\${NAME}\` and \`\${NAME:-DEFAULT}\` in a value are replaced with an environment variable, which must be set for
       both the sidecar and commands. An unset or empty variable without a default is an error. \`$\${NAME}\` produces the literal

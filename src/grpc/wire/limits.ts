@@ -7,6 +7,8 @@ export const WIRE_LIMITS = Object.freeze({
   messageBytes: 4 * 1024 * 1024,
   /** Tags and lengths in one message. 4096 records of nine members with two labels each need about 800,000. */
   wireNumbers: 1_000_000,
+  /** Brackets and commas in a JSON request. Parsing and validation block the sidecar in proportion to them. */
+  jsonValues: 10_000,
   members: 64,
   /** All nodes that were ever force-removed. */
   forceRemoved: 1024,

@@ -5,6 +5,7 @@ import type { LogEvent } from "../../core/messages/effects.js";
 import type { State } from "../../core/state/state.js";
 import type { Readings } from "../../core/status/readings.js";
 import type { JsonHandler, JsonRpc } from "../../grpc/calls.js";
+import { parseRequest } from "../../grpc/wire/json_request.js";
 import type { SnapshotOptions } from "../../json_output/status_snapshot.js";
 import type { Duties } from "../../platform/duties.js";
 import type { Log } from "../../platform/telemetry/log.js";
@@ -69,7 +70,7 @@ export function handleRpc<Request, Response>(
   execute: (request: Request) => Promise<NoInfer<Response>>,
   admits?: (node: string, request: Request) => boolean,
 ): JsonHandler {
-  const parse = (json: string) => request.parse(JSON.parse(json), { jitless: true });
+  const parse = (json: string) => parseRequest(request, json);
   return {
     method,
     handle: async (json) => JSON.stringify(await execute(parse(json))),

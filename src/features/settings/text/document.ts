@@ -3,7 +3,7 @@
 import { stringify } from "yaml";
 import { CommandFailed, EXIT } from "../../../admin_client/errors.js";
 import { explainPasteArtifacts } from "../../../config/load.js";
-import { formatProblem, type Problem, sortProblems } from "../../../config/problems.js";
+import { firstProblems, formatProblem, type Problem } from "../../../config/problems.js";
 import { settingText } from "../../../config/resolve.js";
 import { ConfigSource, type Path } from "../../../config/source.js";
 import { unmaskVariables } from "../../../config/text.js";
@@ -32,7 +32,7 @@ export function formatValue(value: string): string {
 }
 
 export function invalidFile(problems: readonly Problem[]): CommandFailed {
-  return new CommandFailed(EXIT.configuration, "invalid_config", sortProblems(problems).map(formatProblem).join("\n"));
+  return new CommandFailed(EXIT.configuration, "invalid_config", firstProblems(problems).map(formatProblem).join("\n"));
 }
 
 export type ParsedText =

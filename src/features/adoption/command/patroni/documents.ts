@@ -3,6 +3,7 @@ import { readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { isScalar, LineCounter, parseDocument, type Scalar, visit } from "yaml";
 import { readText } from "../../../../config/text.js";
+import { exceededYamlLimit } from "../../../../config/yaml_limits.js";
 import { lookUp } from "../../../../core/lookup.js";
 import { CodedError } from "../../../../platform/errors.js";
 
@@ -67,6 +68,11 @@ function merged(base: Tree, patch: Tree): Tree {
 
 /** Patroni reads YAML 1.1, in which `on` is a boolean, and uses the last of two equal keys. JSON is a subset. */
 export function parsePatroniText(origin: string, text: string): PatroniDocument {
+  const exceeded = exceededYamlLimit(text);
+  if (exceeded !== null) {
+    const [detail = "", hint = ""] = exceeded.message.split("; ");
+    throw invalidInput(origin, `line ${exceeded.line}: ${detail}`, hint);
+  }
   const lineCounter = new LineCounter();
   const options = { version: "1.1", uniqueKeys: false, prettyErrors: false, logLevel: "error", lineCounter } as const;
   const document = parseDocument(text, options);
