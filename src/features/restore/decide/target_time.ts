@@ -5,7 +5,7 @@ import { lookUp } from "../../../core/lookup.js";
 import { formatMicros } from "../../../platform/format.js";
 
 const MONTHS = ["jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"];
-const CLOCK = String.raw`(?<hour>\d\d):(?<minute>\d\d)(?::(?<second>\d\d)(?:[.,](?<fraction>\d+))?)?(?: (?<half>[AP]M)\b)?`;
+const CLOCK = String.raw`(?<hour>\d\d?):(?<minute>\d\d)(?::(?<second>\d\d)(?:[.,](?<fraction>\d+))?)?(?: (?<half>[AP]M)\b)?`;
 const [YEAR, MONTH, DAY] = [String.raw`(?<year>\d{4})`, `(?<month>${MONTHS.join("|")})`, String.raw`(?<day>\d\d?)`];
 const ZONE = String.raw` ?(?<zone>\S*)`;
 const FORMATS = [
