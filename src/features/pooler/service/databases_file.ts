@@ -1,10 +1,13 @@
 /** The file of `--databases`: the administrator's database lines, to which the agent adds the leader's address. */
 
 import { readFileSync } from "node:fs";
-import { errorMessage } from "../../../platform/errors.js";
+import { errorParts } from "../../../platform/errors.js";
+import { decodeUserText } from "../../../platform/user_text.js";
 import { type DatabaseLine, parseLines } from "./database_lines.js";
 import { errorFinding, type Finding } from "./finding.js";
 import { MARKER } from "./hosts_file.js";
+
+const COMMENT = /^\s*[;#].*/s;
 
 export class DatabasesFile {
   /** The last valid content; null: there has been none. The array is replaced only when the file changes. */
@@ -26,16 +29,17 @@ export class DatabasesFile {
     try {
       const before = this.lastRead;
       this.lastRead = null;
-      this.lastRead = readFileSync(this.path, "utf8");
+      this.lastRead = decodeUserText(readFileSync(this.path), { ignored: COMMENT });
       if (this.lastRead !== before) return;
       if (this.lastRead !== this.applied) this.lines = validated(parseLines(this.lastRead));
       this.applied = this.lastRead;
       this.problem = null;
     } catch (error) {
+      const { reason, hint = "correct the file" } = errorParts(error);
       this.problem = errorFinding(
         "databases_file_invalid",
-        `could not read ${this.path}: ${errorMessage(error)}. The previous database lines stay in effect`,
-        "correct the file; the agent reloads it automatically",
+        `could not read ${this.path}: ${reason}. The previous database lines stay in effect`,
+        `${hint}; the agent reloads it automatically`,
       );
     }
   }
