@@ -63,6 +63,7 @@ const V15 = {
   decodesOnDemand: false,
   /** The offsets of multixact members have 32 bits. */
   membersWrapAround: true,
+  allowsLineBreaks: true,
   /** The default of max_locks_per_transaction. It gives the same capacity in all versions. */
   defaultLocks: 64,
   discardableRecords: DISCARDABLE_15,
@@ -127,6 +128,7 @@ const V19: VersionTraits = {
   copyErrorsColumn: "sync_table_error_count",
   decodesOnDemand: true,
   membersWrapAround: false,
+  allowsLineBreaks: false,
   defaultLocks: 128,
   // Pruning records have replaced VISIBLE.
   discardableRecords: { ...V18.discardableRecords, heap2: [0x10, 0x20, 0x30, 0x50, 0x60, 0x70] },

@@ -329,6 +329,13 @@ const CASES: readonly Case[] = [
     ),
     consequence: startRefuses,
   },
+  {
+    kind: "stop",
+    code: "database_rejected",
+    from: 19,
+    cause: asSuperuser('create database "two\nlines"'),
+    consequence: startRefuses,
+  },
   ...['create role "two\nlines"', "alter role guest set standard_conforming_strings = off"].map(
     (sql): Case => ({
       kind: "stop",

@@ -20,7 +20,7 @@ export async function findProblems(
   filter: (check: Pick<Problem, "kind" | "blocks">) => boolean = () => true,
 ): Promise<readonly Problem[]> {
   const problems = [...(await sourceProblems(source, databases))];
-  if (target !== null) problems.push(...(await targetProblems(target, databases.length)));
+  if (target !== null) problems.push(...(await targetProblems(target, databases)));
   for (const name of databases)
     problems.push(...(await withSession(source, name, (client) => problemsIn(client, name, filter))));
   return [

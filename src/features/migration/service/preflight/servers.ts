@@ -147,9 +147,22 @@ async function standbysOf(source: Endpoint): Promise<readonly Problem[]> {
   ];
 }
 
-export function targetProblems(target: Endpoint, databases: number): Promise<readonly Problem[]> {
+/** The trial restore cannot find these, because its database has another name. */
+export function nameProblems(names: readonly string[], targetMajor: number): readonly Problem[] {
+  if (traitsOf(targetMajor).allowsLineBreaks) return [];
+  return names
+    .filter((name) => /[\n\r]/.test(name))
+    .map((name) => {
+      const rename = sql`ALTER DATABASE ${identifier(name)} RENAME TO ${identifier(name.replace(/[\n\r]/g, "_"))}`;
+      const what = `the name of database ${JSON.stringify(name)} has a line break, which PostgreSQL ${targetMajor} rejects`;
+      return stop("database_rejected", what, runOn(SOURCE, null, rename));
+    });
+}
+
+export function targetProblems(target: Endpoint, names: readonly string[]): Promise<readonly Problem[]> {
+  const databases = names.length;
   return withSession(target, "template1", async (client) => {
-    const problems: Problem[] = [];
+    const problems = [...nameProblems(names, await majorOf(client))];
     const level = await setting(client, "wal_level");
     if (level !== "logical")
       problems.push(
