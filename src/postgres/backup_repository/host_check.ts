@@ -4,6 +4,7 @@ import { errorParts, type Hinted } from "../../platform/errors.js";
 import { abortAfter } from "../../platform/polling.js";
 import type { OsUser } from "../../platform/process/os_user.js";
 import { checkBackrest } from "./pgbackrest/cli.js";
+import { checkParsing } from "./pgbackrest/parse_check.js";
 import { checkSetup } from "./pgbackrest/setup.js";
 import { RepositoryError } from "./repository.js";
 import type { RepositoryConfig } from "./settings.js";
@@ -48,6 +49,7 @@ export async function checkHost(config: RepositoryConfig, host: Host): Promise<r
     release = await checkBackrest(host.major, host.user, signal);
   };
   const setup = async () => problems.length === 0 && !signal.aborted && checkSetup(config, release);
+  const parse = async () => problems.length === 0 && checkParsing(config, host, signal);
   const checks: readonly (readonly [string, string | null | undefined, (value: string) => Promise<unknown>])[] = [
     ["tool", config.tool, tool],
     [
@@ -66,6 +68,7 @@ export async function checkHost(config: RepositoryConfig, host: Host): Promise<r
       host.access === "write" ? config.tool : null,
       setup,
     ],
+    ["config_file", config.tool, parse],
   ];
   for (const [key, value, check] of checks) {
     if (!value) continue;

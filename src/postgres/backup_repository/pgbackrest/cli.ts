@@ -11,7 +11,7 @@ import { makePrivateDirectory, writeIfChanged } from "../tool_files.js";
 import { runTool, type ToolCall } from "../tool_process.js";
 import { configFileText } from "./config_file.js";
 import { type Info, parseInfo } from "./info.js";
-import { configDirectory, REPOSITORY_HOST_HINT } from "./setup.js";
+import { configDirectory, REPOSITORY_HOST_HINT, sectionsOf } from "./setup.js";
 
 export const PROGRAM = "pgbackrest";
 
@@ -94,9 +94,9 @@ export class BackrestCli {
     return release >= PAGE_ERROR_RELEASE ? ["--checksum-page-error=n"] : [];
   }
 
-  /** The highest `archive-timeout` that the user has set. Recent releases accept a unit. */
+  /** The highest `archive-timeout` that the user has set for this stanza. Recent releases accept a unit. */
   async archiveTimeoutMs(): Promise<number | undefined> {
-    const text = await configFileText(this.config, this.host.directory);
+    const text = sectionsOf(await configFileText(this.config, this.host.directory), this.config.stanza);
     const values = [...text.matchAll(/^[ \t]*archive-timeout[ \t]*=[ \t]*([\d.]+)(ms|[mhdw])?/gim)].map(
       ([, count, unit = ""]) => Number(count) * (UNIT_MS.get(unit.toLowerCase()) ?? 1000),
     );

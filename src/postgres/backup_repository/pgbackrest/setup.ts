@@ -55,11 +55,16 @@ function appliesTo(stanza: string, section: string): boolean {
   return ["global", stanza].includes(section.split(/[:\]]/, 1)[0] ?? "");
 }
 
-function optionNamesIn(text: string, stanza: string): readonly string[] {
+/** The sections that apply to the stanza. */
+export function sectionsOf(text: string, stanza: string): string {
   return text
-    .split(/^\s*\[/m)
+    .split(/^[ \t]*\[/m)
     .filter((section) => appliesTo(stanza, section))
-    .flatMap((section) => section.match(/(?<=^[ \t]*)[\w-]+(?=[ \t]*=)/gm) ?? []);
+    .join("\n");
+}
+
+function optionNamesIn(text: string, stanza: string): readonly string[] {
+  return sectionsOf(text, stanza).match(/(?<=^[ \t]*)[\w-]+(?=[ \t]*=)/gm) ?? [];
 }
 
 /** The user's file and its `conf.d`. With `only`, the options of the other repository are left out. */

@@ -8,6 +8,7 @@ import { checkHost } from "../../../../src/postgres/backup_repository/host_check
 import { openRepository } from "../../../../src/postgres/backup_repository/open.js";
 import { BackrestCli } from "../../../../src/postgres/backup_repository/pgbackrest/cli.js";
 import { runTool } from "../../../../src/postgres/backup_repository/tool_process.js";
+import { findBackrest } from "../../../cluster/harness/backrest.js";
 import { loadText, VALID_CONFIG } from "../../config/config_text.js";
 
 const user = await chooseOsUser({ root: false });
@@ -66,6 +67,33 @@ test.for([
   expect(await checkHost(backup, { user, major: 15, access: "write" })).toMatchObject(
     named === null ? [] : [{ code: "backup_setup_unsupported", reason: expect.stringContaining(named) }],
   );
+});
+
+test.skipIf(findBackrest() === null).for([
+  ["[global]\r\nrepo1-path=/a\r\n", undefined, true],
+  ["\uFEFF[global]\nrepo1-path=/a\n", undefined, false],
+  ["[global]\nrepo1-path=/a\n; hidden\n", undefined, false],
+  ["[global]\nrepo1-path=/a\n[global:archive-push]\nprocess-max=many\n", undefined, false],
+  ["\uFEFF[global]\nrepo1-path=/a\nrepo2-path=/b\n", 1, true],
+  ["[global]\nrepo1-path=/a\nrepo2-path=/b\n; hidden\n", 1, false],
+] as const)("pgBackRest itself judges the file %j (repository %s)", async ([text, only, isValid]) => {
+  const { backup, directory } = await open("{ tool: pgbackrest, config_file: pgbackrest.conf, stanza: own }");
+  const path = join(directory, "pgbackrest.conf");
+  await writeFile(path, text);
+  const repository = { kind: "config_file", path, ...(only && { only }) } as const;
+  const problems = await checkHost({ ...backup, repository }, { user, major: 15, access: "write" });
+  expect(problems).toMatchObject(isValid ? [] : [{ key: ["config_file"], code: "backup_setup_unsupported" }]);
+  expect(JSON.stringify(problems)).not.toContain("hidden");
+});
+
+test("the archive-timeout of another stanza is ignored", async () => {
+  const { backup, directory } = await open("{ tool: pgbackrest, config_file: pgbackrest.conf, stanza: own }");
+  const timeoutWith = async (text: string) => {
+    await writeFile(join(directory, "pgbackrest.conf"), text);
+    return new BackrestCli(backup, { user, directory }).archiveTimeoutMs();
+  };
+  expect(await timeoutWith("[other]\narchive-timeout=1\n")).toBeUndefined();
+  expect(await timeoutWith("[own:backup]\narchive-timeout=2m\n[other]\narchive-timeout=1h\n")).toBe(120_000);
 });
 
 test("a missing repository refuses a reload only if its section changes", async () => {
