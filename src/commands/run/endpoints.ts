@@ -45,7 +45,7 @@ import type { Checks } from "../../supervision/failsafe/instructions.js";
 import type { FailsafeService } from "../../supervision/failsafe/service.js";
 import type { PageSource } from "./page_source.js";
 
-export interface EndpointsOptions extends Pick<NodeContext, "certificates"> {
+export interface EndpointsOptions extends Pick<NodeContext, "certificates" | "problems"> {
   readonly config: ClusterConfig;
   readonly node: NodeConfig;
   readonly version: string;
@@ -96,6 +96,7 @@ export class Endpoints {
     this.watchdog = new SystemdWatchdog(this.manager, () => this.statusLine(), warn);
     this.callbacks = createCallbacks({
       ...options,
+      reportProblems: (problems) => options.problems.report("callbacks", problems),
       fencedPrimary:
         options.postgres.onDisk.running?.as.kind === "primary" && options.loop.state.volatile.leading === null,
       hasStopped: () => this.postgresState === "stopped",
@@ -113,7 +114,7 @@ export class Endpoints {
       logger.info("not listening for HTTP until quorate adopt, because Patroni may need the port");
       this.adoptionPolls.start();
     }
-    await this.manager.send({ READY: "1", STATUS: "accepting connections from peers" });
+    await this.manager.sendState("READY", "accepting connections from peers");
     this.watchdog.start();
     this.options.recentHistory.start();
     for (const callback of this.callbacks) callback.start();
@@ -213,7 +214,7 @@ export class Endpoints {
       how === "fence" ? "stopping PostgreSQL and shutting down" : "shutting down; PostgreSQL keeps running";
     // The keepalive gives the reload the whole watchdog timeout.
     const reloading = { WATCHDOG: "1", STATUS: "reloading configuration" };
-    await this.manager.send(isReload ? reloading : { STOPPING: "1", STATUS: statusText });
+    await (isReload ? this.manager.send(reloading) : this.manager.sendState("STOPPING", statusText));
     await withdrawn;
   }
 

@@ -27,6 +27,7 @@ export const PROBLEM_SOURCES = {
   backup_second: { inheritedUntil: 300_000 },
   backup_tool: { inheritedUntil: "slots_and_archive" },
   bootstrap_record: {},
+  callbacks: {},
   capacity: { inheritedUntil: 60_000 },
   certificates: {},
   cluster_settings_store: {},

@@ -165,6 +165,8 @@ export const STATUS_CODES = {
     ),
     // Any local user can cause it in /tmp, and it affects no failover.
     socket_dir_unusable: warning("Local clients cannot use one of the additional socket directories"),
+    log_collector_failed: warning("PostgreSQL could not open its log file, and runs without the logging collector"),
+    callback_failed: degraded("The last run of a [callback](../operations/callbacks.md) failed or timed out"),
     dns_slow: warning("DNS lookups are slow. Running sidecars use the last addresses"),
     host_overloaded: warning(
       "PostgreSQL responds slowly because it waits for CPU time or memory. That causes no failover",

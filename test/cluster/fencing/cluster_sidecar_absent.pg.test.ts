@@ -1,5 +1,5 @@
 /** What load balancers and callbacks observe while a node has no sidecar. */
-import { appendFile, chmod, readFile, writeFile } from "node:fs/promises";
+import { appendFile, chmod, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { HEAL_MS, type TestCluster } from "../harness/cluster.js";
@@ -64,4 +64,24 @@ test("health checks pass during a restart and a reload, until the watchdog fence
   await expect.poll(() => callsOf(next), POLL).toContain(`${next} on_role_change primary tested`);
   await cluster.killSidecarAndFailsafe(next);
   await expect.poll(() => lastCallsOf(next), POLL).toEqual(afterFencing(next));
+});
+
+// Follows sidecar/node/callbacks/callback.ts: reload
+test("a failed callback degrades the cluster until a reload repeats it", async (context) => {
+  const cluster = await dedicatedCluster(context);
+  const broken = join(cluster.home.dir, "broken-");
+  await appendFile(
+    cluster.home.config,
+    `callbacks: { on_role_change: 'test ! -e ${broken}$QUORATE_NODE; exit $?; :' }\n`,
+  );
+  cluster.startAll();
+  const [follower = ""] = cluster.others((await cluster.untilHealthy()).leader);
+  const reload = () => quorate(["reload", follower, "-c", cluster.home.config]);
+  const status = () => quorate(["status", "--json", "-c", cluster.home.config]);
+  await writeFile(`${broken}${follower}`, "");
+  await reload();
+  await expect.poll(status, POLL).toMatchObject({ code: 1, stdout: expect.stringContaining('"callback_failed"') });
+  await rm(`${broken}${follower}`);
+  expect(await reload()).toMatchObject({ code: 0 });
+  await expect.poll(status, POLL).toMatchObject({ code: 0, stdout: expect.not.stringContaining('"callback_failed"') });
 });

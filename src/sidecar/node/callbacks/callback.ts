@@ -1,12 +1,12 @@
 /** Runs a configured command when the state of this node changes. Nothing waits for the command. */
 
 import { type FileHandle, open, readFile } from "node:fs/promises";
+import type { Problem } from "../../../core/messages/postgres_facts.js";
 import { Mutex } from "../../../platform/mutex.js";
 import { Periodic } from "../../../platform/periodic.js";
 import { withTimeout } from "../../../platform/polling.js";
 import { runProgram } from "../../../platform/process/run_program.js";
-import type { CommandLine } from "../../../platform/scheduling/low_priority.js";
-import { childNiceIncrement } from "../../../platform/scheduling/priority.js";
+import { callbackCommandLine, DEADLINE_S, OUTDATED_MS } from "./command_line.js";
 
 export type Event = "on_role_change" | "on_start" | "on_stop";
 
@@ -34,18 +34,21 @@ export interface CallbackOptions {
   readonly outputFile: string;
   readonly environment: NodeJS.ProcessEnv;
   readonly log: { info(text: string): void; warn(fields: object, text: string): void };
+  /** Receives the failure of each run, or null after a success. */
+  readonly onResult?: (problem: Problem | null) => void;
   /** Defaults to 30 s. */
   readonly deadlineS?: number;
   /** Defaults to 5 s. */
   readonly outdatedMs?: number;
 }
 
+interface Failure {
+  readonly reason: string;
+  /** It may contain secrets. */
+  readonly output?: string;
+}
+
 const POLL_INTERVAL_MS = 200;
-const DEADLINE_S = 30;
-/** How long `on_role_change` may continue for a former role. It delays the run for the current one. */
-const OUTDATED_MS = 5_000;
-/** Delay between SIGTERM and SIGKILL. */
-const KILL_AFTER_S = 5;
 /** The exit code of timeout(1). */
 const TIMED_OUT = 124;
 /** How long a hung disk may delay a run, or the report of its failure. */
@@ -110,26 +113,32 @@ export class Callback {
     this.lastNotified = notification;
     const command = this.options.commandFor(notification.event);
     if (command === null) return;
-    this.running = { abort: new AbortController(), currentMs: performance.now() };
+    const abort = new AbortController();
+    this.running = { abort, currentMs: performance.now() };
     const spawned = Promise.withResolvers<void>();
-    const ended = this.run(command, notification, this.running.abort.signal, spawned.resolve).then(
-      (failure) => this.onExit(command, notification, failure),
-      (error: Error) => this.onExit(command, notification, error.message),
-    );
+    const ended = this.run(command, notification, abort.signal, spawned.resolve)
+      .catch((error: Error) => ({ reason: error.message }))
+      .then((failure) => this.onExit(command, notification, failure, abort.signal.aborted));
     this.started = Promise.race([spawned.promise, ended]);
   }
 
-  private onExit(command: string, { event, role }: CallbackNotification, failure: string | null): void {
-    const { log } = this.options;
+  /** @param isOutdated the run for the current role follows, and only its result matters. */
+  private onExit(command: string, { event, role }: CallbackNotification, failure: Failure | null, isOutdated: boolean) {
+    const { log, node, outputFile, onResult } = this.options;
     this.running = null;
-    if (failure === null) log.info(`callbacks.${event} completed for role ${role}`);
-    else
-      log.warn(
-        // `quorate support-bundle` omits the message of this event: the command and its output may contain secrets.
-        { mark: "callback_failed", event, role },
-        `callbacks.${event} failed for role ${role}: ${failure}. Hint: run it manually: ${command} ${event} ` +
-          `${role} ...`,
-      );
+    if (failure === null) {
+      log.info(`callbacks.${event} completed for role ${role}`);
+      return onResult?.(null);
+    }
+    const text = `callbacks.${event} failed for role ${role}: ${failure.reason}`;
+    log.warn(
+      // `quorate support-bundle` omits the message of this event: the command and its output may contain secrets.
+      { mark: "callback_failed", event, role },
+      `${text}${failure.output ? `: ${failure.output}` : ""}. Hint: run it manually: ${command} ${event} ${role} ...`,
+    );
+    if (isOutdated || this.isDetached) return;
+    const next = `see its output in ${outputFile}, correct the command, and run quorate reload ${node} to repeat it`;
+    onResult?.({ code: "callback_failed", text, next });
   }
 
   /** A primary whose disk has failed or hangs must still release its virtual IP. */
@@ -170,9 +179,9 @@ export class Callback {
     { event, role }: CallbackNotification,
     signal: AbortSignal,
     onStarted: () => void,
-  ): Promise<string | null> {
+  ): Promise<Failure | null> {
     const { cluster, node, environment, deadlineS = DEADLINE_S } = this.options;
-    const [program, args] = callbackCommandLine(command, deadlineS);
+    const [program, args] = callbackCommandLine(command, this.options);
     const output = await this.openOutput();
     try {
       const { code } = await runProgram(program, [...args, event, role, cluster], {
@@ -190,22 +199,12 @@ export class Callback {
       if (code === 0) return null;
       const outputTail = (output === null ? "" : await this.readOutput()).trim().slice(-OUTPUT_TAIL_LENGTH);
       const reason = code === TIMED_OUT || code === null ? `timed out after ${deadlineS} s` : `exit code ${code}`;
-      return outputTail === "" ? reason : `${reason}: ${outputTail}`;
+      return { reason, output: outputTail };
     } finally {
       // The next run must not wait for the disk.
       if (output !== null) this.closeOutput(output);
     }
   }
-}
-
-/**
- * What precedes the event, the role and the cluster. It resets the priority itself: after the spawn, the sidecar could no
- * longer find a daemon that the command has started.
- */
-export function callbackCommandLine(command: string, deadlineS = DEADLINE_S): CommandLine {
-  const args = [`--kill-after=${KILL_AFTER_S}`, String(deadlineS), "sh", "-c", `${command} "$@"`, "sh"];
-  const increment = childNiceIncrement();
-  return increment === 0 ? ["timeout", args] : ["nice", ["-n", String(increment), "timeout", ...args]];
 }
 
 export function callbackEnvironment(environment: NodeJS.ProcessEnv, node: string): NodeJS.ProcessEnv {

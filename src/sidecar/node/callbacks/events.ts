@@ -2,6 +2,7 @@
 
 import { join } from "node:path";
 import type { ClusterConfig, NodeConfig } from "../../../config/cluster_config.js";
+import type { Problem } from "../../../core/messages/postgres_facts.js";
 import type { ClockPort } from "../../../core/ports.js";
 import { buildSnapshot } from "../../../json_output/status_snapshot.js";
 import { shellQuote } from "../../../platform/shell_quote.js";
@@ -9,13 +10,8 @@ import type { Logger } from "../../../platform/telemetry/log.js";
 import type { Loop } from "../../event_loop/loop.js";
 import { buildView } from "../../http/view.js";
 import { snapshotOptions } from "../status_source.js";
-import {
-  Callback,
-  type CallbackNotification,
-  callbackCommandLine,
-  callbackEnvironment,
-  type Role,
-} from "./callback.js";
+import { Callback, type CallbackNotification, callbackEnvironment, type Role } from "./callback.js";
+import { callbackCommandLine } from "./command_line.js";
 
 interface CallbacksOptions {
   readonly config: ClusterConfig;
@@ -23,6 +19,7 @@ interface CallbacksOptions {
   readonly loop: Loop;
   readonly clock: ClockPort;
   readonly logger: Logger;
+  readonly reportProblems: (problems: readonly Problem[]) => void;
   /** Whether this sidecar found a primary running, and fenced it. */
   readonly fencedPrimary: boolean;
   /** Whether the sidecar has stopped PostgreSQL on its way out. After a fatal error, the core's state does not show it. */
@@ -36,8 +33,9 @@ export function callbacksAfterFencing({ cluster }: ClusterConfig, node: NodeConf
   const calls = (["on_role_change", "on_stop"] as const).flatMap((event) => {
     const command = node.callbacks[event];
     if (command === null) return [];
-    const words = [...callbackCommandLine(command).flat(), event].map(shellQuote).join(" ");
-    const output = shellQuote(join(node.data_dir, "state", OUTPUT_FILES[event]));
+    const outputFile = join(node.data_dir, "state", OUTPUT_FILES[event]);
+    const words = [...callbackCommandLine(command, { outputFile }).flat(), event].map(shellQuote).join(" ");
+    const output = shellQuote(outputFile);
     const role = event === "on_stop" ? '"$role"' : "replica";
     // Through a pipe, so that the command also runs if the disk has failed or hangs.
     return [`${words} ${role} ${shellQuote(cluster)} 2>&1 | (umask 077; tee ${output}) &`];
@@ -77,8 +75,9 @@ export function createCallbacks(options: CallbacksOptions): readonly Callback[] 
           { notification: startStopNotifications(currentRole, isRunning, fencedPrimary), output: OUTPUT_FILES.on_stop },
         ]),
   ];
+  const failures: (Problem | null)[] = [];
   return sources.map(
-    ({ notification, output }) =>
+    ({ notification, output }, index) =>
       new Callback({
         notification,
         cluster: config.cluster,
@@ -87,6 +86,10 @@ export function createCallbacks(options: CallbacksOptions): readonly Callback[] 
         log: logger,
         commandFor: (event) => commands[event],
         outputFile: join(node.data_dir, "state", output),
+        onResult: (problem) => {
+          failures[index] = problem;
+          options.reportProblems(failures.filter((each) => each !== null));
+        },
       }),
   );
 }

@@ -1,9 +1,17 @@
-import { readFile, writeFile } from "node:fs/promises";
+import { execFile } from "node:child_process";
+import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
 import { expect, onTestFinished, test } from "vitest";
+import type { ClusterConfig, NodeConfig } from "../../../../../src/config/cluster_config.js";
+import type { Problem } from "../../../../../src/core/messages/postgres_facts.js";
 import { readLine } from "../../../../../src/platform/telemetry/recent_lines.js";
 import { Callback, type CallbackOptions, type Role } from "../../../../../src/sidecar/node/callbacks/callback.js";
-import { roleChangeNotifications, startStopNotifications } from "../../../../../src/sidecar/node/callbacks/events.js";
+import {
+  callbacksAfterFencing,
+  roleChangeNotifications,
+  startStopNotifications,
+} from "../../../../../src/sidecar/node/callbacks/events.js";
 import { tempDir } from "../../../../support/temp_dir.js";
 
 async function createCallback(
@@ -19,7 +27,9 @@ async function createCallback(
   const warnings: string[] = [];
   const logged: string[] = [];
   const ended: string[] = [];
-  const output = join(dir, "output");
+  await mkdir(join(dir, "state"));
+  const output = join(dir, "state", "on_role_change.log");
+  const results: (Problem | null)[] = [];
   let polls = 0;
   const role = () => {
     polls++;
@@ -31,6 +41,7 @@ async function createCallback(
     node: "n1",
     notification: roleChangeNotifications(role, settleMs),
     outputFile: output,
+    onResult: (problem) => results.push(problem),
     environment: { PATH: process.env.PATH, CALLS: callsFile, QUORATE_X_PASSWORD: "no" },
     log: {
       info: (text) => ended.push(text),
@@ -49,6 +60,9 @@ async function createCallback(
     await expect.poll(() => polls).toBeGreaterThan(before + 1);
   };
   return {
+    dir,
+    options,
+    results,
     runner,
     now,
     warnings,
@@ -146,13 +160,17 @@ test("skips all but the last role change during a run", async () => {
 
 test("terminates a hanging run for a former role, and runs the command for the new one", async () => {
   const script = `${WRITES}; [ "$3" = primary ] || sleep 600`;
-  const { runner, now, lines, logged, ended } = await createCallback(script, { deadlineS: 600, outdatedMs: 300 });
+  const { runner, now, lines, logged, ended, results } = await createCallback(script, {
+    deadlineS: 600,
+    outdatedMs: 300,
+  });
   runner.start();
   await expect.poll(lines).toHaveLength(1);
   now.role = "primary";
   await expect.poll(() => ended, { timeout: 20_000 }).toHaveLength(1);
   expect(await lines()).toEqual(["a b on_role_change replica shop n1", "a b on_role_change primary shop n1"]);
   expect(logged.map((line) => JSON.parse(line))).toMatchObject([{ mark: "callback_failed", role: "replica" }]);
+  expect(results).toEqual([null]);
 });
 
 test("logs a failure with the command's output, and logs a timeout", async () => {
@@ -165,6 +183,64 @@ test("logs a failure with the command's output, and logs a timeout", async () =>
   const hangs = await createCallback("sleep 60", { deadlineS: 1 });
   hangs.runner.start();
   await expect.poll(() => hangs.warnings, { timeout: 8000 }).toEqual([expect.stringMatching(/\b1 s\b/)]);
+});
+
+test("a failed run is a problem without the output, until a run succeeds", async () => {
+  const { runner, now, results } = await createCallback('echo secret; [ "$3" = primary ]');
+  runner.start();
+  await expect.poll(() => results).toMatchObject([{ code: "callback_failed" }]);
+  expect(JSON.stringify(results)).not.toContain("secret");
+  now.role = "primary";
+  await expect.poll(() => results.at(-1)).toBeNull();
+});
+
+/** As primary, it leaves the work to a child that ignores SIGTERM, and that lasts until the file `go` exists. */
+const SLOW_AS_PRIMARY = `echo "begins $3" >>"$CALLS"
+  (trap '' TERM; until [ "$3" = replica ] || [ -e "$CALLS.go" ]; do sleep 0.05; done; echo "ends $3" >>"$CALLS") & wait`;
+
+async function runningAsPrimary() {
+  const callback = await createCallback(SLOW_AS_PRIMARY, { outdatedMs: 300 });
+  callback.now.role = "primary";
+  callback.runner.start();
+  await expect.poll(callback.lines).toEqual(["begins primary"]);
+  const startSuccessor = (role: Role) => {
+    const next = new Callback({ ...callback.options, notification: () => ({ event: "on_role_change", role }) });
+    return next.close();
+  };
+  return { ...callback, startSuccessor, release: () => writeFile(`${callback.callsFile}.go`, "") };
+}
+
+test.each(["stopping sidecar", "next sidecar", "watchdog"])(
+  "a run of the %s ends the run for a former role first",
+  async (starter) => {
+    const { runner, now, lines, dir, options, startSuccessor, release } = await runningAsPrimary();
+    if (starter === "stopping sidecar") now.role = "replica";
+    await runner.close();
+    if (starter === "next sidecar") await startSuccessor("replica");
+    if (starter === "watchdog") {
+      const callbacks = { on_role_change: options.commandFor("on_role_change"), on_stop: null };
+      const node = { id: "n1", data_dir: dir, callbacks } as NodeConfig;
+      execFile("bash", ["-c", callbacksAfterFencing({ cluster: "shop" } as ClusterConfig, node)], {
+        env: options.environment,
+      }).stdin?.end();
+    }
+    await expect.poll(lines).toContain("ends replica");
+    await release();
+    await delay(300);
+    expect(await lines()).toEqual(["begins primary", "begins replica", "ends replica"]);
+  },
+);
+
+test("a restarted sidecar lets a run for the same role finish, and another node's run does not wait", async () => {
+  const { runner, lines, startSuccessor, release } = await runningAsPrimary();
+  await runner.close();
+  await startSuccessor("primary");
+  const other = await createCallback("sleep 1");
+  other.runner.start();
+  await expect.poll(() => other.results).toEqual([null]);
+  expect(await lines()).toEqual(["begins primary"]);
+  await release();
+  await expect.poll(lines).toEqual(["begins primary", "ends primary", "begins primary", "ends primary"]);
 });
 
 test("on_start runs when PostgreSQL accepts clients, and on_stop with its last role when it stops", () => {
