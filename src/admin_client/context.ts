@@ -12,6 +12,8 @@ export interface Output {
 }
 
 export interface AdminContext {
+  /** The running command without its arguments, such as `quorate restart`. Set once the command line is parsed. */
+  command?: string;
   /** Receives progress, logs and errors, because with `-o json` stdout carries only JSON. */
   readonly stderr: Output;
   readonly env: Readonly<Record<string, string | undefined>>;

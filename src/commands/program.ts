@@ -129,6 +129,9 @@ function newProgram(context: CliContext): Command {
       outputError: (text, write) => write(text.replace(/^(error: too many arguments.*? but got \d+): .*/s, "$1.\n")),
     })
     .showSuggestionAfterError()
+    .hook("preAction", (_, command) => {
+      context.command = pathOf(command);
+    })
     .hook("preAction", (_, command) => applyDefaultConfig(command, context))
     .hook("preAction", (_, command) => refuseHostCommand(pathOf(command).replace("quorate ", ""), command, context))
     .showHelpAfterError("(quorate --help lists the commands and examples)");

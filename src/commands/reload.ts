@@ -122,7 +122,7 @@ async function reloadEach(context: CliContext, options: ReloadOptions, only: str
   const request = {
     kind: "switchover",
     deadlineMs: SWITCHOVER_DEADLINE_MS,
-    reason: "configuration reload",
+    reason: DEFAULT_REASON,
     yes,
     allowUnfit,
   } as const;

@@ -6,6 +6,7 @@
  */
 
 import { setImmediate as immediate } from "node:timers/promises";
+import { joinMessages } from "../core/hints.js";
 import type { OpId, PostgresAction, PostgresReport } from "../core/messages/postgres.js";
 import type { RestoreAction } from "../core/messages/restore.js";
 import type { TailAction } from "../core/messages/wal_tail.js";
@@ -125,7 +126,7 @@ export class LocalPostgres implements PostgresPort {
       // Use the last disk check instead of waiting for a new one: the other nodes start an election as soon as they are
       // notified.
       const diskProblem = this.diskSpace.last?.problem;
-      report({ kind: "exited", reason: diskProblem == null ? reason : `${reason}; ${diskProblem.text}` });
+      report({ kind: "exited", reason: diskProblem == null ? reason : joinMessages([reason, diskProblem.text]) });
     });
     lifecycle.on("reachable", (isReachable) => options.onReachable?.(isReachable));
     const sources = new Sources({

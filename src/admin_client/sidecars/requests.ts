@@ -1,6 +1,6 @@
 /** Helpers shared by all administrative requests: addressing, and the cause. */
 
-import { hostname } from "node:os";
+import { hostname, userInfo } from "node:os";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
 import type { AdminRequestTarget } from "../../grpc/admin_request_client.js";
 import type { TlsMaterial } from "../../platform/tls/material.js";
@@ -18,18 +18,27 @@ export function requestTarget(
 /** The default of `--reason`. */
 export const DEFAULT_REASON = "no reason given";
 
-/** Builds the cause of a request, including the user who sent it. It appears in `status`, the logs and the history. */
+/**
+ * Builds the cause of a request from the command, the reason and the user. It appears in `status`, the logs and the
+ * history.
+ */
 export function requestCause(context: AdminContext, reason: string): string {
-  if (userOf(context) === "") return reason;
-  const origin = requestOrigin(context);
-  return reason === DEFAULT_REASON ? `by ${origin}` : `${reason} (${origin})`;
+  const parts = [context.command ?? [], reason === DEFAULT_REASON ? [] : reason].flat();
+  return parts.length === 0 ? `by ${requestOrigin(context)}` : `${parts.join(": ")} (${requestOrigin(context)})`;
 }
 
-const userOf = ({ env }: AdminContext) => env.SUDO_USER ?? env.USER ?? env.LOGNAME ?? "";
+/** The user and the host that run this command. */
+export function requestOrigin({ env }: AdminContext): string {
+  return `${env.SUDO_USER || env.USER || env.LOGNAME || processUser()} on ${hostname()}`;
+}
 
-/** The user, if known, and the host that run this command. */
-export function requestOrigin(context: AdminContext): string {
-  return userOf(context) === "" ? hostname() : `${userOf(context)} on ${hostname()}`;
+function processUser(): string {
+  try {
+    return userInfo().username;
+  } catch {
+    // A container may run under an ID without a name.
+    return `uid ${process.getuid?.()}`;
+  }
 }
 
 /** Parses text from the network. Returns undefined, which no schema accepts, for invalid JSON. */

@@ -7,6 +7,7 @@
  * nodes cannot reach the leader either.
  */
 
+import { decodeMessage } from "../hints.js";
 import { lookUp } from "../lookup.js";
 import type { NodeId } from "../ruleset/ruleset.js";
 import { hasPassed, isLeaderlessFor, leaderlessSinceMs } from "../state/clock.js";
@@ -57,8 +58,9 @@ function suspect(state: State, known: KnownLeader | null): Finding | null {
   const peer = lookUp(volatile.peers, leader);
   if (isFresh(state, peer) && peer.status.ledUntil >= term && !isOtherSidecar(state, leader)) {
     const { stepDownReason } = peer.status;
-    const cause = () =>
-      `${leader} stepped down as leader of term ${term}${stepDownReason === undefined ? "" : `: ${stepDownReason}`}`;
+    // The cause is stored in the history, where a hint has no use.
+    const detail = () => (stepDownReason === undefined ? "" : `: ${decodeMessage(stepDownReason).reason}`);
+    const cause = () => `${leader} stepped down as leader of term ${term}${detail()}`;
     return { term, leader, firstHand: true, cause };
   }
   const { timings } = config;

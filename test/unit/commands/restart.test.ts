@@ -1,9 +1,9 @@
 import { EventEmitter } from "node:events";
 import { writeFile } from "node:fs/promises";
+import { hostname, userInfo } from "node:os";
 import { join } from "node:path";
 import { afterEach, describe, expect, test } from "vitest";
 import { restartHint } from "../../../src/admin_client/analysis/pending_settings.js";
-import { DEFAULT_REASON } from "../../../src/admin_client/sidecars/requests.js";
 import { registerExplain } from "../../../src/commands/explain.js";
 import { registerRestart } from "../../../src/commands/restart.js";
 import { registerStatus } from "../../../src/commands/status.js";
@@ -143,9 +143,8 @@ describe("quorate restart", () => {
     const { file, requests } = await cluster(DONE);
     const { code, stdout, stderr } = await run("restart", "n2", "-c", file);
     expect(code).toBe(0);
-    expect(requests).toEqual([
-      { id: "n2", force: false, pendingOnly: false, deadlineMs: 60_000, cause: DEFAULT_REASON },
-    ]);
+    const cause = `quorate restart (${userInfo().username} on ${hostname()})`;
+    expect(requests).toEqual([{ id: "n2", force: false, pendingOnly: false, deadlineMs: 60_000, cause }]);
     expect(stdout).toMatch(/^n2 .* n1 .* 2\b.*\n$/);
     expect(stderr).toContain("max_connections 100 -> 200");
   });
