@@ -8,8 +8,9 @@ import { errorMessage, hasCode } from "../../platform/errors.js";
 import { readDataMajorVersion } from "../binaries/selection.js";
 import type { LocalPostgresOptions } from "../local_options.js";
 import type { Instance } from "../server/instance.js";
+import { readCollectorFailure } from "../server/postmaster_record.js";
 import type { PublicSockets } from "../server/public_sockets.js";
-import type { SafeStartOptions } from "../server/start_options.js";
+import { type SafeStartOptions, serverPaths } from "../server/start_options.js";
 import { holdSocket, makeSocketDir, socketFile } from "../session/socket_dir.js";
 
 const CHECK_INTERVAL_MS = 10_000;
@@ -34,6 +35,7 @@ export class HostMonitor {
     reportProblems("socket", [
       ...(await socketProblems(start, running.socketDir, command)),
       ...(await publicSocketProblems(start, running.publicSockets, self)),
+      ...(await collectorProblems(start, self)),
     ]);
     // The package may be removed or moved while the server runs. This call reports its own problems.
     await selectBinaries?.(await readDataMajorVersion(start.dataDir));
@@ -71,6 +73,19 @@ async function publicSocketProblems(
         `fix the reported error, so that user ${user.name} can create a socket in ${dir}, then run quorate restart ` +
         `${self}; or remove the directory from postgres.socket_dirs`,
     }));
+}
+
+async function collectorProblems(start: SafeStartOptions, self: string): Promise<Problem[]> {
+  const failure = await readCollectorFailure(start);
+  if (failure === undefined) return [];
+  const { logFile } = serverPaths(start.stateDir);
+  return [
+    {
+      code: "log_collector_failed",
+      text: `PostgreSQL runs without its logging collector, and logs to ${logFile}. With the collector, ${failure}`,
+      next: `let user ${start.user.name} write to log_directory and its files, then run quorate restart ${self}`,
+    },
+  ];
 }
 
 async function isGone(path: string): Promise<boolean> {

@@ -22,7 +22,7 @@ import { ACT_AS_BOOTSTRAP_SUPERUSER, IS_SUPERUSER } from "../sql/roles.js";
 import { fence, stopFast } from "./fence.js";
 import { withBusErrorHint } from "./huge_pages.js";
 import { IdentFile } from "./ident_file.js";
-import { describeCrash, readLastRunLog } from "./log_files.js";
+import { describeCrash, mayBeCollectorFailure, readLastRunLog } from "./log_files.js";
 import { readStartedWith } from "./postmaster_record.js";
 import { socketsToSkip } from "./public_sockets.js";
 import { retryBlockedLogin, untilLocksReleased } from "./replayed_locks.js";
@@ -102,8 +102,8 @@ export class Instance extends EventEmitter<{ gone: [string]; reachable: [boolean
   }
 
   /**
-   * Starts PostgreSQL with `safeStart` and opens the sessions, if necessary without public sockets. On failure the
-   * server is not left running.
+   * Starts PostgreSQL with `safeStart` and opens the sessions, if necessary without public sockets or the logging
+   * collector. On failure the server is not left running.
    */
   static async start(options: InstanceOptions): Promise<Instance> {
     try {
@@ -111,7 +111,12 @@ export class Instance extends EventEmitter<{ gone: [string]; reachable: [boolean
     } catch (error) {
       const { start } = options;
       const skipped = socketsToSkip(start, error);
-      if (skipped.length === 0) throw error;
+      if (skipped.length === 0) {
+        if (!(await mayBeCollectorFailure(start, error))) throw error;
+        // The sockets may have been left out for the same error.
+        const next = { ...start, skippedSockets: [], collectorFailure: errorMessage(error) };
+        return Instance.start({ ...options, start: next });
+      }
       const skippedSockets = [...(start.skippedSockets ?? []), ...skipped];
       return Instance.start({ ...options, start: { ...start, skippedSockets } });
     }
@@ -299,7 +304,7 @@ export class Instance extends EventEmitter<{ gone: [string]; reachable: [boolean
         else if (isShuttingDown || deadline.hasPassed())
           return this.markCrashed(
             `could not reconnect to PostgreSQL after losing the sidecar's session (${cause.message}): ` +
-              `${errorMessage(error)}${hasCode(cause, ADMIN_SHUTDOWN) ? MANUAL_STOP_HINT : ""}`,
+              `${errorMessage(error)}${isRequestedShutdown(cause) ? MANUAL_STOP_HINT : ""}`,
           );
       }
       await delay(SESSION_GRACE_MS);
@@ -322,6 +327,11 @@ export class Instance extends EventEmitter<{ gone: [string]; reachable: [boolean
     this.lostReason = withBusErrorHint(reason);
     this.emit("gone", this.lostReason);
   }
+}
+
+/** A backend that notices the death of the postmaster reports the same SQLSTATE, but from another function. */
+export function isRequestedShutdown(cause: Error): boolean {
+  return hasCode(cause, ADMIN_SHUTDOWN) && "routine" in cause && cause.routine === "ProcessInterrupts";
 }
 
 /** Older sidecars put the socket in the temporary directory if the state directory's path was too long. */

@@ -14,6 +14,8 @@ import { errorMessage, hasCode } from "../../platform/errors.js";
 import { ifExists } from "../../platform/exists.js";
 import { Periodic } from "../../platform/periodic.js";
 import { currentLogFile, readCollectorTail, readLogPart, readLogTail } from "./collector_log.js";
+import { usesCollector } from "./log_settings.js";
+import type { SafeStartOptions } from "./start_options.js";
 
 /** The current log plus its rotated files, of which `.1` is the newest. */
 export const LOG_FILES = 4;
@@ -109,6 +111,27 @@ async function copyTail(log: FileHandle, to: string, begin: number, bytesMax: nu
   } finally {
     await part.close();
   }
+}
+
+/** A log that cannot be opened, as after a rotation by root, must not prevent the start. Its content is kept. */
+export async function moveUnwritableLog(logFile: string, warn?: (text: string) => void): Promise<void> {
+  try {
+    await (await ifExists(open(logFile, constants.O_WRONLY | constants.O_APPEND | constants.O_NONBLOCK)))?.close();
+  } catch (error) {
+    const aside = `${logFile}.unwritable-${Date.now()}`;
+    await rename(logFile, aside);
+    warn?.(`could not open the PostgreSQL log, and renamed it to ${aside}: ${errorMessage(error)}`);
+  }
+}
+
+/**
+ * Whether a start ended before its logging collector ran. The message that names the log file may be translated, or
+ * sent to syslog. Any other cause fails the start without the collector too.
+ */
+export async function mayBeCollectorFailure(start: SafeStartOptions, error: unknown): Promise<boolean> {
+  if (!usesCollector(start.userSettings) || start.collectorFailure !== undefined) return false;
+  if (!errorMessage(error).startsWith("PostgreSQL exited during startup (exit code 1)")) return false;
+  return (await currentLogFile(start.dataDir)) === null;
 }
 
 export async function logSize(logFile: string): Promise<number> {

@@ -10,6 +10,7 @@ import { hasCode } from "../../platform/errors.js";
 import { listByDataDir, type ProcessId } from "../../platform/process/proc_table.js";
 import { findPostmaster, readPostmasterPid } from "../data_directory/postmaster_pid.js";
 import { archiveCommandOf } from "./archiving.js";
+import { usesCollector } from "./log_settings.js";
 import { NO_PUBLIC_SOCKETS, type PublicSockets } from "./public_sockets.js";
 import type { SafeStartOptions } from "./start_options.js";
 
@@ -25,6 +26,8 @@ interface PostmasterRecord {
   readonly has_ident_file?: boolean;
   /** The path of the commit guard, if the server was started with it. */
   readonly commit_guard?: string | undefined;
+  /** Why the server was started without the logging collector. */
+  readonly collector_failure?: string | undefined;
 }
 
 /** What a server was started with, as far as its authentication files depend on it. */
@@ -53,6 +56,7 @@ export async function recordPostmaster(
     public_sockets: publicSockets,
     has_ident_file: hasIdentFile,
     commit_guard: options.commitGuard?.path,
+    collector_failure: options.collectorFailure,
   };
   const content = `${JSON.stringify(record)}\n`;
   await writeFileDurably({ path: recordPath(options.stateDir), content, user: options.user, sync: "none" });
@@ -96,6 +100,11 @@ export async function readStartedWith(
     hasIdentFile: record.has_ident_file === true,
     commitGuard: record.commit_guard,
   };
+}
+
+/** Why the last start left the configured logging collector off, if it did. */
+export async function readCollectorFailure(options: SafeStartOptions): Promise<string | undefined> {
+  return usesCollector(options.userSettings) ? (await readRecord(options.stateDir))?.collector_failure : undefined;
 }
 
 /** Whether a sidecar of this node started this process. */

@@ -28,7 +28,7 @@ import { CURRENT_LOGFILES } from "./collector_log.js";
 import { fence, sweepOrphans } from "./fence.js";
 import { withBusErrorHint } from "./huge_pages.js";
 import { IdentFile } from "./ident_file.js";
-import { logSize, readLastRunLog, readStartErrors } from "./log_files.js";
+import { logSize, moveUnwritableLog, readLastRunLog, readStartErrors } from "./log_files.js";
 import { findPortConflict } from "./port_conflict.js";
 import { recordPostmaster } from "./postmaster_record.js";
 import { type PostgresChild, spawnPostgres } from "./process.js";
@@ -170,6 +170,7 @@ async function inspectLastRun({ dataDir, user, warn }: SafeStartOptions, logFile
     return "";
   });
   await createMissingTablespaceDir(log, user);
+  await moveUnwritableLog(logFile, warn);
   // If this start fails before the collector runs, its errors must not be sought in the last run's file.
   await rm(join(dataDir, CURRENT_LOGFILES), { force: true });
 }

@@ -23,6 +23,7 @@ export interface CommandLineOptions {
   readonly port: number;
   readonly listenAddresses: readonly string[];
   readonly withoutHotStandby?: boolean;
+  readonly collectorFailure?: string | undefined;
   readonly socketDir: string;
   /** The directories of the public sockets. */
   readonly socketDirs?: readonly string[];
@@ -87,6 +88,7 @@ export function commandLine(options: CommandLineOptions): string[] {
   for (const [name, floor] of [...Object.entries(MINIMUMS), ...Object.entries(options.floors ?? {})]) {
     chosen[name] = atLeast(lookUp(chosen, name), floor);
   }
+  if (options.collectorFailure !== undefined) chosen.logging_collector = "off";
   if (options.identFile !== undefined) chosen.ident_file = options.identFile;
   // Managed parameters come last, so that they take precedence.
   const all = { ...chosen, ...parametersFor(options.major, managed(options)) };

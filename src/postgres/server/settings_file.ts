@@ -12,6 +12,7 @@ import { DISABLED_TIMEOUTS } from "../managed_settings.js";
 import { archiveCommandOf } from "./archiving.js";
 import { generatedText, writeGeneratedFile } from "./generated_file.js";
 import { LOG_FILE_DEFAULTS } from "./log_settings.js";
+import { readCollectorFailure } from "./postmaster_record.js";
 import { commandLine, fileSettings } from "./settings.js";
 import { minimumsAfterCrash, primaryMinimums } from "./standby_minimums.js";
 import { identFilePath, needsIdentFile, type SafeStartOptions, serverPaths } from "./start_options.js";
@@ -170,5 +171,6 @@ export async function startArguments(
 
 /** Returns the command line parameters of the next start. */
 export async function nextStartParameters(options: SafeStartOptions): Promise<Map<string, string>> {
-  return parametersOf(await startArguments(options));
+  // The collector might fail again, so it is reported as a problem, and never as pending a restart.
+  return parametersOf(await startArguments({ ...options, collectorFailure: await readCollectorFailure(options) }));
 }

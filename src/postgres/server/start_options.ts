@@ -26,6 +26,8 @@ export interface SafeStartOptions {
   readonly socketDirs?: readonly string[];
   /** Those of `socketDirs` with which the previous attempt failed. */
   readonly skippedSockets?: readonly SkippedSocket[];
+  /** The error of an attempt with the logging collector, which this start therefore leaves off. */
+  readonly collectorFailure?: string | undefined;
   readonly userSettings?: Readonly<Record<string, string>>;
   /** The section `backup`. `userSettings` then includes its `archive_command`. */
   readonly repository?: Repository | undefined;

@@ -261,6 +261,25 @@ describe("the configuration file", () => {
     );
   });
 
+  // Follows postgres/monitoring/host_monitor.ts: restart
+  test("log_collector_failed", async () => {
+    const { cluster, standby } = await roles();
+    const directory = join(cluster.home.dir, "rotated");
+    await mkdir(directory);
+    await chmod(directory, 0o777);
+    await writeFile(join(directory, "server.log"), "", { mode: 0o444 });
+    const settings = { logging_collector: "on", log_directory: directory, log_filename: "server.log" };
+    await editConfig(`nodes.${standby}.postgres.settings`, settings);
+    await cluster.stopSidecar(standby, "SIGHUP");
+    cluster.start(standby);
+    const hint = await untilHint(cluster, "log_collector_failed");
+    await rm(join(directory, "server.log"));
+    await cluster.untilHealthy();
+    await followHint(cluster, hint, `quorate restart ${standby}`);
+    await untilRepaired(cluster, "log_collector_failed");
+    expect(await cluster.queryValue(standby, "show logging_collector")).toBe("on");
+  });
+
   // Follows postgres/validation/accepted_ident.ts: reload
   test("ident_refused", async () => {
     const { cluster, standby } = await roles();
