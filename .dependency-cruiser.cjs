@@ -225,14 +225,17 @@ const directoryRules = Object.entries(MAY_IMPORT).map(([directory, allowed]) => 
 
 /** These run outside a sidecar, and need neither its adapters nor the command line. */
 const STANDALONE = {
-  feed: ["core/wal/lsn", "postgres/session/(conninfo|saslprep|scram_client|user_connection|user_parameters)"],
+  feed: [
+    "core/wal/lsn",
+    "postgres/session/(conninfo|saslprep|scram_client|startup_options|user_connection|user_parameters)",
+  ],
   migration: [
     "core/lookup",
     "features/feed",
     "platform",
     "postgres/roles/login_check",
-    "postgres/session/(conninfo|scram_verifier|user_parameters)",
-    "postgres/sql/(authentication|migration_state)",
+    "postgres/session/(conninfo|scram_verifier|startup_options|user_parameters)",
+    "postgres/sql/(authentication|lexer|migration_state)",
   ],
   pooler: [
     "core",

@@ -6,11 +6,9 @@ test("the cause of an election has the leader's reason to step down, without its
   const world = new ScriptedCluster();
   const script = new Script(world);
   script.run("cluster n1 n2 n3 leases\nstart n1 n2 n3\nadvance 4000");
-  const causes = new Set<string>();
+  world.machine("n1").postgres.stop();
   world.machine("n1").loop?.deliver({ kind: "postgres", report: { kind: "exited", reason: "REASON. Hint: ADVICE" } });
-  for (let ms = 0; ms < 200; ms++) {
-    script.run("advance 1");
-    for (const id of ["n2", "n3"]) causes.add(world.machine(id).loop?.state.volatile.suspicion?.cause ?? "");
-  }
-  expect([...causes].filter(Boolean)).toEqual([expect.stringMatching(/REASON$/)]);
+  script.run("advance 4000");
+  const requests = ["n2", "n3"].map((id) => world.machine(id).loop?.state.volatile.leading?.request);
+  expect(requests.filter(Boolean)).toMatchObject([{ cause: expect.stringMatching(/REASON$/) }]);
 });
