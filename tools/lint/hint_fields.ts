@@ -11,6 +11,7 @@ const LABEL = /\bHint\b/;
 const DECODER = "src/core/hints.ts";
 /** They read a released format that has no field for the hint. */
 const MAY_DECODE = [
+  "src/core/detector/detector.ts",
   "src/features/backup/decide/problems.ts",
   "src/features/backup/service/test_schedule.ts",
   "src/features/regions/decide/unread_sources.ts",

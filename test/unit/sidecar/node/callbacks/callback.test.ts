@@ -210,13 +210,13 @@ async function runningAsPrimary() {
   return { ...callback, startSuccessor, release: () => writeFile(`${callback.callsFile}.go`, "") };
 }
 
-test.each(["stopping sidecar", "next sidecar", "watchdog"])(
+test.each(["stopping sidecar", "successor", "watchdog"])(
   "a run of the %s ends the run for a former role first",
   async (starter) => {
     const { runner, now, lines, dir, options, startSuccessor, release } = await runningAsPrimary();
     if (starter === "stopping sidecar") now.role = "replica";
     await runner.close();
-    if (starter === "next sidecar") await startSuccessor("replica");
+    if (starter === "successor") await startSuccessor("replica");
     if (starter === "watchdog") {
       const callbacks = { on_role_change: options.commandFor("on_role_change"), on_stop: null };
       const node = { id: "n1", data_dir: dir, callbacks } as NodeConfig;
