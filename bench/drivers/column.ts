@@ -57,6 +57,8 @@ async function startApplications(bench: Bench, site: Site, rows: readonly Row[])
     site.signal.throwIfAborted();
     const host = await site.addHost();
     const options = ["-c", home.config, "-U", ROLE, "--driver", driver, ...(routeOptions.get(route) ?? [])];
+    // No certificate has the address of a proxy.
+    if (route !== "direct") options.push("--sslmode", "prefer");
     const settings = await host.run(process.execPath, quorateCommand(), "uri", ...options);
     for (const [assignment] of settings.matchAll(/(?<=sysctl )net\.ipv4\.\S+/g)) await host.run("sysctl", assignment);
     const name = `${route}-${driver}`;

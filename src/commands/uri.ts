@@ -1,15 +1,27 @@
-import { type Command, InvalidArgumentError, Option } from "commander";
+import { type Command, Option } from "commander";
 import { type ClientOptions, clientUri, requireClusterUri, splitUri } from "../admin_client/connection/client_uri.js";
-import { type Address, type Destination, driverSettings } from "../admin_client/connection/driver_settings.js";
+import {
+  type Address,
+  type Destination,
+  driverSettings,
+  queryOf,
+  tlsParameters,
+} from "../admin_client/connection/driver_settings.js";
 import { CLIENT_NAMES, type ClientName, clientSettings } from "../admin_client/connection/framework_settings.js";
+import {
+  serverVerification,
+  type Verification,
+  type VerificationOptions,
+} from "../admin_client/connection/server_verification.js";
 import { writeLines } from "../admin_client/context.js";
 import { CommandFailed, EXIT } from "../admin_client/errors.js";
+import { addVerificationOptions, parseAddress } from "../cli/arguments/addresses.js";
 import { addClientOptions, addCommonOptions, type CommonOptions, requireConfig } from "../cli/arguments/options.js";
 import type { CliContext } from "../cli/context.js";
 import { printResult } from "../cli/output/render.js";
 import { processTerminal } from "../cli/output/terminal.js";
 import type { ClusterConfig } from "../config/cluster_config.js";
-import { readHost } from "../config/hosts.js";
+import { isLoopback } from "../config/hosts.js";
 
 const EXAMPLES = `
 Examples:
@@ -19,6 +31,8 @@ Examples:
   pg_dump "$(quorate uri -d shop)"               with PGPASSWORD or ~/.pgpass
 
 The URI contains no password; quorate password prints the superuser password.
+With tls, the client verifies the server's certificate, and needs the CA's at the path of --ca-file. A PgBouncer on
+loopback is reached without TLS, and verifies the server itself.
 The timeouts follow timings.detect. On Kubernetes, --proxy and --pgbouncer take the address of a Service.
 Exit codes: 0 success, 1 the cluster is not bootstrapped yet, 3 no sidecar responded.`;
 
@@ -26,9 +40,7 @@ const DRIVER_HINT =
   "Hint: this URI has no timeouts, so a client can hang after a host crash. For an application, add --driver with " +
   `one of: ${CLIENT_NAMES.join(", ")}.`;
 
-const PORT_MAX = 65_535;
-
-interface UriOptions extends CommonOptions, ClientOptions {
+interface UriOptions extends CommonOptions, ClientOptions, VerificationOptions {
   readonly driver?: ClientName;
   readonly proxy?: Address;
   readonly pgbouncer?: Address;
@@ -58,25 +70,42 @@ export function registerUri(program: Command, context: CliContext, isTty = proce
         .conflicts("preferStandby"),
     )
     .addHelpText("after", EXAMPLES);
-  addCommonOptions(addClientOptions(command), "node whose certificate to use; all nodes are queried").action(
-    async (options: UriOptions) => {
-      const { driver } = options;
-      if (driver === undefined && (options.proxy ?? options.pgbouncer) !== undefined)
-        throw new CommandFailed(EXIT.usage, "driver_required", "--proxy and --pgbouncer require --driver.");
-      const config = await requireConfig(context, { config: options.config, secrets: "skip" });
-      const print = (text: string, fields: object) =>
-        printResult(context, options, { schema: "quorate.uri/1", cluster: config.cluster, ...fields }, () => text);
-      if (driver === undefined) {
-        const uri = clientUri(await requireClusterUri(context, config, options.node), options);
-        print(uri, { uri });
-        if (isTty && options.output !== "json") writeLines(context.stderr, DRIVER_HINT);
-      } else {
-        const to = await destination(context, config, options);
-        const settings = clientSettings(driver, to);
-        print(settings, { uri: driverSettings("libpq", to), driver, settings });
-      }
-    },
+  addVerificationOptions(addClientOptions(command), "the client's");
+  addCommonOptions(command, "node whose certificate to use; all nodes are queried").action((options: UriOptions) =>
+    printUri(context, options, isTty),
   );
+}
+
+async function printUri(context: CliContext, options: UriOptions, isTty: boolean): Promise<void> {
+  const { driver } = options;
+  if (driver === undefined && (options.proxy ?? options.pgbouncer) !== undefined)
+    throw new CommandFailed(EXIT.usage, "driver_required", "--proxy and --pgbouncer require --driver.");
+  const config = await requireConfig(context, { config: options.config, secrets: "skip" });
+  const print = (text: string, fields: object) =>
+    printResult(context, options, { schema: "quorate.uri/1", cluster: config.cluster, ...fields }, () => text);
+  const tls = await verification(config, options);
+  if (driver === undefined) {
+    const plain = clientUri(await requireClusterUri(context, config, options.node), options);
+    const uri = [plain, ...queryOf(tlsParameters({ tls }))].join("&");
+    print(uri, { uri });
+  } else {
+    const to = { ...(await destination(context, config, options)), tls };
+    const settings = clientSettings(driver, to);
+    print(settings, { uri: driverSettings("libpq", to), driver, settings });
+  }
+  if (options.output === "json") return;
+  if (isTty && driver === undefined) writeLines(context.stderr, DRIVER_HINT);
+  // No client runs in a database pod.
+  if (tls !== null && options.caFile === undefined && (isTty || config.kubernetes !== undefined))
+    writeLines(context.stderr, `Hint: the client needs a copy of ${tls.caFile}. To print another path, add --ca-file.`);
+}
+
+async function verification(config: ClusterConfig, options: UriOptions): Promise<Verification | null> {
+  const { proxy, pgbouncer, sslmode } = options;
+  const tls = await serverVerification(config, options, pgbouncer !== undefined && isLoopback(pgbouncer.host));
+  // The certificate that all pods share names only the Services.
+  const isPod = config.kubernetes !== undefined && (proxy ?? pgbouncer) === undefined;
+  return tls !== null && isPod && sslmode === undefined ? { ...tls, mode: "verify-ca" } : tls;
 }
 
 /** Queries the sidecars only for what the options leave open. */
@@ -90,11 +119,4 @@ async function destination(context: CliContext, config: ClusterConfig, options: 
   const { superuser, hosts } = splitUri(await requireClusterUri(context, config, options.node));
   const addresses = address === undefined ? hosts.split(",").map(parseAddress) : [address];
   return { ...common, addresses, user: user ?? decodeURIComponent(superuser) };
-}
-
-function parseAddress(text: string): Address {
-  const [, name, digits] = /^(\[.*\]|[^:]*):(\d+)$/.exec(text) ?? [];
-  const [parsed, port] = [readHost(name), Number(digits)];
-  if ("host" in parsed && port >= 1 && port <= PORT_MAX) return { host: parsed.host, port };
-  throw new InvalidArgumentError("Expected one host and port, such as 10.0.0.9:6432 or [fd00::9]:6432.");
 }

@@ -8,6 +8,6 @@ import type { ClusterConfig } from "./cluster_config.js";
 export function postgresCertificates({ nodes }: Pick<ClusterConfig, "nodes">): "cluster" | "own" | null {
   const servers = nodes.filter(({ witness }) => !witness);
   const isOff = (value = "on") => !/^(on|t|y|1)/i.test(value);
-  if (servers.some(({ tls, postgres }) => tls === null || isOff(postgres.settings.ssl))) return null;
+  if (servers.some(({ tls, postgres }) => tls == null || isOff(postgres.settings.ssl))) return null;
   return servers.some(({ postgres }) => postgres.settings.ssl_cert_file !== undefined) ? "own" : "cluster";
 }

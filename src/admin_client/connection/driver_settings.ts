@@ -1,6 +1,7 @@
 /** The connection settings with which each driver follows a failover. `npm run bench:drivers` runs this exact text. */
 import { DETECT_DEFAULT_MS } from "../../config/derive.js";
 import { CommandFailed, EXIT } from "../errors.js";
+import type { Verification } from "./server_verification.js";
 
 export const DRIVERS = ["libpq", "psycopg", "asyncpg", "jdbc", "pgx", "rails", "node-postgres"] as const;
 export type Driver = (typeof DRIVERS)[number];
@@ -20,32 +21,36 @@ export interface Destination {
   /** The address is a Kubernetes Service. Unlike a local proxy or a virtual IP, its pod can vanish without a reset. */
   readonly isService?: boolean;
   readonly detectMs?: number;
+  /** Without it, the driver keeps its own default, with which none verifies the server. */
+  readonly tls?: Verification | null;
 }
 
 /** `tcp_retries2` counts retransmissions that start after this time and double. */
 const FIRST_RETRANSMISSION_MS = 200;
 
 /** The timeouts grow with the failure detection timeout. They never shrink, because TCP's timers are too coarse. */
-function timeouts({ detectMs = DETECT_DEFAULT_MS }: Destination) {
+function timeouts({ detectMs = DETECT_DEFAULT_MS, route }: Destination) {
   const scaled = (seconds: number) => (seconds * Math.max(detectMs, DETECT_DEFAULT_MS)) / DETECT_DEFAULT_MS;
   // A client that waits for a reply sends nothing else. The server's kernel answers, however long the query runs.
   // The interval grows rather than the count, which Linux limits to 127.
   const keepaliveS = Math.floor(scaled(1));
-  const userTimeoutMs = scaled(3000);
+  const deadHostMs = scaled(3000);
+  // PgBouncer holds its clients during a switchover, for at most the switchover's deadline.
+  const heldS = Math.ceil(scaled(30));
   return {
     keepaliveS,
     /** A virtual IP's next host resets the connection at the first probe, so the count can tolerate packet loss. */
     keepaliveCount: Math.ceil(scaled(10) / keepaliveS),
-    userTimeoutMs,
-    /** The same time, as a number of keepalive probes and of retransmissions. */
+    /** PgBouncer does not read from a client that it holds, so a large statement stays unsent for that long. */
+    userTimeoutMs: route === "pgbouncer" ? heldS * 1000 : deadHostMs,
+    /** The time to give up a dead host, as a number of keepalive probes and of retransmissions. */
     probes: Math.ceil(scaled(3) / keepaliveS),
-    retransmissions: Math.round(Math.log2(userTimeoutMs / FIRST_RETRANSMISSION_MS + 1)) - 1,
+    retransmissions: Math.round(Math.log2(deadHostMs / FIRST_RETRANSMISSION_MS + 1)) - 1,
     dialS: Math.ceil(scaled(1)),
     /** Each new direct connection waits this long for a dead host. 2 s is the minimum of libpq before version 17. */
     hostS: Math.ceil(scaled(2)),
     connectS: Math.ceil(scaled(5)),
-    /** PgBouncer holds a login during a switchover, for at most the switchover's deadline. */
-    heldLoginS: Math.ceil(scaled(30)),
+    heldS,
   };
 }
 
@@ -95,22 +100,41 @@ function sessionAttributes(to: Destination): Parameters {
   return checksRole(to) ? { target_session_attrs: to.preferStandby ? "prefer-standby" : "read-write" } : {};
 }
 
+/** libpq, asyncpg, JDBC and pgx have the same names. */
+export function tlsParameters({ tls }: Pick<Destination, "tls">): Parameters {
+  return tls == null ? {} : { sslmode: tls.mode, sslrootcert: tls.caFile };
+}
+
+/** The `ssl` option of a driver for Node.js. Without `host`, Node.js would compare an IP address with `localhost`. */
+export function nodeTlsOption({ tls }: Destination, { host }: Address): string | false {
+  if (tls == null) return false;
+  const identity = tls.mode === "verify-full" ? `host: ${quote(host)}` : "checkServerIdentity: () => undefined";
+  return `  ssl: { ca: process.getBuiltinModule("node:fs").readFileSync(${quote(tls.caFile)}, "utf8"), ${identity} },`;
+}
+
+/** A slash needs no escape there, and keeps a path readable. */
+export function queryOf(parameters: Parameters): string[] {
+  return Object.entries(parameters).map(
+    ([name, value]) => `${name}=${encodeURIComponent(value).replaceAll("%2F", "/")}`,
+  );
+}
+
 export function libpqParameters(to: Destination): Parameters {
-  const { keepaliveS, keepaliveCount, userTimeoutMs, heldLoginS } = timeouts(to);
+  const { keepaliveS, keepaliveCount, userTimeoutMs, heldS } = timeouts(to);
   return {
     ...sessionAttributes(to),
-    // tcp_user_timeout also ends an attempt to connect to a dead pod.
-    connect_timeout: isPooled(to) && needsUserTimeout(to) ? heldLoginS : connectTimeout(to),
+    connect_timeout: isPooled(to) && needsUserTimeout(to) ? heldS : connectTimeout(to),
     keepalives_idle: keepaliveS,
     keepalives_interval: keepaliveS,
     keepalives_count: keepaliveCount,
     ...(needsUserTimeout(to) && { tcp_user_timeout: userTimeoutMs }),
+    ...tlsParameters(to),
   };
 }
 
 function location({ addresses, database }: Destination, parameters: Parameters): string {
   const hosts = addresses.map(({ host, port }) => `${host.includes(":") ? `[${host}]` : host}:${port}`);
-  const query = Object.entries(parameters).map(([name, value]) => `${name}=${encodeURIComponent(value)}`);
+  const query = queryOf(parameters);
   return `${hosts.join(",")}/${encodeURIComponent(database)}${query.length > 0 ? "?" : ""}${query.join("&")}`;
 }
 
@@ -150,7 +174,10 @@ function asyncpg(to: Destination): Lines {
   const kinds = to.preferStandby && isDirect(to) ? ["standby", "any"] : ["read-write"];
   const uris = kinds.flatMap((kind) =>
     to.addresses.map((address) =>
-      uri({ ...to, addresses: [address] }, checksRole(to) ? { target_session_attrs: kind } : {}),
+      uri(
+        { ...to, addresses: [address] },
+        { ...(checksRole(to) && { target_session_attrs: kind }), ...tlsParameters(to) },
+      ),
     ),
   );
   const options = `timeout=${connectTimeout(to)}${isPooled(to) ? ", statement_cache_size=0" : ""}`;
@@ -198,6 +225,7 @@ function jdbcParameters(to: Destination): Parameters {
     connectTimeout: timeouts(to)[needsUserTimeout(to) ? "dialS" : "connectS"],
     tcpKeepAlive: true,
     ...(isPooled(to) && { prepareThreshold: 0 }),
+    ...tlsParameters(to),
   };
 }
 
@@ -218,7 +246,11 @@ function jdbc(to: Destination): Lines {
 /**
  * pgx dials a dead host twice, with and without TLS, and early versions apply `connect_timeout` to all hosts together.
  */
-const pgxParameters = (to: Destination) => ({ ...sessionAttributes(to), connect_timeout: timeouts(to).connectS });
+const pgxParameters = (to: Destination) => ({
+  ...sessionAttributes(to),
+  connect_timeout: timeouts(to).connectS,
+  ...tlsParameters(to),
+});
 
 function pgx(to: Destination): Lines {
   const dialS = timeouts(to)[needsUserTimeout(to) ? "dialS" : "connectS"];
@@ -256,6 +288,7 @@ function rails(to: Destination): Lines {
     database: quote(to.database),
     username: quote(to.user),
     ...libpqParameters(to),
+    ...(to.tls != null && { sslrootcert: quote(to.tls.caFile) }),
     ...(isDirect(to) && { connect_timeout: timeouts(to).connectS }),
     ...(isPooled(to) && { prepared_statements: false, advisory_locks: false }),
   };
@@ -285,6 +318,7 @@ function nodePostgres(to: Destination): Lines {
     `  port: ${address.port},`,
     `  database: ${quote(to.database)},`,
     `  user: ${quote(to.user)},`,
+    nodeTlsOption(to, address),
     `  connectionTimeoutMillis: ${connectS * 1000},`,
     "  keepAlive: true,",
     `  keepAliveInitialDelayMillis: ${keepaliveS * 1000},`,

@@ -9,6 +9,7 @@ import {
   isPooled,
   type Lines,
   libpqParameters,
+  nodeTlsOption,
   psycopgParameters,
   quote,
   requireProxy,
@@ -28,7 +29,7 @@ const RENDERERS = {
   "pg-boss": withNodePostgres(
     'pg-boss has its own pool: pass the options above to new PgBoss(), and listen for "error".',
   ),
-  "graphile-worker": withNodePostgres("Use run({ pgPool: pool, taskList })."),
+  "graphile-worker": graphileWorker,
   "postgres.js": postgresJs,
 } satisfies Record<string, (to: Destination) => Lines>;
 
@@ -42,6 +43,16 @@ export function clientSettings(name: ClientName, to: Destination): string {
   if (!isFramework(name)) return driverSettings(name, to);
   const lines: Lines = RENDERERS[name](to);
   return lines.filter((line) => line !== false).join("\n");
+}
+
+function graphileWorker(to: Destination): Lines {
+  if (!isPooled(to)) return withNodePostgres("Use run({ pgPool: pool, taskList }).")(to);
+  throw new CommandFailed(
+    EXIT.usage,
+    "driver_needs_session",
+    "Graphile Worker uses LISTEN, which PgBouncer's transaction mode does not support. Hint: connect through HAProxy, " +
+      "and specify its address with --proxy.",
+  );
 }
 
 /** None of these frameworks accepts a URI with several hosts. */
@@ -86,8 +97,12 @@ const singleQuoted = (text: string) => `'${text.replace(/['\\]/g, "\\$&")}'`;
 
 /** PDO overrides `connect_timeout` with its own attribute, and replaces each semicolon of the DSN with a space. */
 function pdo(to: Destination): Lines {
-  if (to.database.includes(";"))
-    throw new CommandFailed(EXIT.usage, "invalid_argument", "PDO does not support a semicolon in a database name.");
+  if (`${to.database}${to.tls?.caFile}`.includes(";"))
+    throw new CommandFailed(
+      EXIT.usage,
+      "invalid_argument",
+      "PDO does not support a semicolon in a database name or path.",
+    );
   const { connect_timeout, ...parameters } = libpqParameters(to);
   const { user, ...keywords } = libpqKeywords(to);
   const pairs = Object.entries({ ...keywords, ...parameters }).map(
@@ -112,6 +127,7 @@ function postgresJs(to: Destination): Lines {
     host.includes(":") ? `  port: [${port}],` : `  port: ${port},`,
     `  database: ${quote(to.database)},`,
     `  user: ${quote(to.user)},`,
+    nodeTlsOption(to, { host, port }),
     `  connect_timeout: ${connect_timeout},`,
     `  keep_alive: ${keepalives_idle},`,
     target_session_attrs !== undefined && `  target_session_attrs: "${target_session_attrs}",`,

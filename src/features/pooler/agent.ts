@@ -34,7 +34,6 @@ import { FollowerDrain } from "./service/follower_drain.js";
 import type { Targets } from "./service/hosts_file.js";
 import { loadStandaloneSource } from "./service/hosts_file.js";
 import { Monitor, type MonitorOptions } from "./service/monitor.js";
-import { nodesOfClusters } from "./service/node_addresses.js";
 import { PgBouncerController, type PgBouncerOptions, type PoolerLog } from "./service/pgbouncer_controller.js";
 import { needsPlaceholder, Placeholder, placeholderAddress } from "./service/placeholder.js";
 import { isPostgresReachable } from "./service/server_probe.js";
@@ -106,7 +105,7 @@ export class Agent {
     this.bouncer = new PgBouncerController({ ...options, onRouted, onPaused: () => this.respond() }, placeholder);
     this.monitor = new Monitor(this.bouncer, {
       ...options,
-      nodes: () => nodesOfClusters(this.clusters, from),
+      clusters: () => this.clusters,
       changed: (findings) => {
         this.problems = findings.map(({ code, what: text, next }) => ({ code, text, next }));
         for (const { client } of this.routes.values()) client.report(this.problems);

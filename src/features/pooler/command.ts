@@ -9,7 +9,6 @@ import { invalidOption, requireDuration } from "../../cli/arguments/values.js";
 import type { CliContext } from "../../cli/context.js";
 import { printResult } from "../../cli/output/render.js";
 import type { ClusterConfig } from "../../config/cluster_config.js";
-import { PGBOUNCER_LINES } from "../../config/pgbouncer_settings.js";
 import { inKubernetes } from "../../platform/deployment.js";
 import { Periodic } from "../../platform/periodic.js";
 import { PoolerCluster } from "./command/config.js";
@@ -28,13 +27,8 @@ Examples:
   quorate pooler --target-config new.yaml     follow a quorate migrate cutover to this cluster
 
 Run one agent next to each PgBouncer, as the same user. Before a leader change, the agent lets open transactions finish
-and pauses all clients; it then resumes them on the new leader. Add these lines to the existing sections of
-pgbouncer.ini:
-
-  [databases]
-  %include /etc/pgbouncer/quorate.ini
-  [pgbouncer]
-  ${PGBOUNCER_LINES.join("\n  ")}
+and pauses all clients; it then resumes them on the new leader. quorate config pgbouncer prints a pgbouncer.ini with the
+settings that this needs.
 
 With TLS, configure the certificate from \`quorate tls init --pooler\`, which cannot send administrative requests.
 On SIGTERM or Ctrl-C, the agent resumes the clients and exits.
@@ -85,7 +79,7 @@ export function registerPooler({ check, drain, start } = ADAPTERS) {
     const command = program
       .command("pooler")
       .description("run the PgBouncer agent, which pauses clients during a switchover or failover")
-      .option("--check", "check PgBouncer's settings, databases and roles, and exit")
+      .option("--check", "check PgBouncer's settings, databases, roles and TLS, and exit")
       .addOption(
         new Option("--drain <duration>", "wait this long for PgBouncer's clients to disconnect, and exit").conflicts(
           "check",

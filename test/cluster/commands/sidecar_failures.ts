@@ -104,6 +104,7 @@ export const CHANGING_COMMANDS: Readonly<Record<string, readonly Invocation[]>> 
 export const OTHER_COMMANDS: readonly string[] = [
   ...["status", "watch", "explain", "history", "support-bundle", "lost-commits", "version", "man", "completion"],
   ...["config check", "config diff", "config show", "config history", "policy check"],
+  ...["config haproxy", "config pgbouncer", "config prometheus"],
   ...["backup list", "backup config", "backup verify", "migrate check", "migrate status", "migrate verify"],
   ...["psql", "uri", "feed", "pooler", "fetch-wal"],
   ...["demo stop", "init", "setup", "run", "config import", "tls init", "kubernetes secrets"],

@@ -12,6 +12,7 @@ import { errorFinding, type Finding } from "./finding.js";
 import { type Inspection, inspect } from "./inspect.js";
 import { listenerOn } from "./listener.js";
 import { NodeAddresses, nodesOfClusters } from "./node_addresses.js";
+import { checkServerCertificates, checkServerVerification } from "./server_tls.js";
 
 export interface CheckOptions {
   readonly console: ConsoleAddress;
@@ -35,12 +36,20 @@ export async function checkPgBouncer(options: CheckOptions): Promise<PgBouncerCh
     const pid = (await listenerOn(socketOf(options.console)))?.pid ?? null;
     const nodes = clusters.length === 0 ? null : nodesOfClusters(clusters, from);
     const addresses = new NodeAddresses();
-    const { version, findings, fixed } = await inspect({ console, pid, file, holdMs, nodes, pinned, addresses });
+    const detectMs = nodes === null ? undefined : Math.max(...clusters.map(({ timings }) => timings.detect_ms));
+    const inspection = await inspect({ console, pid, file, holdMs, detectMs, nodes, pinned, addresses });
+    const { version, findings, fixed, config } = inspection;
     const invalid = databases === undefined ? null : new DatabasesFile(databases).problem;
     return {
       version,
       fixed,
-      findings: [...findings, ...(invalid === null ? [] : [invalid]), ...(await checkFileWritable(file))],
+      findings: [
+        ...findings,
+        ...checkServerVerification(config, clusters, from),
+        ...(await checkServerCertificates(inspection, nodes ?? [])),
+        ...(invalid === null ? [] : [invalid]),
+        ...(await checkFileWritable(file)),
+      ],
     };
   } finally {
     await console.close();

@@ -28,6 +28,8 @@ export interface InspectOptions {
   /** The agent's include file. */
   readonly file: string;
   readonly holdMs: number;
+  /** The longest failure detection timeout of the clusters, if it is known. */
+  readonly detectMs?: number | undefined;
   /** Null: the cluster's configuration is not available. */
   readonly nodes: readonly NodeAddress[] | null;
   /** Databases that are meant to stay at their address. */
@@ -132,7 +134,7 @@ export async function inspect(options: InspectOptions): Promise<Inspection> {
         written.filter(({ name }) => name !== MARKER && !foreign.has(name)),
       ),
       ...checkVersion(version),
-      ...checkSettings(config, holdMs, pooled),
+      ...checkSettings(config, holdMs, pooled, options.detectMs),
     ],
   };
 }

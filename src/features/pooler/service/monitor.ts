@@ -1,5 +1,6 @@
 /** Repeats `quorate pooler --check` in the running agent: PgBouncer's configuration can change at any time. */
 
+import type { ClusterConfig } from "../../../config/cluster_config.js";
 import { PGBOUNCER_SETTINGS } from "../../../config/pgbouncer_settings.js";
 import { errorMessage } from "../../../platform/errors.js";
 import { Periodic } from "../../../platform/periodic.js";
@@ -8,10 +9,11 @@ import { DatabasesFile } from "./databases_file.js";
 import { errorFinding, type Finding, isForStatus, type StatusFinding } from "./finding.js";
 import { type Inspection, inspect } from "./inspect.js";
 import { probeLogin } from "./login_probe.js";
-import { type NodeAddress, NodeAddresses } from "./node_addresses.js";
+import { NodeAddresses, nodesOfClusters } from "./node_addresses.js";
 import type { PgBouncerController, PoolerLog } from "./pgbouncer_controller.js";
 import { type Failure, PrimaryCheck } from "./primary_check.js";
 import { probeServer } from "./server_probe.js";
+import { checkServerCertificates, checkServerVerification } from "./server_tls.js";
 import { readServerTls } from "./tls_files.js";
 
 export interface MonitorOptions {
@@ -22,11 +24,14 @@ export interface MonitorOptions {
   /** Databases that are meant to stay at their address. */
   readonly pinned?: readonly string[] | undefined;
   readonly log: PoolerLog;
-  readonly nodes: () => readonly NodeAddress[];
+  readonly clusters: () => readonly ClusterConfig[];
+  /** The standalone source of a migration. */
+  readonly from?: HostPort | undefined;
   readonly changed: (problems: readonly StatusFinding[]) => void;
 }
 
 const INSPECT_EVERY_MS = 2_000;
+const SERVERS_EVERY_MS = 60_000;
 
 export class Monitor {
   readonly primaryCheck = new PrimaryCheck();
@@ -36,6 +41,8 @@ export class Monitor {
   private inspected: readonly Finding[] = [];
   private latest: Inspection | null = null;
   private tlsFindings: readonly Finding[] = [];
+  private serverFindings: readonly Finding[] = [];
+  private serversChecked: { readonly subject: string; readonly atMs: number } | null = null;
   private reported: readonly Finding[] = [];
   private inspecting = false;
 
@@ -52,6 +59,10 @@ export class Monitor {
     void this.timer.stop();
   }
 
+  private nodes() {
+    return nodesOfClusters(this.options.clusters(), this.options.from);
+  }
+
   private poll(): void {
     this.databases?.poll();
     if (this.databases !== null) this.bouncer.useLines(this.databases.lines);
@@ -63,21 +74,34 @@ export class Monitor {
   private async probe(primary: HostPort, inspection: Inspection): Promise<Failure | null> {
     const { tls, findings } = await readServerTls(inspection.config, inspection.pid);
     this.tlsFindings = findings;
+    void this.checkOtherServers(primary, inspection);
     const timeoutMs = PGBOUNCER_SETTINGS.server_connect_timeout * 1000;
     return (await probeServer(primary, tls, timeoutMs)) ?? probeLogin(primary, inspection, tls, timeoutMs);
+  }
+
+  /** The primary's own failure is `primary_unreachable`. A failure is checked again with every probe of the primary. */
+  private async checkOtherServers(primary: HostPort, inspection: Inspection): Promise<void> {
+    const others = this.nodes().filter(({ host, port }) => host !== primary.host || port !== primary.port);
+    const subject = JSON.stringify([others, [...inspection.config].filter(([key]) => key.startsWith("server_tls"))]);
+    const last = this.serversChecked;
+    const isCurrent = last?.subject === subject && performance.now() - last.atMs < SERVERS_EVERY_MS;
+    if (isCurrent && this.serverFindings.length === 0) return;
+    this.serversChecked = { subject, atMs: performance.now() };
+    this.serverFindings = await checkServerCertificates(inspection, others);
   }
 
   async inspect(): Promise<void> {
     if (this.inspecting) return;
     this.inspecting = true;
-    const { file, holdMs, pinned = [], nodes } = this.options;
+    const { file, holdMs, pinned = [], clusters, from } = this.options;
     try {
       await this.bouncer.reloadTlsFiles();
       const result = await this.bouncer.observe((console, pid) =>
-        inspect({ console, pid, file, holdMs, pinned, nodes: nodes(), addresses: this.addresses }),
+        inspect({ console, pid, file, holdMs, pinned, nodes: this.nodes(), addresses: this.addresses }),
       );
       this.latest = result ?? this.latest;
-      if (result !== null) this.inspected = result.findings;
+      if (result !== null)
+        this.inspected = [...result.findings, ...checkServerVerification(result.config, clusters(), from)];
     } catch (error) {
       const what = `could not inspect PgBouncer: ${errorMessage(error)}`;
       this.inspected = [errorFinding("inspection_failed", what, "run quorate pooler --check")];
@@ -93,6 +117,7 @@ export class Monitor {
       ...this.primaryCheck.problems,
       ...this.bouncer.problems,
       ...(problem ? [problem] : []),
+      ...this.serverFindings,
       ...this.inspected,
       ...this.tlsFindings,
     ].filter(isForStatus);

@@ -21,21 +21,29 @@ const SSL_REQUEST = Buffer.from([0, 0, 0, 8, 4, 210, 22, 47]);
  * @param tls null for TCP only.
  * @returns why the connection failed, or null on success.
  */
-export async function probeServer(
-  { host, port }: HostPort,
-  tls: ServerTls | null,
-  timeoutMs: number,
-): Promise<string | null> {
+export function probeServer(address: HostPort, tls: ServerTls | null, timeoutMs: number): Promise<string | null> {
+  // A name with several addresses fails with an AggregateError, which has no message.
+  return probe(address, tls, timeoutMs).catch((error: unknown) =>
+    (error instanceof AggregateError ? error.errors : [error]).map(errorMessage).join(", ").trim(),
+  );
+}
+
+/** Like `probeServer`, but also returns null if the server is not reachable, or is shutting down. */
+export function probeCertificate(address: HostPort, tls: ServerTls | null, timeoutMs: number): Promise<string | null> {
+  return probe(address, tls, timeoutMs).catch(() => null);
+}
+
+/** @returns why the server's TLS is unacceptable, or null. @throws if the exchange fails before that is known. */
+async function probe({ host, port }: HostPort, tls: ServerTls | null, timeoutMs: number): Promise<string | null> {
   await hostResolver.prepare(host);
   const socket = createConnection({ host, port, lookup: socketLookup() });
   const result = once(socket, "connect").then(() =>
     tls === null ? closeCleanly(socket) : negotiate(socket, host, tls),
   );
   try {
-    return await withTimeout(result, timeoutMs, () => `no response within ${timeoutMs / 1000} s`);
-  } catch (error) {
-    // A name with several addresses fails with an AggregateError, which has no message.
-    return (error instanceof AggregateError ? error.errors : [error]).map(errorMessage).join(", ").trim();
+    return await withTimeout(result, timeoutMs, () =>
+      Promise.reject(new Error(`no response within ${timeoutMs / 1000} s`)),
+    );
   } finally {
     socket.destroy();
   }
@@ -63,7 +71,7 @@ async function negotiate(socket: Socket, host: string, tls: ServerTls): Promise<
   socket.write(SSL_REQUEST);
   const [response] = await Promise.race([once(socket, "data"), once(socket, "end")]);
   if (String(response) === "N") return mode === "prefer" ? null : "the server does not offer TLS";
-  if (String(response) !== "S") return "the server rejected the connection";
+  if (String(response) !== "S") throw new Error("the server rejected the connection");
   // The result is evaluated below, because the server would log an aborted connection.
   const secure = connect({ socket, ...tlsOptions(host, tls), rejectUnauthorized: false });
   // `once` reports the first error. Others may follow when the socket is destroyed.

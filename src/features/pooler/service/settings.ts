@@ -1,5 +1,6 @@
 /** Checks the PgBouncer version and global settings needed for a leader change without client errors. */
-import { PGBOUNCER_SETTINGS } from "../../../config/pgbouncer_settings.js";
+import { DETECT_MAX_MS } from "../../../config/derive.js";
+import { PGBOUNCER_SETTINGS, pgbouncerSettings } from "../../../config/pgbouncer_settings.js";
 import { compareVersion, untestedVersion } from "../../../platform/tested_versions.js";
 import { errorFinding, type Finding, type FindingCode, warningFinding } from "./finding.js";
 
@@ -9,7 +10,8 @@ const FIXED_IN: readonly (readonly [string, string])[] = [
   ["1.24", "a transaction that hangs on a dead server can only be ended by disconnecting all clients of its database"],
 ];
 
-const KEEPALIVE_MAX_S = 10;
+/** By how much the keepalives may be slower than the recommended ones. */
+const KEEPALIVE_SLACK_S = 5;
 
 const recommended = (name: keyof typeof PGBOUNCER_SETTINGS) => `${name} = ${PGBOUNCER_SETTINGS[name]}`;
 
@@ -41,11 +43,13 @@ export function checkVersion(version: string): readonly Finding[] {
 /**
  * @param config from SHOW CONFIG, with times in seconds.
  * @param pooled whether a database of the cluster sets transaction or statement mode for itself.
+ * @param detectMs the cluster's failure detection timeout, or null if it is unknown.
  */
 export function checkSettings(
   config: ReadonlyMap<string, unknown>,
   holdMs: number,
   pooled = false,
+  detectMs: number | null = null,
 ): readonly Finding[] {
   const seconds = (key: string) => Number(config.get(key));
   const findings: Finding[] = [];
@@ -59,14 +63,7 @@ export function checkSettings(
     const what = `server_login_retry is ${seconds("server_login_retry")} s: clients wait that long after a failed login`;
     findings.push(errorFinding("server_login_retry", what, recommended("server_login_retry")));
   }
-  const wait = seconds("query_wait_timeout");
-  const holdS = holdMs / 1000;
-  if (wait !== 0 && wait < holdS) {
-    const what =
-      `query_wait_timeout is ${wait} s, less than --hold (${holdS} s): paused clients get errors before the pause ` +
-      "ends";
-    findings.push(errorFinding("query_wait_timeout", what, `query_wait_timeout = ${holdS}`));
-  }
+  findings.push(...checkHoldTimeouts(config, holdMs / 1000));
   if (seconds("server_connect_timeout") > 5) {
     const what = `server_connect_timeout is ${seconds("server_connect_timeout")} s: a connection attempt to a dead host takes that long`;
     findings.push(warningFinding("server_connect_timeout", what, recommended("server_connect_timeout")));
@@ -76,7 +73,24 @@ export function checkSettings(
     const what = "max_prepared_statements is 0: named prepared statements fail in transaction mode";
     findings.push(warningFinding("max_prepared_statements", what, "max_prepared_statements = 200"));
   }
-  return [...findings, ...checkServerCheck(config), ...checkKeepalive(config), ...checkStartupParameters(config)];
+  return [
+    ...findings,
+    ...checkServerCheck(config),
+    ...checkKeepalive(config, detectMs),
+    ...checkStartupParameters(config),
+  ];
+}
+
+/** PgBouncer applies each of these to the clients that it holds. */
+function checkHoldTimeouts(config: ReadonlyMap<string, unknown>, holdS: number): readonly Finding[] {
+  return (["query_wait_timeout", "query_timeout", "client_login_timeout"] as const).flatMap((name) => {
+    const limitS = Number(config.get(name) ?? 0);
+    if (limitS === 0 || limitS >= holdS) return [];
+    const what = `${name} is ${limitS} s, less than --hold (${holdS} s): paused clients get errors before the pause ends`;
+    if (name === "query_timeout")
+      return warningFinding(name, what, "query_timeout = 0, and limit queries with PostgreSQL's statement_timeout");
+    return (name === "query_wait_timeout" ? errorFinding : warningFinding)(name, what, `${name} = ${holdS}`);
+  });
 }
 
 /**
@@ -103,14 +117,17 @@ function checkServerCheck(config: ReadonlyMap<string, unknown>): readonly Findin
   return findings;
 }
 
-function checkKeepalive(config: ReadonlyMap<string, unknown>): readonly Finding[] {
+function checkKeepalive(config: ReadonlyMap<string, unknown>, detectMs: number | null): readonly Finding[] {
   const names = ["tcp_keepalive", "tcp_keepidle", "tcp_keepintvl", "tcp_keepcnt"] as const;
   const values = names.map((name) => Number(config.get(name)));
   const [, idleS = 0, intervalS = 0, count = 0] = values;
+  const slowest = pgbouncerSettings(detectMs ?? DETECT_MAX_MS);
+  const maxS = slowest.tcp_keepidle + slowest.tcp_keepintvl * slowest.tcp_keepcnt + KEEPALIVE_SLACK_S;
   // 0 selects the kernel's default, which is over two hours in total.
-  if (!values.includes(0) && idleS + intervalS * count <= KEEPALIVE_MAX_S) return [];
-  const what = `TCP keepalives are not set to detect a dead host within ${KEEPALIVE_MAX_S} s: its connections stay in the pool`;
-  return [warningFinding("tcp_keepalive", what, names.map(recommended).join(", "))];
+  if (!values.includes(0) && idleS + intervalS * count <= maxS) return [];
+  const what = `TCP keepalives are not set to detect a dead host within ${maxS} s: its connections stay in the pool`;
+  const wanted = pgbouncerSettings(detectMs ?? undefined);
+  return [warningFinding("tcp_keepalive", what, names.map((name) => `${name} = ${wanted[name]}`).join(", "))];
 }
 
 function checkStartupParameters(config: ReadonlyMap<string, unknown>): readonly Finding[] {

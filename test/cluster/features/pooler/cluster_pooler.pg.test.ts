@@ -1,6 +1,11 @@
+import { writeFile } from "node:fs/promises";
+import { join } from "node:path";
 import type pg from "pg";
 import { describe, expect, test, vi } from "vitest";
 import { STATUS_EXIT } from "../../../../src/admin_client/errors.js";
+import { serverTlsSettings } from "../../../../src/config/pgbouncer_settings.js";
+import { statusShape } from "../../../../src/json_output/schemas.js";
+import { newAuthority } from "../../../../src/platform/tls/authority.js";
 import { HEAL_MS } from "../../harness/cluster.js";
 import { quorate } from "../../harness/command.js";
 import { sharedCluster } from "../../harness/scenarios.js";
@@ -36,6 +41,24 @@ describe("clients of a PgBouncer managed by quorate pooler", NEEDS_PGBOUNCER, ()
     expect(Number(rows[0]?.n)).toBe(writers.acked.length);
     const status = JSON.parse((await runCommand("status")).stdout) as { readonly poolers: unknown };
     expect(status.poolers).toEqual([{ name: "app1" }]);
+  });
+
+  test("reach the primary over verified TLS, and the status reports settings that verify none or fail", async () => {
+    const cluster = shared();
+    await cluster.untilHealthy();
+    const bouncer = await Bouncer.start(cluster);
+    const { rows } = await (await bouncer.client()).query("select ssl from pg_stat_ssl where pid = pg_backend_pid()");
+    expect(rows).toEqual([{ ssl: true }]);
+    const codes = async () => {
+      const { poolers = [] } = statusShape.parse(JSON.parse((await runCommand("status")).stdout));
+      return poolers.flatMap(({ problems = [] }) => problems.map(({ code }) => code));
+    };
+    await bouncer.configure({ server_tls_sslmode: "require" });
+    await expect.poll(codes, { timeout: HEAL_MS, interval: 1000 }).toEqual(["server_not_verified"]);
+    const otherCa = join(cluster.home.dir, "other_ca.crt");
+    await writeFile(otherCa, (await newAuthority("other", Date.now())).cert);
+    await bouncer.configure(serverTlsSettings(otherCa));
+    await expect.poll(codes, { timeout: HEAL_MS, interval: 1000 }).toContain("server_tls_failed");
   });
 
   test("continue after a leader crash, and only transactions open on that leader fail", async () => {

@@ -1,9 +1,12 @@
-import { appendFile } from "node:fs/promises";
+import { appendFile, writeFile } from "node:fs/promises";
+import { join } from "node:path";
 import { expect, test } from "vitest";
 import { parse } from "yaml";
 import { DRIVERS, driverSettings, libpqParameters } from "../../../../src/admin_client/connection/driver_settings.js";
+import { CLIENT_NAMES, clientSettings } from "../../../../src/admin_client/connection/framework_settings.js";
 import { registerUri } from "../../../../src/commands/uri.js";
 import { uriShape } from "../../../../src/json_output/inspection_schemas.js";
+import { tempDir } from "../../../support/temp_dir.js";
 import { cli, errorCode } from "../../cli/cli_run.js";
 import { servedCluster } from "../../cli/served_cluster.js";
 import { statusOf } from "../../cli/statuses.js";
@@ -59,7 +62,7 @@ test("the command takes the failure detection timeout and Kubernetes from the co
   const { file } = await servedCluster();
   await appendFile(file, "\ntimings: { detect: 4s }\nkubernetes: { config_map: pg, bootstrap_config_map: b }\n");
   const args = ["uri", "-c", file, "--driver", "libpq", "-U", "shop", "--pgbouncer", "pg-pooler:5432"];
-  expect(await cli(args, [registerUri])).toMatchObject({ stdout: expect.stringContaining("tcp_user_timeout=8000") });
+  expect(await cli(args, [registerUri])).toMatchObject({ stdout: expect.stringContaining("tcp_user_timeout=80000\n") });
 });
 
 test.for(["libpq", "psycopg", "asyncpg", "jdbc", "pgx", "rails"] as const)(
@@ -102,6 +105,8 @@ test.for(DRIVERS)(
 test.for([
   ["--driver node-postgres", "driver_needs_proxy"],
   ["--proxy a:1", "driver_required"],
+  ["--driver graphile-worker --pgbouncer a:1", "driver_needs_session"],
+  ["--sslmode verify-full", "ca_file_required"],
 ] as const)("%s fails with %s", async ([args, code]) => {
   const run = await uri(args.split(" "));
   expect([run.code, errorCode(run), run.stdout]).toEqual([64, code, ""]);
@@ -134,4 +139,40 @@ test.for(["django", "sqlalchemy", "pdo"])("%s gets all hosts and libpq's timeout
   const { stdout } = await uri(["--driver", name]);
   for (const part of ["10.0.0.1,fd00::2", "5432,5433", "the dba", "tcp_user_timeout", "read-write"])
     expect(stdout).toContain(part);
+});
+
+test.for(CLIENT_NAMES)("%s verifies the server with the given CA", (name) => {
+  const settings = clientSettings(name, {
+    ...DIRECT,
+    route: "proxy",
+    tls: { mode: "verify-full", caFile: "/c/a.crt" },
+  });
+  expect(settings).toContain("/c/a.crt");
+  expect(settings).toMatch(/sslmode\W+verify-full|ssl: \{ ca: .*, host: "a" \}/);
+});
+
+test("a path survives in a URI and in database.yml", () => {
+  const to = { ...DIRECT, tls: { mode: "verify-ca", caFile: "/a b/c&d: #e" } } as const;
+  expect(new URL(driverSettings("libpq", to)).searchParams.get("sslrootcert")).toBe(to.tls.caFile);
+  expect(parse(driverSettings("rails", to)).production).toMatchObject({ sslrootcert: to.tls.caFile });
+});
+
+test.for([
+  ["--proxy 127.0.0.1:5000", "verify-full", "/tls/ca.crt"],
+  ["--pgbouncer 10.0.0.9:6432 --ca-file /ca", "verify-full", "/ca"],
+  ["--pgbouncer 127.0.0.1:6432", null, null],
+  ["--pgbouncer 127.0.0.1:6432 --sslmode verify-ca", "verify-ca", "/tls/ca.crt"],
+  ["--proxy a:1 --sslmode prefer", null, null],
+] as const)("with tls, %s has sslmode %s", async ([args, mode, caFile]) => {
+  const file = join(await tempDir(), "quorate.yaml");
+  const nodes = "nodes: { n1: { host: a }, n2: { host: b }, n3: { host: c } }";
+  await writeFile(file, `cluster: c\npolicy: majority\n${nodes}\ntls: { ca: /tls/ca.crt, cert: /c, key: /k }\n`);
+  const { stdout } = await cli(["uri", "-c", file, "--driver", "libpq", "-U", "u", ...args.split(" ")], [registerUri]);
+  const { searchParams } = new URL(stdout);
+  expect([searchParams.get("sslmode"), searchParams.get("sslrootcert")]).toEqual([mode, caFile]);
+});
+
+test("no timeout ends a client sooner than a pooler's Service may hold its login", () => {
+  const { tcp_user_timeout, connect_timeout } = libpqParameters({ ...DIRECT, route: "pgbouncer", isService: true });
+  expect(tcp_user_timeout).toBe(Number(connect_timeout) * 1000);
 });

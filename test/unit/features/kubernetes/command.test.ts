@@ -32,7 +32,7 @@ function withTimeouts(uri: string) {
   const keepalives = "keepalives_idle=1&keepalives_interval=1&keepalives_count=10";
   const jdbc = `user=app&connectTimeout=1&tcpKeepAlive=true&prepareThreshold=0&password=${new URL(uri).password}`;
   return {
-    "uri-libpq": `${uri}&connect_timeout=30&${keepalives}&tcp_user_timeout=3000`,
+    "uri-libpq": `${uri}&connect_timeout=30&${keepalives}&tcp_user_timeout=30000`,
     "uri-pgx": `${uri}&connect_timeout=5`,
     "uri-jdbc": `jdbc:postgresql://pg-pooler.ns.svc:5432/app?sslmode=require&${jdbc}`,
   };
@@ -215,7 +215,7 @@ describe("the connection strings with timeouts", () => {
       cli(["kubernetes", "secrets", "--cluster", "pg", ...connection(uri)], [], { ...mock.env, QUORATE_DETECT });
     expect(errorCode(await withDetect("4"))).toBe("invalid_argument");
     await withDetect("4s");
-    expect(read("pg-app")["uri-libpq"]).toContain("tcp_user_timeout=8000");
+    expect(read("pg-app")["uri-libpq"]).toMatch(/tcp_user_timeout=80000$/);
   });
 
   test.each([{ metadata: { labels: {} } }, { metadata: { labels: LABELS }, immutable: true }])(

@@ -171,8 +171,10 @@ class Host:
         agent = self.service(AGENT, files + ["/etc/pgbouncer/pgbouncer.ini", "/etc/pgbouncer/userlist.txt"])
         ignored = extract("/etc/pgbouncer/pgbouncer.ini", r"(?m)^[ \t]*ignore_startup_parameters[ \t]*=(.*)")
         auth = extract("/etc/pgbouncer/pgbouncer.ini", r"(?m)^[ \t]*(auth_user|auth_query|auth_dbname)[ \t]*=")
+        own_servers = extract("/etc/pgbouncer/pgbouncer.ini", r"(?m)^[ \t]*(server_tls_|[^;#\s].*=.*\bhost[ \t]*=)")
         return {
             "auth_settings": auth.split(),
+            "has_server_settings": own_servers != "",
             "ignored_parameters": re.findall(r"[\w.]+", ignored),
             "has_pgbouncer": os.path.exists("/etc/pgbouncer/pgbouncer.ini"),
             "running": agent["running"] and self.is_running(PGBOUNCER),

@@ -122,6 +122,8 @@ argument_specs:
           - Settings for the section C([pgbouncer]), besides those that the agent needs. Other lines of the file are kept.
           - C(auth_user) needs PgBouncer 1.20 or later. C(auth_dbname) then defaults to C(postgres). With your own
             C(auth_query) or C(--databases), you must set it.
+          - A new PgBouncer gets C(server_tls_sslmode = verify-full) and the cluster's CA, unless C(quorate_config) sets C(ssl)
+            or C(ssl_cert_file). For one that is already in use, set that and C(server_tls_ca_file) here.
           - The role only reloads PgBouncer. After changing C(listen_addr) or C(listen_port), restart it yourself.
         type: dict
         default: {}

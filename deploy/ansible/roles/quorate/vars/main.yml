@@ -37,7 +37,16 @@ quorate_platforms:
 quorate_pooler_dir: /etc/quorate{{ '/pooler' if quorate_is_node else '' }}
 quorate_pgbouncer_all_settings: >-
   {{ quorate_pgbouncer_required_settings
-     | combine({'ignore_startup_parameters': quorate_pgbouncer_ignored | unique | join(',')}, quorate_pgbouncer_settings) }}
+     | combine({'ignore_startup_parameters': quorate_pgbouncer_ignored | unique | join(',')},
+               quorate_pgbouncer_tls_settings if quorate_pgbouncer_verifies else {}, quorate_pgbouncer_settings) }}
+quorate_pgbouncer_tls_settings:
+  server_tls_sslmode: verify-full
+  server_tls_ca_file: "{{ quorate_pooler_dir }}/tls/ca.crt"
+# These settings apply to all servers, so they could lock out the clients of a PgBouncer that is already in use.
+quorate_pgbouncer_verifies: >-
+  {{ not quorate_host.pooler.running and not quorate_host.pooler.has_server_settings
+     and quorate_pooler_options | join(' ') is not search('--from|--target-config|--also')
+     and quorate_config.postgres | default({}) | to_json is not search('"ssl(_cert_file)?"|hostnossl') }}
 # Clients may depend on the parameters that pgbouncer.ini already lists.
 quorate_pgbouncer_ignored: >-
   {{ quorate_host.pooler.ignored_parameters + [quorate_pgbouncer_required_settings.ignore_startup_parameters] }}

@@ -1,10 +1,11 @@
 import { type ChildProcess, execFileSync } from "node:child_process";
-import { cp, mkdir, readFile, writeFile } from "node:fs/promises";
+import { appendFile, cp, mkdir, readFile, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import pg from "pg";
 import { onTestFinished } from "vitest";
 import { parseDocument } from "yaml";
-import { tlsPathsIn } from "../../../../../src/features/installation/layout.js";
+import { iniLines, serverTlsSettings } from "../../../../../src/config/pgbouncer_settings.js";
+import { TLS_DIR, tlsPathsIn } from "../../../../../src/features/installation/layout.js";
 import { isPostgresReachable } from "../../../../../src/features/pooler/service/server_probe.js";
 import { freePorts } from "../../../../../src/local_cluster/free_ports.js";
 import {
@@ -55,6 +56,18 @@ async function installConfig(cluster: TestCluster, directory: string, user: OsUs
   return config;
 }
 
+/** The TLS settings of `quorate config pgbouncer`, with the steps for a migration: docs/operations/online-migration.md */
+async function verifyingSettings(cluster: TestCluster, directory: string, args: readonly string[]): Promise<string> {
+  if (!cluster.plan.tls || args.includes("--from")) return "";
+  const other = args.includes("--also") ? args[args.indexOf("--also") + 1] : undefined;
+  const files = [join(cluster.home.dir, TLS_DIR), ...(other === undefined ? [] : [join(dirname(other), "tls")])];
+  const authorities = await Promise.all(files.map((dir) => readFile(tlsPathsIn(dir).ca, "utf8")));
+  const caFile = join(directory, "servers.crt");
+  await mkdir(directory, { recursive: true });
+  await writeFile(caFile, authorities.join(""));
+  return `${iniLines(serverTlsSettings(caFile)).join("\n")}\n`;
+}
+
 /** Returns the file for `--also`. */
 export async function installOtherConfig(cluster: TestCluster): Promise<string> {
   const directory = join(cluster.home.dir, "other_pooler");
@@ -89,7 +102,7 @@ export class Bouncer {
     const [port = 0] = await freePorts(1);
     const directory = join(cluster.home.dir, "bouncer");
     const bouncerOptions = { binary: PGBOUNCER ?? "", directory, port, user: await chooseOsUser({}) };
-    await prepareBouncer(bouncerOptions, settings);
+    await prepareBouncer(bouncerOptions, (await verifyingSettings(cluster, directory, extraArgs)) + settings);
     const config = await installConfig(cluster, directory, bouncerOptions.user);
     const options = ["--hold", hold, "--name", "app1", ...extraArgs];
     const bouncer = new Bouncer(bouncerOptions, runPooler(bouncerOptions, config, options));
@@ -101,6 +114,12 @@ export class Bouncer {
       () => bouncer.hasLogged("route_loaded"),
     );
     return bouncer;
+  }
+
+  /** Adds settings to pgbouncer.ini, and applies them. */
+  async configure(settings: object): Promise<void> {
+    await appendFile(join(this.bouncerOptions.directory, "pgbouncer.ini"), `${iniLines(settings).join("\n")}\n`);
+    this.process?.kill("SIGHUP");
   }
 
   hasLogged(event: string): boolean {

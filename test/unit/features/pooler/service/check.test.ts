@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { PGBOUNCER_SETTINGS } from "../../../../../src/config/pgbouncer_settings.js";
+import { PGBOUNCER_SETTINGS, pgbouncerSettings } from "../../../../../src/config/pgbouncer_settings.js";
 import { parseLines } from "../../../../../src/features/pooler/service/database_lines.js";
 import { hostsText } from "../../../../../src/features/pooler/service/hosts_file.js";
 import { checkSettings, checkVersion } from "../../../../../src/features/pooler/service/settings.js";
@@ -46,6 +46,18 @@ describe("quorate pooler --check", () => {
     ["ignore_startup_parameters", "options", "startup_parameters"],
   ])("only recommends changing %s = %s, which 0.2.0 accepted", (name, value, code) => {
     expect(checkSettings(new Map([...RECOMMENDED, [name, value]]), 60_000)).toMatchObject([{ kind: "better", code }]);
+  });
+
+  it.each(["query_timeout", "client_login_timeout"])("reports a %s that ends held clients", (code) => {
+    const evaluate = (value: string) => checkSettings(new Map([...RECOMMENDED, [code, value]]), 60_000);
+    expect(evaluate("2")).toMatchObject([{ kind: "better", code }]);
+    expect([...evaluate("0"), ...evaluate("60")]).toEqual([]);
+  });
+
+  it.each([15_000, 60_000])("accepts the settings for a detect of %d ms, but not in a faster cluster", (detectMs) => {
+    const config = new Map<string, unknown>([...RECOMMENDED, ...Object.entries(pgbouncerSettings(detectMs))]);
+    expect([...checkSettings(config, 60_000, false, detectMs), ...checkSettings(config, 60_000)]).toEqual([]);
+    expect(checkSettings(config, 60_000, false, 1500)).toMatchObject([{ code: "tcp_keepalive" }]);
   });
 
   it.each([
