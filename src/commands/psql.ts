@@ -10,6 +10,7 @@ import { addClientOptions, type CommonOptions, requireConfig } from "../cli/argu
 import type { CliContext, RegisterCommand } from "../cli/context.js";
 import type { ClusterConfig } from "../config/cluster_config.js";
 import { restoredCopyUri } from "../features/restore/copy_uri.js";
+import { inKubernetes } from "../platform/deployment.js";
 
 const EXAMPLES = `
 Examples:
@@ -28,6 +29,9 @@ installed or --local cannot log in, and 3 if no sidecar responded.`;
 
 /** The exit code of psql if it could not connect, or lost the connection in a script. */
 const CONNECTION_FAILED = 2;
+
+const PASSWORD_HINT =
+  "on a node, sudo quorate psql needs no password, and sudo quorate password prints that of the superuser";
 
 interface PsqlOptions extends CommonOptions, ClientOptions {
   readonly restored?: boolean;
@@ -129,7 +133,8 @@ async function chooseLogin(
     if (login !== undefined) return login;
   }
   const password = await localSuperuserPassword(context, config);
-  return { uri: await superuserUri(target, options, password), password, alternative };
+  const hint = password === null && !inKubernetes() ? `${PASSWORD_HINT}\nHint: ${alternative}` : alternative;
+  return { uri: await superuserUri(target, options, password), password, alternative: hint };
 }
 
 function rejectConflictWithLocal({ local, restored, preferStandby, user }: PsqlOptions): void {

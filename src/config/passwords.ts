@@ -60,6 +60,15 @@ export async function readPasswords(
         if (read.kind === "read") passwords.set(passwordKey(id, role), { password: read.password, file: absolute });
         else problems.push(source.problem(keyPath, read.message));
       }
+      const { password = "", file: origin = VARIABLES[role] } = passwords.get(passwordKey(id, role)) ?? {};
+      if (password !== password.trim())
+        warnings.push(
+          source.problem(
+            keyPath,
+            `the password in ${origin} begins or ends with white space. Unless it is already in effect, the cluster ` +
+              "refuses to set it; remove the white space",
+          ),
+        );
     }
   }
   return { passwords, problems, warnings };

@@ -38,9 +38,9 @@ export async function readSuperuserPassword(context: AdminContext, node: NodeCon
     throw new CommandFailed(
       EXIT.failed,
       "password_not_managed",
-      "the superuser password is not managed by Quorate: it was left unchanged when this server was adopted, and " +
-        `may be unset. Hint: to set one, use postgres.superuser.password_file, or run ${onLeader("quorate psql")}, ` +
-        "which needs no password, and enter \\password.",
+      "the superuser password is not managed by Quorate: it was left unchanged by an adoption or by --forget, and " +
+        "may be unset. Hint: enter it in quorate password --accept, or replace it with quorate password --rotate " +
+        `superuser. ${inKubernetes() ? "On the leader's pod" : "On the leader's host"}, quorate psql needs no password.`,
     );
   if (typeof password === "string") return password;
   throw new CommandFailed(
@@ -142,7 +142,7 @@ export async function warnIfPasswordRejected(
   writeLines(
     stderr,
     "warning: PostgreSQL rejects this password: the superuser role was changed with SQL, for example by " +
-      `restoring a dump of another server${otherCause}. Hint: use the new password, or restore this one by running ` +
+      `restoring a dump of another server${otherCause}. Hint: enter the new password in quorate password --accept, or restore this one by running ` +
       `${onLeader("quorate password --restore")}.`,
   );
 }

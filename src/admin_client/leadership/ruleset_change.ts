@@ -71,7 +71,10 @@ export async function requestRulesetChange(
   }
 }
 
-export async function findLeader({ config, tls }: Cluster): Promise<{ leader: NodeConfig; status: StatusJson }> {
+export async function findLeader(
+  { config, tls }: Cluster,
+  purpose = "change the members or the policy",
+): Promise<{ leader: NodeConfig; status: StatusJson }> {
   const deadline = deadlineAfter(LEADER_TIMEOUT_MS);
   for (;;) {
     const responses = await fetchAllStatuses(config, tls);
@@ -90,7 +93,7 @@ export async function findLeader({ config, tls }: Cluster): Promise<{ leader: No
       throw new CommandFailed(
         EXIT.refused,
         "no_leader",
-        "cannot change the members or the policy: there is no leader. Hint: run quorate explain to see why.",
+        `cannot ${purpose}: there is no leader. Hint: run quorate explain to see why.`,
       );
     await sleep(POLL_INTERVAL_MS);
   }

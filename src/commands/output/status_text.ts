@@ -262,6 +262,7 @@ export function renderStatus(status: StatusJson, answers: readonly StatusRespons
     n.lag_bytes === null ? "-" : `${n.lag_bytes} B`,
     formatReplayLag(n),
     formatFreeSpace(n),
+    hasPostgres(n) ? (n.version ?? "unknown") : "-",
     n.quorate_version ?? "unknown",
     nodeDetail(n, answers) || (n.upstream == null || n.upstream === status.leader ? "" : `via ${n.upstream}`),
   ]);
@@ -277,6 +278,7 @@ export function renderStatus(status: StatusJson, answers: readonly StatusRespons
       "behind",
       "replay lag",
       "free",
+      "pg",
       "quorate",
       "",
     ],

@@ -6,6 +6,7 @@ import { uninstallNoticeService } from "../../features/adoption/uninstall_notice
 import { BackupService } from "../../features/backup/service.js";
 import type { KubernetesNode } from "../../features/kubernetes/service.js";
 import { AutomaticMembership } from "../../features/membership/service.js";
+import { PasswordService } from "../../features/passwords/service.js";
 import { PrewarmService } from "../../features/prewarm/service.js";
 import { regionsService } from "../../features/regions/service.js";
 import { type AutomaticReloadOptions, automaticReloadService } from "../../features/reload/service.js";
@@ -45,7 +46,7 @@ interface Options extends Pick<AutomaticReloadOptions, "loadStatus" | "apply" | 
 export type NodeServices = Awaited<ReturnType<typeof createServices>>;
 
 export async function createServices(context: NodeContext, options: Options) {
-  const { node, environment, certificates, core, problems, duties, log } = context;
+  const { node, environment, certificates, core, duties, log } = context;
   const { kubernetes, privileged } = options;
   const warn = (text: string, err?: unknown) => log.logger.warn({ err }, text);
   const settings: ReplicatedSettings = await ReplicatedSettings.open(context, (): LocalNode => local);
@@ -90,9 +91,7 @@ export async function createServices(context: NodeContext, options: Options) {
     backgroundService("before_switchover", (loop) =>
       positions.keepCurrent(() => [loop.state.durable, loop.state.volatile.postgres.known], positionsDuty),
     ),
-    backgroundService("first", () =>
-      watchPasswordFiles(node, environment.credentials, problems.report, privileged !== null, duties),
-    ),
+    ...passwordServices(context, local, privileged !== null),
     backups,
     automaticReloadService({ ...context, ...options }),
     regionsService(context, local, wal, () => options.apply(context, null), peerAddressResolver(adapterContext)),
@@ -124,6 +123,12 @@ export async function createServices(context: NodeContext, options: Options) {
   ]);
   const phases = { beforeReady, afterReady, all: [...beforeReady, ...afterReady] };
   return { ...phases, local, failsafe, host, onDisk, settings, membership, restore, checks, outages, lag: clients.lag };
+}
+
+function passwordServices(context: NodeContext, local: LocalNode, startedAsRoot: boolean): readonly Service[] {
+  const { node, environment, problems, duties } = context;
+  const watch = () => watchPasswordFiles(node, environment.credentials, problems.report, startedAsRoot, duties);
+  return [backgroundService("first", watch), new PasswordService(context, local)];
 }
 
 function coreReadings({ core, clock }: NodeContext): Service {

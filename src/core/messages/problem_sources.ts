@@ -74,6 +74,7 @@ export const PROBLEM_SOURCES = {
   slowness: {},
   socket: { inheritedUntil: "host" },
   subscriptions: { inheritedUntil: "slots_and_archive", checks: "isMigrating" },
+  superuser_password: {},
   superuser_password_file: {},
   upgrade: {},
   wal_budget: {},

@@ -271,7 +271,12 @@ export const STATUS_CODES = {
     membership_pending: warning("`automatic.membership` waits before its next change"),
     leaving_cluster: warning("The ConfigMap no longer lists the node, which stops once it is removed"),
     // Password files reach the nodes at different times, and all nodes use the leader's passwords meanwhile.
-    password_not_applied: warning("A configured password is unreadable, outdated, or not yet set on the leader"),
+    password_not_applied: warning(
+      "A configured password is unreadable, outdated, surrounded by white space, or not yet set on the leader",
+    ),
+    superuser_password_changed: warning(
+      "The superuser's password was changed with SQL, and differs from the stored one",
+    ),
     file_edit_ignored: warning("An edit of PostgreSQL's files, or `ALTER SYSTEM`, has no effect"),
     file_edit_not_replicated: warning("An edit of PostgreSQL's files, or `ALTER SYSTEM`, affects only this node"),
     file_edit_overwritten: warning("An edit of a generated file was overwritten, or will be"),

@@ -10,6 +10,7 @@ import { createPostgresControl } from "../replication/local_control.js";
 import { completePromotion, promote, signalPromotion } from "../replication/promote.js";
 import { restrictToFollowers } from "../replication/slots.js";
 import { updateSynchronizedStandbySlots } from "../replication/synchronized_slots.js";
+import { describePadded } from "../roles/password_problems.js";
 import { RoleManager } from "../roles/role_manager.js";
 import { diagnoseRefusal } from "../rulesets/refusal.js";
 import { asReplicatedFault } from "../rulesets/replicated_fault.js";
@@ -235,6 +236,8 @@ export class Leading {
 
   async writeRecord(action: ActionOf<"write_record">): Promise<Lsn> {
     const { start, credentials } = this.options;
+    const [padded] = action.bootstrapping && !action.adopted ? credentials.padded().map(describePadded) : [];
+    if (padded !== undefined) throw new Error(`${padded.text}. Hint: ${padded.next}`);
     const credentialsToCreate = action.bootstrapping ? await credentials.ensure(action.adopted) : null;
     const { session } = this.lifecycle.requireInstance();
     this.isBootstrapping = credentialsToCreate !== null;

@@ -55,7 +55,7 @@ export interface ReplicationRole {
   readonly password: string;
   /** The password was generated randomly at bootstrap, so it needs no slow hash. */
   readonly generated: boolean;
-  /** The password has changed in the configuration. */
+  /** The password has changed in the configuration, or on request. */
   readonly rotated: boolean;
 }
 
@@ -108,7 +108,7 @@ export function rotateSuperuser(name: string, password: string, expired: boolean
 }
 
 const PASSWORD_MISMATCH =
-  "the password differed from the cluster's (to change it, update postgres.replication.password_file on every node)";
+  "the password differed from the cluster's (to change it, run quorate password --rotate, or update postgres.replication.password_file on every node)";
 
 function describeFaults({ login, connection_limit, expires, has_settings }: RoleFactsRow): string[] {
   return [

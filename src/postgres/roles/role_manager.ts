@@ -19,6 +19,7 @@ import type { Session } from "../session/session.js";
 import { disableTracking, type FactsRow, ROLE_FACTS } from "../sql/roles.js";
 import { FEED_ROLE } from "./feed_role.js";
 import { fallbackProblems, leaderLockoutProblem, standbyLockoutProblem } from "./lockout_problems.js";
+import { configuredPasswordProblems, SuperuserPasswordCheck } from "./password_problems.js";
 import {
   RENAME_ROLE_HINT,
   type Repair,
@@ -38,13 +39,9 @@ const FAILURES_BEFORE_REPORT = 3;
 const LOCK_TIMEOUT_MS = 1_000;
 const SOURCE = "roles";
 const FALLBACK_SOURCE = "fallback_role";
+const SUPERUSER_SOURCE = "superuser_password";
 export const CREATE_MAIN_DATABASE = "create database postgres template template0";
 export const ALLOW_MAIN_DATABASE = "alter database postgres allow_connections true";
-
-const PASSWORD_SETTINGS: Readonly<Record<keyof Credentials, string>> = {
-  superuserPassword: "postgres.superuser.password_file (or QUORATE_SUPERUSER_PASSWORD)",
-  replicationPassword: "postgres.replication.password_file (or QUORATE_REPLICATION_PASSWORD)",
-};
 
 /** Implemented by `CredentialFile`. */
 export interface Passwords {
@@ -52,7 +49,11 @@ export interface Passwords {
   learn(credentials: Credentials): Promise<void>;
   /** Configured passwords that have not been applied yet. */
   readonly changed: Partial<Credentials>;
+  /** Generated passwords that an administrator has requested. */
+  readonly requested: Partial<Credentials>;
   readonly replicationGenerated: boolean;
+  /** Returns the credentials whose configured password is not applied, because white space surrounds it. */
+  padded(): readonly (keyof Credentials)[];
   /** Returns the credentials whose configured password has been superseded and will not be applied. */
   outdated(): readonly (keyof Credentials)[];
 }
@@ -98,6 +99,7 @@ export class RoleManager {
   /** By purpose, the last failure of optional work. */
   private readonly optionalFailures = new Map<string, string>();
   private outdated = "";
+  private readonly superuserPassword = new SuperuserPasswordCheck();
 
   constructor(private readonly options: RoleManagerOptions) {
     const schedule = {
@@ -123,7 +125,7 @@ export class RoleManager {
     const instance = this.options.leading();
     try {
       const lockout = this.options.lockout();
-      if (instance === null) this.report(FALLBACK_SOURCE, []);
+      if (instance === null) for (const source of [FALLBACK_SOURCE, SUPERUSER_SOURCE] as const) this.report(source, []);
       else if (lockout !== null) await this.restoreSidecarRole(instance);
       else
         await this.checkAndRepair(instance).catch(async (error: unknown) => {
@@ -157,17 +159,7 @@ export class RoleManager {
   /** Warns when the configuration contains a password that is not in effect, which would mislead an administrator. */
   private warnAboutOutdatedPasswords(): void {
     const { passwords, leading, warn, reportProblems } = this.options;
-    const waiting = leading() === null ? (Object.keys(passwords.changed) as (keyof Credentials)[]) : [];
-    const problems = [
-      ...passwords.outdated().map((role) => ({
-        text: `the password in ${PASSWORD_SETTINGS[role]} is no longer in effect`,
-        next: "set the current password on this node",
-      })),
-      ...waiting.map((role) => ({
-        text: `the new password in ${PASSWORD_SETTINGS[role]} is not in effect, because only the leader can apply it`,
-        next: "set the same password on the leader",
-      })),
-    ].map((problem) => ({ code: "password_not_applied" as const, ...problem }));
+    const problems = configuredPasswordProblems(passwords, leading() !== null);
     const text = problems.map((problem) => `${problem.text}. Hint: ${problem.next}.`).join(" ");
     if (text === this.outdated) return;
     if (text !== "") warn(text, text);
@@ -207,7 +199,7 @@ export class RoleManager {
     await instance.returnToMainDatabase();
     const current = passwords.current();
     if (sidecar === undefined || replication === undefined || current === null) return;
-    const changed = this.options.established() ? passwords.changed : {};
+    const changed = this.options.established() ? { ...passwords.changed, ...passwords.requested } : {};
     const desired = { ...current, ...changed };
     const replicationRole = {
       name: names.replicationUser,
@@ -216,6 +208,8 @@ export class RoleManager {
       rotated: changed.replicationPassword !== undefined,
     };
     const { superuserPassword } = changed;
+    if (superuser !== undefined && superuserPassword === undefined && this.options.established())
+      this.report(SUPERUSER_SOURCE, this.superuserPassword.problems(superuser, current.superuserPassword));
     const repairs = [
       repairSidecarRole(sidecar),
       repairReplicationRole(replication, replicationRole),
@@ -228,7 +222,7 @@ export class RoleManager {
     if (Object.keys(changed).length > 0) {
       // Followers receive the password with `Follow`. Existing replication connections are unaffected.
       await passwords.learn(desired);
-      this.options.logLine(`applied the new password from the configuration: ${Object.keys(changed).join(", ")}`);
+      this.options.logLine(`applied the new password: ${Object.keys(changed).join(", ")}`);
     }
     throwIfRefused(repairs);
     if (this.options.established()) await this.prepareReplicationRole(instance, replication);

@@ -9,6 +9,8 @@ export function fixedPasswords(passwords: Credentials): LocalPostgresOptions["cr
     learn: async () => undefined,
     onChange: () => undefined,
     changed: {},
+    requested: {},
+    padded: () => [],
     outdated: () => [],
     replicationGenerated: true,
   };

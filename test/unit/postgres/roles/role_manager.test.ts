@@ -56,6 +56,8 @@ function createManager(changed: Partial<Credentials>, outdated: readonly (keyof 
       );
     },
     replicationGenerated: false,
+    requested: {},
+    padded: () => [],
     outdated: () => outdated,
   };
   const instance = {

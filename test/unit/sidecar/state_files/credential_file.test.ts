@@ -27,6 +27,21 @@ describe("credential file", () => {
     expect(file.current()).toEqual(passwords(1));
   });
 
+  test.for([" s", "s ", "s\n", "\ts", "s\u00a0"])(
+    "applies no new password %j, but keeps one in effect",
+    async (text) => {
+      const directory = await tempDir();
+      const file = await CredentialFile.open(directory, { superuserPassword: text });
+      expect(file.padded()).toEqual(["superuserPassword"]);
+      await file.learn({ ...passwords(1), superuserPassword: text });
+      expect([file.padded(), file.current()?.superuserPassword]).toEqual([[], text]);
+      await file.configure("superuserPassword", `${text} `);
+      expect([file.padded(), file.changed, file.outdated()]).toEqual([["superuserPassword"], {}, []]);
+      await file.configure("superuserPassword", "s");
+      expect([file.padded(), file.changed]).toEqual([[], { superuserPassword: "s" }]);
+    },
+  );
+
   /** Opens the file like a sidecar that starts with this password in its configuration. */
   const openWith = (directory: string, replicationPassword: string) =>
     CredentialFile.open(directory, { replicationPassword });
