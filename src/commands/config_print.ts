@@ -32,7 +32,8 @@ Examples:
   quorate config pgbouncer --listen '*:6432'                accept clients of other hosts
 
 Run it on PgBouncer's host. The timeouts follow timings.detect. With tls, PgBouncer verifies PostgreSQL's certificate.
-Unless it listens on loopback, it also requires TLS from its clients, and presents the pooler's certificate.`;
+Unless it listens on loopback, it also requires TLS from its clients, and presents the certificate of
+quorate tls init --pooler --renew --san ADDRESS, which the running agent provides.`;
 
 const PROMETHEUS_EXAMPLES = `
 Examples:
@@ -104,7 +105,7 @@ async function pgbouncer(config: ClusterConfig, options: PrintOptions): Promise<
     listen,
     detectMs: config.timings.detect_ms,
     server: await serverVerification(config, options),
-    certificate: isLoopback(listen.host) ? null : (config.nodes[0]?.tls ?? null),
+    servesTls: !isLoopback(listen.host) && config.nodes.some(({ tls }) => tls !== null),
   });
 }
 

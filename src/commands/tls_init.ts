@@ -64,7 +64,7 @@ export function registerTlsInit(program: Command, context: CliContext): void {
 async function tlsInit(context: CliContext, options: InitOptions): Promise<void> {
   const config = await requireConfig(context, { config: options.config, secrets: "skip" });
   const dir = resolve(options.dir ?? join(dirname(options.config), TLS_DIR));
-  const pooler = options.pooler === true ? [{ identity: { kind: "pooler" as const }, hosts: [] }] : [];
+  const pooler = options.pooler === true ? [{ identity: { kind: "pooler" as const }, hosts: options.san ?? [] }] : [];
   const nodes = options.node ?? (options.pooler === true ? [] : undefined);
   const members = [...certificateSubjects(context, config, nodes, requireProxyNames(options)), ...pooler];
   // Imported lazily, because the module is large and no other command needs it.

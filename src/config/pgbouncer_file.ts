@@ -1,17 +1,20 @@
 /** A complete pgbouncer.ini, with the paths of Debian's package. */
-import type { TlsPaths } from "../platform/tls/material.js";
 import { iniLines, pgbouncerSettings, serverTlsSettings } from "./pgbouncer_settings.js";
+
+/** In the agent's state directory: its current certificate and key. */
+export const POOLER_CERTIFICATE_FILE = "server.pem";
+const POOLER_CERTIFICATE = `/var/lib/quorate-pooler/${POOLER_CERTIFICATE_FILE}`;
 
 export interface PgBouncerFile {
   readonly listen: { readonly host: string; readonly port: number };
   readonly detectMs: number;
   /** How PgBouncer verifies PostgreSQL. */
   readonly server: { readonly mode: string; readonly caFile: string } | null;
-  /** What PgBouncer presents to its clients. */
-  readonly certificate: Pick<TlsPaths, "cert" | "key"> | null;
+  /** Whether PgBouncer requires TLS from its clients. */
+  readonly servesTls: boolean;
 }
 
-export function pgbouncerFile({ listen, detectMs, server, certificate }: PgBouncerFile): string {
+export function pgbouncerFile({ listen, detectMs, server, servesTls }: PgBouncerFile): string {
   const settings = {
     listen_addr: listen.host,
     listen_port: listen.port,
@@ -22,10 +25,10 @@ export function pgbouncerFile({ listen, detectMs, server, certificate }: PgBounc
     auth_file: "/etc/pgbouncer/userlist.txt",
     ...pgbouncerSettings(detectMs),
     ...(server !== null && serverTlsSettings(server.caFile, server.mode)),
-    ...(certificate !== null && {
+    ...(servesTls && {
       client_tls_sslmode: "require",
-      client_tls_cert_file: certificate.cert,
-      client_tls_key_file: certificate.key,
+      client_tls_cert_file: POOLER_CERTIFICATE,
+      client_tls_key_file: POOLER_CERTIFICATE,
     }),
   };
   return ["[databases]", "%include /etc/pgbouncer/quorate.ini", "", "[pgbouncer]", ...iniLines(settings), ""].join(

@@ -12,6 +12,7 @@ import type { ClusterConfig } from "../../config/cluster_config.js";
 import { inKubernetes } from "../../platform/deployment.js";
 import { Periodic } from "../../platform/periodic.js";
 import { PoolerCluster } from "./command/config.js";
+import { ServerCertificateFile } from "./command/server_certificate.js";
 import type { CheckOptions } from "./service/check.js";
 import type { DrainOptions } from "./service/drain.js";
 import { startAgent } from "./service.js";
@@ -117,6 +118,8 @@ async function runAgent(context: CliContext, options: PoolerOptions, start: Pool
   const first = await PoolerCluster.load(context, options.config, options.node);
   const target =
     options.targetConfig === undefined ? undefined : await PoolerCluster.load(context, options.targetConfig);
+  const serverCertificate = new ServerCertificateFile(context.env.STATE_DIRECTORY, stderrLines(context));
+  await serverCertificate.update(first.tls());
   const agent = start({
     ...settings,
     config: first.config,
@@ -128,6 +131,7 @@ async function runAgent(context: CliContext, options: PoolerOptions, start: Pool
   let isRunning = true;
   const reload = async () => {
     await Promise.all([first.reload(), target?.reload()]);
+    await serverCertificate.update(first.tls());
     if (isRunning) agent.setClusters(first.config, target?.config);
   };
   const reloading = new Periodic(reload, { intervalMs: RELOAD_INTERVAL_MS, keepAlive: true }).start();

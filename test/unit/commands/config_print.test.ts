@@ -74,7 +74,7 @@ test("PgBouncer verifies the server with this host's CA, and serves TLS unless i
     listen_addr: "*",
     listen_port: "6433",
     client_tls_sslmode: "require",
-    client_tls_key_file: join(dir, "tls", "tls.key"),
+    client_tls_key_file: "/var/lib/quorate-pooler/server.pem",
   });
 });
 
