@@ -68,7 +68,7 @@ const MAY_IMPORT = {
     "postgres/(backup_repository/settings|ident_lines|managed_settings)",
   ],
   "sidecar/event_loop": ["core"],
-  "sidecar/state_files": ["core", "platform/(durable_files|process/os_user)"],
+  "sidecar/state_files": ["config/cluster_config", "core", "platform/(durable_files|process/os_user)"],
   "sidecar/charts": ["core"],
   "sidecar/http": [
     "config/redaction",

@@ -191,6 +191,22 @@ groups:
           summary: "The {{ $labels.certificate }} certificate of node {{ $labels.node }} in cluster {{ $labels.cluster }} is about to expire, or has expired"
           action: "Renew it now. After the expiry, new connections fail, and a sidecar that restarts cannot rejoin."
 
+      - alert: QuorateCertificateRenewalFails
+        expr: quorate_problem{code="certificate_renewal_failed"} == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "Node {{ $labels.node }} of cluster {{ $labels.cluster }} cannot renew its certificate"
+          action: "Run `quorate status` for the cause. The current certificate stays in use until it expires."
+
+      - alert: QuoratePoolerCertificate
+        expr: max by (cluster, code) (quorate_pooler_problem{code=~"certificate_.*"}) == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The certificate of a pooler of cluster {{ $labels.cluster }} needs attention: {{ $labels.code }}"
+          action: "Run `quorate status` for the pooler and the cause. With an expired certificate, it cannot follow a leader change."
+
       - alert: QuorateMemberDoesNotVote
         expr: min by (cluster, member) (quorate_member_voter) == 0
         for: 10m

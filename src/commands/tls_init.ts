@@ -1,5 +1,6 @@
 import { isIP } from "node:net";
 import { dirname, join, relative, resolve } from "node:path";
+import { isDeepStrictEqual } from "node:util";
 import type { Command } from "commander";
 import { CONFIG_OPTION_HELP } from "../admin_client/configuration/lookup.js";
 import { CommandFailed, EXIT, errorCodeOf } from "../admin_client/errors.js";
@@ -12,13 +13,14 @@ import { isNodeName, NODE_NAME_HINT } from "../core/ruleset/node_names.js";
 import { CERTIFICATE_DAYS, certificateNames, TLS_DIR } from "../features/installation/layout.js";
 import { errorMessage } from "../platform/errors.js";
 import type { CertificateDirResult, IssuedCertificate } from "../platform/tls/certificate_dir.js";
+import type { Identity } from "../platform/tls/identity.js";
 
 const EXAMPLES = `
 Examples:
   quorate tls init -c quorate.yaml                  create a CA, and certificates for all nodes and one administrator
   quorate tls init -c quorate.yaml --node n4        create a certificate for a new node
   quorate tls init -c quorate.yaml --pooler         create a certificate for quorate pooler on application hosts
-  quorate tls init -c quorate.yaml --renew          renew all certificates with the same CA
+  quorate tls init -c quorate.yaml --renew          replace all certificates in DIR, with the same CA
   quorate tls init -c quorate.yaml --renew --node n1 --days 90
   quorate tls init -c quorate.yaml --renew --san db.example.com 10.0.0.100
 
@@ -30,8 +32,9 @@ impersonate any node.
 A data node's certificate is valid for its host, for localhost, 127.0.0.1 and ::1, and for the names of --san. Without
 --san, a renewal keeps the previous names.
 
-An existing CA is never overwritten, and an existing certificate only with --renew. Sidecars reload their certificates
-within 10 s, without a restart.`;
+Nodes and poolers renew their certificates automatically, until the CA expires. An existing CA is never overwritten. An
+existing certificate is replaced with --renew, if it is about to expire, or if its node has a new host. Sidecars reload
+their files within 10 s, without a restart.`;
 
 interface InitOptions {
   readonly config: string;
@@ -68,19 +71,26 @@ async function tlsInit(context: CliContext, options: InitOptions): Promise<void>
   const nodes = options.node ?? (options.pooler === true ? [] : undefined);
   const members = [...certificateSubjects(context, config, nodes, requireProxyNames(options)), ...pooler];
   // Imported lazily, because the module is large and no other command needs it.
-  const { writeCertificateDir } = await import("../platform/tls/certificate_dir.js");
+  const { identitiesIn, writeCertificateDir } = await import("../platform/tls/certificate_dir.js");
   const { cluster } = config;
   const { renew = false, days } = options;
   const keepsNames = options.san === undefined;
-  const result = await writeCertificateDir({ dir, cluster, members, renew, keepsNames, days, nowMs: Date.now() }).catch(
-    (error: unknown) => {
-      throw new CommandFailed(
-        EXIT.failed,
-        errorCodeOf(error, "tls_init_failed"),
-        `could not create certificates: ${errorMessage(error)}`,
-      );
-    },
-  );
+  const write = async () => {
+    const existing = renew && nodes === undefined ? await identitiesIn(dir) : [];
+    const isNew = (identity: Identity) => !members.some((member) => isDeepStrictEqual(member.identity, identity));
+    // These keep their names: whether a node that is not configured stands behind a proxy is unknown.
+    const others = existing.filter(isNew).map((identity) => ({ identity, hosts: [] }));
+    const all = [...members, ...others];
+    const request = { dir, cluster, members: all, nodes: config.nodes, renew, keepsNames, days, nowMs: Date.now() };
+    return writeCertificateDir(request);
+  };
+  const result = await write().catch((error: unknown) => {
+    throw new CommandFailed(
+      EXIT.failed,
+      errorCodeOf(error, "tls_init_failed"),
+      `could not create certificates: ${errorMessage(error)}`,
+    );
+  });
   printResult(context, options, resultJson(config, dir, result), () => render(config, dir, result));
 }
 
@@ -159,7 +169,7 @@ function render(config: ClusterConfig, dir: string, { authority, members }: Cert
   const tlsConfigured = config.nodes.every(({ tls }) => tls !== null);
   const [whatToCopy, reader] = members.every(({ identity }) => identity.kind === "pooler")
     ? ["the directory to each PgBouncer host", "PgBouncer's user"]
-    : ["each node's directory to its host", "the sidecar's user"];
+    : ["each directory to its host", "the user of the sidecar or agent"];
   return [
     `CA of cluster ${config.cluster}: ${authority.cert}, valid until ` +
       `${formatDate(authority.notAfterMs)}${authority.written ? "" : " (kept)"}`,

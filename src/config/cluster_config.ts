@@ -1,4 +1,4 @@
-import { join } from "node:path";
+import { dirname, join, resolve } from "node:path";
 import type { SettingsDocument } from "../core/messages/cluster_settings.js";
 import type { Policy } from "../core/ruleset/policy.js";
 import type { RegionSettings } from "../core/ruleset/ruleset.js";
@@ -186,4 +186,9 @@ export function credentials(user: string, password: string | null, file?: string
 
 export function hasCommitGuard({ witness, postgres }: NodeConfig): boolean {
   return !witness && postgres.commit_guard !== false;
+}
+
+/** Belongs to the sidecar's user, and holds what must outlast the loss of `data_dir`. */
+export function bootstrapRecordDir({ file }: { readonly file: string }): string {
+  return join(dirname(resolve(file)), "bootstrapped");
 }

@@ -1,7 +1,11 @@
-import { describeUpcomingExpiry, readMaterial } from "../platform/tls/material.js";
+import { CHECK_TLS_SECRET, inKubernetes } from "../platform/deployment.js";
+import { describeExpiryOf } from "../platform/tls/expiry.js";
+import { coversHost, parseCertificates, readMaterial } from "../platform/tls/material.js";
+import { ReleaseKeys } from "../platform/tls/release_keys.js";
 import { type CheckInput, isNodeKeyRejected } from "./check_input.js";
 import { isOnThisHost } from "./hosts.js";
 import type { Problem } from "./problems.js";
+import { releaseKeyPaths } from "./release_key_paths.js";
 import { nodeKeyPath } from "./source.js";
 
 const KEYS = ["ca", "cert", "key"] as const;
@@ -67,16 +71,27 @@ export async function checkCertificates(
   const localNodes = nodes.filter(({ id, host }) =>
     node === undefined ? isOnThisHost(host, localHosts) : id === node,
   );
-  for (const { id, tls } of localHosts.length === 0 && node === undefined ? [] : localNodes) {
+  for (const local of localHosts.length === 0 && node === undefined ? [] : localNodes) {
+    const { id, tls, host, witness } = local;
     if (tls === null) continue;
     const at = (key: (typeof KEYS)[number]) => nodeKeyPath(source, id, ["tls", key]);
-    const read = await readMaterial(tls, { cluster: file.cluster, node: id, nowMs });
+    const releaseKeys = new ReleaseKeys(releaseKeyPaths({ file: source.file, cluster: file.cluster }, local));
+    const read = await readMaterial(tls, { cluster: file.cluster, node: id, nowMs, releaseKeys });
     if (read.kind === "refused") {
       for (const { file: key, message } of read.problems) problems.push(source.problem(at(key), message));
       continue;
     }
-    const expiry = describeUpcomingExpiry(read.material.notAfterMs, nowMs);
+    const expiry = describeExpiryOf(read.material, nowMs);
     if (expiry !== null) warnings.push(source.problem(at("cert"), `the certificate of ${id} ${expiry}; renew it`));
+    const [leaf] = parseCertificates(read.material.cert);
+    // Only a certificate from `quorate tls init` is certain to be meant for this host.
+    if (!witness && read.material.renewals !== undefined && leaf !== undefined && !coversHost(leaf, host)) {
+      const hint = inKubernetes()
+        ? CHECK_TLS_SECRET
+        : "run `quorate tls init` with this configuration, and install the new files";
+      const message = `the certificate of ${id} is not valid for ${host}, so clients with sslmode=verify-full reject it; ${hint}`;
+      warnings.push(source.problem(at("cert"), message));
+    }
   }
   return { problems, warnings };
 }

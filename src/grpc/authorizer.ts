@@ -1,6 +1,6 @@
 import type { NodeId } from "../core/ruleset/ruleset.js";
 import { inKubernetes } from "../platform/deployment.js";
-import { describeNodeMismatch, identityOf } from "../platform/tls/identity.js";
+import { describeNodeMismatch, type Identity, identityOf } from "../platform/tls/identity.js";
 import type { TransportLog } from "./peers.js";
 import { checkPeerLabel } from "./plain_listener.js";
 
@@ -115,6 +115,11 @@ export class Authorizer {
     const identity = identityOf(namesOf(call), cluster);
     if (identity === null) return GONE;
     return identity.kind === "pooler" ? POOLER_ONLY : undefined;
+  }
+
+  /** The identity in the client's certificate, or null if there is none. */
+  identify(call: Caller): Identity | null {
+    return identityOf(namesOf(call), this.options.cluster);
   }
 
   private checkLocalUser(call: Caller): string | undefined {

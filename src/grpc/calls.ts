@@ -8,6 +8,7 @@ import type { ZodType } from "zod";
 import type { Reply } from "../core/messages/effects.js";
 import type { Sender } from "../core/messages/nodes.js";
 import type { CallId, Deliver } from "../core/ports.js";
+import type { Identity } from "../platform/tls/identity.js";
 import { AdminService as Admin, type JsonRequest } from "./gen/quorate/v1/admin.js";
 import { ConsensusService as Consensus } from "./gen/quorate/v1/consensus.js";
 import * as admin from "./wire/admin_requests.js";
@@ -175,12 +176,15 @@ export interface JsonRpc<Request, Response> {
 
 export interface JsonHandler {
   readonly method: JsonMethod;
-  /** `reader` for a method that changes nothing, which witnesses and observers may call too. */
-  readonly scope?: "reader";
+  /**
+   * `reader` for a method that changes nothing, which witnesses and observers may call too. `holder` for one that every
+   * client may call, and that authorizes the caller itself.
+   */
+  readonly scope?: "reader" | "holder";
   /** Whether a configured data node that is not a member may send this request. Must not throw. */
   readonly admits?: (node: string, json: string) => boolean;
-  /** A rejection fails the call with the error's message. */
-  readonly handle: (json: string) => Promise<string>;
+  /** A rejection fails the call with the error's message. `caller` is null without a client certificate. */
+  readonly handle: (json: string, caller?: Identity | null) => Promise<string>;
 }
 
 export function jsonCall(method: JsonMethod): Call<string, string> {

@@ -16,6 +16,7 @@ import type { CallId, Deliver } from "../core/ports.js";
 import type { NodeId } from "../core/ruleset/ruleset.js";
 import type { Route } from "../core/view/route.js";
 import type { TlsSource } from "../platform/tls/certificate_reloader.js";
+import type { Identity } from "../platform/tls/identity.js";
 import { Authorizer, type Caller, type Membership, RejectionLog } from "./authorizer.js";
 import {
   ADMIN_CALLS,
@@ -89,7 +90,7 @@ export const stopping = (self: NodeId): string => `${self} is shutting down`;
 
 type WatchStream = ServerWritableStream<Buffer, Buffer>;
 
-type Scope = "cluster" | "sidecar" | "reader";
+type Scope = "cluster" | "sidecar" | "reader" | "holder";
 
 interface RpcError {
   readonly code: status;
@@ -127,7 +128,10 @@ export class PeerServer {
       const call = jsonCall(method);
       this.serve(call, this.sidecarHandler(call, handle, scope ?? "cluster", admits));
     }
-    this.serve(SIDECAR_CALLS.reload, this.sidecarHandler(SIDECAR_CALLS.reload, options.reload));
+    this.serve(
+      SIDECAR_CALLS.reload,
+      this.sidecarHandler(SIDECAR_CALLS.reload, (request) => options.reload(request)),
+    );
     if (options.settings !== undefined) this.serveSettings(options.settings);
     this.server.addService({ watch: WATCH }, { watch: (stream: WatchStream) => this.watch(stream) });
     const { cluster } = identity;
@@ -283,7 +287,7 @@ export class PeerServer {
   /** Handles an administrative request that the sidecar executes outside the core. */
   private sidecarHandler<Q, A>(
     { request, response }: Pick<Call<Q, A>, "request" | "response">,
-    execute: (body: Q) => Promise<A>,
+    execute: (body: Q, caller: Identity | null) => Promise<A>,
     scope: Scope = "sidecar",
     admits?: (node: NodeId, body: Q) => boolean,
   ): handleUnaryCall<Buffer, Buffer> {
@@ -294,7 +298,7 @@ export class PeerServer {
       const fault = this.checkAdminRequest(call, envelope, scope, admits && ((node) => admits(node, body)));
       if (fault !== undefined) return answer(fault);
       try {
-        answer(null, response.encode(this.envelope(), await execute(body)));
+        answer(null, response.encode(this.envelope(), await execute(body, this.authorizer.identify(call))));
       } catch (error) {
         const details = error instanceof Error ? error.message : String(error);
         answer({ code: status.FAILED_PRECONDITION, details });
@@ -313,6 +317,7 @@ export class PeerServer {
     const wrongRecipient = envelope.to !== self ? checkRecipient(envelope, self) : undefined;
     const mismatch = checkCompatibility(envelope, identity) ?? wrongRecipient;
     if (mismatch !== undefined) return { code: status.FAILED_PRECONDITION, details: mismatch };
+    if (scope === "holder") return undefined;
     const details =
       scope === "reader" ? this.authorizer.checkReader(call) : this.authorizer.checkAdmin(call, scope, admits);
     return details === undefined ? undefined : { code: status.PERMISSION_DENIED, details };

@@ -25,7 +25,7 @@ export async function syncFile(path: string): Promise<void> {
 export interface DurableFile {
   readonly path: string;
   readonly content: string | Uint8Array;
-  readonly user: OsUser;
+  readonly user: OsUser | Pick<OsUser, "drop" | "uid" | "gid">;
   /**
    * What survives a power failure. `directory` (default): the new content. `file`: the old or the new content. `none`:
    * possibly no file, which is sufficient for files that every safe start rewrites.

@@ -72,9 +72,10 @@ function sampleView() {
     troubles: [{ code: "library_missing", text: "", next: "" }],
     takeover: { state: "unfit", risks: [{ code: "library_missing", subject: "", effect: "errors" }] },
   });
+  const poolers = [{ name: "app1", problems: [{ code: "pool_mode" as const, text: "", next: "" }] }];
   return leader(
     { status, leaseLeftMs: 1 },
-    { nodes: [own, row("n2"), row("n3")], backup: { ...BACKUP_STATUS, second: BACKUP_STATUS } },
+    { nodes: [own, row("n2"), row("n3")], poolers, backup: { ...BACKUP_STATUS, second: BACKUP_STATUS } },
   );
 }
 

@@ -1,8 +1,11 @@
 import { dirname, join } from "node:path";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
 import { isOnThisHost } from "../../config/hosts.js";
+import { releaseKeyPaths } from "../../config/release_key_paths.js";
 import { inKubernetes } from "../../platform/deployment.js";
+import { reissueAdministrator } from "../../platform/tls/administrator.js";
 import { readMaterial, type TlsMaterial, type TlsPaths, type TlsProblem } from "../../platform/tls/material.js";
+import { ReleaseKeys } from "../../platform/tls/release_keys.js";
 import { otherInstalledConfig, requireNodeByName } from "../configuration/lookup.js";
 import type { AdminContext } from "../context.js";
 import { CommandFailed, EXIT } from "../errors.js";
@@ -10,6 +13,7 @@ import { CommandFailed, EXIT } from "../errors.js";
 /**
  * Loads the client certificate that a command presents to the sidecars: that of a local node, or the administrator's.
  * Returns null if TLS is not configured.
+ * @param ownKeys the release keys of a process that renews the certificate itself. The default is those of the nodes.
  * @throws CommandFailed if no certificate is usable.
  */
 export async function requireClientTls(
@@ -19,17 +23,22 @@ export async function requireClientTls(
   hint = inKubernetes()
     ? "Hint: commands need a client certificate. Run this one in a database pod, with kubectl exec."
     : "Hint: commands need a client certificate. Run this one as root on a node, with sudo, or use the `admin` directory that `quorate tls init` creates.",
+  ownKeys?: ReleaseKeys,
 ): Promise<TlsMaterial | null> {
   // A witness certificate cannot run administrative commands, so prefer any other.
   const preferredNode = config.nodes.find(({ id, witness }) => id === node && !witness)?.id;
   const nodeCertificates = candidateCertificates(config, preferredNode, context.hosts);
   // `quorate tls init` writes the administrator's certificate here. It is preferred because a removed node still has a
   // certificate, but the members reject its requests.
-  const admin = nodeCertificates.length > 0 ? [pathsIn(join(dirname(config.file), "quorate-tls", "admin"))] : [];
+  const authorityDir = join(dirname(config.file), "quorate-tls");
+  const admin = nodeCertificates.length > 0 ? [pathsIn(join(authorityDir, "admin"))] : [];
   const candidates = preferredNode === undefined ? [...admin, ...nodeCertificates] : [...nodeCertificates, ...admin];
   const rejected: (readonly TlsProblem[])[] = [];
   for (const paths of candidates) {
-    const read = await readMaterial(paths, { cluster: config.cluster, node: null, nowMs: Date.now() });
+    const reissued = admin.includes(paths) ? await reissueAdministrator(authorityDir, paths, config.cluster) : null;
+    if (reissued !== null) return reissued;
+    const releaseKeys = ownKeys ?? releaseKeysOfNodes(config, paths);
+    const read = await readMaterial(paths, { cluster: config.cluster, node: null, nowMs: Date.now(), releaseKeys });
     if (read.kind === "read") return read.material;
     if (nodeCertificates.includes(paths) || hasCertificate(read.problems)) rejected.push(read.problems);
   }
@@ -66,6 +75,13 @@ function candidateCertificates(config: ClusterConfig, node: string | undefined, 
     seen.add(tls.key);
     return [tls];
   });
+}
+
+/** All nodes may have the same paths, and only the key of the local one decrypts this file. */
+function releaseKeysOfNodes(config: ClusterConfig, { key }: TlsPaths): ReleaseKeys {
+  const paths = config.nodes.filter(({ tls }) => tls?.key === key).map((node) => releaseKeyPaths(config, node));
+  // Those in `data_dir` come last, because its disk may hang.
+  return new ReleaseKeys([...paths.flatMap((each) => each.slice(0, -1)), ...paths.flatMap((each) => each.slice(-1))]);
 }
 
 function hasCertificate(problems: readonly TlsProblem[]): boolean {

@@ -4,6 +4,7 @@ import { failoverAgeMs } from "../../core/status/readings.js";
 import { debianClusterService } from "../../features/adoption/debian_service.js";
 import { uninstallNoticeService } from "../../features/adoption/uninstall_notice.js";
 import { BackupService } from "../../features/backup/service.js";
+import { certificateRenewalService } from "../../features/certificates/service.js";
 import type { KubernetesNode } from "../../features/kubernetes/service.js";
 import { AutomaticMembership } from "../../features/membership/service.js";
 import { PasswordService } from "../../features/passwords/service.js";
@@ -68,8 +69,7 @@ export async function createServices(context: NodeContext, options: Options) {
   const membership = new AutomaticMembership(context, options.failed);
   const role = () => (node.witness || local.instance() !== null ? core.read(dutyRoleOf) : null);
   const checks = await BackgroundChecks.open({ ...context, role, logger: log.logger });
-  const host = new HostStatus(context);
-  const nowMs = () => context.clock.nowMs();
+  const [host, nowMs] = [new HostStatus(context), () => context.clock.nowMs()];
   const outages = await OutageService.open(context, local);
 
   // These start before the sidecar answers health checks and reports that it is ready.
@@ -116,6 +116,7 @@ export async function createServices(context: NodeContext, options: Options) {
     node.witness ? null : new PrewarmService(context, local),
     clusterNameService(context, local),
     bootstrapRecorder(context),
+    certificates && certificateRenewalService(context, certificates),
     failsafe,
     host,
     // It stores only the duties that have been added.

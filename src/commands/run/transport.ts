@@ -3,19 +3,17 @@
  * composition root (sidecar.ts).
  */
 
-import { type ClusterConfig, membersOf, type NodeConfig } from "../../config/cluster_config.js";
+import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
 import { isLoopback } from "../../config/hosts.js";
+import { releaseKeyPaths } from "../../config/release_key_paths.js";
 import type { ReloadRequest, ReloadResult } from "../../core/messages/admin_requests.js";
 import type { Event } from "../../core/messages/events.js";
 import type { Problem } from "../../core/messages/postgres_facts.js";
 import type { Deliver } from "../../core/ports.js";
-import { memberOf } from "../../core/ruleset/ruleset.js";
 import type { State } from "../../core/state/state.js";
 import { step } from "../../core/step.js";
-import { newestTrustedRulesets } from "../../core/view/membership.js";
 import type { LoadStatus } from "../../features/reload/reloadable.js";
 import { configurationText } from "../../features/reload/reloadable.js";
-import type { Membership } from "../../grpc/authorizer.js";
 import type { DuplicateNode } from "../../grpc/duplicate_detector.js";
 import { PROTOCOL } from "../../grpc/envelope.js";
 import { createTransport, type Transport } from "../../grpc/transport.js";
@@ -23,6 +21,7 @@ import type { Duties } from "../../platform/duties.js";
 import type { Log } from "../../platform/telemetry/log.js";
 import { CertificateReloader } from "../../platform/tls/certificate_reloader.js";
 import { DISK_TLS_FILES, type TlsFiles } from "../../platform/tls/files.js";
+import { membershipOf } from "../../sidecar/node/membership_of.js";
 import type { OpenPorts } from "../../sidecar/node/privileges/privileged_ports.js";
 import type { NodeContext } from "../../sidecar/node/service.js";
 import { StartRefused } from "../../sidecar/node/state.js";
@@ -41,6 +40,7 @@ export async function openCertificates(
   const opened = await CertificateReloader.open({
     paths: node.tls,
     expected: { cluster: config.cluster, node: node.id },
+    releaseKeyPaths: releaseKeyPaths(config, node),
     nowMs: () => Date.now(),
     log: log.logger,
     files,
@@ -110,17 +110,6 @@ export function createNodeTransport(parts: NodeTransportOptions): Transport {
     log: log.logger,
   });
   return transport;
-}
-
-/** Until this node has a ruleset, membership comes from its configuration file. */
-export function membershipOf(state: State | null, { nodes }: Pick<ClusterConfig, "nodes">, id: string): Membership {
-  const rulesets = state === null ? undefined : newestTrustedRulesets(state);
-  const entries =
-    rulesets === undefined
-      ? membersOf(nodes).filter((node) => node.id === id)
-      : rulesets.all.flatMap((ruleset) => memberOf(ruleset, id) ?? []);
-  if (entries.length === 0) return nodes.some((node) => node.id === id && !node.witness) ? "configured" : "none";
-  return entries.some(({ witness }) => witness === true) ? "witness" : "member";
 }
 
 function duplicateInstanceProblem({ node, addresses }: DuplicateNode): Problem {

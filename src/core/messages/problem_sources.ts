@@ -29,6 +29,7 @@ export const PROBLEM_SOURCES = {
   bootstrap_record: {},
   callbacks: {},
   capacity: { inheritedUntil: 60_000 },
+  certificate_renewal: {},
   certificates: {},
   cluster_settings_store: {},
   commit_guard: { inheritedUntil: "settings" },

@@ -336,6 +336,7 @@ export const STATUS_CODES = {
     certificate_renewal_due: warning(
       "A certificate has less than 30 days and a quarter of its lifetime left, or `http.cert` could not be reloaded",
     ),
+    certificate_renewal_failed: warning("The node could not renew its certificate, or store the renewal"),
     https_unavailable: degraded("`http.cert` could not be loaded, so health checks over HTTPS fail"),
     tls_file_of_root: degraded("The sidecar's user cannot read a TLS file, and its path is unsafe to read as root"),
 
@@ -441,6 +442,11 @@ export const STATUS_CODES = {
     nodes_unknown: warning(
       "Without the cluster's configuration, the agent cannot check whether an entry points at a node",
     ),
+    certificate_expiring: degraded("The agent's certificate has less than 7 days and a tenth of its lifetime left"),
+    certificate_renewal_due: warning(
+      "The agent's certificate has less than 30 days and a quarter of its lifetime left",
+    ),
+    certificate_renewal_failed: warning("The agent could not renew its certificate, or store the renewal"),
     tls_files_unreadable: warning("The agent cannot load PgBouncer's `server_tls` files"),
   },
 } as const;

@@ -46,7 +46,7 @@ export interface ClusterConnection {
 
 export interface AgentOptions
   extends Omit<PgBouncerOptions, "onPaused">,
-    Pick<MonitorOptions, "databases" | "pinned">,
+    Pick<MonitorOptions, "databases" | "pinned" | "certificateFindings">,
     ClusterConnection {
   /** The target cluster of a migration, if any. */
   readonly targetCluster?: ClusterConnection | undefined;

@@ -115,9 +115,12 @@ export function registerPooler({ check, drain, start } = ADAPTERS) {
 
 async function runAgent(context: CliContext, options: PoolerOptions, start: PoolerParts["start"]): Promise<void> {
   const settings = parseSettings(options);
-  const first = await PoolerCluster.load(context, options.config, options.node);
+  const first = await PoolerCluster.load(context, options.config, settings.file, options.node);
   const target =
-    options.targetConfig === undefined ? undefined : await PoolerCluster.load(context, options.targetConfig);
+    options.targetConfig === undefined
+      ? undefined
+      : await PoolerCluster.load(context, options.targetConfig, settings.file);
+  const clusters = target === undefined ? [first] : [first, target];
   const serverCertificate = new ServerCertificateFile(context.env.STATE_DIRECTORY, stderrLines(context));
   await serverCertificate.update(first.tls());
   const agent = start({
@@ -126,8 +129,10 @@ async function runAgent(context: CliContext, options: PoolerOptions, start: Pool
     name: options.name,
     reads: parseReadDatabases(options),
     tls: first.tls,
+    certificateFindings: () => clusters.flatMap((cluster) => cluster.certificateFindings()),
     targetCluster: target && { config: target.config, tls: target.tls },
   });
+  for (const { renewer } of clusters) renewer.start();
   let isRunning = true;
   const reload = async () => {
     await Promise.all([first.reload(), target?.reload()]);
@@ -140,6 +145,7 @@ async function runAgent(context: CliContext, options: PoolerOptions, start: Pool
   });
   isRunning = false;
   void reloading.stop();
+  for (const { renewer } of clusters) renewer.stop();
   await agent.close();
   context.exitWith(signal === "SIGINT" ? EXIT.interrupted : EXIT.done);
 }

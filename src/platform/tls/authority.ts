@@ -5,6 +5,7 @@ import { isIP } from "node:net";
 import * as x509 from "@peculiar/x509";
 import type { Identity } from "./identity.js";
 import { uriOf } from "./identity.js";
+import { type Successor, sealRenewals } from "./renewals.js";
 
 /** A certificate and its private key in PEM format. */
 export interface CertificatePair {
@@ -19,15 +20,19 @@ export interface CertificateRequest {
   readonly hosts: readonly string[];
   readonly days: number;
   readonly nowMs: number;
+  /** Defaults to an hour. */
+  readonly backdatedMs?: number;
 }
 
 const ALGORITHM = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" } as const;
 const DAY_MS = 86_400_000;
-/** Ten years, including leap days. */
-const AUTHORITY_DAYS = 3653;
+/** Twenty years, including leap days. Replacing the CA involves every client. */
+const AUTHORITY_DAYS = 7305;
 /** Certificates are backdated so that a host with a slow clock accepts them immediately. */
 const BACKDATED_MS = 3_600_000;
 const SERIAL_BYTES = 16;
+/** Enough for ten years with certificates of 30 days, in a key file of about 500 kB. */
+const SUCCESSORS_MAX = 250;
 
 x509.cryptoProvider.set(webcrypto);
 
@@ -57,7 +62,7 @@ export async function newAuthority(cluster: string, nowMs: number): Promise<Cert
  */
 export async function issue(
   authority: CertificatePair,
-  { cluster, identity, hosts, days, nowMs }: CertificateRequest,
+  { cluster, identity, hosts, days, nowMs, backdatedMs = BACKDATED_MS }: CertificateRequest,
 ): Promise<CertificatePair> {
   const issuer = new x509.X509Certificate(authority.cert);
   const signingKey = await importPrivateKey(authority.key);
@@ -73,7 +78,7 @@ export async function issue(
     serialNumber: newSerial(),
     subject: [{ CN: [identity.kind === "node" ? identity.node : identity.kind] }, { O: [cluster] }],
     issuer: issuer.subjectName,
-    notBefore: new Date(nowMs - BACKDATED_MS),
+    notBefore: new Date(nowMs - backdatedMs),
     notAfter: new Date(Math.min(nowMs + days * DAY_MS, issuer.notAfter.getTime())),
     publicKey: keys.publicKey,
     signingKey,
@@ -88,6 +93,53 @@ export async function issue(
     ],
   });
   return { cert: `${cert.toString("pem")}\n`, key: await exportPrivateKey(keys.privateKey) };
+}
+
+export interface KnownNode {
+  readonly id: string;
+  readonly witness: boolean;
+  readonly observer: boolean;
+}
+
+/**
+ * Like `issue`, but appends the encrypted successors of the certificate to its key. One is due after each half of the
+ * lifetime, until the CA expires.
+ * @param nodes all nodes that the holder may meet.
+ */
+export async function issueRenewable(
+  authority: CertificatePair,
+  request: CertificateRequest,
+  nodes: readonly KnownNode[],
+  successorsMax = SUCCESSORS_MAX,
+): Promise<CertificatePair> {
+  const { cluster, identity, days, nowMs } = request;
+  const first = await issue(authority, request);
+  const stepMs = Math.round((days * DAY_MS) / 2);
+  const caExpiryMs = new x509.X509Certificate(authority.cert).notAfter.getTime();
+  const count = Math.min(successorsMax, Math.ceil((caExpiryMs - nowMs) / stepMs) - 2);
+  // A successor is used as soon as it is due, and nobody is there to notice a host with a slow clock.
+  const backdatedMs = Math.min(DAY_MS, stepMs / 4);
+  const successors = await Promise.all(
+    Array.from({ length: Math.max(0, count) }, async (_, i): Promise<Successor> => {
+      const dueMs = nowMs + (i + 1) * stepMs;
+      return { dueMs, ...(await issue(authority, { ...request, nowMs: dueMs, backdatedMs })) };
+    }),
+  );
+  const holder = uriOf(cluster, identity);
+  const uriOfNode = ({ id }: KnownNode) => uriOf(cluster, { kind: "node", node: id });
+  const others = nodes.filter((node) => uriOfNode(node) !== holder);
+  const isDataNode = identity.kind === "node" && !nodes.some(({ id, witness }) => id === identity.node && witness);
+  const isAlone = others.every(({ witness, observer }) => witness || observer);
+  const holders = [...others.map(uriOfNode), uriOf(cluster, { kind: "pooler" }), ...(isAlone ? [holder] : [])];
+  const renewals = sealRenewals({
+    caKey: authority.key,
+    holder,
+    serial: new x509.X509Certificate(first.cert).serialNumber,
+    successors,
+    nodes: others.map(uriOfNode),
+    releasesTo: isDataNode ? holders : null,
+  });
+  return { cert: first.cert, key: `${first.key}${renewals}` };
 }
 
 /** Whether `issue` can sign with this CA key. */

@@ -1,11 +1,13 @@
 import { X509Certificate } from "node:crypto";
-import { mkdir, open, rename } from "node:fs/promises";
+import { mkdir, open, readdir, rename } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { syncDirectory } from "../durable_files.js";
-import { errorMessage } from "../errors.js";
+import { errorMessage, hasCode } from "../errors.js";
 import { readIfExists } from "../exists.js";
-import { type CertificatePair, hostsOf, issue, newAuthority } from "./authority.js";
-import type { Identity } from "./identity.js";
+import { type CertificatePair, hostsOf, issue, issueRenewable, type KnownNode, newAuthority } from "./authority.js";
+import { expiryCode, validityOf } from "./expiry.js";
+import { type Identity, parseIdentity } from "./identity.js";
+import { coversHost, issuersOf, parseCertificates } from "./material.js";
 
 /**
  * Writes the files of `quorate tls init`: DIR/ca.crt, DIR/ca.key, and one directory each for the nodes (DIR/nodes/n1),
@@ -20,11 +22,15 @@ const DIRECTORY_MODE = 0o700;
 export interface CertificateDirOptions {
   readonly dir: string;
   readonly cluster: string;
-  /** The identities that need certificates. */
+  /** The identities that need certificates. The first host of a configured node is its address. */
   readonly members: readonly { readonly identity: Identity; readonly hosts: readonly string[] }[];
-  /** Whether to replace existing certificates. The CA is never replaced. */
+  /** The configured nodes. If they are given, the certificates of nodes and poolers are renewed automatically. */
+  readonly nodes?: readonly KnownNode[];
+  /** Limits the number of automatic renewals. */
+  readonly successorsMax?: number;
+  /** Whether to replace existing certificates even if they are not outdated. The CA is never replaced. */
   readonly renew: boolean;
-  /** Whether a renewed certificate also has the host names and addresses of its predecessor. */
+  /** Whether a renewed certificate also has the host names and addresses of its predecessor. Defaults to true. */
   readonly keepsNames?: boolean;
   readonly days: number;
   readonly nowMs: number;
@@ -54,7 +60,7 @@ export class CertificateDirError extends Error {
 }
 
 /**
- * Creates the CA if there is none, and any missing certificates.
+ * Creates the CA if there is none, and the certificates that are missing or outdated.
  * @throws CertificateDirError, or a file system error.
  */
 export async function writeCertificateDir(options: CertificateDirOptions): Promise<CertificateDirResult> {
@@ -65,7 +71,8 @@ export async function writeCertificateDir(options: CertificateDirOptions): Promi
   const authority = existing ?? (await newAuthority(cluster, nowMs));
   if (existing === null) await writePair(paths, authority, "wx");
   const members: IssuedCertificate[] = [];
-  for (const member of options.members) members.push(await writeMember(options, authority, member));
+  const nodes = options.nodes && (await knownNodes(options, options.nodes));
+  for (const member of options.members) members.push(await writeMember(options, authority, member, nodes));
   for (const written of new Set([...members.map(({ directory }) => dirname(directory)), dir]))
     await syncDirectory(written);
   if (created !== undefined) await syncDirectory(dirname(created));
@@ -76,17 +83,64 @@ export function identityDir(dir: string, identity: Identity): string {
   return identity.kind === "node" ? join(dir, "nodes", identity.node) : join(dir, identity.kind);
 }
 
+/** The identities that have a certificate in the directory. */
+export async function identitiesIn(dir: string): Promise<Identity[]> {
+  const nodes = await readdir(join(dir, "nodes")).catch((error: unknown) => {
+    if (hasCode(error, "ENOENT")) return [];
+    throw error;
+  });
+  const all = [...nodes.map((id) => `node/${id}`), "admin", "pooler"].flatMap((name) => parseIdentity(name) ?? []);
+  const found: Identity[] = [];
+  for (const identity of all)
+    if ((await readPem(join(identityDir(dir, identity), "tls.crt"))) !== null) found.push(identity);
+  return found;
+}
+
+/** A node that the configuration does not list may have joined with a file of its own, but may also have been removed. */
+async function knownNodes({ dir, members }: CertificateDirOptions, configured: readonly KnownNode[]) {
+  const nodes = new Map(configured.map((node) => [node.id, node]));
+  for (const identity of [...members.map((member) => member.identity), ...(await identitiesIn(dir))])
+    if (identity.kind === "node" && !nodes.has(identity.node))
+      nodes.set(identity.node, { id: identity.node, witness: false, observer: true });
+  return [...nodes.values()];
+}
+
+/**
+ * Whether the certificate is one of this CA that a new host could not use: it is about to expire, or is for another
+ * address. The hosts renew their copies, but not those in this directory.
+ */
+export function isOutdated(cert: string, ca: string, host: string | undefined, nowMs: number): boolean {
+  const [leaf] = parseCertificates(cert);
+  const [issuer] = (leaf && issuersOf(leaf, [], parseCertificates(ca))) ?? [];
+  if (leaf === undefined || issuer === undefined) return false;
+  if (host !== undefined && !coversHost(leaf, host)) return true;
+  return expiryCode(validityOf(leaf), nowMs) !== null && Date.parse(leaf.validTo) < Date.parse(issuer.validTo);
+}
+
+/** The names of an existing certificate, without a former address of its node, which precedes `localhost`. */
+function namesToKeep(existing: CertificatePair, host: string | undefined): readonly string[] {
+  const names = hostsOf(existing);
+  const hasMoved = host !== undefined && !names.includes(host) && (names.length === 1 || names[1] === "localhost");
+  return hasMoved ? names.slice(1) : names;
+}
+
 async function writeMember(
-  { dir, cluster, renew, keepsNames, days, nowMs }: CertificateDirOptions,
+  { dir, cluster, renew, keepsNames, days, nowMs, successorsMax }: CertificateDirOptions,
   authority: CertificatePair,
   { identity, hosts }: CertificateDirOptions["members"][number],
+  nodes: readonly KnownNode[] | undefined,
 ): Promise<IssuedCertificate> {
   const directory = identityDir(dir, identity);
   const paths = { cert: join(directory, "tls.crt"), key: join(directory, "tls.key") };
   const existing = await readPair(paths);
-  if (existing !== null && !renew) return { identity, directory, written: false, notAfterMs: expiryMs(existing) };
-  const names = new Set([...hosts, ...(existing !== null && keepsNames === true ? hostsOf(existing) : [])]);
-  const pair = await issue(authority, { cluster, identity, hosts: [...names], days, nowMs });
+  if (existing !== null && !renew && !isOutdated(existing.cert, authority.cert, hosts[0], nowMs))
+    return { identity, directory, written: false, notAfterMs: expiryMs(existing) };
+  const keeps = existing !== null && (keepsNames !== false || hosts.length === 0);
+  const names = new Set([...hosts, ...(keeps ? namesToKeep(existing, hosts[0]) : [])]);
+  const request = { cluster, identity, hosts: [...names], days, nowMs };
+  const pair = await (nodes === undefined || identity.kind === "admin"
+    ? issue(authority, request)
+    : issueRenewable(authority, request, nodes, successorsMax));
   await mkdir(directory, { recursive: true, mode: DIRECTORY_MODE });
   await replaceFile(join(directory, "ca.crt"), authority.cert, CERT_FILE_MODE);
   if (existing === null) await writePair(paths, pair, "wx");

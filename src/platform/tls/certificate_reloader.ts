@@ -1,11 +1,13 @@
 import type { Duty } from "../duties.js";
 import { errorMessage } from "../errors.js";
 import { Periodic } from "../periodic.js";
+import { describeExpiryOf } from "./expiry.js";
 import type { TlsFiles } from "./files.js";
 import type { ExpectedIdentity, TlsMaterial, TlsPaths, TlsProblem } from "./material.js";
-import { describeUpcomingExpiry, readMaterial } from "./material.js";
+import { readMaterial } from "./material.js";
+import { ReleaseKeys } from "./release_keys.js";
 
-/** Provides the current certificates of an endpoint, which change when the operator renews them. */
+/** Provides the current certificates of an endpoint, which change when they are renewed. */
 export interface TlsSource {
   current(): TlsMaterial;
   /** Registers a listener that is called after `current` has changed. */
@@ -21,7 +23,9 @@ export interface TlsLog {
 
 export interface CertificateReloaderOptions {
   readonly paths: TlsPaths;
-  readonly expected: Omit<ExpectedIdentity, "nowMs">;
+  readonly expected: Pick<ExpectedIdentity, "cluster" | "node">;
+  /** The files that store the key of a renewed certificate. */
+  readonly releaseKeyPaths?: readonly string[];
   readonly nowMs: () => number;
   readonly log: TlsLog;
   /** Defaults to reading from disk. */
@@ -52,6 +56,7 @@ export class CertificateReloader implements TlsSource {
   private constructor(
     private readonly options: CertificateReloaderOptions,
     private material: TlsMaterial,
+    readonly releaseKeys: ReleaseKeys,
   ) {
     this.warnOfExpiry();
     this.timer = new Periodic(() => this.reload(), {
@@ -63,9 +68,11 @@ export class CertificateReloader implements TlsSource {
   }
 
   static async open(options: CertificateReloaderOptions): Promise<OpenResult> {
-    const read = await readMaterial(options.paths, { ...options.expected, nowMs: options.nowMs() }, options.files);
+    const releaseKeys = new ReleaseKeys(options.releaseKeyPaths ?? []);
+    const expected = { ...options.expected, nowMs: options.nowMs(), releaseKeys };
+    const read = await readMaterial(options.paths, expected, options.files);
     if (read.kind === "refused") return read;
-    return { kind: "opened", source: new CertificateReloader(options, read.material) };
+    return { kind: "opened", source: new CertificateReloader(options, read.material, releaseKeys) };
   }
 
   current(): TlsMaterial {
@@ -81,13 +88,17 @@ export class CertificateReloader implements TlsSource {
     return this.problem === "" ? null : this.problem;
   }
 
+  reloadNow(): Promise<void> {
+    return this.timer.wake();
+  }
+
   close(): void {
     void this.timer.stop();
   }
 
   private async reload(): Promise<void> {
     const { paths, expected, nowMs, files } = this.options;
-    const read = await readMaterial(paths, { ...expected, nowMs: nowMs() }, files);
+    const read = await readMaterial(paths, { ...expected, nowMs: nowMs(), releaseKeys: this.releaseKeys }, files);
     if (read.kind === "refused") this.warnOnce(read.problems.map(({ message }) => message).join("; "));
     else this.apply(read.material);
     this.warnOfExpiry();
@@ -119,7 +130,7 @@ export class CertificateReloader implements TlsSource {
 
   private warnOfExpiry(): void {
     const nowMs = this.options.nowMs();
-    const expiry = describeUpcomingExpiry(this.material.notAfterMs, nowMs);
+    const expiry = describeExpiryOf(this.material, nowMs);
     if (expiry === null || nowMs - this.lastExpiryWarningMs < EXPIRY_WARNING_INTERVAL_MS) return;
     this.lastExpiryWarningMs = nowMs;
     const fields = { mark: "tls_expires", until: new Date(this.material.notAfterMs).toISOString() };

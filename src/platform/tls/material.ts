@@ -1,10 +1,14 @@
 import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
+import { isIP } from "node:net";
 import { createSecureContext } from "node:tls";
 import { CHECK_TLS_SECRET, inKubernetes } from "../deployment.js";
 import { errorMessage } from "../errors.js";
 import { InvalidEncoding } from "../user_text.js";
 import { DISK_TLS_FILES, type TlsFile, type TlsFiles } from "./files.js";
+import { tryHandshake } from "./handshake.js";
 import { describeClusterMismatch, describeNodeMismatch, type Identity, identityOf } from "./identity.js";
+import type { ReleaseKeys } from "./release_keys.js";
+import { latestDueMs, openSuccessor, parseRenewals, type Renewals, type Successor } from "./renewals.js";
 
 /** Absolute paths of the TLS files. */
 export interface TlsPaths {
@@ -16,8 +20,8 @@ export interface TlsPaths {
 }
 
 /**
- * The certificates that one endpoint presents and trusts. The key is not enumerable, so it never appears in logs or
- * JSON.
+ * The certificates that one endpoint presents and trusts, in canonical PEM format, so that OpenSSL gets exactly what was
+ * validated. The key and the renewals are not enumerable, so they never appear in logs or JSON.
  */
 export interface TlsMaterial {
   readonly ca: string;
@@ -26,6 +30,10 @@ export interface TlsMaterial {
   readonly identity: Identity;
   /** Expiry of the leaf certificate, as Unix time in ms. */
   readonly notAfterMs: number;
+  /** Absent unless the certificate is renewed automatically. */
+  readonly renewals?: Renewals | undefined;
+  /** When this certificate became due. Absent if it is the one in the files. */
+  readonly renewedMs?: number | undefined;
 }
 
 export type TlsProblemCode =
@@ -61,9 +69,12 @@ export interface ExpectedIdentity {
   /** The node that the certificate must identify. Null for the CLI, which may use any certificate of this cluster. */
   readonly node: string | null;
   readonly nowMs: number;
+  /** Without these, only the certificate in the files is considered, and none of its successors. */
+  readonly releaseKeys?: ReleaseKeys;
 }
 
-const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
+const CERTIFICATE = /-----BEGIN (?:TRUSTED )?CERTIFICATE-----[^-]+-----END (?:TRUSTED )?CERTIFICATE-----/g;
+const CERTIFICATE_START = /-----BEGIN (?:TRUSTED )?CERTIFICATE-/g;
 const CHAIN_MAX = 5;
 export const SERVER_AUTH = "1.3.6.1.5.5.7.3.1";
 const CLIENT_AUTH = "1.3.6.1.5.5.7.3.2";
@@ -86,7 +97,40 @@ export async function readMaterial(
   if (permissionProblem !== undefined)
     problems.push({ file: "key", code: "key_permissions", message: permissionProblem });
   if (ca === null || cert === null || key === null) return { kind: "refused", problems };
-  return validateMaterial({ paths, ca: ca.text, cert: cert.text, key: key.text, expected, problems });
+  return validateNewest({ paths, ca: ca.text, cert: cert.text, key: key.text, expected, problems });
+}
+
+/** Prefers the newest released successor. The certificate in the files may then have expired, but no more than that. */
+async function validateNewest(input: ValidationInput): Promise<MaterialRead> {
+  const serial = parseCertificates(input.cert)[0]?.serialNumber;
+  const renewals = serial === undefined ? null : parseRenewals(input.key, serial);
+  if (renewals === "damaged") {
+    const message = `${input.paths.key} is truncated or damaged after the private key; copy the file again`;
+    return { kind: "refused", problems: [...input.problems, { file: "key", code: "key_invalid", message }] };
+  }
+  const installed = await validateMaterial(input, { renewals: renewals ?? undefined });
+  const { releaseKeys, nowMs } = input.expected;
+  if (renewals === null || releaseKeys === undefined) return installed;
+  if (installed.kind === "refused" && installed.problems.some(({ code }) => code !== "expired")) return installed;
+  const released = await findReleased(renewals, releaseKeys, nowMs);
+  if (released === null) return installed;
+  const { cert, key, dueMs, releaseKey } = released;
+  const renewed = await validateMaterial({ ...input, cert, key }, { renewals, renewedMs: dueMs });
+  if (renewed.kind === "read") releaseKeys.use(releaseKey);
+  return renewed.kind === "refused" && installed.kind === "read" ? installed : renewed;
+}
+
+async function findReleased(renewals: Renewals, keys: ReleaseKeys, nowMs: number) {
+  const wantedMs = latestDueMs(renewals, nowMs);
+  if (wantedMs === 0) return null;
+  let newest: (Successor & { readonly releaseKey: string }) | null = null;
+  for await (const releaseKey of keys.candidates()) {
+    const successor = openSuccessor(renewals, releaseKey);
+    if (successor === null || (newest !== null && successor.dueMs <= newest.dueMs)) continue;
+    newest = { ...successor, releaseKey };
+    if (successor.dueMs >= wantedMs) break;
+  }
+  return newest;
 }
 
 interface ValidationInput {
@@ -98,14 +142,10 @@ interface ValidationInput {
   readonly problems: readonly TlsProblem[];
 }
 
-function validateMaterial({
-  paths,
-  ca,
-  cert,
-  key,
-  expected,
-  problems: earlierProblems,
-}: ValidationInput): MaterialRead {
+async function validateMaterial(
+  { paths, ca, cert, key, expected, problems: earlierProblems }: ValidationInput,
+  { renewals, renewedMs }: Pick<TlsMaterial, "renewals" | "renewedMs">,
+): Promise<MaterialRead> {
   const authorities = parseCertificates(ca);
   const chain = parseCertificates(cert);
   const leaf = chain[0];
@@ -135,12 +175,36 @@ function validateMaterial({
     });
   for (const { code, message } of checkCertificate(leaf, expected))
     problems.push({ file: "cert", code, message: `${paths.cert} ${message}` });
-  const unusable = problems.length === 0 ? checkWithOpenssl({ ca, cert, key }) : undefined;
-  if (unusable !== undefined)
-    problems.push({ file: "cert", code: "rejected_by_openssl", message: `${paths.cert} ${unusable}` });
   const identity = identityOf(leaf.subjectAltName, expected.cluster);
   if (problems.length > 0 || identity === null) return { kind: "refused", problems };
-  return { kind: "read", material: withHiddenKey({ ca, cert, identity, notAfterMs: Date.parse(leaf.validTo) }, key) };
+  const privateKey = createPrivateKey(key).export({ type: "pkcs8", format: "pem" }).toString();
+  const pem = { ca: authorities.join(""), cert: chain.join("") };
+  const unusable = await checkHandshake({ ...pem, key: privateKey }, expected.node !== null);
+  if (unusable !== undefined)
+    return {
+      kind: "refused",
+      problems: [{ file: "cert", code: "rejected_by_openssl", message: `${paths.cert} ${unusable}` }],
+    };
+  const visible = { ...pem, identity, notAfterMs: Date.parse(leaf.validTo), ...(renewedMs && { renewedMs }) };
+  const hidden = { key: { value: privateKey }, renewals: { value: renewals } };
+  return { kind: "read", material: Object.freeze(Object.defineProperties(visible, hidden)) as TlsMaterial };
+}
+
+/** The latest certificates that completed a handshake, which a poll of unchanged files need not repeat. */
+const handshaken: string[] = [];
+/** An installed certificate and its successor, for two clusters. */
+const HANDSHAKEN_MAX = 4;
+
+async function checkHandshake(pem: Pick<TlsMaterial, "ca" | "cert" | "key">, isServer: boolean) {
+  const tried = `${isServer} ${pem.ca} ${pem.cert}`;
+  if (handshaken.includes(tried)) return undefined;
+  const unusable = checkWithOpenssl(pem);
+  if (unusable !== undefined) return unusable;
+  const error = await tryHandshake(pem, isServer);
+  if (error !== undefined)
+    return `could not complete a TLS handshake (${error}); check that the CA file has the root CA, and that no CA has expired`;
+  if (handshaken.push(tried) > HANDSHAKEN_MAX) handshaken.shift();
+  return undefined;
 }
 
 /** Applies OpenSSL's own checks, such as the minimum key length, now instead of at the first connection. */
@@ -167,7 +231,7 @@ function checkCertificate(leaf: X509Certificate, { cluster, node, nowMs }: Expec
       : describeNodeMismatch(leaf.subjectAltName, cluster, node);
   if (mismatch !== undefined)
     add("wrong_identity", `${mismatch}; issue a certificate for ${node ?? "an administrator"}`);
-  problems.push(...checkValidityPeriod(leaf, nowMs));
+  problems.push(...checkValidityPeriod(leaf, nowMs, renewalHint()));
   const needed = node === null ? [CLIENT_AUTH] : [CLIENT_AUTH, SERVER_AUTH];
   const usages = leaf.keyUsage as readonly string[] | undefined;
   if (usages !== undefined && needed.some((use) => !usages.includes(use)))
@@ -178,22 +242,31 @@ function checkCertificate(leaf: X509Certificate, { cluster, node, nowMs }: Expec
   return problems;
 }
 
-export function checkValidityPeriod({ validFrom, validTo }: X509Certificate, nowMs: number): readonly ProblemDetail[] {
+export function checkValidityPeriod(
+  { validFrom, validTo }: X509Certificate,
+  nowMs: number,
+  hint = "renew the certificate",
+): readonly ProblemDetail[] {
   if (Date.parse(validTo) <= nowMs)
-    return [
-      { code: "expired", message: `${describeUpcomingExpiry(Date.parse(validTo), nowMs)}; renew the certificate` },
-    ];
+    return [{ code: "expired", message: `${describeUpcomingExpiry(Date.parse(validTo), nowMs)}; ${hint}` }];
   const message = `is not valid before ${new Date(validFrom).toISOString()}; check the clock of this host`;
   return Date.parse(validFrom) > nowMs ? [{ code: "not_yet_valid", message }] : [];
 }
 
-/** Parses all certificates in a PEM text. Returns none if any of them is invalid. */
+/** Parses all certificates in a PEM text. Returns none if any of them is invalid or incomplete. */
 export function parseCertificates(pem: string): readonly X509Certificate[] {
   try {
-    return (pem.match(CERTIFICATE) ?? []).map((text) => new X509Certificate(text));
+    const all = (pem.match(CERTIFICATE) ?? []).map((text) => new X509Certificate(text));
+    return all.length === pem.match(CERTIFICATE_START)?.length ? all : [];
   } catch {
     return [];
   }
+}
+
+/** Whether a client with `sslmode=verify-full` accepts the certificate for this host name or IP address. */
+export function coversHost(leaf: X509Certificate, host: string): boolean {
+  const [address = host] = host.split("%");
+  return (isIP(address) === 0 ? leaf.checkHost(host) : leaf.checkIP(address)) !== undefined;
 }
 
 /** The intermediate certificates and the CA that vouch for `leaf`; null if no trusted CA does. */
@@ -255,10 +328,6 @@ export function checkKeyPermissions(path: string, { uid, mode }: TlsFile): strin
   return (mode & 0o077 & ~allowed) === 0
     ? undefined
     : `${path} has group or world access (mode ${mode.toString(8)}); run \`chmod 600 ${path}\``;
-}
-
-function withHiddenKey(visible: Omit<TlsMaterial, "key">, key: string): TlsMaterial {
-  return Object.freeze(Object.defineProperty({ ...visible }, "key", { value: key, enumerable: false })) as TlsMaterial;
 }
 
 const DAY_MS = 86_400_000;

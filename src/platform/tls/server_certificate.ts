@@ -38,9 +38,8 @@ export async function readServerCertificate(
   if ("code" in key) return key;
   const exposed = checkKeyPermissions(paths.key, key);
   if (exposed !== undefined) return { file: "key", code: "key_permissions", message: exposed };
-  const chain = parseCertificates(cert.text);
-  const [leaf] = chain;
-  if (leaf === undefined || cert.text.match(/-----BEGIN CERT/g)?.length !== chain.length)
+  const [leaf] = parseCertificates(cert.text);
+  if (leaf === undefined)
     return problem("cert", {
       code: "no_certificate",
       message: "is incomplete or invalid; specify a certificate file in PEM format",

@@ -1,17 +1,13 @@
 /** Writes the bootstrap record once this node belongs to a cluster, and again if it is removed. */
 
 import { homedir } from "node:os";
+import { bootstrapRecordDir } from "../../config/cluster_config.js";
 import type { State } from "../../core/state/state.js";
 import { privileged } from "../../platform/deployment.js";
 import { errorMessage } from "../../platform/errors.js";
 import { Periodic } from "../../platform/periodic.js";
 import { shellQuote } from "../../platform/shell_quote.js";
-import {
-  bootstrapRecordDir,
-  bootstrapRecordPaths,
-  findBootstrapRecord,
-  writeBootstrapRecord,
-} from "../state_files/bootstrap_record.js";
+import { bootstrapRecordPaths, findBootstrapRecord, writeBootstrapRecord } from "../state_files/bootstrap_record.js";
 import type { NodeContext, Service } from "./service.js";
 
 const CHECK_MS = 60_000;

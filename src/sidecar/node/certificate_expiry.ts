@@ -6,9 +6,9 @@ import type { Problem } from "../../core/messages/postgres_facts.js";
 import type { CertificateValidity } from "../../core/status/readings.js";
 import { SKIPPED } from "../../platform/duties.js";
 import { Periodic } from "../../platform/periodic.js";
+import { expiryCode, validityOf } from "../../platform/tls/expiry.js";
 import {
   describeUpcomingExpiry,
-  EXPIRY_WARNING_MS,
   issuersOf,
   parseCertificates,
   renewalHint,
@@ -19,15 +19,7 @@ import type { LocalNode } from "./local_node.js";
 import type { NodeContext, Service } from "./service.js";
 
 const CHECK_INTERVAL_MS = 10_000;
-const WEEK_MS = 7 * 86_400_000;
 const SERVER_FILE = "select case when current_setting('ssl')::bool then current_setting('ssl_cert_file') end as file";
-
-export type Validity = Omit<CertificateValidity, "certificate">;
-
-export function validityOf({ validFrom, validTo }: X509Certificate): Validity {
-  const notAfterMs = Date.parse(validTo);
-  return { notAfterMs, lifetimeMs: notAfterMs - Date.parse(validFrom) };
-}
 
 /** The certificate that expires first, if there is any. */
 function earliest(
@@ -43,16 +35,6 @@ export function validitiesOf({ ca, cert }: TlsMaterial): CertificateValidity[] {
   const [leaf, ...intermediates] = parseCertificates(cert);
   if (leaf === undefined) return [];
   return [...earliest("node", [leaf]), ...earliest("ca", issuersOf(leaf, intermediates, parseCertificates(ca)) ?? [])];
-}
-
-/**
- * The thresholds are those of the alerts. They shrink with the lifetime, or a short-lived certificate would always be
- * reported.
- */
-export function expiryCode({ notAfterMs, lifetimeMs }: Validity, nowMs: number) {
-  const leftMs = notAfterMs - nowMs;
-  if (leftMs < Math.min(WEEK_MS, lifetimeMs / 10)) return "certificate_expiring";
-  return leftMs < Math.min(EXPIRY_WARNING_MS, lifetimeMs / 4) ? "certificate_renewal_due" : null;
 }
 
 /** @param rejection why the sidecar has not loaded its current TLS files. */

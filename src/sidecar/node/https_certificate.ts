@@ -10,13 +10,13 @@ import { Periodic } from "../../platform/periodic.js";
 import { withTimeout } from "../../platform/polling.js";
 import type { OsUser } from "../../platform/process/os_user.js";
 import type { TlsLog } from "../../platform/tls/certificate_reloader.js";
+import { expiryCode, type Validity, validityOf } from "../../platform/tls/expiry.js";
 import { describeUpcomingExpiry, parseCertificates } from "../../platform/tls/material.js";
 import {
   readServerCertificate,
   type ServerCertificate,
   type ServerPaths,
 } from "../../platform/tls/server_certificate.js";
-import { expiryCode, type Validity, validityOf } from "./certificate_expiry.js";
 
 const POLL_INTERVAL_MS = 10_000;
 const FIRST_READ_MS = 5_000;

@@ -10,6 +10,7 @@ import type { SnapshotOptions } from "../../json_output/status_snapshot.js";
 import type { Duties } from "../../platform/duties.js";
 import type { Log } from "../../platform/telemetry/log.js";
 import type { CertificateReloader } from "../../platform/tls/certificate_reloader.js";
+import type { Identity } from "../../platform/tls/identity.js";
 import type { SystemClock } from "../event_loop/clock.js";
 import type { Loop } from "../event_loop/loop.js";
 import type { ProblemRegistry } from "../event_loop/problem_registry.js";
@@ -67,13 +68,13 @@ export interface Service {
  */
 export function handleRpc<Request, Response>(
   { method, request }: JsonRpc<Request, Response>,
-  execute: (request: Request) => Promise<NoInfer<Response>>,
+  execute: (request: Request, caller: Identity | null) => Promise<NoInfer<Response>>,
   admits?: (node: string, request: Request) => boolean,
 ): JsonHandler {
   const parse = (json: string) => parseRequest(request, json);
   return {
     method,
-    handle: async (json) => JSON.stringify(await execute(parse(json))),
+    handle: async (json, caller = null) => JSON.stringify(await execute(parse(json), caller)),
     admits: (node, json) => {
       try {
         return admits?.(node, parse(json)) === true;

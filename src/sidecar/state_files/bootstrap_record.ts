@@ -5,7 +5,8 @@
 
 import { lstat, mkdir } from "node:fs/promises";
 import { homedir } from "node:os";
-import { dirname, join, resolve } from "node:path";
+import { dirname, join } from "node:path";
+import { bootstrapRecordDir } from "../../config/cluster_config.js";
 import { syncDirectory, writeFileDurably } from "../../platform/durable_files.js";
 import { errorMessage, hasCode } from "../../platform/errors.js";
 import type { OsUser } from "../../platform/process/os_user.js";
@@ -14,10 +15,6 @@ interface Cluster {
   /** The configuration file. */
   readonly file: string;
   readonly cluster: string;
-}
-
-export function bootstrapRecordDir({ file }: Pick<Cluster, "file">): string {
-  return join(dirname(resolve(file)), "bootstrapped");
 }
 
 /**

@@ -1,5 +1,5 @@
 /** The certificates of a test cluster, in the layout of `quorate tls init`. */
-import { renameSync, rmSync, symlinkSync } from "node:fs";
+import { existsSync, renameSync, rmSync, symlinkSync } from "node:fs";
 import { rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { CERTIFICATE_DAYS, certificateNames, TLS_DIR, tlsPathsIn } from "../../../src/features/installation/layout.js";
@@ -42,8 +42,28 @@ export class Certificates {
   /** @returns the directory of the certificate. */
   async issueForPooler({ cluster }: ClusterPlan): Promise<string> {
     const identity = { kind: "pooler" } as const;
-    await this.#write(cluster, [{ identity, hosts: [] }]);
-    return identityDir(this.#dir, identity);
+    const directory = identityDir(this.#dir, identity);
+    if (!existsSync(directory)) await this.#write(cluster, [{ identity, hosts: [] }]);
+    return directory;
+  }
+
+  /** Replaces the certificates of the pooler, and of all nodes or only one, with ones that are renewed automatically. */
+  async reissueRenewable({ cluster, nodes }: ClusterPlan, lifetimeMs: number, only?: string): Promise<void> {
+    await writeCertificateDir({
+      dir: this.#dir,
+      cluster,
+      members: [
+        ...nodes
+          .filter(({ id }) => id === (only ?? id))
+          .map(({ id }) => ({ identity: { kind: "node", node: id } as const, hosts: [] })),
+        { identity: { kind: "pooler" }, hosts: [] },
+      ],
+      nodes: nodes.map(({ id, witness = false, keys }) => ({ id, witness, observer: keys?.observer === true })),
+      successorsMax: 20,
+      renew: true,
+      days: lifetimeMs / 86_400_000,
+      nowMs: Date.now(),
+    });
   }
 
   /** The node, or `ADMINISTRATOR`, whose certificate the commands present. */

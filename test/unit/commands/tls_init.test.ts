@@ -1,11 +1,17 @@
 import { X509Certificate } from "node:crypto";
 import { readFile, rm, stat, writeFile } from "node:fs/promises";
-import { join } from "node:path";
+import { join, relative } from "node:path";
 import { describe, expect, test } from "vitest";
+import { loadConfig } from "../../../src/config/load.js";
+import { tlsPathsIn } from "../../../src/features/installation/layout.js";
 import { tlsShape } from "../../../src/json_output/schemas.js";
+import { reissueAdministrator } from "../../../src/platform/tls/administrator.js";
+import { writeCertificateDir } from "../../../src/platform/tls/certificate_dir.js";
 import { identityOf } from "../../../src/platform/tls/identity.js";
+import { readMaterial } from "../../../src/platform/tls/material.js";
 import { tempDir } from "../../support/temp_dir.js";
 import { cli } from "../cli/cli_run.js";
+import { ADMIN, node } from "../grpc/certificates.js";
 
 const YAML = `cluster: shop
 nodes: { n1: { host: 10.0.0.1 }, n2: { host: db2.example }, n3: { host: 10.0.0.3 } }
@@ -108,6 +114,72 @@ describe("quorate tls init", () => {
     expect([await read("ca.crt"), await read("ca.key"), await read("nodes/n2/tls.crt")]).toEqual([ca, key, n2]);
   });
 
+  test("--renew covers every identity in the directory, and all but the administrator renew themselves", async () => {
+    const { dir, init } = await start();
+    await init("--node", "n4", "--pooler");
+    const renewed = tlsShape.parse(JSON.parse((await init("--renew", "-o", "json")).stdout)).certificates;
+    const lastDueYears: Record<string, number> = {};
+    for (const { folder, written } of renewed) {
+      const read = await readMaterial(tlsPathsIn(folder), { cluster: "shop", node: null, nowMs: Date.now() });
+      const dueMs = read.kind === "read" ? (read.material.renewals?.successors.at(-1)?.dueMs ?? Date.now()) : 0;
+      if (written) lastDueYears[relative(dir, folder)] = Math.trunc((dueMs - Date.now()) / DAY_MS / 365);
+    }
+    const nodes = { "nodes/n1": 19, "nodes/n2": 19, "nodes/n3": 19, "nodes/n4": 19 };
+    expect(lastDueYears).toEqual({ ...nodes, pooler: 19, admin: expect.closeTo(0) });
+  });
+
+  test.for([["tls", "init"], ["init"]])(
+    "%$: init replaces a certificate for a former address, or an expired one",
+    async (command) => {
+      const { parentDir, file, dir } = await start();
+      const members = [
+        { identity: ADMIN, hosts: [] },
+        { identity: node("n1"), hosts: ["10.0.0.1", "localhost", "db.example"] },
+      ];
+      await writeCertificateDir({ dir, cluster: "shop", members, renew: false, days: 365, nowMs: Date.now() });
+      const expired = [{ identity: node("n3"), hosts: ["10.0.0.3"] }];
+      await writeCertificateDir({ dir, cluster: "shop", members: expired, renew: false, days: 0, nowMs: Date.now() });
+      const certificate = async (path: string) => new X509Certificate(await readFile(join(dir, path, "tls.crt")));
+      const admin = await certificate("admin");
+      await writeFile(file, YAML.replace("10.0.0.1", "10.0.0.4"));
+      const where = command.length === 1 ? ["--dir", parentDir] : ["-c", file];
+      expect((await cli([...command, ...where])).code).toBe(0);
+      const moved = await certificate("nodes/n1");
+      expect([moved.checkIP("10.0.0.4"), moved.checkIP("10.0.0.1"), moved.checkHost("db.example")]).toEqual([
+        "10.0.0.4",
+        undefined,
+        "db.example",
+      ]);
+      expect(Date.parse((await certificate("nodes/n3")).validTo)).toBeGreaterThan(Date.now() + 364 * DAY_MS);
+      expect((await certificate("admin")).serialNumber).toBe(admin.serialNumber);
+    },
+  );
+
+  // Follows config/tls_checks.ts: tls init
+  test("a certificate for a former address causes a warning until it is replaced", async () => {
+    const yaml = YAML.replaceAll("tls/", "quorate-tls/nodes/n1/");
+    const { file, init } = await start(yaml);
+    const warned = async () => {
+      const loaded = await loadConfig({ file, env: {}, secrets: "read", node: "n1" });
+      return loaded.kind === "loaded" ? loaded.warnings.filter(({ path }) => path === "tls.cert").length : null;
+    };
+    await init("--node", "n1");
+    await writeFile(file, yaml.replace("10.0.0.1", "10.0.0.4"));
+    expect(await warned()).toBe(1);
+    await init();
+    expect(await warned()).toBe(0);
+  });
+
+  test("where the CA key is, commands work after the administrator's certificate has expired", async () => {
+    const { dir } = await start();
+    const members = [{ identity: ADMIN, hosts: [] }];
+    await writeCertificateDir({ dir, cluster: "shop", members, renew: false, days: 0, nowMs: Date.now() });
+    const reissue = () => reissueAdministrator(dir, tlsPathsIn(join(dir, "admin")), "shop");
+    expect(await reissue()).toMatchObject({ identity: ADMIN });
+    await rm(join(dir, "ca.key"));
+    expect(await reissue()).toBeNull();
+  });
+
   test("fails if the CA key is missing or invalid, and never replaces the CA", async () => {
     const { dir, init } = await start();
     await init();
@@ -137,6 +209,11 @@ describe("quorate tls init", () => {
     expect((await cli(["config", "check", file])).stderr).toMatch(/tls.cert: \S+ .*n2.*n1/);
     await init("--dir", join(parentDir, "made"), "--renew", "--days", "20");
     await as("n1");
+    expect((await cli(["config", "check", file])).stdout).not.toMatch(/warning: .*tls\.cert/);
+    // The same lifetime, without automatic renewal.
+    const members = [{ identity: node("n1"), hosts: [] }];
+    const dir = join(parentDir, "made");
+    await writeCertificateDir({ dir, cluster: "shop", members, renew: true, days: 20, nowMs: Date.now() });
     expect((await cli(["config", "check", file])).stdout).toMatch(/warning: .*tls\.cert.* n1 .*\b(19|20)\b/);
   });
 

@@ -67,6 +67,23 @@ export async function certManagerMaterial(by: CertificatePair): Promise<TlsMater
   return { ca: by.cert, cert: cert.toString("pem"), key, identity: NODES, notAfterMs: cert.notAfter.getTime() };
 }
 
+/** Returns a CA certificate with the same name and key that has expired. */
+export async function expiredCopyOf({ cert, key }: CertificatePair): Promise<string> {
+  const ecdsa = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" };
+  const { subjectName, publicKey, extensions } = new x509.X509Certificate(cert);
+  const copy = await x509.X509CertificateGenerator.create({
+    subject: subjectName,
+    issuer: subjectName,
+    notBefore: new Date(Date.now() - 2 * DAY_MS),
+    notAfter: new Date(Date.now() - DAY_MS),
+    publicKey,
+    signingKey: await webcrypto.subtle.importKey("pkcs8", x509.PemConverter.decodeFirst(key), ecdsa, false, ["sign"]),
+    signingAlgorithm: ecdsa,
+    extensions,
+  });
+  return copy.toString("pem");
+}
+
 /** An in-memory source of replaceable certificates. */
 export function source(first: TlsMaterial): TlsSource & { replace(next: TlsMaterial): void } {
   let current = first;

@@ -11,7 +11,7 @@ import { formatProblem } from "../../../config/problems.js";
 import { ConfigSource } from "../../../config/source.js";
 import { readText } from "../../../config/text.js";
 import { errorMessage } from "../../../platform/errors.js";
-import { readMaterial, type TlsMaterial } from "../../../platform/tls/material.js";
+import { readMaterial, type TlsMaterial, type TlsPaths } from "../../../platform/tls/material.js";
 import { CONFIG_FILE, NODE_FILE, NODE_TLS_DIR, nodeOfEnvironmentFile, tlsPathsIn } from "../layout.js";
 import { requireTrustedPath } from "../new_files.js";
 import { requireBundledTls } from "./init.js";
@@ -24,6 +24,8 @@ export interface Bundle {
   readonly config: ClusterConfig;
   readonly node: NodeConfig;
   readonly tls: TlsMaterial;
+  /** The content of each TLS file. */
+  readonly tlsTexts: TlsPaths;
 }
 
 type Context = Pick<AdminContext, "env">;
@@ -54,7 +56,9 @@ export async function readBundle(context: Context, dir: string, configDir: strin
       `could not use the certificate of ${node.id}:\n${read.problems.map(({ message }) => message).join("\n")}`,
     );
   const isConfigPrivate = !(await isWorldReadable(file)) || findSecrets(new ConfigSource(file, text)).length > 0;
-  return { configText: text, isConfigPrivate, config, node, tls: read.material };
+  const textOf = (path: string) => texts.get(path) ?? "";
+  const tlsTexts = { ca: textOf(paths.ca), cert: textOf(paths.cert), key: textOf(paths.key) };
+  return { configText: text, isConfigPrivate, config, node, tls: read.material, tlsTexts };
 }
 
 async function readPart(context: Context, path: string): Promise<string> {

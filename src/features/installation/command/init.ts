@@ -70,13 +70,15 @@ export async function initWorkingDirectory(context: Context, request: InitReques
   const { config, warnings } = loaded;
   if (wanted !== null) requireSameCluster(config, wanted);
   requireBundledTls(config, dir);
+  let issued: readonly string[] = [];
   const created = await NewFiles.allOrNone(async (files) => {
     await files.directory(dir, PRIVATE_DIRECTORY);
     if (text !== null) await files.file(file, text, 0o644);
-    await writeCertificates(context, files, config, join(dir, TLS_DIR));
+    issued = await writeCertificates(context, files, config, join(dir, TLS_DIR));
     for (const { id } of config.nodes) await writeBundle(context, files, dir, id);
   });
-  return { dir, config, warnings, created };
+  // A bundle links to its certificate, so it has changed if that was replaced.
+  return { dir, config, warnings, created: [...new Set([...created, ...issued.map((id) => bundleDir(dir, id))])] };
 }
 
 /** Returns null if the request names no cluster, and so refers to the existing file. */
@@ -150,9 +152,15 @@ export function requireBundledTls({ nodes, file }: ClusterConfig, dir: string): 
   );
 }
 
-async function writeCertificates(context: Context, files: NewFiles, config: ClusterConfig, dir: string): Promise<void> {
+/** Returns the nodes whose certificates were written. */
+async function writeCertificates(
+  context: Context,
+  files: NewFiles,
+  config: ClusterConfig,
+  dir: string,
+): Promise<string[]> {
   // Imported lazily, because the module is large and help does not need it.
-  const { CertificateDirError, identityDir, writeCertificateDir } = await import(
+  const { CertificateDirError, identityDir, isOutdated, writeCertificateDir } = await import(
     "../../../platform/tls/certificate_dir.js"
   );
   const { cluster } = config;
@@ -172,23 +180,34 @@ async function writeCertificates(context: Context, files: NewFiles, config: Clus
     })),
   ];
   const members: typeof all = [];
+  const authority = (await exists(join(dir, "ca.key"))) ? await readIfExists(ca) : null;
   for (const member of all) {
     const paths = { ...tlsPathsIn(identityDir(dir, member.identity)), ca };
     requireTrustedPath(context, paths.key);
-    if (await exists(paths.cert)) await requireUsable(paths, cluster, member.identity);
-    else members.push(member);
+    const cert = await readIfExists(paths.cert);
+    if (cert === null || (authority !== null && isOutdated(cert, authority, member.hosts[0], Date.now())))
+      members.push(member);
+    else await requireUsable(paths, cluster, member.identity);
   }
   // The key of the CA is needed only to issue a certificate, and may be stored elsewhere.
-  if (members.length === 0) return;
+  if (members.length === 0) return [];
   await files.directory(dir, PRIVATE_DIRECTORY, "recursive");
   for (const { identity } of members) await files.directory(identityDir(dir, identity), PRIVATE_DIRECTORY, "recursive");
-  await writeCertificateDir({ dir, cluster, members, renew: false, days: CERTIFICATE_DAYS, nowMs: Date.now() }).catch(
-    (error: unknown) => {
-      if (!(error instanceof CertificateDirError)) throw error;
-      throw new CommandFailed(EXIT.failed, "tls_init_failed", `could not create certificates: ${errorMessage(error)}`);
-    },
-  );
+  const { nodes } = config;
+  await writeCertificateDir({
+    dir,
+    cluster,
+    members,
+    nodes,
+    renew: false,
+    days: CERTIFICATE_DAYS,
+    nowMs: Date.now(),
+  }).catch((error: unknown) => {
+    if (!(error instanceof CertificateDirError)) throw error;
+    throw new CommandFailed(EXIT.failed, "tls_init_failed", `could not create certificates: ${errorMessage(error)}`);
+  });
   for (const { identity } of members) await requireUsable(tlsPathsIn(identityDir(dir, identity)), cluster, identity);
+  return members.flatMap(({ identity }) => (identity.kind === "node" ? [identity.node] : []));
 }
 
 async function requireUsable(paths: ReturnType<typeof tlsPathsIn>, cluster: string, identity: Identity): Promise<void> {

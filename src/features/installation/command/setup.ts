@@ -104,7 +104,7 @@ async function requireUnit(host: SetupHost): Promise<void> {
 
 /** Returns the files that are not installed yet. @throws if the host has other ones, which are never replaced. */
 async function findMissingFiles(host: SetupHost, bundle: Bundle): Promise<readonly HostFile[]> {
-  const { configText, node, tls } = bundle;
+  const { configText, node, tlsTexts } = bundle;
   const conflict = (detail: string) =>
     new CommandFailed(
       EXIT.refused,
@@ -120,7 +120,7 @@ async function findMissingFiles(host: SetupHost, bundle: Bundle): Promise<readon
   const configFile = join(host.configDir, CONFIG_FILE);
   const missing: HostFile[] = [];
   for (const file of [
-    ...TLS_FILES.map((name) => ({ path: paths[name], text: tls[name], mode: name === "key" ? 0o600 : 0o644 })),
+    ...TLS_FILES.map((name) => ({ path: paths[name], text: tlsTexts[name], mode: name === "key" ? 0o600 : 0o644 })),
     { path: configFile, text: configText, ...(await configAccess(host, bundle)) },
   ]) {
     const installed = await readIfExists(file.path);

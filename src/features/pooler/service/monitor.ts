@@ -23,6 +23,8 @@ export interface MonitorOptions {
   readonly databases?: string | undefined;
   /** Databases that are meant to stay at their address. */
   readonly pinned?: readonly string[] | undefined;
+  /** The problems of the agent's own certificate. */
+  readonly certificateFindings?: () => readonly Finding[];
   readonly log: PoolerLog;
   readonly clusters: () => readonly ClusterConfig[];
   /** The standalone source of a migration. */
@@ -120,6 +122,7 @@ export class Monitor {
       ...this.serverFindings,
       ...this.inspected,
       ...this.tlsFindings,
+      ...(this.options.certificateFindings?.() ?? []),
     ].filter(isForStatus);
     const now = [...new Map(all.map((finding) => [finding.what, finding])).values()];
     const missingIn = (others: readonly Finding[]) => (finding: Finding) =>

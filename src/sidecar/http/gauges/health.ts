@@ -31,6 +31,14 @@ export function healthSamples({ id, leads, status }: LocalNodeView, snapshot: Sn
     ],
     // The row adds what other nodes have detected about this one.
     ...problemSamples(own?.troubles ?? status.problems ?? []),
+    ...[...new Set(snapshot.poolers?.flatMap(({ problems = [] }) => problems.map(({ code }) => code)))].map(
+      (code): Sample => [
+        "quorate_pooler_problem",
+        "1 for each code that quorate status lists for a pooler that is connected to this node",
+        1,
+        { code },
+      ],
+    ),
     ...takeoverSamples(own?.takeover ?? null),
   ];
 }

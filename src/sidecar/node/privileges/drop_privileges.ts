@@ -6,7 +6,7 @@
 
 import { constants, existsSync } from "node:fs";
 import { type FileHandle, open } from "node:fs/promises";
-import type { ClusterConfig, NodeConfig } from "../../../config/cluster_config.js";
+import { bootstrapRecordDir, type ClusterConfig, type NodeConfig } from "../../../config/cluster_config.js";
 import { findUnsafeComponent, isProtectedFrom } from "../../../platform/path_safety.js";
 import { findInaccessibleDirectory, type OsUser } from "../../../platform/process/os_user.js";
 import { asUser, switchUserPermanently } from "../../../platform/process/switch_user.js";
@@ -16,7 +16,6 @@ import type { TlsFiles } from "../../../platform/tls/files.js";
 import type { TlsPaths } from "../../../platform/tls/material.js";
 import { PrivilegedTlsFiles } from "../../../platform/tls/privileged_files.js";
 import type { BinarySelection } from "../../../postgres/binaries/selection.js";
-import { bootstrapRecordDir } from "../../state_files/bootstrap_record.js";
 import { httpHost, reclaimHttpPort } from "../http_port.js";
 import { StartRefused } from "../state.js";
 import { prepareNodeDirectories, prepareUserDirectory } from "./directories.js";

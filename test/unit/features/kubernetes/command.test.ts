@@ -9,6 +9,9 @@ import { DAY_MS } from "../../grpc/certificates.js";
 import { until } from "../../grpc/test_peers.js";
 import { MockApi, type MockRequest } from "./mock_api.js";
 
+// OpenSSL reads the real clock, and these tests advance another one.
+vi.mock("../../../../src/platform/tls/handshake.js", () => ({ tryHandshake: async () => undefined }));
+
 const NODES = ["--certificate", "pg-tls=nodes,pg-rw.ns.svc,*.pg.ns.svc,fd00:0::1"];
 const ALL = [
   ...NODES,
@@ -142,7 +145,7 @@ describe("the CA", () => {
   test.each([
     ["ca_missing", async (mock: MockApi) => mock.delete("secrets", "pg-ca")],
     ["ca_invalid", async (mock: MockApi) => mock.patch("secrets", "pg-ca", { data: { "ca.key": null } })],
-    ["ca_invalid", async () => advanceDays(3660)],
+    ["ca_invalid", async () => advanceDays(7310)],
     [
       "ca_mismatch",
       async (mock: MockApi) => {

@@ -11,7 +11,16 @@ import {
   type TlsPaths,
 } from "../../../../src/platform/tls/material.js";
 import { tempDir } from "../../../support/temp_dir.js";
-import { ADMIN, authority, certManagerMaterial, DAY_MS, material, NODES, node } from "../../grpc/certificates.js";
+import {
+  ADMIN,
+  authority,
+  certManagerMaterial,
+  DAY_MS,
+  expiredCopyOf,
+  material,
+  NODES,
+  node,
+} from "../../grpc/certificates.js";
 import { until } from "../../grpc/test_peers.js";
 
 let ca: CertificatePair;
@@ -93,6 +102,21 @@ describe("certificate validation", () => {
     await writeFile(paths.ca, await readFile(paths.key));
     expect(await problems(paths)).toEqual(["ca: no_authority", "cert: no_certificate"]);
     expect(await problems({ ...paths, key: `${paths.key}.gone` })).toEqual(["key: file_missing"]);
+  });
+
+  test("gives OpenSSL both CAs of a file whose first lacked its last line break, and refuses a truncated one", async () => {
+    const [other, paths] = [await authority(), await writeMaterial(await good())];
+    await writeFile(paths.ca, `\uFEFF${other.cert.trimEnd()}${ca.cert.replaceAll("\n", "\r\n")}`);
+    const read = await readMaterial(paths, { ...expected, nowMs: Date.now() });
+    expect(read).toMatchObject({ material: { ca: `${other.cert}${ca.cert}` } });
+    await writeFile(paths.ca, `${ca.cert}${other.cert.slice(0, 200)}`);
+    expect(await problems(paths)).toEqual(["ca: no_authority"]);
+  });
+
+  test.for([node("n1"), ADMIN])("rejects a chain for %j that fails only in a handshake", async (identity) => {
+    const paths = await writeMaterial(await material({ by: ca, identity, trusts: await expiredCopyOf(ca) }));
+    const who = { cluster: "shop", node: identity.kind === "node" ? identity.node : null };
+    expect(await problems(paths, who)).toEqual(["cert: rejected_by_openssl"]);
   });
 
   test("rejects a node certificate as the CA", async () => {

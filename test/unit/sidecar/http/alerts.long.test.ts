@@ -72,7 +72,13 @@ describe("the shipped alerts", NEEDS_PROMTOOL, () => {
       expect(codes.filter((code) => fired.get(code)?.includes(alert))).toEqual(degrading);
     expect([...fired].filter(([code]) => !degrading.includes(code))).toEqual([
       ["wraparound_approaching", ["QuorateWraparoundApproaching"]],
+      ["certificate_renewal_failed", ["QuorateCertificateRenewalFails"]],
     ]);
+  });
+
+  test.for(["certificate_renewal_due", "certificate_renewal_failed"])("fire for a pooler with %s", async (code) => {
+    const text = await scrapeBoth({ poolers: [{ name: "p1", problems: problems(code) }] });
+    expect(await lastingAlerts(text)).toEqual(["QuoratePoolerCertificate"]);
   });
 
   test.for(Object.entries(DEGRADED))("fire for the reason %s", async ([reason, changes]) => {

@@ -26,7 +26,7 @@ test("the hint has the reason why a renewal was not loaded", () => {
 });
 
 test("an expiring CA counts only while it is the issuer", async () => {
-  const [old, current] = [await newAuthority("shop", Date.now() - 3650 * DAY_MS), await authority()];
+  const [old, current] = [await newAuthority("shop", Date.now() - 7302 * DAY_MS), await authority()];
   const caDaysLeft = async (by: typeof old) => {
     const validities = validitiesOf(
       await material({ by, identity: node("n1"), trusts: `${old.cert}\n${current.cert}` }),
@@ -35,5 +35,5 @@ test("an expiring CA counts only while it is the issuer", async () => {
       ((validities.find(({ certificate }) => certificate === "ca")?.notAfterMs ?? 0) - Date.now()) / DAY_MS,
     );
   };
-  expect([await caDaysLeft(old), await caDaysLeft(current)]).toEqual([3, 3653]);
+  expect([await caDaysLeft(old), await caDaysLeft(current)]).toEqual([3, 7305]);
 });

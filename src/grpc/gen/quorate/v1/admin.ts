@@ -6128,6 +6128,15 @@ export const AdminService = {
     responseSerialize: (value: JsonResponse): Buffer => Buffer.from(JsonResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): JsonResponse => JsonResponse.decode(value),
   },
+  renewCertificate: {
+    path: "/quorate.v1.Admin/RenewCertificate" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: JsonRequest): Buffer => Buffer.from(JsonRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): JsonRequest => JsonRequest.decode(value),
+    responseSerialize: (value: JsonResponse): Buffer => Buffer.from(JsonResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): JsonResponse => JsonResponse.decode(value),
+  },
   switchover: {
     path: "/quorate.v1.Admin/Switchover" as const,
     requestStream: false as const,
@@ -6301,6 +6310,7 @@ export interface AdminServer extends UntypedServiceImplementation {
   hotPages: handleUnaryCall<JsonRequest, JsonResponse>;
   resources: handleUnaryCall<JsonRequest, JsonResponse>;
   passwords: handleUnaryCall<JsonRequest, JsonResponse>;
+  renewCertificate: handleUnaryCall<JsonRequest, JsonResponse>;
   switchover: handleUnaryCall<HandoverRequest, HandoverResponse>;
   failover: handleUnaryCall<HandoverRequest, HandoverResponse>;
   giveUp: handleUnaryCall<GiveUpRequest, HandoverResponse>;

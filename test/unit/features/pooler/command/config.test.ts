@@ -22,7 +22,11 @@ test("the agent's file and certificate are reloaded independently, and each erro
   await Promise.all([renew(), configure(3)]);
   const errors: string[] = [];
   const context = { env: {}, hosts: [], stderr: { write: (text: string) => errors.push(text) } };
-  const cluster = await PoolerCluster.load(context as unknown as CliContext, join(dir, "quorate.yaml"));
+  const cluster = await PoolerCluster.load(
+    context as unknown as CliContext,
+    join(dir, "quorate.yaml"),
+    join(dir, "quorate.ini"),
+  );
   const reloaded = async () => {
     await cluster.reload();
     await cluster.reload();

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { membershipOf } from "../../../../src/commands/run/transport.js";
 import type { ClusterConfig } from "../../../../src/config/cluster_config.js";
+import { membershipOf } from "../../../../src/sidecar/node/membership_of.js";
 
 test("membership comes from the configuration file until a ruleset is known", () => {
   const nodes = [
