@@ -59,7 +59,7 @@ export interface Node {
 export const TOPOLOGIES = ["three", "witness", "single"] as const;
 export type Topology = (typeof TOPOLOGIES)[number];
 
-interface Overrides {
+export interface Overrides {
   /** Replaces the third data node with a witness, or omits all but the first. */
   readonly topology?: Topology;
   /** Further keys of the `postgres` section. */
@@ -67,7 +67,8 @@ interface Overrides {
   /** Added to the host numbers, so that several clusters can share the bridge. */
   readonly hostOffset?: number;
   readonly diskBytes?: number;
-  readonly settings?: Readonly<Record<string, number>>;
+  readonly settings?: Readonly<Record<string, number | string>>;
+  readonly logLevel?: string;
   readonly timings?: { readonly detect: string };
   readonly backup?: Readonly<Record<string, unknown>>;
   readonly tls?: boolean;
@@ -254,6 +255,7 @@ export async function startThreeHosts(
     postgres: { ...postgres, ...overrides.postgres },
     timings: overrides.timings,
     backup: overrides.backup,
+    log: overrides.logLevel === undefined ? undefined : { level: overrides.logLevel },
   };
   await writeFile(home.config, stringify(config));
   if (overrides.tls) await cluster.createCertificates(entryPoint, first.host);

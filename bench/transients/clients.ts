@@ -6,7 +6,6 @@ import type { Bench } from "../bench.js";
 import { openPsql, type PsqlSession } from "../psql_session.js";
 import type { LostSession, Path } from "./report.js";
 
-const COMMIT_EVERY_MS = 50;
 const RETRY_MS = 200;
 /** A session that does not respond for this long in a healthy cluster counts as lost. */
 const RESPONSE_MS = 10_000;
@@ -26,11 +25,15 @@ export class Clients {
   readonly #writes = new Map<Path, Write[]>();
   readonly #held: { path: Path; name: string; session: PsqlSession }[] = [];
   readonly #opened: PsqlSession[] = [];
+  readonly #failedRows: number[] = [];
   #lost: LostSession[] = [];
   #fromMs = 0;
   #stopped = false;
 
-  constructor(private readonly bench: Bench) {}
+  constructor(
+    private readonly bench: Bench,
+    private readonly writers = { everyMs: 50, retryMs: RETRY_MS },
+  ) {}
 
   /** Adds a client that commits one row after another, and reconnects after an error. */
   addWriter(path: Path, uri: string): void {
@@ -94,6 +97,11 @@ export class Clients {
     );
   }
 
+  longestWaitBeganMs(path: Path): number {
+    const writes = (this.#writes.get(path) ?? []).filter(({ ackedMs }) => ackedMs > this.#fromMs);
+    return writes.reduce((a, b) => (b.ackedMs - b.beganMs > a.ackedMs - a.beganMs ? b : a)).beganMs;
+  }
+
   /** The values of `performance.now()` at each writer's acknowledgements. */
   commitTimes(): readonly (readonly [Path, readonly number[]])[] {
     return [...this.#writes].map(([path, writes]) => [path, writes.map(({ ackedMs }) => ackedMs)]);
@@ -101,6 +109,11 @@ export class Clients {
 
   ackedRows(): readonly number[] {
     return [...this.#writes.values()].flat().map(({ row }) => row);
+  }
+
+  /** The rows whose statement got an error. */
+  failedRows(): readonly number[] {
+    return [...this.#failedRows];
   }
 
   stop(): void {
@@ -123,12 +136,13 @@ export class Clients {
         session ??= this.#open(uri);
         await session.query(`insert into written values (${row})`);
         writes.push({ row, beganMs, ackedMs: performance.now() });
-        await delay(COMMIT_EVERY_MS);
+        await delay(this.writers.everyMs);
         beganMs = performance.now();
       } catch (error) {
         this.#record(path, "writer", error);
+        if (!this.#stopped) this.#failedRows.push(row);
         session = null;
-        await delay(RETRY_MS);
+        await delay(this.writers.retryMs);
       }
     }
   }

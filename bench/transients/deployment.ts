@@ -10,7 +10,7 @@ import { PROXIES } from "../drivers/routes.js";
 import { Services } from "../drivers/services.js";
 import { MB } from "../rto/bulk_load.js";
 import { CREATE_WRITTEN_TABLE, ROLE } from "../rto/clients.js";
-import { firstRow, type NamespaceCluster, type Node, type Topology } from "../rto/cluster.js";
+import { firstRow, type NamespaceCluster, type Node, type Overrides, type Topology } from "../rto/cluster.js";
 import { SUBNET } from "../rto/network.js";
 import { initializePgbench } from "../rto/pgbench.js";
 import { Freezer } from "./freezer.js";
@@ -42,6 +42,7 @@ export interface Layout {
   readonly topology: Topology;
   /** Only one system can have the address. */
   readonly virtualIp: boolean;
+  readonly overrides?: Overrides;
 }
 
 const THREE_NODES: Layout = { topology: "three", virtualIp: false };
@@ -70,9 +71,12 @@ export class Deployment {
     return this.#system;
   }
 
-  async start({ start, hostOffset, proxied }: Setup, { topology, virtualIp }: Layout = THREE_NODES): Promise<void> {
+  async start(
+    { start, hostOffset, proxied }: Setup,
+    { topology, virtualIp, overrides }: Layout = THREE_NODES,
+  ): Promise<void> {
     const { cluster, build } = this;
-    this.#system = await start(cluster, hostOffset, build, topology);
+    this.#system = await start(cluster, hostOffset, build, { ...overrides, topology });
     const { primary } = await this.healthy();
     const schema = `${CREATE_WRITTEN_TABLE}; grant create on schema public to ${ROLE}`;
     await cluster.withSession(primary, (client) => client.query(schema));

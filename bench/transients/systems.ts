@@ -1,6 +1,8 @@
 /** Starts each of the compared systems on three hosts, with its default timings. */
 import { appendFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { inspect } from "node:util";
+import { ADMIN_CALLS, sendAdminRequest } from "../../src/grpc/admin_request_client.js";
 import { fetchClusterStatus, isHealthy } from "../../src/local_cluster/cluster_status.js";
 import { abortAfter } from "../../src/platform/polling.js";
 import { chooseOsUser, chownToUser } from "../../src/platform/process/os_user.js";
@@ -10,12 +12,13 @@ import { PatroniCluster } from "../patroni.js";
 import {
   addThreeHosts,
   CLUSTER,
+  LIMIT_MS,
   type NamespaceCluster,
   type Node,
+  type Overrides,
   SETTINGS,
   SIDECAR_PORT,
   startThreeHosts,
-  type Topology,
 } from "../rto/cluster.js";
 import { SUBNET } from "../rto/network.js";
 
@@ -23,6 +26,8 @@ import { SUBNET } from "../rto/network.js";
 export type SystemName = "quorate" | "beside" | "plain" | "patroni";
 
 const REST_TIMEOUT_MS = 3000;
+/** The default of `quorate switchover`. */
+const SWITCHOVER_DEADLINE_MS = 10_000;
 const ETCD_PORTS = [2379, 2380];
 
 export interface System {
@@ -39,10 +44,14 @@ export interface System {
   };
   /** Only Quorate implements this. */
   switchOver?(primary: Node): Promise<unknown>;
+  /** Sends the request from this process, since a command would take CPU time from the nodes. */
+  switchOverTo?(primary: Node, target: Node): Promise<void>;
+  /** The nodes that were rewound or cloned in the current term. */
+  copiedNodes?(): Promise<readonly string[]>;
 }
 
 export interface Setup {
-  start(cluster: NamespaceCluster, hostOffset: number, build: Build, topology: Topology): Promise<System>;
+  start(cluster: NamespaceCluster, hostOffset: number, build: Build, overrides: Overrides): Promise<System>;
   readonly hostOffset: number;
   readonly proxied: boolean;
 }
@@ -58,9 +67,9 @@ async function startQuorate(
   cluster: NamespaceCluster,
   hostOffset: number,
   { program }: Build,
-  topology: Topology,
+  overrides: Overrides,
 ): Promise<System> {
-  await startThreeHosts(cluster, program, false, { hostOffset, topology });
+  await startThreeHosts(cluster, program, false, { ...overrides, hostOffset });
   return quorateSystem(cluster, program);
 }
 
@@ -70,6 +79,17 @@ export function quorateSystem(cluster: NamespaceCluster, program: string): Syste
     boot: start,
     sidecar: { pid: (node) => cluster.sidecarPid(node), start, ports: [SIDECAR_PORT] },
     switchOver: ({ host }) => host.run(...commandOf(program), "switchover", "--yes", "-c", cluster.home.config),
+    async switchOverTo({ id, host, port }, target) {
+      const to = { id, host: host.address, port, cluster: CLUSTER, deadlineMs: LIMIT_MS, tls: cluster.tls };
+      const request = { to: target.id, deadlineMs: SWITCHOVER_DEADLINE_MS, cause: "benchmark" };
+      const reply = await sendAdminRequest(to, ADMIN_CALLS.switchover, request, cluster.bench.signal);
+      if (!reply.ok || reply.result.kind !== "done")
+        throw new Error(`could not switch over: ${inspect(reply, { depth: 4 })}`);
+    },
+    async copiedNodes() {
+      const { nodes, term } = await cluster.healthy();
+      return nodes.flatMap(({ id, rejoin }) => (rejoin?.term === term && rejoin.method !== "stream" ? [id] : []));
+    },
     async leader(running) {
       for (const node of running.filter((each) => cluster.sidecarPid(each) === null)) {
         cluster.bench.log(`the sidecar on ${node.host.address} has exited; restarting it, as systemd would`);
@@ -111,7 +131,12 @@ async function startPlain(cluster: NamespaceCluster, hostOffset: number): Promis
   return { boot, leader: async () => ({ id: primary.id, term: 1 }) };
 }
 
-async function startPatroni(cluster: NamespaceCluster, hostOffset: number): Promise<System> {
+async function startPatroni(
+  cluster: NamespaceCluster,
+  hostOffset: number,
+  _: Build,
+  { settings }: Overrides,
+): Promise<System> {
   await addThreeHosts(cluster, false, { hostOffset });
   const patroni = await PatroniCluster.start({
     home: cluster.home,
@@ -120,7 +145,7 @@ async function startPatroni(cluster: NamespaceCluster, hostOffset: number): Prom
     binDir: cluster.bench.binaries.binDir,
     user: await chooseOsUser({}),
     dynamic: { synchronous_mode: true },
-    shared: SETTINGS,
+    shared: { ...SETTINGS, ...settings },
     local: {},
   });
   const statusOf = async ({ id }: Node) => {
@@ -130,6 +155,11 @@ async function startPatroni(cluster: NamespaceCluster, hostOffset: number): Prom
   };
   return {
     sidecar: { pid: ({ id }) => patroni.pidOf(id), start: async ({ id }) => patroni.startNode(id), ports: ETCD_PORTS },
+    async switchOverTo(primary, target) {
+      const body = JSON.stringify({ leader: primary.id, candidate: target.id });
+      const response = await fetch(`${patroni.urlOf(primary.id)}/switchover`, { method: "POST", body });
+      if (!response.ok) throw new Error(`could not switch over: ${await response.text()}`);
+    },
     async boot({ id, host }) {
       await patroni.startEtcd(host);
       patroni.startNode(id);
