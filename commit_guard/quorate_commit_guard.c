@@ -4,7 +4,8 @@
  *
  * - A cancelled or terminated commit keeps waiting. PostgreSQL reports a
  *   WARNING just before it abandons that wait. The transaction is then still
- *   invisible and holds its locks, so a log hook can finish the wait.
+ *   invisible and holds its locks, so a log hook can finish the wait. Its
+ *   client is then told that it has committed.
  * - A subscription's workers wait before they confirm to the publisher.
  * - A logical slot becomes a failover slot before it sends its first change.
  */
@@ -26,6 +27,7 @@
 #include "storage/latch.h"
 #include "storage/pmsignal.h"
 #include "storage/proc.h"
+#include "tcop/tcopprot.h"
 #include "utils/guc_tables.h"
 #include "utils/wait_event.h"
 
@@ -35,6 +37,9 @@ void		_PG_init(void);
 
 static emit_log_hook_type previous_hook;
 static bool protects_subscriptions = true;
+
+/* Where the result of a commit goes that has outlasted its termination. */
+static CommandDest result_destination = DestNone;
 
 static void
 finish_wait(void)
@@ -61,6 +66,10 @@ finish_wait(void)
 	 */
 	QueryCancelPending = SPI_inside_nonatomic_context();
 	InterruptPending = true;
+
+	/* PostgreSQL is about to disable all output, since it expects to fail. */
+	if (ProcDiePending)
+		result_destination = whereToSendOutput;
 }
 
 /* An online migration manages its own subscriptions and slots. */
@@ -125,6 +134,13 @@ static void
 on_transaction_end(XactEvent event, void *arg)
 {
 	static bool has_waited = false;
+
+	/* The client receives its result. The session ends before the next command. */
+	if (result_destination != DestNone && (event == XACT_EVENT_COMMIT || event == XACT_EVENT_PREPARE))
+	{
+		whereToSendOutput = result_destination;
+		result_destination = DestNone;
+	}
 
 	if (MySubscription == NULL)
 		return;

@@ -14,7 +14,7 @@ import type { Instance } from "../server/instance.js";
 import type { SqlRunner } from "../session/runner.js";
 import { socketFile } from "../session/socket_dir.js";
 import { writeWalRecord } from "../session/wal_record.js";
-import { NOTHING_HIDDEN } from "../sql/replication.js";
+import { GUARD_IS_CURRENT, NOTHING_HIDDEN } from "../sql/replication.js";
 import { AcceptedHba } from "../validation/accepted_hba.js";
 import type { ServerLifecycle } from "./lifecycle.js";
 
@@ -105,27 +105,39 @@ export class ClientAccessManager {
   }
 }
 
-/** Sessions whose commit is in the leader's WAL and is waiting for a quorum. */
-const SYNC_WAITERS = `
-  select pid from pg_stat_activity where wait_event_type = 'IPC' and wait_event = 'SyncRep' and ${NOTHING_HIDDEN}`;
+/** Without the commit guard, a session that is about to commit is spared for this long. */
+const WRITERS_SPARED_MS = 100;
+
+type WriterRow = { pid: number; awaits_quorum: boolean; flushes: boolean; is_guarded: boolean };
+
+const WRITERS = `
+  select pid, wait_event is not distinct from 'SyncRep' as awaits_quorum,
+         coalesce(wait_event ilike 'wal%', false) as flushes, ${GUARD_IS_CURRENT} as is_guarded
+    from pg_stat_get_activity(null)
+   where (wait_event = 'SyncRep' or (state = 'active' and backend_xid is not null)) and ${NOTHING_HIDDEN}`;
 
 /**
- * Closes client access on a leader during a switchover. Followers keep streaming. A session with a waiting commit is
- * terminated only after the commit has a quorum, since termination would end the wait and make the commit visible. A
- * commit that starts waiting between the check and the signal becomes visible slightly early, but only to sessions that
- * are also being terminated.
+ * Closes client access on a leader during a switchover. Followers keep streaming.
+ *
+ * Under the commit guard, a terminated commit finishes and is acknowledged. Without it, termination would end the wait
+ * for the quorum and make the commit visible, so such a session is terminated afterwards. A commit that starts waiting
+ * between the check and the signal then becomes visible slightly early, but only to sessions that are also being
+ * terminated, and its client cannot tell the outcome.
  *
  * If a temporary file cleaner has removed the socket, no probe can verify that access is closed. This function then
  * rejects with access still open, so that the election starts immediately instead of at the deadline.
  */
-export async function drain(options: Omit<CloseClientAccessOptions, "waitingForQuorum" | "walsenders">): Promise<void> {
+export async function drain(options: Omit<CloseClientAccessOptions, "committing" | "walsenders">): Promise<void> {
   const { host, port } = options.target;
   if (host.startsWith("/")) await access(socketFile(host, port));
-  const waitingForQuorum = async () => {
-    const rows = await options.session.query<{ pid: number }>(SYNC_WAITERS);
-    return new Set(rows.map(({ pid }) => pid));
+  const spared = deadlineAfter(WRITERS_SPARED_MS);
+  const committing = async () => {
+    const rows = await options.session.query<WriterRow>(WRITERS);
+    const begun = rows.filter((row) => row.awaits_quorum || row.flushes || !(row.is_guarded || spared.hasPassed()));
+    const isSpared = (row: WriterRow) => !row.is_guarded && (row.awaits_quorum || !spared.hasPassed());
+    return new Map(begun.map((row) => [row.pid, isSpared(row) ? "spare" : "terminate"] as const));
   };
-  await closeClientAccess({ ...options, waitingForQuorum, walsenders: "keep" });
+  await closeClientAccess({ ...options, committing, walsenders: "keep" });
   await flushRemainingWal(options.session, Math.min(options.deadlineMs, AUTOVACUUM_EXIT_MS));
 }
 

@@ -5,6 +5,7 @@
 
 import type { Problem } from "../../core/messages/postgres_facts.js";
 import { identifier, psqlCommand, sql } from "../../core/sql_hint.js";
+import { GUARD_IS_CURRENT } from "../sql/replication.js";
 
 /** An enabled subscription. */
 export type Subscription = {
@@ -19,7 +20,7 @@ export type Subscription = {
 /** Covers all databases, because the catalog is shared. */
 export const SUBSCRIPTIONS = `
   select s.subname::text as name, d.datname::text as database, s.subsynccommit as synchronous_commit,
-         current_setting('quorate_commit_guard.protects_subscriptions', true) is not distinct from 'on' as is_guarded
+         ${GUARD_IS_CURRENT} as is_guarded
     from pg_subscription s join pg_database d on d.oid = s.subdbid
    where s.subenabled order by 2, 1`;
 

@@ -149,8 +149,8 @@ export interface CloseClientAccessOptions extends ClientAccessOptions {
   readonly session: Session;
   /** Other sidecar backends to spare. */
   readonly spare?: readonly number[];
-  /** Called before each round. Returns sessions whose commit is waiting for a quorum, which are not terminated yet. */
-  readonly waitingForQuorum?: () => Promise<ReadonlySet<number>>;
+  /** Called before each round. Returns the sessions whose commit has begun. They are awaited until the deadline. */
+  readonly committing?: () => Promise<ReadonlyMap<number, "spare" | "terminate">>;
   /**
    * Whether to terminate walsenders too. `ours` spares those of followers and the sidecar, which may connect while
    * access is closed.
@@ -158,7 +158,6 @@ export interface CloseClientAccessOptions extends ClientAccessOptions {
   readonly walsenders: "keep" | "end" | "ours";
 }
 
-const NONE: ReadonlySet<number> = new Set();
 const PROBE_PAUSE_MS = 2;
 /** Within this time a new process shows whether it is auxiliary. */
 const RELIST_INTERVAL_MS = 10;
@@ -172,7 +171,7 @@ export const SESSION_EXIT_MS = 300;
  * interrupt, such as the connection attempt of a foreign data wrapper: it exits when that call returns.
  *
  * Uses SIGTERM, because a backend killed with SIGKILL takes the whole server down. SIGTERM also makes a commit that is
- * waiting for its quorum visible. A leader is therefore fenced instead, or `waitingForQuorum` protects such sessions
+ * waiting for its quorum visible. A leader is therefore fenced instead, or `committing` protects such sessions
  * until their commits are decided: docs/development/postgres.md#trap-19
  */
 export async function closeClientAccess(options: CloseClientAccessOptions): Promise<{ readonly ended: number }> {
@@ -193,11 +192,14 @@ export async function closeClientAccess(options: CloseClientAccessOptions): Prom
     // Terminate sessions before the change is confirmed, since the probe needs a free connection slot. Repeat
     // afterwards, since an older connection may send its startup packet late and is not in pg_stat_activity until then.
     const { sessions, undecided } = await listClients({ ...options, untitledCounts, ours });
-    const waiting = (await options.waitingForQuorum?.()) ?? NONE;
+    const committing = await options.committing?.();
     for (const session of sessions)
-      if (!waiting.has(session.pid) && signal(session, "SIGTERM") && !ended.has(session.pid))
+      if (committing?.get(session.pid) !== "spare" && signal(session, "SIGTERM") && !ended.has(session.pid))
         ended.set(session.pid, deadlineAfter(SESSION_EXIT_MS));
-    const awaited = [...sessions.filter(({ pid }) => waiting.has(pid) || !ended.get(pid)?.hasPassed()), ...undecided];
+    const awaited = [
+      ...sessions.filter(({ pid }) => committing?.has(pid) || !ended.get(pid)?.hasPassed()),
+      ...undecided,
+    ];
     // Ignore processes that start after the confirmation. They are rejected anyway, and clients may retry forever.
     if (confirmed && (await waitForExit(awaited, deadline))) return { ended: ended.size };
     if (deadline.hasPassed()) {

@@ -4,6 +4,10 @@
  */
 export const NOTHING_HIDDEN = "current_setting('data_directory') is not null";
 
+/** The server has loaded the commit guard, and not that of 0.8.0. */
+export const GUARD_IS_CURRENT =
+  "current_setting('quorate_commit_guard.protects_subscriptions', true) is not distinct from 'on'";
+
 export type ObserveLeaderRow = {
   wal_flush_lsn: string;
   names: string;
