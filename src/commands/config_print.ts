@@ -17,6 +17,7 @@ import type { ClusterConfig, NodeConfig } from "../config/cluster_config.js";
 import { haproxySection } from "../config/haproxy_section.js";
 import { isLoopback } from "../config/hosts.js";
 import { pgbouncerFile } from "../config/pgbouncer_file.js";
+import { regionOf } from "../core/ruleset/regions.js";
 
 const HAPROXY_EXAMPLES = `
 Examples:
@@ -91,7 +92,12 @@ async function haproxy(config: ClusterConfig, options: PrintOptions): Promise<st
     throw new CommandFailed(EXIT.usage, "missing_argument", "--read-check requires --reads.");
   const nodes = config.nodes.filter(({ witness }) => !witness);
   const servers = nodes.map((node) => ({ ...node, pgPort: node.postgres.port, httpPort: httpPort(node) }));
-  const common = { detectMs: config.timings.detect_ms, caFile: await httpsCaFile(config, nodes, options) };
+  const spansRegions = new Set(nodes.map(regionOf)).size > 1;
+  const common = {
+    detectMs: config.timings.detect_ms,
+    spansRegions,
+    caFile: await httpsCaFile(config, nodes, options),
+  };
   const bind = ({ host, port }: Address) => `${host}:${port}`;
   return [
     haproxySection("write", bind(listen), servers, common),

@@ -13,6 +13,7 @@ export interface ProxiedNode {
 
 export interface HaproxyOptions {
   readonly detectMs?: number;
+  readonly spansRegions?: boolean;
   /** The health check, if it is not `/primary` or `/replica`. */
   readonly path?: string | undefined;
   /** Checks over HTTPS, and trusts the CA in this file. */
@@ -32,9 +33,13 @@ export function haproxySection(
   kind: "write" | "read",
   bind: string,
   nodes: readonly ProxiedNode[],
-  { detectMs, caFile, path = kind === "write" ? "/primary" : "/replica" }: HaproxyOptions = {},
+  { detectMs, caFile, spansRegions = false, path = kind === "write" ? "/primary" : "/replica" }: HaproxyOptions = {},
 ): string {
-  const { timeouts, checks, serverKeepalives } = haproxyTimers(detectMs);
+  const { timeouts, checks, serverKeepalives } = haproxyTimers({
+    kind,
+    detectMs,
+    connectsSlowly: spansRegions || caFile !== undefined,
+  });
   const directives = [
     `bind ${bind}`,
     "mode tcp",

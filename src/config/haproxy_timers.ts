@@ -1,18 +1,37 @@
-/** The timers of the HAProxy configuration that Quorate recommends. */
+/** The timers of the HAProxy configuration that Quorate recommends: docs/connecting/haproxy.md#timeouts */
 import { DETECT_DEFAULT_MS } from "./derive.js";
 
+export interface HaproxyTiming {
+  readonly kind: "write" | "read";
+  readonly detectMs?: number | undefined;
+  /** A connection crosses regions, or includes a TLS handshake with the sidecar. */
+  readonly connectsSlowly: boolean;
+}
+
+const SLOW_CONNECT_MS = 500;
+const INTERVAL_MAX_MS = 500;
+/** An interruption of this length never ends a session. */
+const TOLERATED_MS = 1800;
+/** For this long, HAProxy retries a connection that the former primary refuses, until it finds the new one. */
+const HELD_MS = 3000;
+
 /**
- * A check has `inter` to connect and `timeout check` to respond. By default, a silent host is therefore down within
- * 3 s, while a sidecar may refuse connections for 1 s or stall for 4 s. Each failed check of a silent host takes a
- * second, as does each keepalive probe, so both counts grow with `timings.detect`.
+ * `timeout connect` is also the pause before a retry, and limits the connection of a check. A silent host thus fails one
+ * check per `timeout connect` + `inter`, a closed port one per `inter`, and a stalled sidecar one per `timeout check` +
+ * `inter`. Standbys are down for the writers, so `downinter` determines how soon a new primary is found.
  */
-export function haproxyTimers(detectMs = DETECT_DEFAULT_MS) {
-  const detectS = Math.ceil(detectMs / 1000);
+export function haproxyTimers({ kind, detectMs = DETECT_DEFAULT_MS, connectsSlowly }: HaproxyTiming) {
+  const scaledMs = Math.round(Math.max(detectMs, DETECT_DEFAULT_MS) / 10);
+  const connectMs = connectsSlowly || kind === "read" ? SLOW_CONNECT_MS : Math.min(scaledMs, SLOW_CONNECT_MS);
+  const interMs = Math.min(2 * connectMs, INTERVAL_MAX_MS);
+  const fall = Math.ceil(Math.max(TOLERATED_MS, detectMs - 1000) / (connectMs + interMs)) + 1;
+  const downinter = connectMs < SLOW_CONNECT_MS ? " downinter 100ms" : "";
   return {
     /** Directives of the section. */
-    timeouts: ["timeout connect 1s", "timeout check 1s"],
+    timeouts: [`timeout connect ${connectMs}ms`, "timeout check 1s", `retries ${Math.ceil(HELD_MS / connectMs)}`],
     /** The parameters of `default-server`. */
-    checks: `inter 500ms fall ${Math.max(3, detectS)} rise 1`,
-    serverKeepalives: Math.max(4, detectS),
+    checks: `inter ${interMs}ms${downinter} fall ${fall} rise 1`,
+    /** Each probe takes a second. */
+    serverKeepalives: Math.max(4, Math.ceil(detectMs / 1000)),
   };
 }

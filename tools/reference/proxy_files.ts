@@ -26,9 +26,12 @@ export function proxyFiles(): Record<string, string> {
     pgPort: "{{ item.port }}",
     httpPort: "{{ item.http_port }}",
   };
-  const roleHaproxy = (["write", "read"] as const).map((kind) =>
-    haproxySection(kind, `*:{{ quorate_haproxy_${kind}_port }}`, [item]),
-  );
+  const roleSection = (kind: "write" | "read", spansRegions = false) =>
+    haproxySection(kind, `*:{{ quorate_haproxy_${kind}_port }}`, [item], { spansRegions });
+  const roleHaproxy = [
+    `{% if quorate_haproxy_connects_slowly | bool %}\n${roleSection("write", true)}{% else %}\n${roleSection("write")}{% endif %}\n`,
+    roleSection("read"),
+  ];
   const roleKeepalived = keepalivedConfig({
     address: "{{ quorate_virtual_ip }}",
     device: "{{ quorate_virtual_ip_interface }}",

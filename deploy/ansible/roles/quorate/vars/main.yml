@@ -82,12 +82,15 @@ quorate_endpoints: >-
         'id': id, 'host': '[' ~ node.host ~ ']' if ':' in node.host else node.host,
         'port': node.postgres.port | default(5432), 'http_port': node.http.port | default(8008),
         'https': node.http.https | default('disabled'), 'has_http_cert': node.http.cert is defined,
+        'region': node.labels.region | default(''),
         'witness': node.witness | default(false) | bool, 'observer': node.observer | default(false) | bool}) -%}
   {%- endfor -%}
   {{ endpoints }}
 quorate_haproxy_hosts: "{{ groups[quorate_haproxy_group] | default([]) }}"
 quorate_is_haproxy: "{{ inventory_hostname in quorate_haproxy_hosts }}"
 quorate_haproxy_servers: "{{ quorate_endpoints | rejectattr('witness') | list }}"
+quorate_haproxy_connects_slowly: >-
+  {{ quorate_haproxy_check_ssl | bool or quorate_haproxy_servers | map(attribute='region') | unique | list | length > 1 }}
 # With --check, the CA of a new cluster does not exist.
 quorate_haproxy_all_cas: |
   {{ lookup('ansible.builtin.file', quorate_issued.dir ~ '/ca.crt', errors='ignore' if ansible_check_mode else 'strict') or '' }}
