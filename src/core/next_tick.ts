@@ -1,3 +1,4 @@
+import { ownVoteDueMs } from "./coordinator/recruiting.js";
 import { excusedUntilMs } from "./detector/contact.js";
 import { leaseTicksMs } from "./leader/lease.js";
 import { leaderTransferTicksMs } from "./operations/failover.js";
@@ -42,6 +43,7 @@ export function nextTickMs(state: State): number {
     schedule(election.resendAtMs);
     scheduleIfFuture(election.graceUntilMs);
     scheduleIfFuture(election.recruitLateAtMs);
+    scheduleIfFuture(ownVoteDueMs(state, election));
     scheduleIfFuture(election.awaitAllUntilMs);
   }
   if (election.stage === "catching_up") schedule(Math.min(election.resendAtMs, election.deadlineMs ?? due));

@@ -79,6 +79,7 @@ import { onPrimaryRestarted } from "./operations/primary_restart.js";
 import { advanceRestart, onRestart, onRestartCheckpointed } from "./operations/restart.js";
 import { concludeRestore, onCommitRestore, onPromoteCopyReport } from "./operations/restore.js";
 import { advanceSwitchover, onSwitchover, onSwitchoverPoll, switchOverIfDiskFull } from "./operations/switchover.js";
+import { onSwitchoverCheckpointed } from "./operations/switchover_checkpoint.js";
 import { updatePolling } from "./polling.js";
 import { recordDataHistory } from "./retention/facts.js";
 import { compact, effectiveRulesetsOf } from "./ruleset/effective_rulesets.js";
@@ -338,6 +339,7 @@ function onPostgres(ctx: StepContext, report: PostgresReport | ProbeReport): voi
       return onRecordFailed(ctx, report) ? undefined : onReport(ctx, report);
     case "checkpointed":
       onRestartCheckpointed(ctx, report.op);
+      onSwitchoverCheckpointed(ctx, report.op);
       return onCheckpointed(ctx, report.op);
     case "primary_restarted":
       onPrimaryRestarted(ctx, report);

@@ -31,6 +31,7 @@ import { ServerTimesReader } from "./monitoring/server_times.js";
 import { StandbyPolls } from "./monitoring/standby_polls.js";
 import { WalBudgetMonitor } from "./monitoring/wal_budget_monitor.js";
 import { WitnessRulesetSender } from "./monitoring/witness_ruleset_sender.js";
+import { Checkpoints } from "./operations/checkpoints.js";
 import { ClientAccessManager } from "./operations/client_access.js";
 import {
   type FoundServer,
@@ -79,6 +80,7 @@ export class LocalPostgres implements PostgresPort {
   private readonly backlog: ReplayBacklog;
   private readonly following: Following;
   private readonly leading: Leading;
+  private readonly checkpoints: Checkpoints;
   private readonly rejoining: Rejoining;
   private readonly promotionPermits: PromotionPermits;
   private readonly observer: Observer;
@@ -147,6 +149,7 @@ export class LocalPostgres implements PostgresPort {
       this.damage.suspectSource(node, text),
     );
     this.restoreHost = this.rejoining.restoreHost;
+    this.checkpoints = new Checkpoints(options, lifecycle, this.clientAccess, this.leading, this.serialized);
     this.promotionPermits = new PromotionPermits(lifecycle.closing.signal);
     credentials.onChange(() => {
       report({ kind: "passwords_changed" });
@@ -180,6 +183,7 @@ export class LocalPostgres implements PostgresPort {
         lifetime: lifecycle,
         serialized: this.serialized,
         limits: this.limits,
+        pacer: this.checkpoints.pacer,
         leading,
         leaderships,
         measureDataSize,
@@ -368,7 +372,7 @@ export class LocalPostgres implements PostgresPort {
         return this.emergencyFence(immediate());
       case "checkpoint":
         return this.background("checkpoint", async () => {
-          await lifecycle.checkpoint(action.unlessInTerm);
+          await this.checkpoints.run(action);
           this.options.report({ kind: "checkpointed", op });
         });
       case "observe":

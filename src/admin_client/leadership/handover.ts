@@ -147,7 +147,8 @@ async function requestTransfer(
   const { kind, deadlineMs } = options;
   const startedMs = performance.now();
   const { id } = recipient;
-  const to = { ...requestTarget(config, recipient, tls), deadlineMs: deadlineMs + responseMarginMs(config) };
+  // The checkpoint before a switchover can take as long as the deadline, and does not count toward it.
+  const to = { ...requestTarget(config, recipient, tls), deadlineMs: 2 * deadlineMs + responseMarginMs(config) };
   const force = options.force === true ? { force: true } : {};
   const request = {
     to: options.to ?? null,

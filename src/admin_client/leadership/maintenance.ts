@@ -106,7 +106,7 @@ async function switchOverFrom(
 ): Promise<Outcome | null> {
   const { id } = node;
   context.stderr.write(`${id} is the leader: switching over to the best candidate first\n`);
-  const to = { ...requestTarget(config, node, tls), deadlineMs: WAIT_MS + RESPONSE_MARGIN_MS };
+  const to = { ...requestTarget(config, node, tls), deadlineMs: 2 * WAIT_MS + RESPONSE_MARGIN_MS };
   const cause = `maintenance of ${id}: ${requestCause(context, reason)}`;
   const request = { to: null, deadlineMs: WAIT_MS, cause, force: force === true, acceptsUnfit: allowUnfit };
   const reply = await sendInterruptibly({

@@ -10,9 +10,10 @@ import { isUp } from "../proposal/pre_vote.js";
 import type { NodeId } from "../ruleset/ruleset.js";
 import { hasPassed } from "../state/clock.js";
 import type { Recruiting } from "../state/election.js";
-import type { Suspicion } from "../state/state.js";
+import type { State, Suspicion } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
 import { canOutbid, nextTerm } from "../view/leaders.js";
+import { isElectingSuccessor } from "../view/leadership.js";
 import { isMember } from "../view/membership.js";
 import { isFresh, peerRecordOf, reportsVote } from "../view/peers.js";
 import { finalPositionOf } from "../view/postgres.js";
@@ -104,7 +105,7 @@ function sendRecruits(ctx: StepContext, election: Recruiting): Recruiting {
   const state = ctx.state();
   const { term, attempt } = election;
   const contacted = [...election.contacted];
-  const isSelfOptional = canElectWithoutSelf(ctx);
+  const isSelfOptional = canElectWithoutSelf(ctx) && !hasPassed(ctx, ownVoteDueMs(state, election));
   const { adopting } = ctx.durable;
   const adopts = adopting == null ? {} : { adopts: adopting.systemIdentifier };
   const voters = electorate(ctx, election);
@@ -130,6 +131,13 @@ function sendRecruits(ctx: StepContext, election: Recruiting): Recruiting {
   return contacted.length === election.contacted.length ? election : { ...election, contacted };
 }
 
+/** When a former leader stops waiting for the other votes that its target needs: shortly after the target's own. */
+export function ownVoteDueMs({ volatile, config }: State, { repliedMs }: Recruiting): number {
+  const { kind, to = null } = volatile.leaderTransfer ?? {};
+  const sinceMs = kind === "switchover" && to !== null ? lookUp(repliedMs, to) : undefined;
+  return (sinceMs ?? Number.POSITIVE_INFINITY) + config.timings.graceMs;
+}
+
 export function onRecruitResult(
   ctx: StepContext,
   peer: NodeId,
@@ -147,7 +155,9 @@ export function onRecruitResult(
   if (result.ok) {
     const answers = { ...election.replies, [peer]: result.answer };
     const answered = { ...election, replies: answers, repliedMs: { ...election.repliedMs, [peer]: ctx.nowMs } };
-    ctx.set({ election: isReplayed(result.answer) ? answered : withRecruitDue(answered, peer) });
+    // A former leader that is asked to replay starts PostgreSQL, and then cannot follow its successor at once.
+    const isFinal = isReplayed(result.answer) || (peer === ctx.self && isElectingSuccessor(ctx.state()));
+    ctx.set({ election: isFinal ? answered : withRecruitDue(answered, peer) });
   } else if (result.refusal.code !== "not_ready" && result.refusal.code !== "stopping") {
     ctx.logEvent(
       "info",

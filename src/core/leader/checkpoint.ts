@@ -1,5 +1,5 @@
 /**
- * PostgreSQL spreads the first checkpoint after a promotion over minutes. The leader forces it only for a node that
+ * The first checkpoint after a promotion is paced, and can take long. The leader forces it only for a node that
  * needs it, because commits wait behind its writes on a slow disk (docs/development/promotion.md#promotion).
  */
 
@@ -16,7 +16,7 @@ export function checkpointIfNeeded(ctx: StepContext, leading: Leading): void {
   const { checkpoint, establishedMs, term } = leading;
   if (checkpoint !== "due" || !hasPassed(ctx, establishedMs ?? ctx.nowMs, ctx.config.timings.checkpointAfterMs)) return;
   if (Object.values(ctx.volatile.peers).some(({ status }) => status !== null && needsCheckpoint(status, leading)))
-    updateLeading(ctx, { checkpoint: ctx.background({ kind: "checkpoint", unlessInTerm: term }) });
+    updateLeading(ctx, { checkpoint: ctx.background({ kind: "checkpoint", purpose: { kind: "rejoin", term } }) });
 }
 
 function needsCheckpoint(status: NodeStatus, { term, history }: Leading): boolean {

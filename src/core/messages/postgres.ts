@@ -199,11 +199,15 @@ export type PostgresAction =
    */
   | { readonly kind: "write_wal_heartbeat" }
   /** Run a checkpoint, or a restartpoint on a standby. Reports `checkpointed` on success, and nothing on failure. */
-  | {
-      readonly kind: "checkpoint";
-      /** A completed checkpoint of this term is enough. */
-      readonly unlessInTerm?: Term;
-    };
+  | { readonly kind: "checkpoint"; readonly purpose: CheckpointPurpose };
+
+export type CheckpointPurpose =
+  /** A follower waits for one of this term, so it runs at full speed. */
+  | { readonly kind: "rejoin"; readonly term: Term }
+  /**
+   * Commits continue meanwhile. After `pacedMs`, a restart writes the rest at full speed, and a switchover does without.
+   */
+  | { readonly kind: "restart" | "switchover"; readonly pacedMs: number };
 
 /**
  * Reports from the local PostgreSQL server. An operation's report carries its number, so that a stale one can be

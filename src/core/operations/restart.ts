@@ -67,7 +67,7 @@ export function onRestart(ctx: StepContext, call: string, request: RestartReques
     return ctx.set({ restart: { ...restartRequest, untilMs, stage: "returning", led: null, op: null } });
   }
   if (leading === null || inPlace) {
-    const op = ctx.background({ kind: "checkpoint" });
+    const op = ctx.background({ kind: "checkpoint", purpose: { kind: "restart", pacedMs: deadlineMs / 2 } });
     return ctx.set({ restart: { ...restartRequest, stage: "flushing", led: leading?.term ?? null, op } });
   }
   ctx.set({ restart: { ...restartRequest, stage: "handing_over", led: leading.term, op: null } });

@@ -30,8 +30,10 @@ import { isSwitchingOver } from "../view/leadership.js";
 import { isFresh, isNonVoter } from "../view/peers.js";
 import { isRecalled } from "../view/relays.js";
 import { describeRisks, fittestOf, switchoverRisks, takeoverOf } from "../view/takeover.js";
+import { reportsRecovery } from "../view/without_sql.js";
 import { pausePoolerClients } from "./pooler_pause.js";
 import { refuseLeaderTransfer } from "./replies.js";
+import { afterCheckpoint, beginCheckpoint } from "./switchover_checkpoint.js";
 
 /** Polls required after client access is closed. The first may have started while clients were still writing. */
 const POLLS_NEEDED = 2;
@@ -104,8 +106,9 @@ export function advanceSwitchover(ctx: StepContext): void {
   const { leaderTransfer, leading } = ctx.volatile;
   if (leaderTransfer?.kind !== "switchover" || leaderTransfer.stage === "electing") return;
   if (leading === null || leading.term !== leaderTransfer.term) return onLeadershipLost(ctx, leaderTransfer);
-  if (leaderTransfer.stage === "waiting") considerDraining(ctx, leading, leaderTransfer);
-  else considerElecting(ctx, leaderTransfer);
+  if (leaderTransfer.stage === "draining") return considerElecting(ctx, leaderTransfer);
+  const waiting = afterCheckpoint(ctx, leaderTransfer);
+  if (waiting !== null) considerDraining(ctx, leading, waiting);
 }
 
 function onLeadershipLost(ctx: StepContext, leaderTransfer: LeaderTransfer): void {
@@ -131,6 +134,7 @@ function considerDraining(ctx: StepContext, leading: Leading, leaderTransfer: Le
     const { pauseRequestedMs: _, ...rest } = leaderTransfer;
     return ctx.set({ leaderTransfer: { ...rest, waitsFor } });
   }
+  if (beginCheckpoint(ctx, leaderTransfer)) return;
   if (ctx.postgres.op === null && pausePoolerClients(ctx, leaderTransfer))
     drain(ctx, { ...leaderTransfer, to, stage: "draining", waitsFor: "" });
 }
@@ -213,8 +217,12 @@ function noCandidate(ctx: StepContext, leading: Leading): Blocker {
       missing: full,
       nextStep: `free up disk space, or specify ${full.join(" or ")} as the target`,
     });
-  const reason = "no eligible follower is streaming from this leader";
-  return blocker(leading.recalled.length > 0, {
+  const activities = leading.ruleset.members.flatMap(({ id, eligible }) => {
+    const activity = eligible ? rejoinActivity(ctx, leading, id) : null;
+    return activity === null ? [] : [`; on ${id}, ${activity}`];
+  });
+  const reason = `no eligible follower is streaming from this leader${activities.join("")}`;
+  return blocker(leading.recalled.length + activities.length > 0, {
     code: "nobody_to_lead",
     reason,
     missing: [],
@@ -247,13 +255,8 @@ function findTargetBlocker(ctx: StepContext, leading: Leading, to: NodeId): Bloc
     });
   const sender = lookUp(leading.senders, to);
   const status = lookUp(ctx.volatile.peers, to)?.status;
-  if (sender === undefined && reportsStreaming(ctx, leading, to))
-    return blocker(true, {
-      code: "target_not_streaming",
-      reason: `${to} has connected, but ${ctx.self} does not show it as streaming in pg_stat_replication yet`,
-      missing: [to],
-      nextStep: `check ${to} in quorate status, or retry with a longer --deadline`,
-    });
+  const activity = rejoinActivity(ctx, leading, to);
+  if (activity !== null) return rejoining(to, activity);
   if (sender === undefined || lookUp(leading.liveIncarnations, to) !== member.incarnation || status == null)
     return permanentBlocker(
       "target_not_streaming",
@@ -278,6 +281,31 @@ function findTargetBlocker(ctx: StepContext, leading: Leading, to: NodeId): Bloc
     missing: [to],
     nextStep: paused?.next ?? "wait until the node has caught up, or retry with a longer --deadline",
   });
+}
+
+function rejoining(to: NodeId, activity: string): Blocker {
+  return blocker(true, {
+    code: "target_not_streaming",
+    reason: `${to} is not ready to take over yet: ${activity}`,
+    missing: [to],
+    nextStep: `check ${to} in quorate status, or retry with a longer --deadline`,
+  });
+}
+
+/** What a reachable follower of this term does before it can take over; null if nothing, or if it is no such follower. */
+function rejoinActivity(ctx: StepContext, { ruleset, term, senders }: Leading, id: NodeId): string | null {
+  const peer = lookUp(ctx.volatile.peers, id);
+  if (!isFresh(ctx.state(), peer)) return null;
+  const { status } = peer;
+  if (status.term !== term || status.incarnation !== memberOf(ruleset, id)?.incarnation) return null;
+  const { rejoin } = status.facts;
+  if (rejoin?.term === term && rejoin.percent !== null) return `the ${rejoin.method} is ${rejoin.percent}% complete`;
+  if (reportsRecovery(status)) return "PostgreSQL is in crash recovery";
+  if (lookUp(senders, id) !== undefined) return null;
+  if (status.streaming) return `the standby has connected, but pg_stat_replication on ${ctx.self} does not show it`;
+  return status.postgres === "running"
+    ? `the standby is connecting to ${ctx.self}`
+    : `PostgreSQL is ${status.postgres}`;
 }
 
 /**

@@ -8,6 +8,7 @@ import type { NodeStatus } from "../messages/nodes.js";
 import { revokes } from "../quorum/sufficiency.js";
 import type { Decision } from "../state/election.js";
 import type { State } from "../state/state.js";
+import { isElectingSuccessor } from "../view/leadership.js";
 import { membersWithStatus, newestTrustedRulesets, reachableMembers } from "../view/membership.js";
 import { isFresh } from "../view/peers.js";
 import { soleSlotsHolder } from "../view/sole_slots.js";
@@ -40,6 +41,7 @@ export function deferralLimitMs(state: State): number | null {
   const hasSuccessor = members.some(({ term, position }) => term > timeline || position.timeline > timeline);
   if (following !== null || hasSuccessor) return isAwaited ? electionMs : null;
   if (mustReplay) return postgres.tail.deferral?.servesWal === true ? electionMs : 0;
+  if (isElectingSuccessor(state)) return electionMs;
   if (!isElectable && mayHaveUnknownSuccessor(state, members)) return isAwaited ? electionMs : null;
   if (soleSlotsHolder(state) === state.config.self) return 0;
   if (areOthersSufficient(state) || hasFasterCandidate(state)) return electionMs;

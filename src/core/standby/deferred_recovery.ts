@@ -33,14 +33,10 @@ const NEEDED: TailObstacle = {
 /** Runs in every step, also while this node leads or an operation is running. */
 export function trackTail(ctx: StepContext): void {
   if (ctx.config.truncatesWal === undefined) return;
-  const { leading, leaderTransfer, postgres } = ctx.volatile;
+  const { leading, postgres } = ctx.volatile;
   const { replayed } = postgres.tail;
   if (leading !== null && replayed !== null) updateTail(ctx, { replayed: null });
-  // The target of a switchover has all WAL.
-  const hasSwitchedOver =
-    leading === null && leaderTransfer?.kind === "switchover" && leaderTransfer.stage === "electing";
-  if ((hasSwitchedOver && replayed === null) || (postgres.streaming && replayed?.code !== REPLAYED.code))
-    updateTail(ctx, { replayed: REPLAYED });
+  if (postgres.streaming && replayed?.code !== REPLAYED.code) updateTail(ctx, { replayed: REPLAYED });
   const { truncatedAt } = ctx.durable;
   const flushedTimeline = postgres.known.flushed?.timeline ?? TERM_NONE;
   if (truncatedAt !== undefined && flushedTimeline > truncatedAt.timeline && !isBeforeTruncation(ctx))

@@ -62,6 +62,13 @@ export function manageStandby(ctx: StepContext): void {
     ctx.setPostgres({ restartAtMs: ctx.nowMs + ctx.config.timings.restartByMs });
     return;
   }
+  // A successor that needed this node's vote may also need its acknowledgements.
+  if (
+    volatile.pending !== null &&
+    volatile.leaderTransfer?.kind === "switchover" &&
+    !hasPassed(ctx, postgres.restartAtMs)
+  )
+    ctx.setPostgres({ restartAtMs: 0 });
   if (!hasPassed(ctx, postgres.retryAtMs)) return;
   if (delaysRestart(ctx)) return;
   const { following } = volatile;

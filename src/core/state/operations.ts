@@ -31,6 +31,8 @@ export interface LeaderTransfer {
   readonly waitsFor: string;
   /** The number of polls of the primary since client access was closed. */
   readonly polls: number;
+  /** See `switchover_checkpoint.ts`. Absent until it has begun. */
+  readonly checkpoint?: { readonly op: OpId; readonly sinceMs: number } | "ended";
   readonly forceRemoval?: ForceRemoval;
   /** Forced removal only: the lowest term that the removed side is unlikely to have used. */
   readonly minTerm?: Term | undefined;

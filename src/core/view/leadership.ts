@@ -1,6 +1,7 @@
 /** Whether the leader's quorum is connected, and which `synchronous_standby_names` it needs. */
 
 import { assert } from "../assert.js";
+import { lookUp } from "../lookup.js";
 import type { Blocked } from "../messages/nodes.js";
 import { enforcementFor } from "../quorum/enforcement.js";
 import { satisfiedAll } from "../quorum/policy.js";
@@ -49,6 +50,13 @@ export function isSwitchingOver({ volatile }: Pick<State, "volatile">): boolean 
   return (
     leaderTransfer?.kind === "switchover" && leaderTransfer.stage !== "waiting" && leading?.term === leaderTransfer.term
   );
+}
+
+/** Whether this former leader coordinates the election of a target that is still reachable. */
+export function isElectingSuccessor(state: State): boolean {
+  const { leaderTransfer, leading, peers, nowMs } = state.volatile;
+  if (leaderTransfer?.kind !== "switchover" || leaderTransfer.stage !== "electing" || leading !== null) return false;
+  return nowMs < leaderTransfer.untilMs && isFresh(state, lookUp(peers, leaderTransfer.to ?? ""));
 }
 
 /** Whether this leader has no lease, so that its PostgreSQL processes are stopped. */

@@ -10,7 +10,7 @@ import type { LeadershipRecorder } from "../rulesets/leadership_recorder.js";
 import { readNewest } from "../rulesets/ruleset_table.js";
 import type { Instance } from "../server/instance.js";
 import { untilAborted } from "../session/runner.js";
-import { CheckpointPacer } from "./checkpoint_pacer.js";
+import type { CheckpointPacer } from "./checkpoint_pacer.js";
 import { Consumers } from "./consumers.js";
 import { DiskMonitor } from "./disk_monitor.js";
 import { HostMonitor } from "./host_monitor.js";
@@ -39,6 +39,7 @@ interface MaintenanceOptions extends LocalPostgresOptions {
   readonly isServing: () => boolean;
   readonly serialized: Serializer;
   readonly limits: LimitsMonitor;
+  readonly pacer: CheckpointPacer;
   readonly leaderships: LeadershipRecorder;
   readonly setSlotProblems: (problems: readonly Problem[] | null) => void;
   readonly recordSoleSlots: LogicalSlotsOptions["recordSoleSlots"];
@@ -58,12 +59,6 @@ export function createMaintenance(options: MaintenanceOptions): Maintenance {
   const analyzer = new StatisticsRefresher({
     ...options,
     isServing: (instance) => lifetime.instance === instance && options.isServing(),
-  });
-  const pacer = new CheckpointPacer({
-    ...options,
-    servedTerm: (instance) =>
-      lifetime.instance === instance && options.isServing() ? (leading.leads?.timeline ?? null) : null,
-    shutdownSignal: lifetime.closing.signal,
   });
   const consumers = new Consumers({ ...options, leaderHistory: () => leading.leads });
   const migration = new MigrationMonitor({ ...options, shutdownSignal: lifetime.closing.signal });
@@ -92,7 +87,7 @@ export function createMaintenance(options: MaintenanceOptions): Maintenance {
   const checks: Maintenance["checks"] = async (current) => {
     const { instance, role } = current;
     const isCurrent = () => runsAs(current);
-    pacer.check(instance);
+    options.pacer.check(instance);
     // The ruleset table is in that database.
     await instance.returnToMainDatabase().catch((error: unknown) => duty.table.failed(error));
     if (!isCurrent()) return;

@@ -3,8 +3,6 @@ import { join } from "node:path";
 import { syncFile } from "../../platform/durable_files.js";
 import { Periodic } from "../../platform/periodic.js";
 import { readDataMajorVersion } from "../binaries/selection.js";
-import { grantRewindPrivileges } from "../clone/rewind_job.js";
-import { readControlData } from "../data_directory/control_data.js";
 import { checkNotPromoted, PROMOTED_OUTSIDE } from "../data_directory/foreign_promotion.js";
 import { readPostmasterPid } from "../data_directory/postmaster_pid.js";
 import { checkNotReset, checkNotRestored } from "../data_directory/wal_damage.js";
@@ -13,7 +11,6 @@ import type { LocalPostgresOptions } from "../local_options.js";
 import { startHealthProbes } from "../monitoring/health_probes.js";
 import type { Serializer } from "../monitoring/server_access.js";
 import { SettingsMonitor } from "../monitoring/settings_monitor.js";
-import { checkpoint } from "../replication/promote.js";
 import { removeStaleSlots } from "../replication/relay_slots.js";
 import { restoreRoleInSingleUserMode } from "../roles/single_user_repair.js";
 import { allowSidecarRole } from "../server/client_access_options.js";
@@ -321,24 +318,6 @@ export class ServerLifecycle extends EventEmitter<{ gone: [string]; over: []; re
   private over(): void {
     this.promoted = false;
     this.emit("over");
-  }
-
-  /**
-   * On a standby this creates a restartpoint, so that the next start has little to replay. A failure does not prevent
-   * the restart.
-   */
-  async checkpoint(unlessInTerm?: bigint): Promise<void> {
-    const { start, warn } = this.options;
-    if (this.promoted)
-      return this.requireInstance().withSession(async (session) => {
-        if ((await readControlData(start.dataDir)).checkpointTimeline !== unlessInTerm) await checkpoint(session);
-        await grantRewindPrivileges(session, start.hba.replicationUser);
-      });
-    // Report anything that would prevent the next start to the core now.
-    await this.settings.accepted.validate(start, true);
-    const failed = (error: unknown) =>
-      warn("could not create a restartpoint; restarting PostgreSQL without one", error);
-    await this.requireInstance().withSession(checkpoint).catch(failed);
   }
 
   /** Closes the sidecar's sessions and leaves PostgreSQL running. */

@@ -5,11 +5,11 @@
  */
 import { join, resolve } from "node:path";
 import { lookUp } from "../../core/lookup.js";
-import { readIfExists } from "../../platform/exists.js";
+import { writeFileDurably } from "../../platform/durable_files.js";
+import { exists, readIfExists } from "../../platform/exists.js";
 import type { OsUser } from "../../platform/process/os_user.js";
 import { readControlData } from "../data_directory/control_data.js";
 import { DISABLED_TIMEOUTS } from "../managed_settings.js";
-import { archiveCommandOf } from "./archiving.js";
 import { generatedText, writeGeneratedFile } from "./generated_file.js";
 import { LOG_FILE_DEFAULTS } from "./log_settings.js";
 import { readCollectorFailure } from "./postmaster_record.js";
@@ -40,7 +40,7 @@ export function walBudgetPath(stateDir: string): string {
   return join(resolve(stateDir), "postgres", WAL_BUDGET_FILE);
 }
 
-/** Next to the generated postgresql.conf. It is empty, except during the first checkpoint after a promotion. */
+/** Next to the generated postgresql.conf. It is empty, except during a paced checkpoint. */
 export function checkpointPacePath(stateDir: string): string {
   return join(resolve(stateDir), "postgres", CHECKPOINT_PACE_FILE);
 }
@@ -71,10 +71,7 @@ export async function writeSettingsFile(
   const retention = Object.entries(retentionSettings(options.slotWalKeepKb)).map(
     ([name, value]) => `${name} = ${quoted(value)}`,
   );
-  const included = [
-    WAL_BUDGET_FILE,
-    ...(archiveCommandOf(options.userSettings) === null ? [] : [CHECKPOINT_PACE_FILE]),
-  ];
+  const included = [WAL_BUDGET_FILE, CHECKPOINT_PACE_FILE];
   const content = settingsText(
     options.dataDirConfLines ?? [`include_if_exists = ${quoted(dataDirConf)}`],
     {
@@ -84,6 +81,10 @@ export async function writeSettingsFile(
     onCommandLine,
     [...retention, ...included.map((file) => `include_if_exists = ${quoted(file)}`)],
   );
+  // PostgreSQL logs a missing file in every process, at every reload.
+  const pacePath = checkpointPacePath(options.stateDir);
+  if (!(await exists(pacePath)))
+    await writeFileDurably({ path: pacePath, content: "", user: options.user, sync: "none" });
   const before = await readIfExists(path);
   if (before === content) return false;
   await writeGeneratedFile(path, content, options.user);

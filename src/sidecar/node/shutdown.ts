@@ -13,8 +13,8 @@ import type { Loop } from "../event_loop/loop.js";
 import type { LocalNode } from "./local_node.js";
 
 /**
- * How long the target may take to receive all WAL. After that, PostgreSQL is fenced and the other nodes hold an
- * election.
+ * How long the checkpoint may take, and then the target to receive all WAL. After that, PostgreSQL is fenced and the
+ * other nodes hold an election.
  */
 const CATCH_UP_TIMEOUT_MS = 5_000;
 const POLL_INTERVAL_MS = 5;
@@ -88,10 +88,8 @@ export async function switchOverBeforeShutdown({ loop, clock, kubernetes }: Swit
 /** @returns false if the switchover is still in progress when the sidecar stops waiting for it. */
 async function switchOver(loop: Loop, clock: SystemClock, to: string | null): Promise<boolean> {
   const { timings, self } = loop.state.config;
-  const { leaderTransfer } = loop.state.volatile;
   // An operator's switchover can wait for minutes, for example for a transaction behind a pooler. A shutdown cannot.
-  if (leaderTransfer?.stage === "waiting")
-    loop.deliver({ kind: "cancel_request", call: randomUUID(), request: { cause: leaderTransfer.cause } });
+  cancelIfWaiting(loop);
   const call = randomUUID();
   const request = {
     to,
@@ -103,7 +101,7 @@ async function switchOver(loop: Loop, clock: SystemClock, to: string | null): Pr
     isShutdown: true,
   };
   loop.deliver({ kind: "switchover", call, request });
-  const timeoutAtMs = clock.nowMs() + CATCH_UP_TIMEOUT_MS + timings.establishMs;
+  const timeoutAtMs = clock.nowMs() + 2 * CATCH_UP_TIMEOUT_MS + timings.establishMs;
   // This also waits for a switchover that was already in progress. It ends when the next leader is established.
   const isInProgress = () => !loop.settled || loop.state.volatile.leaderTransfer !== null;
   for (
@@ -113,15 +111,24 @@ async function switchOver(loop: Loop, clock: SystemClock, to: string | null): Pr
     pollsWithoutSuccessor = hasSuccessor(loop.state) ? 0 : pollsWithoutSuccessor + 1;
     await delay(POLL_INTERVAL_MS);
   }
-  return !isInProgress();
+  const hasEnded = !isInProgress();
+  // A primary that has not begun to reject clients can still shut down cleanly.
+  cancelIfWaiting(loop);
+  return hasEnded;
+}
+
+function cancelIfWaiting(loop: Loop): void {
+  const { leaderTransfer } = loop.state.volatile;
+  if (leaderTransfer?.stage === "waiting")
+    loop.deliver({ kind: "cancel_request", call: randomUUID(), request: { cause: leaderTransfer.cause } });
 }
 
 /** A switchover fences PostgreSQL, which can be shut down cleanly only after it has restarted as a standby. */
 async function waitForStandby(loop: Loop, clock: SystemClock): Promise<void> {
   const timeoutAtMs = clock.nowMs() + STANDBY_START_TIMEOUT_MS;
   const isStandbyRunning = () => {
-    const { process, op } = loop.state.volatile.postgres;
-    return process === "running" && op === null;
+    const { process, op, sql } = loop.state.volatile.postgres;
+    return process === "running" && op === null && sql !== "recovering";
   };
   while (!isStandbyRunning() && clock.nowMs() < timeoutAtMs) await delay(POLL_INTERVAL_MS);
 }

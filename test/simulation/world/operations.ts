@@ -75,7 +75,7 @@ export class Operations extends RevocationOperations {
         return;
       case "checkpoint":
         // A standby performs a restartpoint before it is stopped.
-        if (postgres.primary === null || postgres.machine.loop?.state.volatile.restart?.op === op)
+        if (postgres.primary === null || action.purpose.kind !== "rejoin")
           return this.take(FLUSH, () => postgres.report({ kind: "checkpointed", op }, boot));
         postgres.rewind.checkpointed(() => postgres.report({ kind: "checkpointed", op }, boot));
         return;

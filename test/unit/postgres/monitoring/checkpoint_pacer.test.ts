@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { nextPace, type Pace } from "../../../../src/postgres/monitoring/checkpoint_pacer.js";
+import { firstPace, nextPace, type Pace } from "../../../../src/postgres/monitoring/checkpoint_pacer.js";
 
 function targets(syncs: readonly ("fast" | "slow")[]): number[] {
   let pace: Pace = { target: 0.8, slowSyncs: 0 };
@@ -20,4 +20,13 @@ test("a disk that stays slow gets the configured rate, and no further attempt", 
 test("the target stops changing, so that a long checkpoint causes no further reloads", () => {
   const [before, last] = targets(Array(20).fill("fast")).slice(-2);
   expect(last).toBe(before);
+});
+
+test("the first rate depends on how much can be dirty, and is never below the configured one", () => {
+  const MB = 2 ** 20;
+  const seconds = (buffer_bytes: number, replay_bytes: number) =>
+    100 * firstPace({ configured: 0.8, timeout_s: 100, buffer_bytes, replay_bytes }).target;
+  expect([seconds(8000 * MB, 16 * MB), seconds(128 * MB, 8000 * MB), seconds(8000 * MB, 8000 * MB)]).toEqual([
+    2, 16, 80,
+  ]);
 });
