@@ -94,6 +94,7 @@ process.exitCode = await runCli(
   [
     commandModule(["run"], loadRun),
     commandModule(["setup"], async () => (await import("./features/installation/command.js")).registerSetup()),
+    commandModule(["deploy"], async () => (await import("./features/installation/command.js")).registerDeploy),
     commandModule(["commit-guard"], () => loadCommitGuard(new URL("main.js", import.meta.url).href)),
     commandModule(["status", "list"], async () => (await import("./commands/status.js")).registerStatus),
     commandModule(["watch"], async () => (await import("./commands/watch.js")).registerWatch(onSignal)),

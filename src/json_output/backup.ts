@@ -112,6 +112,8 @@ export const backupListShape = z.looseObject({
   /** The node that read the repository. */
   node: z.string(),
   ...listing.shape,
+  /** Since 0.9.0: the backup that this node is taking, if any. */
+  running: job.nullish(),
   /** Only with two repositories. `contents` is null for one that could not be read. */
   repositories: z
     .array(z.looseObject({ repo, location: z.string(), contents: listing.nullable(), error: job.shape.error }))

@@ -1,8 +1,8 @@
 /** How the settings that Quorate prints make a client verify its server. */
-import { stat } from "node:fs/promises";
-import { dirname, join, resolve } from "node:path";
+import { dirname, resolve } from "node:path";
 import type { ClusterConfig } from "../../config/cluster_config.js";
 import { postgresCertificates } from "../../config/postgres_tls.js";
+import { exists } from "../../platform/exists.js";
 import { CommandFailed, EXIT } from "../errors.js";
 
 export const SSL_MODES = ["verify-full", "verify-ca", "prefer"] as const;
@@ -42,11 +42,20 @@ export async function serverVerification(
   );
 }
 
-/** The cluster's CA as this host has it: that of `tls`, or the one in the administrator's directory. Null without `tls`. */
+/**
+ * The cluster's CA as this host has it: that of `tls`, or the one in the administrator's directory. Null without `tls`.
+ * @throws CommandFailed if neither exists.
+ */
 export async function clusterCaFile({ file, nodes }: ClusterConfig): Promise<string | null> {
   const configured = nodes.flatMap(({ tls }) => tls?.ca ?? []);
-  if (configured[0] === undefined) return null;
-  for (const path of [...new Set(configured), resolve(join(dirname(file), "quorate-tls", "ca.crt"))])
-    if ((await stat(path).catch(() => null)) !== null) return path;
-  return configured[0];
+  if (configured.length === 0) return null;
+  const candidates = [...new Set(configured), resolve(dirname(file), "quorate-tls", "ca.crt")];
+  // The client may be able to read what this user cannot.
+  for (const path of candidates) if (await exists(path).catch(() => true)) return path;
+  throw new CommandFailed(
+    EXIT.usage,
+    "ca_file_required",
+    `could not find the CA of ${file} at ${candidates.join(" or ")}. Hint: specify its path with --ca-file, or the ` +
+      "installed configuration with -c.",
+  );
 }

@@ -9,7 +9,7 @@ const MAX_WIDTH = 100;
 
 /** Also the order of the man page and the reference. */
 const GROUPS: readonly (readonly [heading: string, commands: readonly string[]])[] = [
-  ["Get started:", ["demo", "init", "setup", "adopt", "run"]],
+  ["Get started:", ["demo", "init", "setup", "deploy", "adopt", "run"]],
   ["Monitor and diagnose:", ["status", "watch", "explain", "history", "support-bundle"]],
   ["Connect:", ["psql", "uri", "password", "pooler", "feed"]],
   ["Configure:", ["config", "reload", "restart", "policy", "tls", "commit-guard", "kubernetes"]],

@@ -71,7 +71,8 @@ export function renderBackupList(list: BackupListJson): string {
     ({ repo, location, contents, error }) =>
       `repo${repo}: ${location}\n${contents === null ? `could not be read: ${error?.message}` : renderListing(contents)}`,
   );
-  return parts?.join("\n\n") ?? renderListing(list);
+  const running = list.running == null ? "" : `\na backup is in progress: ${list.running.phase}`;
+  return (parts?.join("\n\n") ?? renderListing(list)) + running;
 }
 
 function renderListing({ backups, recoverable, gaps = [] }: ListingJson): string {

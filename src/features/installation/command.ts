@@ -18,7 +18,7 @@ Examples:
   quorate init                  create the missing certificates and bundles for the nodes in ./quorate.yaml
 
 Run it on the administrator's machine, not on a node. It writes quorate.yaml, a CA and certificates in quorate-tls/,
-and one bundle per host in bundles/NODE, which \`quorate setup\` installs. Other commands work in that directory.
+and one bundle per host in bundles/NODE, which \`quorate deploy\` or \`quorate setup\` installs. Other commands work in that directory.
 
 A bundle has symbolic links to quorate.yaml and the node's certificate, so it reflects later edits. Copy it with
 scp -r or rsync -rL. Existing files are never replaced, and a failed command removes the files that it created.`;
@@ -28,6 +28,8 @@ interface InitOptions {
   readonly witness?: readonly string[];
   readonly zones?: string;
   readonly dataDir?: string;
+  readonly detect?: number;
+  readonly backup?: string;
   readonly dir: string;
   readonly output: OutputFormat;
 }
@@ -41,6 +43,8 @@ export function registerInit(program: Command, context: CliContext): void {
     .option("--witness <host>", "add a witness, as HOST or NAME=HOST; can be repeated", collect)
     .option("--zones <list>", "label the hosts with these comma-separated zones, in order, witnesses last")
     .option("--data-dir <dir>", "store each node's data in DIR/NODE (default: /var/lib/quorate/CLUSTER)")
+    .option("--detect <duration>", "failure detection timeout; use 5s on small or shared VMs", parseDurationOption)
+    .option("--backup <dir>", "back up with pgBackRest to this directory, which all hosts share")
     .option("--dir <dir>", "write the files to this directory", ".");
   addOutputOption(command)
     .addHelpText("after", INIT_EXAMPLES)
@@ -51,6 +55,8 @@ export function registerInit(program: Command, context: CliContext): void {
         zones: options.zones?.split(",") ?? [],
         cluster: options.cluster ?? null,
         dataRoot: options.dataDir ?? null,
+        detectMs: options.detect,
+        backupDir: options.backup,
         dir: options.dir,
       });
       const json = resultJson(result);
@@ -75,7 +81,10 @@ function resultJson({ dir, config, warnings, created }: InitResult): InitJson {
         : []),
       ...(members === 2 ? ["two nodes tolerate no failure. Hint: add a third host or a witness."] : []),
     ],
-    next_steps: nextSteps(config.file, nodes),
+    next_steps: nextSteps(config.file, [
+      "postgresql",
+      ...(config.nodes.some(({ backup }) => backup) ? ["pgbackrest"] : []),
+    ]),
   };
 }
 
@@ -121,4 +130,46 @@ export function registerSetup(host = systemdHost()): RegisterCommand {
         printResult(context, options, result, () => formatSetup(result, resolve(bundle)));
       });
   };
+}
+
+const DEPLOY_EXAMPLES = `
+Examples:
+  quorate deploy quorate_*.deb --with postgresql,pgbackrest --disable-postgresql --wait 30m
+  quorate deploy quorate_*.deb n4 --with postgresql --disable-postgresql      set up only a new or replaced host
+
+Run it in the directory of quorate init. For one host after another, it connects with ssh as root, installs the packages
+with apt-get or dnf, runs quorate setup, and deletes the copied files. For a new cluster, it also creates the directory
+backup.repository.path, whose parent must exist. ~/.ssh/config applies. It stops at the first failure, and can be
+repeated. It does not update the configuration of a host that is already set up.`;
+
+interface DeployOptions extends Pick<SetupOptions, "disablePostgresql" | "wait" | "output"> {
+  readonly with?: readonly string[];
+  readonly dir: string;
+}
+
+export function registerDeploy(program: Command, context: CliContext): void {
+  const command = program
+    .command("deploy")
+    .description("install the package and run quorate setup on the hosts, over SSH")
+    .argument("<package>", "the .deb or .rpm file of Quorate")
+    .argument("[node...]", "nodes to set up (default: all)")
+    .option("--with <packages>", "also install these comma-separated packages, except on a witness", collect)
+    .option("--disable-postgresql", "stop and mask an empty PostgreSQL service that occupies the port")
+    .option("--wait <duration>", "wait this long for a healthy cluster", parseDurationOption)
+    .option("--dir <dir>", "directory of quorate init", ".");
+  addOutputOption(command)
+    .addHelpText("after", DEPLOY_EXAMPLES)
+    .action(async (packageFile: string, nodes: readonly string[], options: DeployOptions) => {
+      const { deploy } = await import("./command/deploy.js");
+      const result = await deploy(context, {
+        dir: options.dir,
+        packageFile,
+        nodes,
+        packages: options.with?.flatMap((list) => list.split(",").map((name) => name.trim())) ?? [],
+        disablePostgres: options.disablePostgresql === true,
+        waitMs: options.wait ?? null,
+      });
+      const next = result.healthy ? `cluster ${result.cluster} is healthy` : "next: quorate status";
+      printResult(context, options, result, () => `set up ${result.nodes.join(", ")}\n${next}`);
+    });
 }

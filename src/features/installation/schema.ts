@@ -40,6 +40,18 @@ export const setupShape = z.looseObject({
 
 export type SetupJson = z.infer<typeof setupShape>;
 
+/** `quorate deploy -o json` */
+export const deployShape = z.looseObject({
+  schema: z.literal("quorate.deploy/1"),
+  cluster: z.string(),
+  /** The nodes whose hosts were set up. */
+  nodes: z.array(id),
+  /** Null without `--wait`. */
+  healthy: z.boolean().nullable(),
+});
+
+export type DeployJson = z.infer<typeof deployShape>;
+
 /** `quorate commit-guard install` and `test` with `-o json` */
 export const commitGuardShape = z.looseObject({
   schema: z.literal("quorate.commit_guard/1"),

@@ -1,6 +1,6 @@
 /** The output of `quorate init` and `quorate setup`. */
 
-import { join, relative } from "node:path";
+import { dirname, join, relative } from "node:path";
 import { renderFields, renderTable } from "../../cli/output/render.js";
 import { shellQuote } from "../../platform/shell_quote.js";
 import { TLS_DIR } from "./layout.js";
@@ -11,19 +11,15 @@ function shown(path: string): string {
   return shellQuote(short.startsWith("..") || short.startsWith("-") ? path : short);
 }
 
-export function nextSteps(file: string, nodes: InitJson["nodes"]): InitJson["next_steps"] {
+export function nextSteps(file: string, packages: readonly string[]): InitJson["next_steps"] {
   const option = shown(file) === "quorate.yaml" ? "" : ` -c ${shown(file)}`;
-  const destination = (host: string) => (host.includes(":") ? `'root@[${host}]:'` : `root@${host}:`);
+  const dir = option === "" ? "" : ` --dir ${shown(dirname(file))}`;
   return [
     {
-      text: `Review ${shown(file)}. Then copy the package and a bundle to each host:`,
-      commands: nodes.map(({ host, bundle }) => `scp -r quorate_*.deb ${shown(bundle)} ${destination(host)}`),
-    },
-    {
       text:
-        "On all hosts at the same time, as root, with the node's name as NODE (for an .rpm, use dnf install).\n" +
-        "quorate setup waits for the other hosts:",
-      commands: ["apt install ./quorate_*.deb", "quorate setup NODE --disable-postgresql --wait 30m"],
+        `Review ${shown(file)}. Then set up the hosts over SSH, or copy each bundle to its host and run quorate setup.\n` +
+        "Omit --with if PostgreSQL is installed:",
+      commands: [`quorate deploy quorate_*.deb${dir} --with ${packages.join(",")} --disable-postgresql --wait 30m`],
     },
     {
       text: "On this machine, check that the cluster is healthy:",

@@ -107,7 +107,7 @@ export const OTHER_COMMANDS: readonly string[] = [
   ...["config haproxy", "config pgbouncer", "config prometheus"],
   ...["backup list", "backup config", "backup verify", "migrate check", "migrate status", "migrate verify"],
   ...["psql", "uri", "feed", "pooler", "fetch-wal"],
-  ...["demo stop", "init", "setup", "run", "config import", "tls init", "kubernetes secrets"],
+  ...["demo stop", "init", "setup", "deploy", "run", "config import", "tls init", "kubernetes secrets"],
   ...["commit-guard install", "commit-guard test", "demo"],
   // These only have subcommands.
   ...["config", "policy", "backup", "migrate", "tls", "kubernetes", "commit-guard"],

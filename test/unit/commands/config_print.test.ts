@@ -100,6 +100,7 @@ test("Prometheus scrapes every node, over HTTPS if they serve it", async () => {
 test.for([
   ["postgres: { settings: { ssl_cert_file: /c, ssl_key_file: /k } }", "pgbouncer", "ca_file_required"],
   ["http: { https: required, cert: /c, key: /k }", "haproxy", "ca_file_required"],
+  ["", "pgbouncer", "ca_file_required"],
   ["", "haproxy --ca-file /ca", "https_disabled"],
   ["", "haproxy --read-check /replica", "missing_argument"],
   ["", "pgbouncer --sslmode prefer --ca-file /ca", "conflicting_arguments"],

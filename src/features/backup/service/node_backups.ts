@@ -94,7 +94,7 @@ export class NodeBackups {
   /** Rejects if the repository cannot be read. */
   async list(signal: AbortSignal): Promise<BackupListJson> {
     await this.monitor.poll(signal);
-    return this.monitor.list();
+    return { ...this.monitor.list(), running: this.status().running };
   }
 
   start(): void {

@@ -110,7 +110,9 @@ export class Verifier {
     if (backup !== undefined)
       return { backup, history: situation.history, systemIdentifier: situation.systemIdentifier };
     if (label === null)
-      throw new CodedError("no_backup", "the current history has no backup", { hint: "run quorate backup now" });
+      throw new CodedError("no_backup", "the current history has no backup", {
+        hint: "wait for a backup that quorate backup list shows in progress, or run quorate backup now",
+      });
     const hint = "run quorate backup list";
     throw situation.backups.some((each) => each.label === label)
       ? new CodedError("backup_not_in_history", `backup ${label} is not part of the current history`, { hint })

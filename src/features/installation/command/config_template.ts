@@ -8,12 +8,15 @@ export interface NewCluster {
   readonly nodes: readonly NewNode[];
   /** The parent of each node's `data_dir`, or null for the default. */
   readonly dataRoot: string | null;
+  readonly detectMs?: number | undefined;
+  /** The path of the backup repository. */
+  readonly backupDir?: string | undefined;
 }
 
 const FOUNDED = "founded: true";
 const SINGLE_NODE = "single_node: true  # no failure is tolerated; remove this line when you add a node\n";
 
-export function configText({ cluster, nodes, dataRoot }: NewCluster): string {
+export function configText({ cluster, nodes, dataRoot, detectMs, backupDir }: NewCluster): string {
   return `# Quorate configuration, the same on every host. All keys: docs/reference/configuration.md
 # Validate changes with \`quorate config check\`, and apply them with \`quorate reload --all\`.
 cluster: ${scalar(cluster)}
@@ -28,7 +31,7 @@ policy: majority
 
 # Mutual TLS between the sidecars. The paths are relative to this file.
 tls: { ca: tls/ca.crt, cert: tls/tls.crt, key: tls/tls.key }
-
+${detectMs === undefined ? "" : timingsSection(detectMs)}${backupDir === undefined ? "" : backupSection(backupDir)}
 # port: 7432                  # sidecar
 # http: { port: 8008 }        # health checks and metrics
 postgres:
@@ -40,6 +43,17 @@ postgres:
   #   - host all all 10.0.0.0/8 scram-sha-256
 `;
 }
+
+const timingsSection = (detectMs: number) => `
+# How long the leader may be unresponsive before it is replaced.
+timings: { detect: ${detectMs % 1000 === 0 ? `${detectMs / 1000}s` : `${detectMs}ms`} }
+`;
+
+const backupSection = (path: string) => `
+backup:
+  tool: pgbackrest
+  repository: { path: ${scalar(path)} }
+`;
 
 function nodeLine({ id, host, witness, zone }: NewNode, dataRoot: string | null): string {
   const keys = [

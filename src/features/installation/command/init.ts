@@ -7,7 +7,7 @@ import { dirname, isAbsolute, join, relative, resolve } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import type { AdminContext } from "../../../admin_client/context.js";
 import { CommandFailed, EXIT } from "../../../admin_client/errors.js";
-import type { ClusterConfig } from "../../../config/cluster_config.js";
+import type { ClusterConfig, NodeConfig } from "../../../config/cluster_config.js";
 import { loadConfig } from "../../../config/load.js";
 import { formatProblem, type Problem } from "../../../config/problems.js";
 import { CLUSTER_NAME } from "../../../config/schema.js";
@@ -30,7 +30,7 @@ import { NewFiles, requireTrustedPath, writeFailed } from "../new_files.js";
 import { type NodeArguments, readNodeList } from "../node_list.js";
 import { configText, type NewCluster } from "./config_template.js";
 
-export interface InitRequest extends NodeArguments {
+export interface InitRequest extends NodeArguments, Pick<NewCluster, "detectMs" | "backupDir"> {
   readonly dir: string;
   readonly cluster: string | null;
   readonly dataRoot: string | null;
@@ -83,8 +83,12 @@ export async function initWorkingDirectory(context: Context, request: InitReques
 
 /** Returns null if the request names no cluster, and so refers to the existing file. */
 function readRequest(request: InitRequest): NewCluster | null {
-  const { cluster, dataRoot, hosts, witnesses, zones } = request;
-  if (cluster === null && dataRoot === null && hosts.length + witnesses.length + zones.length === 0) return null;
+  const { cluster, dataRoot, detectMs, backupDir, hosts, witnesses, zones } = request;
+  if (
+    (cluster ?? dataRoot ?? detectMs ?? backupDir) === undefined &&
+    hosts.length + witnesses.length + zones.length === 0
+  )
+    return null;
   if (cluster === null)
     throw new CommandFailed(EXIT.usage, "missing_argument", "missing cluster name. Hint: specify --cluster NAME.");
   if (!CLUSTER_NAME.test(cluster))
@@ -94,13 +98,15 @@ function readRequest(request: InitRequest): NewCluster | null {
       `invalid cluster name ${JSON.stringify(cluster)}. Hint: use at most 63 letters, digits, \`_\`, \`.\` and \`-\`, ` +
         "beginning with a letter or digit.",
     );
-  if (dataRoot !== null && (!isAbsolute(dataRoot) || /[$\p{Cc}]/u.test(dataRoot)))
-    throw new CommandFailed(
-      EXIT.usage,
-      "invalid_data_dir",
-      `invalid --data-dir ${JSON.stringify(dataRoot)}. Hint: specify an absolute path without \`$\`.`,
-    );
-  return { cluster, dataRoot, nodes: readNodeList(request) };
+  if (dataRoot !== null) requirePlainPath("--data-dir", "invalid_data_dir", dataRoot);
+  if (backupDir !== undefined) requirePlainPath("--backup", "invalid_argument", backupDir);
+  return { cluster, dataRoot, detectMs, backupDir, nodes: readNodeList(request) };
+}
+
+function requirePlainPath(option: string, code: string, path: string): void {
+  if (isAbsolute(path) && !/[$\p{Cc}]/u.test(path)) return;
+  const hint = "specify an absolute path without `$`";
+  throw new CommandFailed(EXIT.usage, code, `invalid ${option} ${JSON.stringify(path)}. Hint: ${hint}.`);
 }
 
 async function requireNoOtherConfig(dir: string, wanted: NewCluster | null): Promise<void> {
@@ -121,7 +127,10 @@ async function requireNoOtherConfig(dir: string, wanted: NewCluster | null): Pro
 }
 
 /** The file may have been edited since, as long as it still agrees with every argument. */
-function requireSameCluster({ cluster, nodes, file }: ClusterConfig, wanted: NewCluster): void {
+function requireSameCluster({ cluster, nodes, timings, file }: ClusterConfig, wanted: NewCluster): void {
+  const { detectMs = timings.detect_ms, backupDir } = wanted;
+  const backsUp = ({ backup }: NodeConfig) =>
+    backupDir === undefined || isDeepStrictEqual(backup?.repository, { kind: "path", path: resolve(backupDir) });
   const isListed = ({ id, host, witness, zone }: NewCluster["nodes"][number]) =>
     nodes.some(
       (node) =>
@@ -131,7 +140,8 @@ function requireSameCluster({ cluster, nodes, file }: ClusterConfig, wanted: New
         (zone === null || node.labels.zone === zone) &&
         (wanted.dataRoot === null || node.data_dir === join(wanted.dataRoot, id)),
     );
-  if (cluster === wanted.cluster && nodes.length === wanted.nodes.length && wanted.nodes.every(isListed)) return;
+  const hasSameKeys = cluster === wanted.cluster && detectMs === timings.detect_ms && nodes.some(backsUp);
+  if (hasSameKeys && nodes.length === wanted.nodes.length && wanted.nodes.every(isListed)) return;
   throw new CommandFailed(
     EXIT.refused,
     "config_exists",

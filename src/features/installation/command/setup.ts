@@ -147,7 +147,8 @@ function installFiles(
 ): Promise<readonly string[]> {
   return NewFiles.allOrNone(async (files) => {
     await files.directory(host.configDir, 0o755);
-    await files.directory(join(host.configDir, NODE_TLS_DIR), 0o700);
+    // Local clients verify the server with the CA's certificate in it.
+    await files.directory(join(host.configDir, NODE_TLS_DIR), 0o755);
     for (const { path, text, mode, gid } of missing) await files.file(path, text, mode, gid);
     const check = await host.checkConfig(config.file, node.id);
     if (!check.ok) throw new CommandFailed(EXIT.configuration, "invalid_config", check.stderr);

@@ -48,5 +48,7 @@ export async function checkServerCertificates(
       "host name, set server_tls_sslmode = verify-ca";
     return [errorFinding("server_tls_failed", what, next)];
   };
-  return [...findings, ...(await Promise.all(nodes.map(check))).flat()];
+  // PgBouncer runs as the same user, and fails every connection without these files.
+  const unreadable = findings.map(({ code, what, next }) => errorFinding(code, what, next));
+  return [...unreadable, ...(await Promise.all(nodes.map(check))).flat()];
 }

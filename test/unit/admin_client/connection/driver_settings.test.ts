@@ -158,15 +158,18 @@ test("a path survives in a URI and in database.yml", () => {
 });
 
 test.for([
-  ["--proxy 127.0.0.1:5000", "verify-full", "/tls/ca.crt"],
+  ["--proxy 127.0.0.1:5000", "verify-full", import.meta.filename],
   ["--pgbouncer 10.0.0.9:6432 --ca-file /ca", "verify-full", "/ca"],
   ["--pgbouncer 127.0.0.1:6432", null, null],
-  ["--pgbouncer 127.0.0.1:6432 --sslmode verify-ca", "verify-ca", "/tls/ca.crt"],
+  ["--pgbouncer 127.0.0.1:6432 --sslmode verify-ca", "verify-ca", import.meta.filename],
   ["--proxy a:1 --sslmode prefer", null, null],
 ] as const)("with tls, %s has sslmode %s", async ([args, mode, caFile]) => {
   const file = join(await tempDir(), "quorate.yaml");
   const nodes = "nodes: { n1: { host: a }, n2: { host: b }, n3: { host: c } }";
-  await writeFile(file, `cluster: c\npolicy: majority\n${nodes}\ntls: { ca: /tls/ca.crt, cert: /c, key: /k }\n`);
+  await writeFile(
+    file,
+    `cluster: c\npolicy: majority\n${nodes}\ntls: { ca: ${import.meta.filename}, cert: /c, key: /k }\n`,
+  );
   const { stdout } = await cli(["uri", "-c", file, "--driver", "libpq", "-U", "u", ...args.split(" ")], [registerUri]);
   const { searchParams } = new URL(stdout);
   expect([searchParams.get("sslmode"), searchParams.get("sslrootcert")]).toEqual([mode, caFile]);

@@ -60,6 +60,18 @@ describe("quorate init", () => {
     }
   });
 
+  test("the options for detect and backups become keys, which a repetition must agree with", async () => {
+    const { init, file, expectRefusal } = await start();
+    const options = ["--detect", "2500ms", "--backup", "/backup/a b: #c"];
+    for (const _ of [1, 2]) expect(await init(...SHOP, ...options)).toMatchObject({ code: 0 });
+    expect(await loadConfig({ file, env: {}, secrets: "skip" })).toMatchObject({
+      config: { timings: { detect_ms: 2500 }, nodes: Array(3).fill({ backup: { repository: { path: options[3] } } }) },
+    });
+    await expectRefusal([...SHOP, "--detect", "5s"], 4, "config_exists");
+    await expectRefusal([...SHOP, "--backup", "/other"], 4, "config_exists");
+    await expectRefusal([...SHOP, "--backup", "relative"], 64, "invalid_argument");
+  });
+
   test("the commented keys are valid", async () => {
     const { init, file } = await start();
     await init(...SHOP);
@@ -79,7 +91,7 @@ describe("quorate init", () => {
     const { dir } = await start();
     const { stdout } = await cli(["init", "--dir", dir, "--cluster", "shop", "10.0.0.1", "fd00::2"]);
     expect(stdout).not.toContain("founded");
-    expect(stdout).toContain("'root@[fd00::2]:'");
+    expect(stdout).toContain(`quorate deploy quorate_*.deb --dir ${dir} --with postgresql `);
     expect(stdout).toContain("warning: two nodes");
   });
 

@@ -91,7 +91,7 @@ describe("quorate setup", () => {
     expect(installed).toMatchObject({
       "default/quorate": "600 #QUORATE_NODE=n9\nA=b\nQUORATE_NODE=n1\n",
       "quorate/quorate.yaml": `644 ${await readFile(join(bundle, "quorate.yaml"), "utf8")}`,
-      "quorate/tls": "700 ",
+      "quorate/tls": "755 ",
       "quorate/tls/tls.key": `600 ${await readFile(join(bundle, "tls/tls.key"), "utf8")}`,
     });
     expect(JSON.parse((await setup(["--no-start"])).stdout)).toMatchObject({ created: [] });
