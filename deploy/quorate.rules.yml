@@ -149,6 +149,14 @@ groups:
           summary: "Node {{ $labels.node }} of cluster {{ $labels.cluster }} is running out of disk space"
           action: "Enlarge the disk or remove data. With 32 MB free, the node no longer counts toward fault tolerance, and a leader switches over."
 
+      - alert: QuoratePoolerUnreachable
+        expr: max by (cluster) (quorate_problem{code=~"kubernetes_poolers?_unreachable"}) == 1
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "The leader of cluster {{ $labels.cluster }} cannot connect to a pooler that Kubernetes considers ready"
+          action: "Run `quorate status` for the pods. Check the network between them and the leader, and their NetworkPolicy."
+
       - alert: QuorateWraparoundApproaching
         expr: max by (cluster) (quorate_problem{code="wraparound_approaching"}) == 1
         for: 5m

@@ -49,6 +49,7 @@ export const PROBLEM_SOURCES = {
   kubernetes: { inheritedUntil: 20_000 },
   kubernetes_claim: {},
   kubernetes_placement: {},
+  kubernetes_poolers: {},
   kubernetes_volumes: {},
   local_settings: {},
   locale: {},

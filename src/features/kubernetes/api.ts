@@ -77,7 +77,7 @@ interface PodAddress {
 interface Endpoint {
   readonly addresses: readonly string[];
   readonly conditions?: { readonly ready?: boolean };
-  readonly targetRef?: { readonly name?: string };
+  readonly targetRef?: { readonly name?: string; readonly uid?: string };
 }
 
 /** With `metadata.resourceVersion`, the write fails with status 409 if the stored object has another version. */

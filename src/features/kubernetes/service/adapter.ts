@@ -54,8 +54,8 @@ const UNKNOWN: NodeState = {
   areAllEmpty: false,
 };
 
-/** An older sidecar would treat the warning's code as degraded. */
-const reportsPlacement = ({ role, hasOneVersion }: NodeState) => role === "primary" && hasOneVersion === true;
+/** An older sidecar would treat the warnings' codes as degraded. */
+const reportsWarnings = ({ role, hasOneVersion }: NodeState) => role === "primary" && hasOneVersion === true;
 
 export class KubernetesAdapter {
   private state = UNKNOWN;
@@ -111,7 +111,7 @@ export class KubernetesAdapter {
       () => void this.poolers.trigger(),
     );
     this.poolers = reconciler(
-      () => this.poolerService.reconcile(),
+      () => this.poolerService.reconcile().finally(() => this.reportPoolers()),
       RETRY_MS,
       () => "the poolers' Service may have outdated endpoints",
     );
@@ -138,7 +138,7 @@ export class KubernetesAdapter {
     if (hasChanged(({ role, unreachable }) => role === "primary" && unreachable?.join())) void this.members.trigger();
     if (hasChanged(({ role }) => role)) void this.label.trigger();
     if (hasChanged((s) => `${s.isBootstrapped} ${s.isNew} ${s.postgresMajors}`)) void this.bootstrap.trigger();
-    if (hasChanged(reportsPlacement)) void this.placement.trigger();
+    if (hasChanged(reportsWarnings)) void this.placement.trigger();
     this.reportDataLoss();
   }
 
@@ -162,8 +162,12 @@ export class KubernetesAdapter {
     this.options.api.close();
   }
 
+  private reportPoolers(): void {
+    this.options.report("kubernetes_poolers", reportsWarnings(this.state) ? this.poolerService.problems : []);
+  }
+
   private async reportPlacement(): Promise<number | null> {
-    const reports = reportsPlacement(this.state);
+    const reports = reportsWarnings(this.state);
     this.options.report("kubernetes_placement", reports ? await checkPlacement(this.options) : []);
     return reports ? PLACEMENT_POLL_MS : null;
   }

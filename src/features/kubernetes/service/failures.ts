@@ -77,8 +77,8 @@ export function problemOf(error: unknown, consequence: string): Problem {
   if (isOutage(error))
     return problem(
       "kubernetes_unreachable",
-      "check the Kubernetes API server, and any NetworkPolicy that restricts this pod's egress. Failover and poolers " +
-        "do not depend on the API server",
+      "check the Kubernetes API server, and any NetworkPolicy that restricts this pod's egress. Failover does not " +
+        "depend on the API server, but without it this pod cannot update a Service",
     );
   if (hasStatus(error, 401) || hasStatus(error, 403))
     return problem(

@@ -3,10 +3,12 @@
  *
  * RBAC cannot name the pods of a Deployment, so their labels cannot be changed. Instead the primary lists the reachable
  * pods in an EndpointSlice, and disables the Service's selector. It restores the selector as soon as Kubernetes' list is
- * right again, so that in normal operation the Service depends on no sidecar.
+ * right again, so that in normal operation the Service depends on no sidecar. A follower restores it if the primary no longer
+ * maintains the slice.
  */
 
 import { isDeepStrictEqual } from "node:util";
+import type { Problem } from "../../../core/messages/postgres_facts.js";
 import { ApiError, type ApiObject, FIELD_MANAGER } from "../api.js";
 import { contains, familyOf, sliceLabels } from "./endpoint_slice.js";
 import type { AdapterContext, NodeState } from "./node_state.js";
@@ -22,6 +24,8 @@ const ANNOTATION_POLL_MS = 15_000;
 const RESYNC_MS = 1_500;
 /** While the selector is disabled. A stopping pooler accepts connections for at least 5 s. */
 const MIRROR_MS = 1_000;
+/** How long the primary has to remove a pod that is no longer ready from the slice, before a follower intervenes. */
+const ABANDONED_MS = 3_000;
 
 /** A headless Service that always selects the poolers. Unlike its EndpointSlices, its Endpoints have a fixed name. */
 const podListOf = (service: string) => `${service}-pods`;
@@ -36,6 +40,10 @@ export class PoolerService {
   private readonly reachability: Reachability;
   private reachedNone = false;
   private isClosed = false;
+  /** The version of the slice that lists a pod that is not ready, and since when this follower has observed that. */
+  private outdated: { readonly version: string | undefined; readonly sinceMs: number } | null = null;
+  /** The primary's findings in its last conclusive pass. */
+  problems: readonly Problem[] = [];
 
   /** @param onChange called when a pooler becomes reachable or unreachable. */
   constructor(
@@ -54,13 +62,14 @@ export class PoolerService {
     this.name = null;
     if (name === undefined) {
       this.reachability.watch([]);
+      this.problems = [];
       return ANNOTATION_POLL_MS;
     }
     const list = await api.find("endpoints", podListOf(name));
     const poolers = readyPoolers(list);
     // Followers probe too, so that a new leader already has the result for a pooler that failed with the former one.
     if (!this.isClosed) this.reachability.watch(poolers);
-    const delayMs = this.isPrimary() ? await this.route(name, list, poolers) : RESYNC_MS;
+    const delayMs = this.isPrimary() ? await this.route(name, list, poolers) : await this.repair(name, poolers);
     if (list === null) throw new ApiError(404, `could not find the Endpoints of Service "${podListOf(name)}"`);
     this.name = name;
     return delayMs;
@@ -75,6 +84,30 @@ export class PoolerService {
     return this.state().role === "primary";
   }
 
+  /** Kubernetes does not remove a deleted pod from the slice, nor add its replacement while the selector is disabled. */
+  private async repair(name: string, poolers: readonly Pooler[]): Promise<number> {
+    const { api } = this.context;
+    this.problems = [];
+    const slice = await api.find("endpointslices", name);
+    const listed = slice?.endpoints ?? [];
+    const endpoints = listed.filter(({ addresses, targetRef }) =>
+      poolers.some(({ uid, address }) => uid === targetRef?.uid && addresses.includes(address)),
+    );
+    if (slice === null || endpoints.length === listed.length) {
+      this.outdated = null;
+      return RESYNC_MS;
+    }
+    const version = slice.metadata.resourceVersion;
+    if (this.outdated === null || this.outdated.version !== version)
+      this.outdated = { version, sinceMs: performance.now() };
+    if (performance.now() - this.outdated.sinceMs < ABANDONED_MS) return MIRROR_MS;
+    const service = await api.get("services", name);
+    if (this.state().role === null) return MIRROR_MS;
+    if (service.spec?.selector?.[COMPONENT] === DISABLED) await this.restoreSelector(service);
+    await this.patch("endpointslices", slice, { endpoints });
+    return MIRROR_MS;
+  }
+
   private async route(name: string, list: ApiObject | null, poolers: readonly Pooler[]): Promise<number> {
     const { api, logger } = this.context;
     const [service, slice] = await Promise.all([api.get("services", name), api.find("endpointslices", name)]);
@@ -85,12 +118,10 @@ export class PoolerService {
     const reachable = poolers.filter((_, index) => results[index]);
     const lost = poolers.filter((_, index) => !results[index]).map((pooler) => pooler.name);
     const reachesNone = lost.length > 0 && reachable.length === 0;
+    const problem = unreachableProblem(name, lost, reachesNone);
     if (reachesNone && !this.reachedNone)
-      logger.warn(
-        { mark: "poolers_unreachable" },
-        `could not connect to any pooler, so Service ${name} keeps them all. Hint: if they work, permit connections ` +
-          "from the data pods in their NetworkPolicy.",
-      );
+      logger.warn({ mark: "poolers_unreachable" }, `${problem.text}. Hint: ${problem.next}.`);
+    this.problems = lost.length === 0 ? [] : [problem];
     this.reachedNone = reachesNone;
     // Endpoints list one address family. An older leader would never restore the selector.
     const family = familyOf(poolers[0]?.address ?? "");
@@ -101,12 +132,11 @@ export class PoolerService {
     // Each step adds endpoints before the next removes any, so the Service is never empty.
     if (list !== null && lister !== null && selectsSamePods(service, lister)) {
       const hasChanged = await this.writeSlice(service, slice, { list, lister }, reachable);
-      if (!isDisabled) await this.select(service, DISABLED);
+      if (!isDisabled && this.isPrimary()) await this.select(service, DISABLED);
       if (hasChanged || !isDisabled)
         logger.warn({ mark: "pod_withdrawn", pods: lost }, `Service ${name} omits unreachable ${lost.join(" and ")}`);
     } else if (isDisabled) {
-      await this.select(service, ENABLED);
-      logger.info({ mark: "selector_restored" }, `Service ${name} selects all ready poolers again`);
+      if (this.isPrimary()) await this.restoreSelector(service);
     } else if (slice?.endpoints?.length) {
       if (poolers.length === 0 || readyPoolers(await api.find("endpoints", name)).length > 0)
         await this.patch("endpointslices", slice, { endpoints: [] });
@@ -142,8 +172,13 @@ export class PoolerService {
     return true;
   }
 
+  private async restoreSelector(service: ApiObject): Promise<void> {
+    await this.select(service, ENABLED);
+    const text = `Service ${service.metadata.name} selects all ready poolers again`;
+    this.context.logger.info({ mark: "selector_restored" }, text);
+  }
+
   private async select(service: ApiObject, component: string): Promise<void> {
-    if (!this.isPrimary()) return;
     await this.releaseSelector(
       await this.patch("services", service, { spec: { selector: { [COMPONENT]: component } } }),
     );
@@ -165,6 +200,22 @@ export class PoolerService {
     const patch = { ...fields, metadata: { ...more, resourceVersion: metadata.resourceVersion } };
     return this.context.api.mergePatch(resource, metadata.name, patch);
   }
+}
+
+function unreachableProblem(service: string, lost: readonly string[], areAll: boolean): Problem {
+  const pods = lost.join(", ");
+  const network = "check the network between the pods, and that the poolers' NetworkPolicy admits the data pods";
+  return areAll
+    ? {
+        code: "kubernetes_poolers_unreachable",
+        text: `could not connect to any pooler (${pods}), so clients of Service ${service} may be unable to write`,
+        next: `${network}. If only the leader's pod is affected, switch over to another node`,
+      }
+    : {
+        code: "kubernetes_pooler_unreachable",
+        text: `could not connect to the pooler in ${pods}, although Kubernetes considers it ready`,
+        next: `if its Kubernetes node is running, ${network}`,
+      };
 }
 
 /** False if an administrator has pointed the Service at other pods, such as those of another release. */

@@ -73,6 +73,8 @@ describe("the shipped alerts", NEEDS_PROMTOOL, () => {
     expect([...fired].filter(([code]) => !degrading.includes(code))).toEqual([
       ["wraparound_approaching", ["QuorateWraparoundApproaching"]],
       ["certificate_renewal_failed", ["QuorateCertificateRenewalFails"]],
+      ["kubernetes_pooler_unreachable", ["QuoratePoolerUnreachable"]],
+      ["kubernetes_poolers_unreachable", ["QuoratePoolerUnreachable"]],
     ]);
   });
 

@@ -1,8 +1,9 @@
 /** Unreachable pods and the Services. A pod is a listener on a loopback address of its own. */
 import { once } from "node:events";
 import { type AddressInfo, createServer, type Server } from "node:net";
-import { describe, expect, onTestFinished, test } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import type { NodeConfig } from "../../../../../src/config/cluster_config.js";
+import type { Problem, ReportProblems } from "../../../../../src/core/messages/postgres_facts.js";
 import { KubernetesAdapter } from "../../../../../src/features/kubernetes/service/adapter.js";
 import { withdrawLostMembers } from "../../../../../src/features/kubernetes/service/lost_members.js";
 import type { AdapterContext, NodeState } from "../../../../../src/features/kubernetes/service/node_state.js";
@@ -46,6 +47,7 @@ async function release() {
   installRelease(mock, PODS);
   const nodes = PODS.map((id) => ({ id, witness: false, postgres: { port: pods.port } }) as NodeConfig);
   const events: string[] = [];
+  const warnings: Problem[] = [];
   const log = (fields: unknown) => void events.push((fields as { mark: string }).mark);
   const contextOf = async (index: number): Promise<AdapterContext> => ({
     api: await mock.client(),
@@ -55,13 +57,16 @@ async function release() {
     logger: { info: log, warn: log, error: log },
   });
   const adapterOf = async (index: number) => {
-    const options = { lookup: null, restart: () => Promise.resolve(), report: () => undefined };
+    const report: ReportProblems = (source, problems) => {
+      if (source === "kubernetes_poolers") warnings.splice(0, Infinity, ...problems);
+    };
+    const options = { lookup: null, restart: () => Promise.resolve(), report };
     const adapter = new KubernetesAdapter({ ...(await contextOf(index)), ...options });
     onTestFinished(() => adapter.stop(false));
     return adapter;
   };
   const writes = () => mock.requests.filter(({ verb }) => verb !== "get").map(({ resource }) => resource);
-  return { mock, pods, events, contextOf, adapterOf, writes };
+  return { mock, pods, events, warnings, contextOf, adapterOf, writes };
 }
 
 describe("the poolers' Service", () => {
@@ -211,6 +216,65 @@ describe("the poolers' Service", () => {
     node.state = PRIMARY;
     await pass();
     expect(routes()).toEqual({ selects: false, listed: ["p1", "p2"] });
+  });
+
+  /** Returns a function that runs a follower's pass so many seconds after its last one. */
+  async function followerOf({ sidecar }: Awaited<ReturnType<typeof withLostPooler>>, state = REPLICA) {
+    vi.useFakeTimers({ toFake: ["performance"] });
+    onTestFinished(() => void vi.useRealTimers());
+    const { pass } = await sidecar(state);
+    return (seconds: number) => {
+      vi.advanceTimersByTime(seconds * 1000);
+      return pass();
+    };
+  }
+
+  test("gets its selector back from a follower if the leader no longer removes deleted pods", async () => {
+    const parts = await withLostPooler();
+    const passAfter = await followerOf(parts);
+    await passAfter(60);
+    parts.setReady("pg-pooler-pods", [0, 1, 2], "new");
+    for (const seconds of [60, 1]) await passAfter(seconds);
+    expect(parts.routes()).toEqual({ selects: false, listed: ["p0", "p1"] });
+    await passAfter(3);
+    expect(parts.routes()).toEqual(NORMAL);
+  });
+
+  test("loses a deleted pod through a follower if the leader has only restored the selector", async () => {
+    const parts = await withLostPooler();
+    const passAfter = await followerOf(parts);
+    parts.setReady("pg-pooler-pods", [1]);
+    await parts.leader.pass();
+    for (const seconds of [0, 4]) await passAfter(seconds);
+    expect(parts.routes()).toEqual({ selects: true, listed: ["p1"] });
+  });
+
+  test("is left alone by a follower while the leader keeps up with deleted pods", async () => {
+    const parts = await withLostPooler();
+    const passAfter = await followerOf(parts);
+    parts.setReady("pg-pooler-pods", [1, 2]);
+    await passAfter(0);
+    await parts.leader.pass();
+    parts.setReady("pg-pooler-pods", [0, 2]);
+    await passAfter(4);
+    expect(parts.routes()).toEqual({ selects: false, listed: ["p1"] });
+  });
+
+  test("causes a warning that names the unreachable poolers, while this node leads", async () => {
+    const { pods, adapterOf, warnings } = await withPoolers();
+    const adapter = await adapterOf(0);
+    const reported = () => warnings.map(({ code, text }) => [code, text.match(/\bp\d/g)]);
+    adapter.update({ ...PRIMARY, hasOneVersion: true });
+    pods.stop(1);
+    await expect.poll(reported).toEqual([["kubernetes_pooler_unreachable", ["p1"]]]);
+    pods.stop(0, 2);
+    await expect.poll(reported).toEqual([["kubernetes_poolers_unreachable", ["p0", "p1", "p2"]]]);
+    for (const pod of [0, 1, 2]) await pods.start(pod);
+    await expect.poll(reported).toEqual([]);
+    pods.stop(1);
+    await expect.poll(reported).toHaveLength(1);
+    adapter.update({ ...REPLICA, hasOneVersion: true });
+    await expect.poll(reported).toEqual([]);
   });
 
   test("keeps omitting a pooler that a restarted leader has yet to probe", async () => {
