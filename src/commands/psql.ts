@@ -30,9 +30,6 @@ installed or --local cannot log in, and 3 if no sidecar responded.`;
 /** The exit code of psql if it could not connect, or lost the connection in a script. */
 const CONNECTION_FAILED = 2;
 
-const PASSWORD_HINT =
-  "on a node, sudo quorate psql needs no password, and sudo quorate password prints that of the superuser";
-
 interface PsqlOptions extends CommonOptions, ClientOptions {
   readonly restored?: boolean;
   readonly local?: boolean;
@@ -133,8 +130,13 @@ async function chooseLogin(
     if (login !== undefined) return login;
   }
   const password = await localSuperuserPassword(context, config);
-  const hint = password === null && !inKubernetes() ? `${PASSWORD_HINT}\nHint: ${alternative}` : alternative;
+  const hint = password === null ? withPasswordHint(alternative) : alternative;
   return { uri: await superuserUri(target, options, password), password, alternative: hint };
+}
+
+function withPasswordHint(hint: string): string {
+  if (inKubernetes()) return hint;
+  return `on a node, sudo quorate password prints the password of the superuser\nHint: ${hint}`;
 }
 
 function rejectConflictWithLocal({ local, restored, preferStandby, user }: PsqlOptions): void {

@@ -28,6 +28,8 @@ const CHECKED: ReadonlySet<string> = new Set([
   "src/postgres/data_replacement/kept_data.ts",
   // Every data node reports an empty volume.
   "src/features/kubernetes/service/bootstrap_record.ts",
+  // No advice: its script deletes the temporary directory that it has created.
+  "src/features/installation/command/deploy.ts",
   // A new leader is established.
   "src/features/regions/command/force_removal.ts",
 ]);

@@ -53,7 +53,7 @@ export class SuperuserPasswordCheck {
       this.last = { verifier, stored, differs };
     }
     if (!this.last.differs) return [];
-    const text = `the password of role ${name} differs from the stored one, so quorate psql fails on the followers' hosts`;
+    const text = `the password of role ${name} differs from the stored one, so logins with the stored password fail`;
     const next =
       "to keep the role's password, enter it in quorate password --accept. To undo the change, run quorate password " +
       "--restore on the leader's host";

@@ -7,7 +7,7 @@ import { feedPassword } from "../../../src/postgres/roles/feed_role.js";
 import { passwordMatches } from "../../../src/postgres/session/scram_verifier.js";
 import { errorCode } from "../../unit/cli/cli_run.js";
 import { HEAL_MS } from "../harness/cluster.js";
-import { paste, problemsWith, untilHint } from "../harness/hints.js";
+import { followHint, paste, problemsWith, untilHint } from "../harness/hints.js";
 import { loadOn, sharedCluster } from "../harness/scenarios.js";
 
 const CHANGED = "superuser_password_changed";
@@ -24,6 +24,8 @@ const hasPassword = async (role: string, expected: string) =>
 const untilNoWarning = () =>
   expect.poll(() => problemsWith(shared(), CHANGED), { timeout: HEAL_MS, interval: 500 }).toEqual([]);
 
+// Follows postgres/roles/repairs.ts: password
+// Follows commands/psql.ts: password
 test("a rotation reaches all members under load, and outlasts a switchover", async () => {
   const cluster = shared();
   await cluster.untilHealthy();
@@ -38,20 +40,27 @@ test("a rotation reaches all members under load, and outlasts a switchover", asy
   expect(JSON.stringify(await stored("n3")) + stdout + cluster.logTail()).not.toContain(after.superuserPassword);
   expect(await paste(cluster, "quorate switchover")).toMatchObject({ code: 0 });
   await cluster.untilHealthy();
-  expect(await hasPassword("postgres", after.superuserPassword)).toBe(true);
+  expect(await hasPassword("postgres", (await password("--node n2")).stdout.trimEnd())).toBe(true);
   expect(await hasPassword("quorate_replication", after.replicationPassword)).toBe(true);
   expect(await hasPassword("quorate_feed", feedPassword(after))).toBe(true);
   await load.stopAndVerify();
 });
 
-// Follows postgres/roles/password_problems.ts: password --accept
+// Follows postgres/roles/password_problems.ts: password, password
+// Follows admin_client/connection/passwords.ts: password, password, password
 test("a password from ALTER ROLE is reported until it is accepted, forgotten or replaced", async () => {
+  await sql("alter role postgres password 'by mistake'");
+  const restore = `--node ${await shared().leader()}`;
+  await followHint(shared(), await untilHint(shared(), CHANGED), "quorate password --restore", restore);
+  await untilNoWarning();
+
   await sql("alter role postgres password 'chösen one'");
-  await untilHint(shared(), CHANGED);
+  const hint = await untilHint(shared(), CHANGED);
+  expect((await password(restore)).stderr).toContain("quorate password --accept");
   expect(errorCode(await password("--accept", "another\n"))).toBe("password_mismatch");
   expect(errorCode(await password("--accept", "chösen one \n"))).toBe("password_white_space");
   expect(errorCode(await password("--accept"))).toBe("missing_argument");
-  expect(await password("--accept", "\uFEFFchösen one\r\n")).toMatchObject({ code: 0 });
+  await followHint(shared(), hint, "quorate password --accept", "", { input: "\uFEFFchösen one\r\n" });
   for (const id of ["n1", "n2"]) expect((await password(`--node ${id}`)).stdout).toBe("chösen one\n");
   await untilNoWarning();
 
@@ -61,7 +70,11 @@ test("a password from ALTER ROLE is reported until it is accepted, forgotten or 
   await untilNoWarning();
   expect(JSON.parse((await password("--rotate --json")).stdout)).toMatchObject({ changed: ["replication"] });
   expect(await hasPassword("postgres", "of a secret manager")).toBe(true);
-  expect(await password("--rotate superuser")).toMatchObject({ code: 0 });
+  const unmanaged = await password("--node n1");
+  expect(errorCode(unmanaged)).toBe("password_not_managed");
+  await followHint(shared(), unmanaged.stderr, "quorate password --accept", "", { input: "of a secret manager" });
+  expect(await password("--forget")).toMatchObject({ code: 0 });
+  await followHint(shared(), unmanaged.stderr, "quorate password --rotate superuser");
   expect(await hasPassword("postgres", (await stored("n2")).superuserPassword)).toBe(true);
 });
 

@@ -56,6 +56,7 @@ export async function prepare(admin: Host, hosts: readonly Host[]): Promise<void
   for (const host of hosts) await authorize(admin, host);
 }
 
+// Follows features/installation/text.ts: deploy
 /** Steps 2 to 4. */
 export async function createCluster(admin: Host, hosts: readonly Host[]): Promise<void> {
   const first = hosts[0] ?? expect.unreachable();
