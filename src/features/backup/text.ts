@@ -48,7 +48,10 @@ function repositoryFields(backup: RepositoryStatusJson): [string, string][] {
   const scheduled = next === null ? "" : `; next: ${next.type} at ${formatTime(next.at)}`;
   return [
     ["last backup", `${newest}${running === null ? scheduled : `; ${running.phase}${percent}`}`],
-    ["recoverable", formatRange(recoverable)],
+    [
+      "recoverable",
+      backup.repository_up === false ? "unknown: the repository cannot be read" : formatRange(recoverable),
+    ],
     ...verificationFields(backup),
   ];
 }

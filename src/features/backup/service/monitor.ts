@@ -190,6 +190,7 @@ export class RepositoryMonitor {
       repository_id:
         known?.contents?.systemIdentifier == null ? undefined : repositoryId(this.options.repository.config),
       ...repositorySummary(situation, this.checkedArchive()),
+      ...(this.unreadable === null ? {} : { recoverable: null }),
       overdue: this.overdue !== null,
     };
   }
@@ -210,11 +211,16 @@ export class RepositoryMonitor {
     };
   }
 
-  problems(): Problem[] {
+  /** Why the repository or its archive cannot be read, or null. */
+  private get unreadable(): (Hinted & { readonly code: string }) | null {
     const { failure } = this.catalog;
-    if (failure !== null && failure.count >= FAILURES_REPORTED) return [unreachableProblem(failure)];
+    if (failure !== null && failure.count >= FAILURES_REPORTED) return failure;
     const failed = this.checkFailures[FAILURES_REPORTED - 1];
-    if (failed !== undefined) return [unreachableProblem({ code: "backup_tool_failed", ...failed })];
+    return failed === undefined ? null : { code: "backup_tool_failed", ...failed };
+  }
+
+  problems(): Problem[] {
+    if (this.unreadable !== null) return [unreachableProblem(this.unreadable)];
     return this.missingLabel === null ? [] : [notSharedProblem(this.missingLabel)];
   }
 

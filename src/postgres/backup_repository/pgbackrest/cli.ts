@@ -1,6 +1,7 @@
 /** Calls pgBackRest and translates its errors: https://pgbackrest.org/command.html */
 
 import { join } from "node:path";
+import { inKubernetes } from "../../../platform/deployment.js";
 import { errorMessage } from "../../../platform/errors.js";
 import type { OsUser } from "../../../platform/process/os_user.js";
 import { traitsOf } from "../../versions.js";
@@ -34,6 +35,23 @@ const COULD_NOT_CONNECT = 56;
 /** pgBackRest discards the message with which PostgreSQL ends its session. */
 const SESSION_ENDED = /NULL result required to complete request/;
 const SESSION_ENDED_HINT = "PostgreSQL has ended the session of pgBackRest; the PostgreSQL log names the reason";
+/**
+ * The stanza is reachable, but its metadata is missing, damaged or only partly there. An expiration rule of a bucket
+ * removes archive.info first, because it is written only once. A wrong passphrase causes a CryptoError.
+ */
+const METADATA_LOST = new RegExp(
+  [
+    String.raw`\[(FileMissing|Checksum)Error\] unable to load info file`,
+    String.raw`\.info exists but \w+\.info is missing`,
+    String.raw`\[040\]: (backup|archive) directory.* not empty`,
+  ].join("|"),
+);
+export const metadataHint = (stanza: string) =>
+  `recover archive/${stanza}/archive.info and backup/${stanza}/backup.info, for example from the versions of the ` +
+  "bucket. Otherwise set backup.stanza to an unused name " +
+  (inKubernetes()
+    ? "in the chart's values, and run helm upgrade"
+    : "on every host, and run quorate reload --all --switchover");
 const READS: ReadonlyMap<string, "summary" | "files"> = new Map([
   ["info", "summary"],
   ["repo-ls", "files"],
@@ -172,10 +190,16 @@ export class BackrestCli {
   }
 
   private failure(code: RepositoryErrorCode, command: string, detail: string, hint?: string): RepositoryError {
-    const text = detail.replace(/\s+/g, " ").slice(0, DETAIL_CHARS_MAX);
-    return new RepositoryError(code, `pgbackrest ${command} failed for ${describeRepository(this.config)}: ${text}`, {
-      hint,
-    });
+    const isLost = METADATA_LOST.test(detail);
+    // In that case, the hints of pgBackRest are misleading.
+    const text = (isLost ? detail.replace(/HINT: .*/s, "") : detail)
+      .replace(/\s+/g, " ")
+      .trim()
+      .slice(0, DETAIL_CHARS_MAX);
+    const reason = `pgbackrest ${command} failed for ${describeRepository(this.config)}: ${text}`;
+    return isLost
+      ? new RepositoryError("backup_repository_missing", reason, { hint: metadataHint(this.config.stanza) })
+      : new RepositoryError(code, reason, { hint });
   }
 }
 

@@ -18,7 +18,7 @@ import {
 import { commandText } from "../restore_command.js";
 import { describeRepository, type RepositoryConfig } from "../settings.js";
 import { makeEmptyDirectory } from "../tool_files.js";
-import { BackrestCli, PROGRAM } from "./cli.js";
+import { BackrestCli, metadataHint, PROGRAM } from "./cli.js";
 
 /** A user's file could otherwise restore only some databases, write through the original links, or turn archiving off. */
 const PLAIN_RESTORE = [
@@ -61,7 +61,7 @@ export class BackrestReader implements ReadOnlyRepository {
     throw new RepositoryError(
       "backup_repository_missing",
       `${describeRepository(this.config)} has backups, but no backup.info`,
-      { hint: `recover backup/${stanza}/backup.info, or set backup to an unused stanza` },
+      { hint: metadataHint(stanza) },
     );
   }
 

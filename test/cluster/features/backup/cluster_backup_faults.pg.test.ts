@@ -1,4 +1,4 @@
-import { mkdir, open, readdir, rename } from "node:fs/promises";
+import { mkdir, open, readdir, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, type TestContext, test } from "vitest";
 import { withLastAsWitness } from "../../../../src/local_cluster/plan.js";
@@ -6,7 +6,7 @@ import { chooseOsUser, chownToUser } from "../../../../src/platform/process/os_u
 import { NEEDS_ROOT } from "../../../support/runner/skip.js";
 import { errorCode } from "../../../unit/cli/cli_run.js";
 import { HEAL_MS, TestCluster } from "../../harness/cluster.js";
-import { followHint, untilHint } from "../../harness/hints.js";
+import { followHint, untilHint, untilRepaired } from "../../harness/hints.js";
 import { dedicatedCluster } from "../../harness/scenarios.js";
 import { SmallDisk } from "../../harness/small_disk.js";
 import { waitFor, waitForValue } from "../../harness/waiting.js";
@@ -101,6 +101,27 @@ describe("faults of backups", await needsRepository("directory"), () => {
     }
     expect((await restore(cluster, "--to", lostAt, "--on", follower)).error?.code).toBe("target_not_reached");
     await cluster.untilHealthy();
+  });
+
+  // Follows postgres/backup_repository/pgbackrest/cli.ts: reload
+  test("a stanza without archive.info has no recoverable range, and the hint restores archiving", async (context) => {
+    const { cluster, repository, start } = await plan(context, 1);
+    const { follower } = await start();
+    for (const name of ["archive.info", "archive.info.copy"])
+      await rm(join(repository.directory, "archive/tested", name));
+    for (const options of [[], ["--new-repository"]])
+      expect(await backupJob(cluster, "now", ...options)).toMatchObject({
+        error: { code: "backup_repository_missing" },
+      });
+    const hint = await untilHint(cluster, "backup_repository_missing");
+    expect((await cluster.status())?.backup).toMatchObject({ repository_up: false, recoverable: null });
+
+    await setSection(cluster, "backup", { ...repository.section, schedule: "off", stanza: "unused" });
+    await followHint(cluster, hint, "quorate reload --all --switchover");
+    await cluster.untilStatus("a backup in the new stanza", ({ backup }) => backup?.recoverable != null);
+    await untilRepaired(cluster, "backup_repository_missing");
+    await restoreTo(cluster, "--to", "latest", "--on", follower);
+    expect(await queryCopy(cluster, follower, COUNT)).toBe("5000");
   });
 
   test("an unmounted repository is not created again, except on request", async (context) => {
