@@ -40,7 +40,7 @@ export function segmentStartOf({ flushedTo, segmentBytes }: PgWalSink): Lsn {
 
 /**
  * For one connection, which starts on the last timeline of the sink's current segment. For an earlier one, a walsender
- * opens the file of its direct successor, which the next promotion within that segment has renamed to `.partial`.
+ * opens the file of its direct successor, which the server may lack after another promotion within that segment.
  * Starting at a segment boundary also keeps a message from spanning a segment that fails in this way.
  */
 export function alongHistory(sink: PgWalSink, leader: LeaderHistory): WalSink {

@@ -15,6 +15,7 @@ import { RoleManager } from "../roles/role_manager.js";
 import { diagnoseRefusal } from "../rulesets/refusal.js";
 import { asReplicatedFault } from "../rulesets/replicated_fault.js";
 import { writeRecord } from "../rulesets/write_record.js";
+import { restorePartialSegments } from "../server/archive_status.js";
 import { beginArchiving } from "../server/archiving.js";
 import { bootstrapDataDir } from "../server/bootstrap.js";
 import { STOP_DEADLINE_MS } from "../server/instance.js";
@@ -39,6 +40,8 @@ export class Leading {
   private history: History | null = null;
   /** The removal of standby parameters from postgresql.auto.conf, started at promotion. */
   private droppingStandbySettings: Promise<void> | null = null;
+  /** Never rejects. */
+  private restoringSegments: Promise<void> | null = null;
   private readonly roles: RoleManager;
   /**
    * True while the bootstrap record, which creates the roles, is being written. Until then there are no roles to
@@ -112,6 +115,11 @@ export class Leading {
     }
     if (outcome.kind !== "promoted") throw new Error(outcome.reason);
     this.onPromoted(action.syncStandbyNames, outcome.history);
+    // No commit waits for this, unless it needs a follower that is two timelines behind.
+    const { start, warn } = this.options;
+    this.restoringSegments = restorePartialSegments(start.dataDir, start.user).catch((error: unknown) =>
+      warn("could not rename a partial WAL segment; a follower on an older timeline may be unable to stream", error),
+    );
     this.options.timed("promote: synchronous standbys applied and client access closed", outcome.namesMs);
     this.options.timed("promote: recovery ended", outcome.recoveryMs);
     return { history: outcome.history, systemIdentifier: await lifecycle.requireInstance().systemIdentifier() };
@@ -266,6 +274,7 @@ export class Leading {
     await clientAccess.open(instance, userLines, async () => {
       if (leads) await updateSynchronizedStandbySlots(instance.session, start);
     });
+    await this.restoringSegments;
     // `ArchiveForkCheck` first inspects a repository, for which no operation may wait.
     if (this.history !== null && start.repository === undefined)
       await beginArchiving(start, instance, this.history, timed);

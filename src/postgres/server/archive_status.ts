@@ -7,6 +7,7 @@ import type { History } from "../../core/wal/history.js";
 import type { Lsn } from "../../core/wal/lsn.js";
 import { syncDirectory } from "../../platform/durable_files.js";
 import { hasCode } from "../../platform/errors.js";
+import { ifExists } from "../../platform/exists.js";
 import { chownToUser, type OsUser } from "../../platform/process/os_user.js";
 import { readControlData } from "../data_directory/control_data.js";
 import { parseSegmentName } from "../data_directory/segment_name.js";
@@ -102,6 +103,24 @@ export async function markDone(dataDir: string, user: OsUser, files: readonly st
     created = true;
   }
   if (created) await syncDirectory(statusDir(dataDir));
+}
+
+/**
+ * With `archive_mode`, a promotion renames the last segment of the old timeline to `.partial`. A walsender reads the end
+ * of a timeline from the first segment of the next one, so after two promotions within one segment it could not serve a
+ * follower that has missed both. This restores the name, which every standby and a server without archiving keep too.
+ */
+export async function restorePartialSegments(dataDir: string, user: OsUser): Promise<void> {
+  const wal = join(dataDir, "pg_wal");
+  const names = await readdir(wal);
+  for (const partial of names.filter((name) => /^[0-9A-F]{24}\.partial$/.test(name))) {
+    const name = partial.slice(0, -".partial".length);
+    if (names.includes(name)) continue;
+    await markDone(dataDir, user, [name]);
+    // A checkpoint may have removed it.
+    await ifExists(rename(join(wal, partial), join(wal, name)));
+    for (const status of ["ready", "done"]) await rm(join(statusDir(dataDir), `${partial}.${status}`), { force: true });
+  }
 }
 
 /**

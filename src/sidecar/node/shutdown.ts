@@ -37,7 +37,8 @@ interface SwitchoverContext {
 
 /**
  * Switches over, unless an operator stops the unit while failover is paused: the procedures that stop a whole cluster
- * depend on that. A primary without a successor shuts down cleanly, and any other is fenced afterwards.
+ * depend on that. A primary without a successor, or whose successor would lose its quorum with this node, shuts down
+ * cleanly. Any other is fenced afterwards.
  */
 export async function endLeadership(
   context: SwitchoverContext,
@@ -46,9 +47,27 @@ export async function endLeadership(
   const { loop } = context;
   await waitForPeers(context);
   const { durable, volatile } = loop.state;
-  const staysLeader = durable.pause.paused && volatile.leaderTransfer === null && isUnitStop(process.env);
+  const staysLeader =
+    volatile.leaderTransfer === null &&
+    ((durable.pause.paused && isUnitStop(process.env)) || (await isNeededForQuorum(loop)));
   if (!staysLeader) await switchOverBeforeShutdown(context);
   if ((staysLeader || !hasSuccessor(loop.state)) && hasStreamingQuorum(loop.state)) await local.shutDownPrimary?.();
+}
+
+/**
+ * Whether this node is a healthy leader, and no other could commit without it. Such a successor would accept no write,
+ * and its first records might remain its own. If the others elected a leader first, it would then need a clone.
+ */
+async function isNeededForQuorum(loop: Loop): Promise<boolean> {
+  for (let polls = 0; polls < NO_SUCCESSOR_POLLS; polls++) {
+    const { state } = loop;
+    const { leading, peers } = state.volatile;
+    if (leading === null || !hasStreamingQuorum(state)) return false;
+    const others = new Set(Object.keys(peers).filter((id) => isFresh(state, lookUp(peers, id))));
+    if ([...others].some((id) => satisfiedAll(leading.effectiveRulesets, id, others))) return false;
+    await delay(POLL_INTERVAL_MS);
+  }
+  return true;
 }
 
 /** A restarted sidecar resumes its term before it has the status of any successor. */

@@ -7,6 +7,7 @@ import { historyFileName } from "../../../src/postgres/data_directory/history_fi
 import { ArchiveManager } from "../../../src/postgres/monitoring/archive_manager.js";
 import { observeLeader, observeStandby } from "../../../src/postgres/replication/observe.js";
 import type { Promoted } from "../../../src/postgres/replication/promote.js";
+import { filesWithStatus, restorePartialSegments } from "../../../src/postgres/server/archive_status.js";
 import type { SafeStartOptions } from "../../../src/postgres/server/start_options.js";
 import { backUp, queryRestored, recommendedCommand } from "../harness/backup_restore.js";
 import { until } from "../harness/waiting.js";
@@ -97,5 +98,26 @@ describe("a WAL archive after unused terms", () => {
     const all = "select string_agg(i::text, ' ' order by i) from public.t";
     expect(await queryRestored(cluster.binaries.binDir, backup, archive, all)).toBe("1 2 3");
     expect(await queryRestored(cluster.binaries.binDir, without.backup, without.archive, all)).toBe("1");
+  });
+
+  it("serves a follower that has missed two promotions within one segment", async () => {
+    await cluster.reset();
+    const settings = { archive_mode: "on", archive_command: "" };
+    const [n1, n2, n3] = [await cluster.node("n1"), await cluster.node("n2"), await cluster.node("n3")];
+    for (const node of [n1, n2, n3]) await node.start({ standby: true, settings });
+    await n1.promote(2n, { followers: ["n2"] });
+    await n2.follow(n1, 2n);
+    await n1.write("create table public.t as select 1 as i");
+    await caughtUp(n1, n2);
+    await n1.kill();
+    await n2.revoke();
+    await n2.promote(3n, { followers: ["n3"] });
+    await n3.setUpstream(n2, 3n);
+    await n3.untilLogged(/has already been removed/);
+
+    await restorePartialSegments(n2.dataDir, cluster.user);
+    await n2.write("insert into public.t values (2)");
+    await caughtUp(n2, n3);
+    expect((await filesWithStatus(n2.dataDir, "ready")).filter((name) => /^00000002\d/.test(name))).toEqual([]);
   });
 });
