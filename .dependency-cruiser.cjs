@@ -43,7 +43,7 @@ const MAY_IMPORT = {
   "postgres/backup_repository": [
     "core/(wal|lookup|messages/(forks|postgres_facts)|ruleset/ruleset)",
     "platform",
-    "postgres/data_directory/(segment_name|wal_scan)",
+    "postgres/(data_directory/(segment_name|wal_scan)|repeatable_archive)",
   ],
   // It starts no server. It frees the shared memory of a killed one, whose directory it moves.
   "postgres/data_replacement": [
@@ -65,7 +65,7 @@ const MAY_IMPORT = {
   config: [
     "core",
     "platform/(deployment|shell_quote|tls|user_text)",
-    "postgres/(backup_repository/settings|ident_lines|managed_settings)",
+    "postgres/(backup_repository/settings|ident_lines|managed_settings|repeatable_archive)",
   ],
   "sidecar/event_loop": ["core"],
   "sidecar/state_files": ["config/cluster_config", "core", "platform/(durable_files|process/os_user)"],
@@ -185,7 +185,7 @@ const CORE_LAYERS = [
 /** The layers of src/postgres, lowest first. The same rule applies. */
 const POSTGRES_LAYERS = [
   ["versions"],
-  ["data_directory", "hba_lines", "ident_lines", "managed_settings", "sql"],
+  ["data_directory", "hba_lines", "ident_lines", "managed_settings", "repeatable_archive", "sql"],
   ["binaries", "session"],
   ["server"],
   ["private_server", "replication", "rulesets", "truncation", "validation"],
@@ -255,7 +255,7 @@ const PURE_HELPERS = [
   "config/(automatic_zone|cron|desired_ruleset|units)",
   "platform/tested_versions",
   "sidecar/http/health",
-  "postgres/(hba_lines|ident_lines|managed_settings)",
+  "postgres/(hba_lines|ident_lines|managed_settings|repeatable_archive)",
   "postgres/backup_repository/choose_backup",
   "postgres/server/wal_budget",
 ];

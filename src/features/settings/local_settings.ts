@@ -11,6 +11,7 @@ import type {
 import type { Problem } from "../../core/messages/postgres_facts.js";
 import { Mutex } from "../../platform/mutex.js";
 import type { Reconfiguration } from "../../postgres/operations/reconfiguration.js";
+import { REFUSES_ARCHIVED_FILES, refusesArchivedFiles, repeatableHint } from "../../postgres/repeatable_archive.js";
 import type { SafeStartOptions } from "../../postgres/server/start_options.js";
 import type { Refusal } from "../../postgres/validation/validate_configuration.js";
 import type { LocalSettings } from "../../sidecar/node/local_node.js";
@@ -44,10 +45,16 @@ export class NodeSettings implements LocalSettings {
     const unchanged = { node: node.id, needsRestart: [], overridden: [], lockedOut: [] };
     const refusals = checkDocument(document, node, config.nodes.length);
     if (refusals.length > 0) return { ...unchanged, refusals };
+    const changed = changedKeys(this.version?.document ?? config.shared, document);
+    // A stored version keeps such a command, which works until the next leader change.
+    const { archive_command: command = "" } = document.settings;
+    if (changed.includes("archive_command") && refusesArchivedFiles(command)) {
+      const message = `${REFUSES_ARCHIVED_FILES}; ${repeatableHint(command)}`;
+      return { ...unchanged, refusals: [{ setting: "archive_command", code: "invalid", message }] };
+    }
     const shadowed = overriddenKeys(node, document);
     const isCandidate = (name: string) => Object.hasOwn(document.settings, name) && !shadowed.includes(name);
     const result = await server().validate(startOptionsFor(effectivePostgres(node, document)), isCandidate);
-    const changed = changedKeys(this.version?.document ?? config.shared, document);
     return {
       node: node.id,
       refusals: result.refusals.map(settingRefusal),

@@ -22,6 +22,7 @@ import {
   type TimelineFile,
   timelineFiles,
 } from "../data_directory/history_file.js";
+import { repeatableHint } from "../repeatable_archive.js";
 import { maintainArchiveSlot } from "../replication/slots.js";
 import { readRestores } from "../rulesets/restore_table.js";
 import {
@@ -31,7 +32,7 @@ import {
   oldestUnarchivedLsn,
   removeOrphanedStatusFiles,
 } from "../server/archive_status.js";
-import { archiveCommandOf } from "../server/archiving.js";
+import { effectiveArchiveCommand } from "../server/archiving.js";
 import type { SafeStartOptions } from "../server/start_options.js";
 import { oneRow, type SqlRunner } from "../session/runner.js";
 import { readLastArchiveError, runArchiveCommand, unreadableLog } from "./archive_command.js";
@@ -75,12 +76,12 @@ const UPLOAD_WAIT_MS = 500;
 const STAGING_DIR = "quorate_timelines";
 
 /**
- * `failing`: the archiver's last attempt failed. The flush LSN is read first, so it predates the later directory
+ * `failing`: the file of the archiver's last attempt, if that failed. The flush LSN is read first, so it predates the later directory
  * listing.
  */
 const ARCHIVER_STATE = `
   select pg_current_wal_flush_lsn()::text as flush_lsn,
-         coalesce(last_failed_time > coalesce(last_archived_time, '-infinity'), false) as failing
+         case when last_failed_time > coalesce(last_archived_time, '-infinity') then last_failed_wal end as failing
     from pg_stat_archiver`;
 
 export class ArchiveManager {
@@ -100,7 +101,7 @@ export class ArchiveManager {
   constructor(private readonly options: ArchiveManagerOptions) {}
 
   private get command(): string | null {
-    return archiveCommandOf(this.options.start.userSettings);
+    return effectiveArchiveCommand(this.options.start.userSettings);
   }
 
   /** Whether an archive_command is configured. */
@@ -113,7 +114,7 @@ export class ArchiveManager {
     const { start, reportProblems } = this.options;
     if (this.command === null) return maintainArchiveSlot(session, null);
     await this.configureTool();
-    const { flush_lsn, failing } = await oneRow<{ flush_lsn: string; failing: boolean }>(session, ARCHIVER_STATE);
+    const { flush_lsn, failing } = await oneRow<{ flush_lsn: string; failing: string | null }>(session, ARCHIVER_STATE);
     const segmentBytes = BigInt((await readControlData(start.dataDir)).walSegmentBytes);
     const ready = await filesWithStatus(start.dataDir, "ready");
     const end = parseLsn(flush_lsn);
@@ -178,14 +179,20 @@ export class ArchiveManager {
     reportProblems("backup_tool", problems);
   }
 
-  private async backlog(session: SqlRunner, logFile: string, failing: boolean, backlog: Backlog): Promise<Problem[]> {
+  private async backlog(
+    session: SqlRunner,
+    logFile: string,
+    failing: string | null,
+    backlog: Backlog,
+  ): Promise<Problem[]> {
     const { files, bytes } = backlog;
     const nowMs = performance.now();
-    this.failingSinceMs = failing ? (this.failingSinceMs ?? nowMs) : null;
-    if (this.failingSinceMs !== null && nowMs - this.failingSinceMs >= FAILING_MS)
-      return [
-        failingProblem(files, await readLastArchiveError(this.options.start.dataDir, logFile).catch(unreadableLog)),
-      ];
+    this.failingSinceMs = failing !== null ? (this.failingSinceMs ?? nowMs) : null;
+    if (failing !== null && nowMs - (this.failingSinceMs ?? nowMs) >= FAILING_MS) {
+      const { dataDir, repository } = this.options.start;
+      const output = await readLastArchiveError(dataDir, logFile).catch(unreadableLog);
+      return [failingProblem(failing, files, output, repository?.config.tool !== "pgbackrest")];
+    }
     const { limit } = await oneRow<{ limit: string }>(session, SLOT_LIMIT);
     const isBehind = bytes > BigInt(limit) / BigInt(BACKLOG_DIVISOR);
     this.behindSinceMs = isBehind ? (this.behindSinceMs ?? nowMs) : null;
@@ -293,13 +300,15 @@ export class ArchiveManager {
 
 const FIX_HINT = "fix archive_command or the archive storage";
 
-function failingProblem(files: number, commandOutput: string | null): Problem {
+function failingProblem(file: string, files: number, commandOutput: string | null, isUsersCommand: boolean): Problem {
   const detail = commandOutput === null ? "" : `: ${commandOutput}`;
-  const text = `archive_command is failing, and ${files} files are waiting to be archived${detail}`;
+  const text = `archive_command is failing for ${file}, and ${files} files are waiting to be archived${detail}`;
   return {
     code: "archive_fails",
     text,
-    next: `${FIX_HINT}; until then, a restore cannot go beyond the last archived file`,
+    next:
+      `${FIX_HINT}; until then, a restore cannot go beyond the last archived file` +
+      (isUsersCommand ? `. If the archive already has this file, ${repeatableHint()}` : ""),
   };
 }
 

@@ -210,8 +210,9 @@ SELECT CASE current_setting('archive_mode') WHEN 'off' THEN '' ELSE current_sett
 async function hasConfiguredArchiveCommand({ session }: Instance, { start }: FindOptions): Promise<boolean> {
   const { archive_command } = await oneRow<{ archive_command: string }>(session, ARCHIVE_COMMAND);
   const command = archiveCommandOf(start.userSettings) ?? "";
+  const running = archiveCommandOf({ archive_command }) ?? "";
   // A cluster-wide command is applied by a reload, which the previous sidecar may not have reached.
-  return start.fromFile === undefined ? archive_command === command : (archive_command === "") === (command === "");
+  return start.fromFile === undefined ? running === command : (running === "") === (command === "");
 }
 
 interface RoleState {

@@ -3,6 +3,7 @@
  * backup. On all other nodes `archive_command` is empty, which makes PostgreSQL retain unarchived segments:
  * docs/development/backups.md#wal-archiving-and-restore
  */
+
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import type { History } from "../../core/wal/history.js";
@@ -10,18 +11,31 @@ import type { OsUser } from "../../platform/process/os_user.js";
 import type { Archiver } from "../backup_repository/repository.js";
 import { readAutoConf, writeAutoConf } from "../data_directory/auto_conf.js";
 import { readControlData } from "../data_directory/control_data.js";
+import { repeatableForm } from "../repeatable_archive.js";
 import type { SqlRunner } from "../session/runner.js";
 import { changeStatus, containsSwitchPoint, filesWithStatus, isInHistory, markDone } from "./archive_status.js";
 
 /** Applied at every start. */
 export const NOT_ARCHIVING = { archive_command: "" } as const;
 
+/** A replaced command follows its replacement as a comment, where operators and `archiveCommandOf` find it. */
+const REPLACES = " # replaces: ";
+
 /**
- * Returns the configured archive_command, or null. https://www.postgresql.org/docs/current/continuous-archiving.html
+ * Returns the archive_command as the user wrote it, or null. https://www.postgresql.org/docs/current/continuous-archiving.html
  */
 export function archiveCommandOf(settings: Readonly<Record<string, string>> = {}): string | null {
   const [, command = ""] = Object.entries(settings).find(([name]) => name.toLowerCase() === "archive_command") ?? [];
+  const original = command.slice(command.indexOf(REPLACES) + REPLACES.length);
+  if (command === `${repeatableForm(original)}${REPLACES}${original}`) return original;
   return command.trim() === "" ? null : command;
+}
+
+/** Returns the archive_command that a leader runs, or null. */
+export function effectiveArchiveCommand(settings?: Readonly<Record<string, string>>): string | null {
+  const command = archiveCommandOf(settings);
+  const replacement = repeatableForm(command ?? "");
+  return replacement === null ? command : `${replacement}${REPLACES}${command}`;
 }
 
 interface Archiving {
@@ -46,7 +60,7 @@ export async function beginArchiving(
   history: History,
   timed: (what: string, ms: number) => void,
 ): Promise<void> {
-  const command = archiveCommandOf(options.userSettings);
+  const command = effectiveArchiveCommand(options.userSettings);
   if (command === null) return;
   const fromMs = performance.now();
   // The files must go to the repository that is configured now. `ArchiveManager` repeats this, and reports a failure.
@@ -65,8 +79,11 @@ export async function isArchiving(dataDir: string): Promise<boolean> {
 
 /** Replaces the command of a server that is archiving. Returns whether a reload is needed. */
 export async function updateArchiveCommand({ dataDir, user, userSettings }: Archiving): Promise<boolean> {
-  const [present, command] = [archiveCommandOf(await readAutoConf(dataDir)), archiveCommandOf(userSettings)];
-  if (present === null || command === null || present === command) return false;
+  const [{ archive_command: present = "" }, command] = [
+    await readAutoConf(dataDir),
+    effectiveArchiveCommand(userSettings),
+  ];
+  if (present.trim() === "" || command === null || present === command) return false;
   await writeAutoConf(dataDir, { archive_command: command }, user);
   return true;
 }

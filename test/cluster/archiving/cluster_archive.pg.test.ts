@@ -1,9 +1,10 @@
-import { readFile } from "node:fs/promises";
+import { mkdir, readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../../../src/local_cluster/client.js";
 import { isHealthy } from "../../../src/local_cluster/cluster_status.js";
 import { freePorts } from "../../../src/local_cluster/free_ports.js";
+import { chooseOsUser, chownToUser } from "../../../src/platform/process/os_user.js";
 import { needsRepository } from "../features/backup/harness/backup_repository.js";
 import { Backrest, findBackrest } from "../harness/backrest.js";
 import { HEAL_MS, type TestCluster } from "../harness/cluster.js";
@@ -122,6 +123,45 @@ describe("archiving with pgBackRest", NEEDS_BACKREST, () => {
     await backrest.runCommand(leader, "backup", "--type=full", "--start-fast");
     expect(await cluster.untilHealthy()).toMatchObject({ leader, term });
   });
+});
+
+test("the archive_command of PostgreSQL's manual leaves no gap, and hosts that stop in turn need no clone", async (context) => {
+  const cluster = await dedicatedCluster(context);
+  const archive = join(cluster.home.dir, "archive");
+  await mkdir(archive);
+  await chownToUser(await chooseOsUser({}), archive);
+  await cluster.configure({ archive_command: `test ! -f ${archive}/%f && cp %p ${archive}/%f` });
+  cluster.startAll();
+  const archiveSegment = async (id: string) => {
+    await cluster.queryValue(id, "select pg_logical_emit_message(true, 'test', '')");
+    const name = await cluster.queryValue(id, "select pg_walfile_name(pg_switch_wal())");
+    await waitFor(`${name} to be archived`, HEAL_MS, async () => (await readdir(archive)).includes(name ?? ""));
+  };
+  const { leader: first } = await cluster.untilHealthy();
+  await archiveSegment(first);
+  await archiveSegment(first);
+  const rejoins = () => cluster.logs().filter(({ mark }) => mark === "cloning" || mark === "rewinding").length;
+  const before = rejoins();
+
+  await cluster.stopSidecar(first, "SIGHUP");
+  const second = await cluster.untilLeader([first]);
+  const last = cluster.others(first).find((id) => id !== second) ?? "";
+  await archiveSegment(second);
+  const wal = await readdir(join(cluster.node(second).dataDir, "pgdata", "pg_wal"));
+  expect(wal.filter((name) => name.endsWith(".partial"))).toEqual([]);
+  const terms = termsOf(cluster, last);
+  for (const id of [second, last]) await cluster.stopSidecar(id, "SIGHUP");
+  expect(termsOf(cluster, last), "a node that cannot commit alone is not promoted").toEqual(terms);
+
+  // The second leader returns last, so it must have no WAL of its own.
+  for (const id of [first, last]) cluster.start(id);
+  await cluster.untilLeader([second]);
+  cluster.start(second);
+  await archiveSegment((await cluster.untilHealthy()).leader);
+  expect(rejoins()).toBe(before);
+  const segments = (await readdir(archive)).filter((name) => /^[0-9A-F]{24}$/.test(name));
+  const numbers = new Set(segments.map((name) => Number.parseInt(name.slice(16), 16)));
+  expect(Math.max(...numbers) - Math.min(...numbers) + 1).toBe(numbers.size);
 });
 
 /**

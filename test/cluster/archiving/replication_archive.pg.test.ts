@@ -113,7 +113,7 @@ describe("a WAL archive after unused terms", () => {
     await n2.revoke();
     await n2.promote(3n, { followers: ["n3"] });
     await n3.setUpstream(n2, 3n);
-    await n3.untilLogged(/has already been removed/);
+    await n3.untilLogged(/requested WAL segment [0-9A-F]{24}/);
 
     await restorePartialSegments(n2.dataDir, cluster.user);
     await n2.write("insert into public.t values (2)");

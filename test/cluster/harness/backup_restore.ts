@@ -89,7 +89,7 @@ export async function queryRestored(
 /** The archive_command that docs/operations/backup.md recommends, adapted to this archive directory. */
 export async function recommendedCommand(archive: string): Promise<string> {
   const page = await readFile(new URL("../../../docs/operations/backup.md", import.meta.url), "utf8");
-  const [, command] = /^ *archive_command: (if test .*)$/m.exec(page) ?? [];
+  const [, command] = /^ *archive_command: (if .*)$/m.exec(page) ?? [];
   if (command === undefined) throw new Error("could not find the archive_command example in docs/operations/backup.md");
   return command.replaceAll("/archive/", `${archive}/`).replace("sync /archive;", `sync ${archive};`);
 }

@@ -18,6 +18,7 @@ import { endOfRecordAt } from "../../../postgres/data_directory/wal_records.js";
 import { oneRow } from "../../../postgres/session/runner.js";
 import type { Session } from "../../../postgres/session/session.js";
 import { configBaselinePath } from "../../../postgres/validation/config_baseline.js";
+import { ArchiveProbe } from "./archive_probe.js";
 import { findFileBlockers, highestTimeline } from "./file_blockers.js";
 import { validateFirstRecord } from "./first_record_validation.js";
 import { hbaBlockers } from "./hba_blocker.js";
@@ -44,8 +45,13 @@ export class UnmanagedInspector {
   private lastFullInspectionMs = Number.NEGATIVE_INFINITY;
   /** Whether the position is current. Compared with a stale position, every standby would appear to be ahead. */
   private isExact = false;
+  /** Of the last full inspection, if the server was running. */
+  private facts: AdoptionFactsRow | null = null;
+  private readonly archive: ArchiveProbe;
 
-  constructor(private readonly options: AdoptionOptions) {}
+  constructor(private readonly options: AdoptionOptions) {
+    this.archive = new ArchiveProbe(options.start);
+  }
 
   /**
    * @param validate whether a full inspection also validates a leader's first writes. That costs the primary a
@@ -79,8 +85,11 @@ export class UnmanagedInspector {
   /** Runs a full inspection for an operator's request. A failed inspection blocks the adoption. */
   async inspectForRequest(): Promise<UnmanagedPostgres> {
     this.lastFullInspectionMs = Number.NEGATIVE_INFINITY;
+    this.facts = null;
     try {
-      return await this.inspect(true);
+      const observed = await this.inspect(true);
+      const blockers = this.facts === null ? [] : await this.archive.check(this.facts);
+      return { ...observed, objections: [...observed.objections, ...blockers] };
     } catch (error) {
       if (this.last === null) throw error;
       const reason = `could not inspect PostgreSQL: ${errorMessage(error)}`;
@@ -173,6 +182,7 @@ export class UnmanagedInspector {
       if (postmaster === null) throw new Error("the server is still starting");
       this.session ??= await openUnmanagedSession(this.options, postmaster);
       const facts = await oneRow<AdoptionFactsRow>(this.session, ADOPTION_FACTS, [start.hba.replicationUser]);
+      this.facts = facts;
       const timeline = facts.received_timeline === null ? controlTimeline(control) : BigInt(facts.received_timeline);
       const objections = await findServerBlockers(this.options, this.session, facts, postmaster);
       // Rulesets of an earlier cluster would distort the validation, and are already reported as a blocker.

@@ -6,6 +6,7 @@ import { runOnServer, sql } from "../../../core/sql_hint.js";
 import type { PostmasterPid } from "../../../postgres/data_directory/postmaster_pid.js";
 import { checkSetting } from "../../../postgres/managed_settings.js";
 import { mayHaveUnloggedTables } from "../../../postgres/monitoring/unlogged_table_monitor.js";
+import { REFUSES_ARCHIVED_FILES, refusesArchivedFiles, repeatableHint } from "../../../postgres/repeatable_archive.js";
 import { archiveCommandOf } from "../../../postgres/server/archiving.js";
 import { oneRow, type SqlRunner } from "../../../postgres/session/runner.js";
 import {
@@ -92,7 +93,10 @@ export async function findContentBlockers(
       `role ${start.hba.replicationUser} already exists, and its password would be changed`,
       "store the role's password in postgres.replication.password_file, or configure a different replication role",
     );
-  if (facts.archives !== "" && archiveCommandOf(start.userSettings) === null)
+  const command = archiveCommandOf(start.userSettings);
+  if (command !== null && refusesArchivedFiles(command))
+    addBlocker("archive_command_refuses", `archive_command: ${REFUSES_ARCHIVED_FILES}`, repeatableHint(command));
+  if (facts.archives !== "" && command === null)
     addBlocker(
       "archiving",
       "the server archives WAL, and archiving would stop",

@@ -15,6 +15,7 @@ export const ADOPTION_FACTS = `
          (select min(application_name) from pg_stat_activity
            where backend_type = 'client backend' and application_name ~ '^(Patroni( heartbeat| restapi)?|repmgrd?|pg_auto.*)$') as manager,
          case when current_setting('archive_mode') <> 'off' then current_setting('archive_command') else '' end as archives,
+         (select last_archived_wal from pg_stat_archiver) as last_archived,
          current_setting('config_file') as config_file`;
 
 export type AdoptionFactsRow = {
@@ -28,6 +29,7 @@ export type AdoptionFactsRow = {
   backs_up: boolean;
   manager: string | null;
   archives: string;
+  last_archived: string | null;
   config_file: string;
 };
 

@@ -1,9 +1,11 @@
 /** A repository that the user's shell commands also write: `archive`, `backup` and `expire`. Each effect is checked. */
+
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Term } from "../../../core/wal/position.js";
 import { ifExists } from "../../../platform/exists.js";
 import { shellQuote } from "../../../platform/shell_quote.js";
+import { repeatableForm } from "../../repeatable_archive.js";
 import { ARCHIVE_POLL_MS, awaitSegments, runWatched } from "../archive_wait.js";
 import type { BackupRequest, BaseBackup, LocalServer, Repository, ToolHost } from "../repository.js";
 import type { BackupConfig, Commands } from "../settings.js";
@@ -28,7 +30,8 @@ export class CommandRepository extends CommandReader implements Repository {
 
   /** A simple command, so that a caller can combine it with others. */
   get archiveCommand(): string {
-    return `sh -c ${shellQuote(this.commands.archive ?? "")}`;
+    const archive = this.commands.archive ?? "";
+    return `sh -c ${shellQuote(repeatableForm(archive) ?? archive)}`;
   }
 
   async configure(): Promise<void> {

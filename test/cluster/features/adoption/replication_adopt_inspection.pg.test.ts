@@ -1,7 +1,7 @@
 /** @module-tag gate */
 import { appendFile, readdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { UnmanagedInspector } from "../../../../src/features/adoption/service/inspector.js";
 import { readAdoptionPlan } from "../../../../src/features/adoption/service/plan.js";
 import { until } from "../../harness/waiting.js";
@@ -50,6 +50,39 @@ describe("inspection before an adoption", () => {
     expect([await hasHbaBlocker([]), await hasHbaBlocker(["n1"])]).toEqual([false, true]);
     await primary.stop();
     expect([await hasHbaBlocker([]), await hasHbaBlocker(["n2"])]).toEqual([false, true]);
+  });
+
+  it("tests the server's archive_command with an archived file, but only for a request", async () => {
+    const primary = await cluster.node("n1");
+    const script = join(primary.rootDir, "archive.sh");
+    const copy = `cp $1 ${primary.rootDir}/$2`;
+    await writeFile(script, `test ! -f ${primary.rootDir}/$2 && ${copy}`, { mode: 0o644 });
+    const archive_command = `sh ${script} %p %f`;
+    await primary.start({ standby: false, settings: { archive_mode: "on", archive_command } });
+    await primary.write("create table public.t (); select pg_switch_wal()");
+    const archived = "select from pg_stat_archiver where last_archived_wal is not null";
+    await until("an archived file", async () => (await primary.session.query(archived)).length > 0);
+    const inspectorWith = (command: string) => {
+      const options = adoptionOptionsOf(primary);
+      const start = { ...options.start, userSettings: { archive_command: command } };
+      const inspector = new UnmanagedInspector({ ...options, start });
+      onTestFinished(() => inspector.close());
+      return inspector;
+    };
+    const codes = async (inspection: ReturnType<UnmanagedInspector["inspect"]>) =>
+      (await inspection).objections.map(({ code }) => code).filter((code) => code.startsWith("archiv"));
+    const inspector = inspectorWith(archive_command);
+    expect(await codes(inspector.inspect(true))).toEqual([]);
+    expect(await codes(inspector.inspectForRequest())).toEqual(["archive_command_refuses"]);
+    const gate = join(primary.rootDir, "gate");
+    await writeFile(script, `for i in $(seq 300); do test -f ${gate} || sleep 0.1; done; ${copy}`);
+    expect(await codes(inspector.inspectForRequest())).toEqual(["archive_command_untested"]);
+    await writeFile(gate, "");
+    expect(await codes(inspector.inspectForRequest())).toEqual([]);
+    expect(await codes(inspectorWith("test ! -f /a/%f && cp %p /a/%f").inspectForRequest())).toEqual([]);
+    expect(await codes(inspectorWith("test ! -f /a/%f && push %p").inspect(false))).toEqual([
+      "archive_command_refuses",
+    ]);
   });
 
   it("reads the settings from the files, ignoring session and superuser overrides", async () => {

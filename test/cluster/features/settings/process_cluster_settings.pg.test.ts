@@ -187,6 +187,16 @@ describe("cluster-wide settings on one node", () => {
     expect([pending(), await show("archive_command")]).toEqual([[], "true"]);
   });
 
+  it("refuses an archive_command that would stop at an archived file, unless it can be replaced", async () => {
+    const refused = await validate({ settings: { archive_command: "test ! -f /wal/%f && push %p" } });
+    expect(refused.refusals).toMatchObject([{ setting: "archive_command", code: "invalid" }]);
+    const settings = { archive_command: "test ! -f /wal/%f && cp %p /wal/%f" };
+    expect(await validate({ settings })).toMatchObject({ refusals: [] });
+    await apply({ settings });
+    expect(await show("archive_command")).toMatch(/^f=\/wal\/%f;/);
+    await apply({});
+  });
+
   it("falls back from a decided version that it rejects, reports it, and still accepts a correction", async () => {
     const rejected = { work_mem: "lots", jit: "off", session_preload_libraries: "auto_explain" };
     await apply({ settings: rejected, hba: ["host all all all nonsense"] });

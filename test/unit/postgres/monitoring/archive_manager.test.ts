@@ -24,7 +24,7 @@ test("a small backlog is reported by the age of its oldest file", async () => {
       codes = problems.map(({ code }) => code);
     },
   });
-  const row = { flush_lsn: "0/9000100", failing: false, limit: String(2 ** 32) };
+  const row = { flush_lsn: "0/9000100", failing: null, limit: String(2 ** 32) };
   const session = { query: async () => [row] } as unknown as SqlRunner;
   const history = { timeline: 1n, ancestors: [] };
   const after = async (seconds: number, ...ready: number[]) => {

@@ -1,8 +1,14 @@
 /** Translates `postgresql.parameters` and `postgresql.recovery_conf`. */
+
 import { resolve } from "node:path";
 import { APPLY_DELAY, parseApplyDelay } from "../../../../config/apply_delay.js";
 import { formatKilobytes, parseKilobytes } from "../../../../config/units.js";
 import { checkSetting, DISABLED_TIMEOUTS, isRaised, rejectionReason } from "../../../../postgres/managed_settings.js";
+import {
+  REFUSES_ARCHIVED_FILES,
+  refusesArchivedFiles,
+  repeatableHint,
+} from "../../../../postgres/repeatable_archive.js";
 import { type EffectiveConfig, isOn, type Key, textOf } from "./effective.js";
 import { hasSecret } from "./secrets.js";
 import { byName, carried, notNeeded, SECRET, unsupported, type Verdict } from "./verdict.js";
@@ -55,7 +61,10 @@ const RULES = byName<Rule>([
   ],
   [
     "archive_command",
-    (_, node) => (archives(node) ? null : notNeeded("archive_mode is not on, and the command alone would enable it")),
+    (text, node) => {
+      if (!archives(node)) return notNeeded("archive_mode is not on, and the command alone would enable it");
+      return refusesArchivedFiles(text) ? unsupported(`${REFUSES_ARCHIVED_FILES}; ${repeatableHint(text)}`) : null;
+    },
   ],
   [
     "max_slot_wal_keep_size",

@@ -423,3 +423,11 @@ test("carries over each node's REST API certificate, and names what HTTPS lacks"
   expect(warnings).toContain("relative_certificate");
   expect(stdout).not.toContain("sesame");
 });
+
+test.each([
+  ["test ! -f /wal/%f && cp %p /wal/%f", "carried_over"],
+  ["test ! -f /wal/%f && push %p /wal/%f", "unsupported"],
+])("the archive_command %s is %s", async (archive_command, expected) => {
+  const { status } = await run(patroni(1, { parameters: { archive_mode: "on", archive_command } }));
+  expect(status("postgresql.parameters.archive_command")).toBe(expected);
+});
