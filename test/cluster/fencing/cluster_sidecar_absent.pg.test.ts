@@ -76,10 +76,11 @@ test("a failed callback degrades the cluster until a reload repeats it", async (
   );
   cluster.startAll();
   const [follower = ""] = cluster.others((await cluster.untilHealthy()).leader);
-  const reload = () => quorate(["reload", follower, "-c", cluster.home.config]);
+  // No systemd unit runs these sidecars.
+  const reload = () => quorate(["reload", follower, "--in-place", "-c", cluster.home.config]);
   const status = () => quorate(["status", "--json", "-c", cluster.home.config]);
   await writeFile(`${broken}${follower}`, "");
-  await reload();
+  expect(await reload()).toMatchObject({ code: 0 });
   await expect.poll(status, POLL).toMatchObject({ code: 1, stdout: expect.stringContaining('"callback_failed"') });
   await rm(`${broken}${follower}`);
   expect(await reload()).toMatchObject({ code: 0 });
