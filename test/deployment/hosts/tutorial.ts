@@ -73,6 +73,17 @@ export async function createCluster(admin: Host, hosts: readonly Host[]): Promis
   await expectHealthy(admin);
 }
 
+/** Another cluster, without backups, on hosts that have PostgreSQL. */
+export async function createClusterByHand(admin: Host, hosts: readonly Host[]): Promise<void> {
+  const init = step(2).replace(/--backup \S+/, "--detect 15s");
+  await asAdministrator(admin, `rm -r quorate.yaml quorate-tls bundles ~/.ssh/known_hosts\n${init}`);
+  for (const host of hosts) {
+    await authorize(admin, host);
+    await setUpByHand(admin, host);
+  }
+  await expectHealthy(admin);
+}
+
 const copyBundle = (admin: Host, { id, ip }: Host) =>
   asAdministrator(admin, `scp -r quorate_*.deb bundles/${id} root@${ip}:`);
 
