@@ -183,7 +183,8 @@ function addFaults(status: Omit<Complete, keyof Findings>, state: State): void {
 }
 
 function reuseIfUnchanged<T extends object | null>(before: T | undefined, now: T): T {
-  return before != null && now !== null && sameFields(before, now) ? before : now;
+  // Either may lack an optional field.
+  return before != null && now !== null && sameFields(before, now) && sameFields(now, before) ? before : now;
 }
 
 function factsOf(state: State): NodeFacts {
