@@ -41,8 +41,11 @@ function timeouts({ detectMs = DETECT_DEFAULT_MS, route }: Destination) {
     keepaliveS,
     /** A virtual IP's next host resets the connection at the first probe, so the count can tolerate packet loss. */
     keepaliveCount: Math.ceil(scaled(10) / keepaliveS),
-    /** PgBouncer does not read from a client that it holds, so a large statement stays unsent for that long. */
-    userTimeoutMs: route === "pgbouncer" ? heldS * 1000 : deadHostMs,
+    /**
+     * PgBouncer does not read from a client that it holds, so a large statement stays unsent. This outlasts a failover and
+     * a major upgrade. The longest possible hold would also be the wait for a pooler that has died.
+     */
+    userTimeoutMs: route === "pgbouncer" ? 3 * deadHostMs : deadHostMs,
     /** The time to give up a dead host, as a number of keepalive probes and of retransmissions. */
     probes: Math.ceil(scaled(3) / keepaliveS),
     retransmissions: Math.round(Math.log2(deadHostMs / FIRST_RETRANSMISSION_MS + 1)) - 1,

@@ -97,7 +97,7 @@ describe("production values", firstSkip(NEEDS_KUBERNETES, skipUnless(minio !== n
 
   test("production-uri: the Secret's string has the timeouts for detect, and reaches a database from template0", async () => {
     const uri = await secret("uri-libpq");
-    expect(uri).toContain("tcp_user_timeout=160000");
+    expect(uri).toContain("tcp_user_timeout=48000");
     const userAt = async (target: string) =>
       (await run(release.exec("pg-0", "psql", target, "-Atc", "select user"))).trim();
     expect(await userAt(uri)).toBe("app");

@@ -62,7 +62,7 @@ test("the command takes the failure detection timeout and Kubernetes from the co
   const { file } = await servedCluster();
   await appendFile(file, "\ntimings: { detect: 4s }\nkubernetes: { config_map: pg, bootstrap_config_map: b }\n");
   const args = ["uri", "-c", file, "--driver", "libpq", "-U", "shop", "--pgbouncer", "pg-pooler:5432"];
-  expect(await cli(args, [registerUri])).toMatchObject({ stdout: expect.stringContaining("tcp_user_timeout=80000\n") });
+  expect(await cli(args, [registerUri])).toMatchObject({ stdout: expect.stringContaining("tcp_user_timeout=24000\n") });
 });
 
 test.for(["libpq", "psycopg", "asyncpg", "jdbc", "pgx", "rails"] as const)(
@@ -175,7 +175,7 @@ test.for([
   expect([searchParams.get("sslmode"), searchParams.get("sslrootcert")]).toEqual([mode, caFile]);
 });
 
-test("no timeout ends a client sooner than a pooler's Service may hold its login", () => {
+test("a client of a pooler's Service outlasts the hold of a major upgrade", () => {
   const { tcp_user_timeout, connect_timeout } = libpqParameters({ ...DIRECT, route: "pgbouncer", isService: true });
-  expect(tcp_user_timeout).toBe(Number(connect_timeout) * 1000);
+  expect({ tcp_user_timeout, connect_timeout }).toEqual({ tcp_user_timeout: 9000, connect_timeout: 30 });
 });

@@ -35,7 +35,7 @@ function withTimeouts(uri: string) {
   const keepalives = "keepalives_idle=1&keepalives_interval=1&keepalives_count=10";
   const jdbc = `user=app&connectTimeout=1&tcpKeepAlive=true&prepareThreshold=0&password=${new URL(uri).password}`;
   return {
-    "uri-libpq": `${uri}&connect_timeout=30&${keepalives}&tcp_user_timeout=30000`,
+    "uri-libpq": `${uri}&connect_timeout=30&${keepalives}&tcp_user_timeout=9000`,
     "uri-pgx": `${uri}&connect_timeout=5`,
     "uri-jdbc": `jdbc:postgresql://pg-pooler.ns.svc:5432/app?sslmode=require&${jdbc}`,
   };
