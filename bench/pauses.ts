@@ -27,6 +27,7 @@ function readSettings({ flags }: Bench) {
     rows: choicesFlag(flags, "rows", Object.keys(ROWS) as Row[]),
     rounds: integerFlag(flags, "rounds", 1),
     other_rounds: integerFlag(flags, flag(flags, "other-rounds") === "" ? "rounds" : "other-rounds", 1),
+    loaded_rounds: integerFlag(flags, flag(flags, "loaded-rounds") === "" ? "rounds" : "loaded-rounds", 1),
     size_kb,
     rate: integerFlag(flags, "rate", 1),
     seconds: integerFlag(flags, "seconds", 1),
@@ -50,7 +51,8 @@ async function measureSystem(bench: Bench, system: SystemName, settings: ReturnT
         await initializePgbench(bench, (await deployment.healthy()).primary, settings.size_kb * 1024, 100);
         isFilled = true;
       }
-      for (let left = system === "quorate" ? settings.rounds : settings.other_rounds; left > 0; left--) {
+      const own = row === "load" ? settings.loaded_rounds : settings.rounds;
+      for (let left = system === "quorate" ? own : settings.other_rounds; left > 0; left--) {
         const round = await measureRound(deployment, row, settings).then(
           (outcome): Round => ({ system, row, outcome }),
           (error: unknown): Round => ({ system, row, failure: String(error) }),
@@ -89,6 +91,7 @@ await runBench(
     systems: "quorate",
     rows: Object.keys(ROWS).join(","),
     rounds: "20",
+    "loaded-rounds": "",
     "other-rounds": "",
     size: "2400MB",
     rate: "1000",

@@ -60,7 +60,7 @@ export function describeRound({ system, row, outcome, failure }: Round): string 
     tps !== null && `${tps} tps`,
     terms !== 1 && `${terms} TERMS`,
     copied.length > 0 && `COPIED ${copied.join(" and ")}`,
-    pooler_errors.length > 0 && `pooler: ${pooler_errors[0]}`,
+    pooler_errors.length > 0 && `pooler: ${pooler_errors[0]?.split("\n")[0]}`,
     outcome.unknown > 0 && `${outcome.unknown} unknown`,
     outcome.lost > 0 && `${outcome.lost} ROWS LOST`,
   ];

@@ -48,7 +48,7 @@ export function startPgbench(bench: Bench, primary: Node, rate?: number): Runnin
 /** Each transaction updates a random account. The default script would saturate a small machine at a lower rate. */
 export function startUpdates(bench: Bench, server: Node | string, bytes: number, rate: number): Pgbench {
   const script = `\\set aid random(1, ${100_000 * scaleFor(bytes, 100)})
-    update pgbench_accounts set abalance = abalance + 1 where aid = :aid`;
+    update pgbench_accounts set abalance = abalance + 1 where aid = :aid;\n`;
   return run(bench, server, [`--client=${2 * CLIENTS}`, `--rate=${rate}`, "--file=-"], script);
 }
 
