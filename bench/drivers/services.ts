@@ -10,9 +10,16 @@ export type Service = ChildProcessWithoutNullStreams;
 
 const ERROR_CHARS = 2000;
 
+interface Launch {
+  readonly name: string;
+  readonly host: Host;
+  readonly command: readonly string[];
+}
+
 /** The applications and proxies around a cluster. */
 export class Services {
-  readonly #running = new Map<Service, { readonly name: string; readonly host: Host }>();
+  readonly #running = new Map<Service, Launch>();
+  readonly #crashed: Launch[] = [];
   readonly #exits: string[] = [];
 
   constructor(private readonly home: ClusterPaths) {}
@@ -35,7 +42,7 @@ export class Services {
     service.once("exit", () => {
       if (this.#running.delete(service)) this.#exits.push(`${name} exited: ${errors}`);
     });
-    this.#running.set(service, { name, host });
+    this.#running.set(service, { name, host, command });
     return service;
   }
 
@@ -45,6 +52,16 @@ export class Services {
 
   requireRunning(): void {
     if (this.#exits.length > 0) throw new Error(this.#exits.join("\n"));
+  }
+
+  /** Kills the services of a host until `bootCrashed`. */
+  crash(host: Host): Promise<void> {
+    this.#crashed.push(...this.#running.values().filter((launch) => launch.host === host));
+    return this.kill(host);
+  }
+
+  bootCrashed(): void {
+    for (const { name, host, command } of this.#crashed.splice(0)) this.start(name, host, command);
   }
 
   async kill(onlyOn?: Host): Promise<void> {

@@ -121,6 +121,7 @@ export class Deployment {
     this.down.add(node);
     for (const entry of node.host.processes()) sendSignal(entry, "SIGSTOP");
     await node.host.block([SUBNET]);
+    await this.services.crash(node.host);
     await this.#kill(node);
     // Until init reaps the postmaster, its PID would prevent a start. After a reboot it does not.
     await rm(join(node.dataDir, "pgdata/postmaster.pid"), { force: true });
@@ -131,6 +132,7 @@ export class Deployment {
       await node.host.unblock();
       await this.system.boot(node);
     }
+    this.services.bootCrashed();
     this.down.clear();
   }
 
