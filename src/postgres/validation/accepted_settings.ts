@@ -6,6 +6,7 @@ import { Mutex } from "../../platform/mutex.js";
 import { setRejectedLines } from "../data_directory/auto_conf.js";
 import { DamagedWal } from "../data_directory/wal_damage.js";
 import { Instance } from "../server/instance.js";
+import { usesCollector } from "../server/log_settings.js";
 import { makeServerDir, type SafeStartOptions } from "../server/start_options.js";
 import { defaultTlsParts, isDefaultTls } from "./default_tls.js";
 import { dataDirConfLinesOf, dryStart, removeValidationDirs, settingsOf } from "./dry_start.js";
@@ -385,6 +386,8 @@ export async function startAccepted(
   startInstance = Instance.start,
 ): Promise<Instance> {
   const { superuser } = desired.hba;
+  // A start with an unusable log_directory would succeed without the collector, and so prove a wrong value to work.
+  if (usesCollector(desired.userSettings)) await accepted.validate(desired);
   let start = await accepted.begin(desired);
   for (let attempt = 1; ; attempt++) {
     try {
