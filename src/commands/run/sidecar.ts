@@ -276,7 +276,9 @@ async function stopAll(running: Running, mode: ShutdownMode): Promise<void> {
   const { loop, transport } = running.core;
   const { local, all, failsafe } = running.services;
   if (!keepsPostgresRunning(mode)) failsafe?.prepareStop();
-  if (!keepsPostgresRunning(mode)) loop.deliver({ kind: "stop_requested" });
+  // `endLeadership` decides whether a leader may return by itself during a pause.
+  const endsLeadership = mode === "hand_over" && loop.state.volatile.leading?.stage === "established";
+  if (!keepsPostgresRunning(mode) && !endsLeadership) loop.deliver({ kind: "stop_requested" });
   if (mode === "hand_over") endpoints.prepareShutdown();
   await stopServices(all, "first", mode);
   await stopServices(all, "before_switchover", mode);

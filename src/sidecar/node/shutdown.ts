@@ -47,9 +47,12 @@ export async function endLeadership(
   const { loop } = context;
   await waitForPeers(context);
   const { durable, volatile } = loop.state;
-  const staysLeader =
-    volatile.leaderTransfer === null &&
-    ((durable.pause.paused && isUnitStop(process.env)) || (await isNeededForQuorum(loop)));
+  const isIdle = volatile.leaderTransfer === null;
+  const isStopped = isIdle && durable.pause.paused && isUnitStop(process.env);
+  const isNeeded = isIdle && !isStopped && (await isNeededForQuorum(loop));
+  // During a pause, a reboot would otherwise end the writes that a switchover would have resumed.
+  if (!isNeeded || !hasSuccessor(loop.state)) loop.deliver({ kind: "stop_requested" });
+  const staysLeader = isStopped || isNeeded;
   if (!staysLeader) await switchOverBeforeShutdown(context);
   if ((staysLeader || !hasSuccessor(loop.state)) && hasStreamingQuorum(loop.state)) await local.shutDownPrimary?.();
 }

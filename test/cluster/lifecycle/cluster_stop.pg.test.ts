@@ -5,6 +5,7 @@ import type { LocalStatus, LocalStatusNode } from "../../../src/local_cluster/cl
 import { readControlData } from "../../../src/postgres/data_directory/control_data.js";
 import { readPostmasterPid } from "../../../src/postgres/data_directory/postmaster_pid.js";
 import { TestCluster } from "../harness/cluster.js";
+import { quorate } from "../harness/command.js";
 import { dedicatedCluster, loadOn, sharedCluster } from "../harness/scenarios.js";
 
 describe("stopping a sidecar", () => {
@@ -69,6 +70,20 @@ test("a primary without a successor returns from a smart shutdown, and shuts dow
   cluster.startAll();
   await load.expectProgress();
   await load.stopAndVerify();
+});
+
+test("a leader that the others need for their quorum stops without a switchover, and returns during a pause", async (context) => {
+  const cluster = await dedicatedCluster(context);
+  cluster.startAll();
+  const { leader, term } = await cluster.untilHealthy();
+  const [down = ""] = cluster.others(leader);
+  expect((await quorate(["pause", "-c", cluster.home.config])).code).toBe(0);
+  expect(await cluster.stopSidecar(down, "SIGHUP")).toBe("exit code 0");
+  expect(await cluster.stopSidecar(leader, "SIGHUP")).toBe("exit code 0");
+  expect(cluster.logEvents(leader, "draining")).toEqual([]);
+  expect((await readControlData(join(cluster.node(leader).dataDir, "pgdata"))).state).toBe("shut down");
+  cluster.start(leader);
+  expect(await cluster.untilLeaderAfter(term)).toBe(leader);
 });
 
 describe("a node restarts after losing data", () => {

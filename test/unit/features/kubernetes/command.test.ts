@@ -218,7 +218,7 @@ describe("the connection strings with timeouts", () => {
       cli(["kubernetes", "secrets", "--cluster", "pg", ...connection(uri)], [], { ...mock.env, QUORATE_DETECT });
     expect(errorCode(await withDetect("4"))).toBe("invalid_argument");
     await withDetect("4s");
-    expect(read("pg-app")["uri-libpq"]).toMatch(/tcp_user_timeout=80000$/);
+    expect(read("pg-app")["uri-libpq"]).toMatch(/tcp_user_timeout=24000$/);
   });
 
   test.each([{ metadata: { labels: {} } }, { metadata: { labels: LABELS }, immutable: true }])(
