@@ -15,10 +15,14 @@ const COMPRESS =
   String.raw`\s*>\s*(?<compressed>${WORD})`;
 const PLAIN_COPY = new RegExp(String.raw`^\s*(?:${IS_ABSENT}\s*&&\s*)?(?:${COPY}|${COMPRESS})[\s;]*$`);
 const TESTS_FOR_ABSENCE = /(?:(?:test|\[)\s+!|!\s+(?:test|\[\[?))\s+-[efs]\s+\S*%f/;
+/** The test is local, so it finds the archived file only if that host's directory is also mounted. */
+const REMOTE_COPY = new RegExp(
+  String.raw`^\s*${IS_ABSENT}\s*&&\s*${PROGRAM_DIR}(?:rsync|scp)\s[^&]*\s[^\s/:]+:[^\s&]*\s*$`,
+);
 
 /** In the comment that keeps the original, a line break would begin another command. */
 function parse(command: string) {
-  return command.trimEnd().includes("\n") ? undefined : PLAIN_COPY.exec(command)?.groups;
+  return command.trimEnd().includes("\n") || REMOTE_COPY.test(command) ? undefined : PLAIN_COPY.exec(command)?.groups;
 }
 
 /** Only a complete file gets its name, because a leader may fail while it writes. */
@@ -46,7 +50,8 @@ export function isPredictable(command: string): boolean {
 
 /** Whether the command certainly fails for an archived file, and has no `repeatableForm`. */
 export function refusesArchivedFiles(command: string): boolean {
-  return TESTS_FOR_ABSENCE.test(command) && !/\|\||;\s*\S/.test(command) && repeatableForm(command) === null;
+  if (!TESTS_FOR_ABSENCE.test(command) || REMOTE_COPY.test(command)) return false;
+  return !/\|\||;\s*\S/.test(command) && repeatableForm(command) === null;
 }
 
 export const REFUSES_ARCHIVED_FILES =

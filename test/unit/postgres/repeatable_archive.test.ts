@@ -5,7 +5,7 @@ import { expect, test } from "vitest";
 import { implausibleSettings } from "../../../src/config/implausible_settings.js";
 import { chooseOsUser } from "../../../src/platform/process/os_user.js";
 import { runArchiveCommand } from "../../../src/postgres/monitoring/archive_command.js";
-import { refusesArchivedFiles, repeatableHint } from "../../../src/postgres/repeatable_archive.js";
+import { isPredictable, refusesArchivedFiles, repeatableHint } from "../../../src/postgres/repeatable_archive.js";
 import { archiveCommandOf, effectiveArchiveCommand } from "../../../src/postgres/server/archiving.js";
 import { tempDir } from "../../support/temp_dir.js";
 
@@ -48,6 +48,7 @@ test.for([
   "ssh backup 'test ! -f /wal/%f' && scp %p backup:/wal/%f",
   "mkdir -p wal && [ ! -f wal/%f ] && cp %p wal/%f",
   "! test -e wal/%f && push %p",
+  "test ! -f wal/%f && rsync %p backup:/wal/%f && cp %p wal/%f",
   "test ! -f wal/%f &&\ncp %p wal/%f",
 ])("%j is left unchanged, and reported", (command) => {
   expect([effective(command), refusesArchivedFiles(command)]).toEqual([command, true]);
@@ -62,6 +63,17 @@ test.for([
   "push %p # replaces: cp %p wal/%f",
 ])("%j is left unchanged, and accepted", (command) => {
   expect([effective(command), refusesArchivedFiles(command)]).toEqual([command, false]);
+});
+
+test.for([
+  "test ! -f backup:/wal/%f && rsync -a %p backup:/wal/%f",
+  "test ! -f postgres@10.0.0.9:wal/%f && /usr/bin/rsync %p postgres@10.0.0.9:wal/",
+  `[ ! -f "$HOST:/wal/%f" ] && rsync -az "%p" "$HOST:/wal/%f"`,
+  "test ! -f rsync://backup/wal/%f && rsync %p rsync://backup/wal/%f",
+  "test ! -f /wal/%f && rsync -e 'ssh -p 2222' %p backup:/wal/%f",
+  "test ! -f backup:/wal/%f && scp %p backup:/wal/%f",
+])("%j copies to a host that its test does not inspect, so only a run shows the effect", (command) => {
+  expect([effective(command), refusesArchivedFiles(command), isPredictable(command)]).toEqual([command, false, false]);
 });
 
 test("the command in the hint works", async () => {
