@@ -1,6 +1,7 @@
 /** Restarts the PostgreSQL server of one node. */
 
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
+import { RESTART_SWITCHOVER_TIMEOUT_MS } from "../../core/limits.js";
 import type { RestartResult } from "../../core/messages/admin_requests.js";
 import { requiresPrimaryFirst } from "../../core/messages/postgres_facts.js";
 import { hasPostgres } from "../../core/status/cluster_state.js";
@@ -82,7 +83,7 @@ async function requestRestart(
     send: (signal) => {
       progress = showProgress(context, config, node, tls, signal);
       return sendAdminRequest(
-        { ...to, deadlineMs: deadlineMs + RESPONSE_MARGIN_MS },
+        { ...to, deadlineMs: deadlineMs + RESTART_SWITCHOVER_TIMEOUT_MS + RESPONSE_MARGIN_MS },
         ADMIN_CALLS.restart,
         request,
         signal,

@@ -36,9 +36,16 @@ export function onSwitchoverCheckpointed(ctx: StepContext, op: OpId): void {
 }
 
 function endCheckpoint(ctx: StepContext, transfer: LeaderTransfer, sinceMs: number): LeaderTransfer {
-  const untilMs = transfer.untilMs + ctx.nowMs - sinceMs;
-  const leaderTransfer = { ...transfer, checkpoint: "ended", untilMs, waitsFor: "" } as const;
+  const tookMs = ctx.nowMs - sinceMs;
+  const leaderTransfer = {
+    ...transfer,
+    checkpoint: "ended",
+    untilMs: transfer.untilMs + tookMs,
+    waitsFor: "",
+  } as const;
   ctx.set({ leaderTransfer });
+  const { restart } = ctx.volatile;
+  if (restart?.stage === "handing_over") ctx.set({ restart: { ...restart, untilMs: restart.untilMs + tookMs } });
   return leaderTransfer;
 }
 
